@@ -85,4 +85,6 @@ type Client struct {
 	UpdatedAt time.Time `json:"updated_at"`
 
 	ClientOptions
+	// Fed says that this is a site, and the client comes from its center and is changed there.
+	Fed bool `json:"fed,omitzero"`
 }

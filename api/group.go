@@ -17,6 +17,8 @@ type Group struct {
 	MemberCount int       `json:"member_count"`
 	CreatedAt   time.Time `json:"created_at"`
 	UpdatedAt   time.Time `json:"updated_at"`
+	// Fed says that this is a site, and the group comes from its center and is changed there.
+	Fed bool `json:"fed,omitzero"`
 }
 
 // Groups is one page of the groups.

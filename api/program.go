@@ -109,6 +109,8 @@ type Role struct {
 	SecondFactor bool `json:"second_factor"`
 	// UserCount is how many users hold the role. It is counted up to 10000: that many may be more.
 	UserCount int `json:"user_count"`
+	// Fed says that this is a site, and the role comes from its center and is changed there.
+	Fed bool `json:"fed,omitzero"`
 }
 
 // Roles is one page of the roles.

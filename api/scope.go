@@ -15,4 +15,6 @@ type Scope struct {
 	Description string `json:"description"`
 	Resource    string `json:"resource"`
 	Action      string `json:"action"`
+	// Fed says that this is a site, and the scope comes from its center and is changed there.
+	Fed bool `json:"fed,omitzero"`
 }

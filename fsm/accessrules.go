@@ -27,11 +27,15 @@ func checkAccessRules(tx *store.Tx, old, c iam.Client) error {
 	return nil
 }
 
-// checkNotInRules refuses to delete a role or group that a client names. Taking it out of the rules could open the client to everybody.
+// checkNotInRules refuses to delete a role or group that a client or a site names. Taking it out of the rules could open the client to
+// everybody, and the site would lose its people.
 func checkNotInRules(tx *store.Tx, kind string, id iam.ID) error {
 	for _, naming := range tx.ClientsNaming(id, 1) {
 		c, _ := tx.Client(naming)
 		return iam.Errorf(iam.Conflict, "The client %s names this %s in its allowed_%[2]ss or claims: change the client first.", c.ClientID, kind)
+	}
+	for _, s := range tx.SitesSelecting(id, 1) {
+		return iam.Errorf(iam.Conflict, "The site %s selects its people by this %s: change the site first.", s.Name, kind)
 	}
 	return nil
 }
@@ -136,7 +140,7 @@ func takeFromMembers(tx *store.Tx, m Meta, group iam.ID, change func()) error {
 
 // hasAdmin tells whether somebody other than the given user is an active administrator.
 func hasAdmin(tx *store.Tx, except iam.ID) bool {
-	counts := func(u iam.User) bool { return u.ID != except && u.Active && u.ExpiresAt == 0 }
+	counts := func(u iam.User) bool { return u.ID != except && u.Active && !u.Blocked && u.ExpiresAt == 0 }
 	admin, _ := tx.RoleByName(iam.RoleAdmin)
 	for _, most := range []int{10, 1 << 16} { // the first few do mostly, and reading all of many would hold everybody up
 		if slices.ContainsFunc(append(tx.Superusers(most), tx.UsersWithRole(admin.ID, most)...), counts) {

@@ -131,6 +131,19 @@ const (
 	kindDisableInactive  Kind = 234
 
 	kindUseProxySession Kind = 250
+
+	kindPutSite          Kind = 280
+	kindRetireSite       Kind = 281
+	kindPutFeedSource    Kind = 282
+	kindRecordFeed       Kind = 283
+	kindRecordSiteReport Kind = 284
+
+	kindPutCenter       Kind = 290
+	kindStageFeed       Kind = 291
+	kindBeginFeed       Kind = 292
+	kindAdvanceFeed     Kind = 293
+	kindBlockUser       Kind = 294
+	kindIssueFactorCode Kind = 295
 )
 
 // registry makes an empty command of each kind, for the decoder to fill.
@@ -245,6 +258,18 @@ var registry = map[Kind]func() Command{
 	kindRedeemSetupLink:  func() Command { return new(RedeemSetupLink) },
 	kindFinishSignInStep: func() Command { return new(FinishSignInStep) },
 	kindDisableInactive:  func() Command { return new(DisableInactive) },
+
+	kindPutSite:          func() Command { return new(PutSite) },
+	kindRetireSite:       func() Command { return new(RetireSite) },
+	kindPutFeedSource:    func() Command { return new(PutFeedSource) },
+	kindRecordFeed:       func() Command { return new(RecordFeed) },
+	kindRecordSiteReport: func() Command { return new(RecordSiteReport) },
+	kindPutCenter:        func() Command { return new(PutCenter) },
+	kindStageFeed:        func() Command { return new(StageFeed) },
+	kindBeginFeed:        func() Command { return new(BeginFeed) },
+	kindAdvanceFeed:      func() Command { return new(AdvanceFeed) },
+	kindBlockUser:        func() Command { return new(BlockUser) },
+	kindIssueFactorCode:  func() Command { return new(IssueFactorCode) },
 }
 
 // Command is one change of the state.

@@ -143,7 +143,7 @@ func (c *ResetPassword) apply(tx *store.Tx, m Meta) (any, error) {
 	case !access.MayResetByMail(momentOf(tx, m), u):
 		return nil, BadTicket()
 	case m.Version >= 4:
-		claimMailbox(tx, &u, access.ClaimMailbox(momentOf(tx, m), u))
+		claimMailbox(tx, m, &u, access.ClaimMailbox(momentOf(tx, m), u))
 	case m.Version == 3 && (!u.Verified || m.At.Sub(u.ConfirmedApart) < iam.ClaimTime):
 		proveMailbox(tx, &u)
 	}

@@ -44,6 +44,9 @@ func (c *RevokeAll) apply(tx *store.Tx, m Meta) (any, error) {
 	old, _ := tx.Epoch()
 	e := iam.Epoch{Number: max(old.Number+1, c.MinNumber), Index: m.Index, At: m.At, Reason: c.Reason}
 	tx.PutEpoch(e)
+	if c.MinNumber > 0 {
+		noteRestore(tx, m, e)
+	}
 	if m.Version >= 2 {
 		tx.BeginSweep(m.Index) // what is there ends by this alone; a million rows in one change would end the cluster as well
 		return e, nil

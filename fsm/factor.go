@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"slices"
 
@@ -21,6 +22,8 @@ type AddFactor struct {
 	Code []byte `cbor:"4,keyasint,omitempty"`
 	// Caller is as in RemoveFactor.
 	Caller iam.ID `cbor:"5,keyasint,omitzero"`
+	// FactorCode is the digest of an administrator's code; see access.NeedsFactorCode.
+	FactorCode []byte `cbor:"190,keyasint,omitempty"`
 }
 
 // Kind implements Command.
@@ -34,7 +37,9 @@ func (c *AddFactor) replaces() bool {
 	return c.Factor.Kind != iam.FactorTOTP && c.Factor.Kind != iam.FactorPasskey
 }
 
-func (c *AddFactor) needsVersion() uint64 { return withField(!c.Caller.IsZero(), 4) }
+func (c *AddFactor) needsVersion() uint64 {
+	return withField(!c.Caller.IsZero() || len(c.FactorCode) > 0, 4)
+}
 
 func (c *AddFactor) event() Event { return Event{"factor.added", c.Factor.User.String()} }
 
@@ -71,7 +76,7 @@ func (c *AddFactor) apply(tx *store.Tx, m Meta) (any, error) {
 	if !ok || !u.Active {
 		return nil, noUser()
 	}
-	if err := checkCaller(tx, f.User, c.Caller); err != nil {
+	if err := cmp.Or(checkCaller(tx, f.User, c.Caller), c.checkAtSite(tx, m, u)); err != nil {
 		return nil, err
 	}
 	all := tx.FactorsOf(f.User)
@@ -100,6 +105,7 @@ func (c *AddFactor) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Errorf(iam.Conflict, "An account can have at most %d factors: remove one first.", iam.MaxFactors)
 	}
 	c.spendCode(tx, u)
+	tx.DeleteTicket(iam.FactorCode, u.ID)
 	f.CreatedAt, f.LastUsed, f.Index, f.AddedIn = m.At, 0, m.Index, c.Caller
 	trackDrift(m, &f)
 	tx.PutFactor(f)
@@ -223,6 +229,7 @@ func (c *ResetFactors) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, noUser()
 	}
 	removeFactors(tx, c.User)
+	noteFactorReset(tx, m, c.User)
 	removeAddedLinks(tx, m, u)
 	dropRequestedEmail(tx, m, c.User)
 	revokeIssued(tx, m, iam.RevokedUser, c.User.String())

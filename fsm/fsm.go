@@ -175,7 +175,7 @@ func applyOnce(tx *store.Tx, m Meta, cmd Command) (Response, error) {
 		return Response{Result: Result{Index: past.Index, Value: past.Value}, Refusal: past.Refusal, Revokes: denied(cmd, past)}, nil
 	}
 	event := subjectOf(tx, m, cmd)
-	value, err := cmd.apply(tx, m)
+	value, err := applyWithSites(tx, m, cmd)
 	var refusal *iam.Error
 	if err != nil && !errors.As(err, &refusal) {
 		return Response{}, err

@@ -29,7 +29,7 @@ func (c *DisableInactive) apply(tx *store.Tx, m Meta) (any, error) {
 	settings, _ := tx.Settings()
 	u := old
 	u.Active, u.Hold, u.UpdatedAt, u.Version = false, iam.HoldDisabled, m.At, m.Index
-	if !old.Active || old.LastUse() >= settings.InactiveBefore(m.At) || keepAnAdmin(tx, old, u) != nil {
+	if !old.Active || old.Fed || old.LastUse() >= settings.InactiveBefore(m.At) || keepAnAdmin(tx, old, u) != nil {
 		return false, nil
 	}
 	endSessionsOf(tx, m, u.ID)

@@ -28,6 +28,9 @@ func (c *LockDownUser) apply(tx *store.Tx, m Meta) (any, error) {
 	if !ok {
 		return nil, noUser()
 	}
+	if old.Fed { // only the center disables it
+		return blockUser(tx, m, old, iam.Block{Reason: "locked down"}), nil
+	}
 	u := old
 	u.Active, u.UpdatedAt, u.Version = false, m.At, m.Index
 	u.Hold = nextHold(m, old.Hold, iam.HoldLockedDown, false)

@@ -8,13 +8,14 @@ import (
 
 // claimMailbox does to the links, factors and address of a user what access.ClaimMailbox has decided. The caller replaces the
 // password, ends the sessions and writes the user.
-func claimMailbox(tx *store.Tx, u *iam.User, claim access.MailboxClaim) {
+func claimMailbox(tx *store.Tx, m Meta, u *iam.User, claim access.MailboxClaim) {
 	switch claim {
 	case access.ProvesNothing:
 		u.Verified = false
 		return
 	case access.TakesAccount:
 		removeFactors(tx, u.ID)
+		noteFactorReset(tx, m, u.ID)
 		removeLinks(tx, u.ID)
 	case access.TakesFirstFactors:
 		removeLinks(tx, u.ID)
@@ -31,7 +32,7 @@ func confirmWithoutHolder(tx *store.Tx, m Meta, u *iam.User) (removed bool, err 
 	if claim == access.ProvesNothing {
 		return false, iam.Invalid("current_password", "is needed to confirm the address of this account, unless you are signed in to it")
 	}
-	claimMailbox(tx, u, claim)
+	claimMailbox(tx, m, u, claim)
 	if claim == access.KeepsCredentials {
 		return false, nil
 	}

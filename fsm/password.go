@@ -39,7 +39,7 @@ func (p NewPassword) fits(u iam.User) error {
 func (p NewPassword) set(tx *store.Tx, m Meta, u iam.User) {
 	u = u.WithHash(p.Hash, p.Remember)
 	u.PasswordChangedAt, u.UpdatedAt, u.Version = m.At, m.At, m.Index
-	u.MustChangePassword = p.Temporary
+	u.MustChangePassword, u.SitePassword = p.Temporary, u.Fed
 	tx.PutUser(u)
 	tx.DeleteTicket(iam.ResetPassword, u.ID)
 	tx.DeleteTicket(iam.ChangeEmail, u.ID)

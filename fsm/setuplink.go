@@ -131,7 +131,7 @@ func (c *RedeemSetupLink) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	mailed := link.Email != ""
 	if claim := access.ClaimMailbox(momentOf(tx, m), u); mailed && (claim != access.TakesAccount || !HasSecondFactor(&tx.Reader, u.ID)) {
-		claimMailbox(tx, &u, claim)
+		claimMailbox(tx, m, &u, claim)
 	}
 	suspendEmailCodes(tx, tx.FactorsOf(u.ID), mailed) // one mailbox must not be both factors
 	password := NewPassword{Hash: iam.UnusableHash, Remember: len(u.PreviousHashes)}

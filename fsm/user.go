@@ -57,7 +57,7 @@ func settleUser(tx *store.Tx, m Meta, old iam.User, u *iam.User) {
 	if u.Email == "" {
 		u.Verified, u.MustConfirm = false, false
 	}
-	u.EnabledAt, u.SignedOutAtEnd = old.EnabledAt, old.SignedOutAtEnd
+	u.EnabledAt, u.SignedOutAtEnd, u.Blocked, u.SitePassword = old.EnabledAt, old.SignedOutAtEnd, old.Blocked, old.SitePassword
 	if u.ExpiresAt != old.ExpiresAt {
 		u.SignedOutAtEnd = 0
 	}
@@ -224,6 +224,7 @@ func (c *UpdateUser) apply(tx *store.Tx, m Meta) (any, error) {
 func dropTickets(tx *store.Tx, user iam.ID) {
 	tx.DeleteTicket(iam.ResetPassword, user)
 	tx.DeleteTicket(iam.SetupLink, user)
+	tx.DeleteTicket(iam.FactorCode, user)
 	tx.DeleteTicket(iam.VerifyEmail, user)
 	tx.DeleteTicket(iam.ChangeEmail, user)
 }
@@ -259,7 +260,7 @@ func keepAnAdmin(tx *store.Tx, old, u iam.User) error {
 // administers tells whether the user can undo what others did: as a superuser, or by the role.
 func administers(tx *store.Tx, u iam.User) bool {
 	admin, ok := tx.RoleByName(iam.RoleAdmin)
-	return u.Active && (u.Superuser || ok && slices.Contains(access.RoleIDs(&tx.Reader, u), admin.ID))
+	return u.Active && !u.Blocked && (u.Superuser || ok && slices.Contains(access.RoleIDs(&tx.Reader, u), admin.ID))
 }
 
 // DeleteUser removes a person. Invariant: no session, and no token that anybody would accept,
@@ -306,6 +307,9 @@ func removeUser(tx *store.Tx, m Meta, u iam.User) error {
 	removeLinks(tx, u.ID)
 	tx.DeleteTicket(iam.EmailCode, u.ID)
 	tx.DeleteTicket(iam.SMSCode, u.ID)
+	if u.Blocked && !u.Fed { // a feed could bring the others back
+		tx.DeleteBlock(u.ID)
+	}
 	tx.DeleteUser(u.ID)
 	return nil
 }

@@ -66,6 +66,18 @@ var needs = map[Kind]uint64{
 	kindRedeemSetupLink:  4,
 	kindFinishSignInStep: 4,
 	kindDisableInactive:  4,
+
+	kindPutSite:          4,
+	kindRetireSite:       4,
+	kindPutFeedSource:    4,
+	kindRecordFeed:       4,
+	kindRecordSiteReport: 4,
+	kindPutCenter:        4,
+	kindStageFeed:        4,
+	kindBeginFeed:        4,
+	kindAdvanceFeed:      4,
+	kindBlockUser:        4,
+	kindIssueFactorCode:  4,
 }
 
 // newer is a command of which only some values need a later version than its kind does, such as those that use a new field.

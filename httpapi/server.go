@@ -26,6 +26,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/resource"
 	"github.com/keystone-auth/keystone/internal/scim"
 	"github.com/keystone-auth/keystone/internal/secret"
+	"github.com/keystone-auth/keystone/internal/site"
 	"github.com/keystone-auth/keystone/internal/streams"
 )
 
@@ -42,6 +43,8 @@ type Config struct {
 	Site      *hosted.Site // the pages that people see
 	Events    *events.Hub  // nil: nothing is told of at once
 	Streams   *streams.Service
+	Center    *site.Center
+	Follower  *site.Follower
 	// Backup copies the state, and tells how many bytes the copy has. It refuses more than one at a time. A passphrase encrypts it;
 	// "" leaves it in the clear.
 	Backup func(passphrase string) (io.ReadCloser, int64, error)
@@ -91,6 +94,7 @@ func (c Config) routes() []engine.Route {
 	people := &account.API{State: c.State, Login: c.Login, OAuth: c.OAuth, SignIn: c.Site.SignIn, Store: c.Store}
 	admins := &admin.API{
 		State: c.State, Login: c.Login, OAuth: c.OAuth, SignIn: c.Site.SignIn, Audit: c.Audit, View: c.View, Store: c.Store, Resources: c.Resources, Cluster: c.Cluster, Streams: c.Streams,
+		Center: c.Center, Follower: c.Follower,
 		Backup: c.Backup, CopyLog: c.CopyLog, Stated: c.Stated, Local: c.Local, ProbeBackups: c.ProbeBackups, Logger: c.Logger, Node: c.Node, Version: c.Version, Started: time.Now(),
 	}
 	directories := &scimapi.API{SCIM: &scim.Service{State: c.State, Login: c.Login, Resources: c.Resources}}

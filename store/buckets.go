@@ -100,6 +100,23 @@ import (
 //	groups_by_source         SHA-256 of provider id and folded key there → id
 //	reviews                  client's row id → iam.Review
 //	past_access              kind, id, log index → iam.PastAccess
+//	sites                    id → iam.Site
+//	sites_by_name            SHA-256 of the name, id → id
+//	sites_by_host            SHA-256 of the host, id → id
+//	sites_by_selection       id of a role or group, site's id → site's id
+//	feed_source              "only" → iam.FeedSource
+//	site_status              site's id → iam.SiteStatus
+//	sent_rows                site's id, last byte of ids → iam.SentRows
+//	site_entries             site's id, number → iam.SiteEntry
+//	site_entries_by_expiry   time, site's id, number → site's id, number
+//	withdrawals              id of the subject → iam.Withdrawal
+//	withdrawals_by_index     log index, id → id
+//	withdrawals_by_expiry    time, id → id
+//	center                   "only" → iam.Center
+//	feed_term                "only" → iam.FeedTerm
+//	feed_parts               number → iam.FeedPart
+//	fed_rows                 kind, id → iam.FedRow
+//	blocks                   user id → iam.Block
 var (
 	users = table[iam.User]{
 		bucket: "users",
@@ -345,7 +362,7 @@ var (
 	}
 
 	// tables in the order in which Check and Load walk them.
-	tables = []anyTable{&users, &roles, &scopes, &clients, &sessions, &revocations, &keys, &settings, &epoch, &audit, &outcomes, &checkpoints, &tickets, &legacy, &imports, &imported, &acme, &locks, &sweep, &browsers, &codes, &consents, &notices, &factors, &dataKeys, &looks, &activity, &devices, &providers, &links, &streams, &knownDevices, &samlKeys, &groups, &apiKeys, &reviews, &pastAccess}
+	tables = []anyTable{&users, &roles, &scopes, &clients, &sessions, &revocations, &keys, &settings, &epoch, &audit, &outcomes, &checkpoints, &tickets, &legacy, &imports, &imported, &acme, &locks, &sweep, &browsers, &codes, &consents, &notices, &factors, &dataKeys, &looks, &activity, &devices, &providers, &links, &streams, &knownDevices, &samlKeys, &groups, &apiKeys, &reviews, &pastAccess, &sites, &feedSource, &siteStatus, &sentRows, &siteEntries, &withdrawals, &center, &feedTerm, &feedParts, &fedRows, &blocks}
 )
 
 const metaBucket = "meta"

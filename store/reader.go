@@ -283,7 +283,7 @@ func (r *Reader) Epoch() (iam.Epoch, bool) { return epoch.get(r, []byte("epoch")
 // EachHot calls fn with every row that the memory of a node is made of: revocations, keys, clients
 // and settings, in this order.
 func (r *Reader) EachHot(fn func(row any)) {
-	for _, t := range []anyTable{&revocations, &keys, &clients, &settings, &epoch} {
+	for _, t := range []anyTable{&revocations, &keys, &clients, &settings, &epoch, &feedTerm} {
 		if err := r.each(t, fn); err != nil {
 			r.fail(err)
 		}

@@ -81,7 +81,12 @@ func (w rewind) moveBatch(tx *Tx, t anyTable, start []byte) (next []byte) {
 
 func (w rewind) moveRow(row any) {
 	switch row := row.(type) {
+	case *iam.Center, *iam.FeedTerm, *iam.FeedPart, *iam.FedRow, *iam.SiteStatus, *iam.SiteEntry: // dated by the clock of another cluster
+		return
 	case *iam.User:
+		if end := row.ExpiresAt; row.Fed {
+			defer func() { row.ExpiresAt = end }()
+		}
 		if until := row.LockedUntil; until.Sub(w.from).Abs() > lockoutWindow {
 			defer func() { row.LockedUntil = until }()
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/oauth"
 	"github.com/keystone-auth/keystone/internal/resource"
 	"github.com/keystone-auth/keystone/internal/signin"
+	"github.com/keystone-auth/keystone/internal/site"
 	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/internal/streams"
 	"github.com/keystone-auth/keystone/internal/view"
@@ -36,6 +37,8 @@ type API struct {
 	Resources *resource.Service
 	Cluster   engine.Cluster
 	Streams   *streams.Service
+	Center    *site.Center
+	Follower  *site.Follower
 
 	// Backup copies the state, and tells how many bytes the copy has. It refuses more than one at a time. A passphrase encrypts it;
 	// "" leaves it in the clear.
@@ -63,11 +66,12 @@ func (a *API) Routes() []engine.Route {
 		engine.Group{Path: engine.BasePath + "/admin", Auth: engine.Bearer, BodyLimit: engine.MaxAdminBody, Limit: engine.LimitAPI, NoStore: true}.Of(slices.Concat(
 			a.userRoutes(), a.userAccessRoutes(), a.setupLinkRoutes(), a.factorRoutes(), a.sessionRoutes(),
 			a.clientRoutes(), a.explainRoutes(), a.roleRoutes(), a.groupRoutes(), a.scopeRoutes(), a.auditRoutes(), a.keyRoutes(),
-			a.apiKeyRoutes(),
+			a.apiKeyRoutes(), a.siteRoutes(), a.centerRoutes(),
 			a.doctorRoutes(), a.configurationRoutes(), a.infrastructureRoutes(), a.loadTestRoutes(),
 			a.clusterRoutes(), a.statRoutes(), a.analyticsRoutes(), a.settingRoutes(), a.lookRoutes(), a.providerRoutes(), a.samlRoutes(), a.webhookRoutes(), a.backupRoutes(), a.appRoutes(), a.importStateRoutes(),
 		)),
 		// An import sends and reads as fast as it can.
 		engine.Group{Path: engine.BasePath + "/admin", Auth: engine.Bearer, BodyLimit: engine.MaxAdminBody, NoStore: true}.Of(a.importRoutes()),
+		a.siteLinkRoutes(),
 	)
 }

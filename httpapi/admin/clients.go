@@ -35,7 +35,7 @@ func (a *API) clientRoutes() []engine.Route {
 		},
 		{
 			Method: "PUT", Path: "/clients/{id}", Handle: engine.Handle(a.replaceClient), Permission: iam.ScopeWriteClients, Body: engine.BodyJSON, Revokes: true,
-			ReadOnly: []string{"last_used", "total_requests", "environment", "created_at", "updated_at"},
+			ReadOnly: []string{"last_used", "total_requests", "environment", "created_at", "updated_at", "fed"},
 			Doc:      engine.Doc{Tag: "Clients", Summary: "Replace a client", ID: "updateClient", Success: "The updated client.", InPath: inPathClient, Versioned: true, Fails: []iam.Code{iam.Forbidden, iam.Conflict}},
 		},
 		{
@@ -126,6 +126,6 @@ func clientOf(r *store.Reader, c iam.Client) api.Client {
 		RequirePushedRequests: c.Pushed, BoundAccessTokens: c.BoundTokens, JWKS: c.Keys, JWKSURI: c.KeysURI,
 		CertThumbprints: c.CertThumbprints, CertName: c.CertName, CertBoundAccessTokens: c.CertBound,
 		SAML: spec.SAML.Value, ClientOptions: spec.ClientOptions,
-		CreatedAt: c.CreatedAt.Std(), UpdatedAt: c.UpdatedAt.Std(),
+		CreatedAt: c.CreatedAt.Std(), UpdatedAt: c.UpdatedAt.Std(), Fed: c.Fed,
 	}
 }

@@ -28,7 +28,7 @@ func (a *API) scopeRoutes() []engine.Route {
 		},
 		{
 			Method: "PUT", Path: "/scopes/{id}", Handle: engine.Handle(a.replaceScope), Permission: iam.ScopeWriteScopes, Body: engine.BodyJSON, Revokes: true,
-			ReadOnly: []string{"id"},
+			ReadOnly: []string{"id", "fed"},
 			Doc:      engine.Doc{Tag: "Scopes", Summary: "Replace a scope", ID: "updateScope", Success: "The updated scope.", InPath: inPathScope, Versioned: true, Fails: []iam.Code{iam.Conflict}},
 		},
 		{
@@ -49,7 +49,7 @@ func (a *API) createScope(ctx context.Context, x *engine.Exchange, r api.CreateS
 func scopeOf(scope iam.Scope) api.Scope {
 	return api.Scope{
 		ID: scope.ID.String(), Name: scope.Name, Description: scope.Description,
-		Resource: scope.Resource, Action: scope.Action,
+		Resource: scope.Resource, Action: scope.Action, Fed: scope.Fed,
 	}
 }
 

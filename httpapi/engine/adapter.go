@@ -50,6 +50,7 @@ func Handle[Req, Resp any](use func(context.Context, *Exchange, Req) (Resp, erro
 		}
 		ctx, cancel := context.WithTimeout(x.server.life, cmp.Or(x.Route.Timeout, RequestTimeout))
 		defer cancel()
+		before := x.index
 		resp, err := use(ctx, x, req)
 		if x.Route.Method == fasthttp.MethodGet && iam.CodeOf(err) == iam.NotFound && err != nil {
 			// It may have been made on another node a moment ago.
@@ -64,7 +65,7 @@ func Handle[Req, Resp any](use func(context.Context, *Exchange, Req) (Resp, erro
 		if x.Route.Created {
 			x.HTTP.SetStatusCode(statusCreated)
 		}
-		x.Send(withReceipt(marshal(resp), x.receipts.Receipt()))
+		x.Send(withReceipt(marshal(resp), x.receipt(before)))
 		return nil
 	}
 	return e

@@ -24,6 +24,7 @@ const (
 	BodyForm              // a form alone, as the standard OAuth endpoints
 	BodySCIM              // JSON also under the media type of RFC 7644 §3.1; the handler reads it
 	BodyOpenJSON          // JSON; unknown members are passed over (RFC 7591 §2)
+	BodyBytes             // of any type; the handler reads it
 )
 
 // Decode reads the request's body into the struct that into points to. No body at all is the empty

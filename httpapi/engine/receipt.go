@@ -7,11 +7,12 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // withReceipt adds to an answer where it is so what it says. It is added here, for all answers alike: what
 // took something away need not know that anybody wants to be told.
-func withReceipt(answer []byte, r *fsm.Receipt) []byte {
+func withReceipt(answer []byte, r *api.Effective) []byte {
 	if r == nil {
 		return answer
 	}
@@ -22,8 +23,21 @@ func withReceipt(answer []byte, r *fsm.Receipt) []byte {
 	if !bytes.HasSuffix(rest, []byte("{")) {
 		rest = append(rest, ',')
 	}
-	rest = append(append(rest, `"effective":`...), marshal(effective(r))...)
+	rest = append(append(rest, `"effective":`...), marshal(r)...)
 	return append(rest, '}')
+}
+
+// receipt is nil if the request has taken nothing away since that log entry. Only administrators are told of sites.
+func (x *Exchange) receipt(before uint64) *api.Effective {
+	r := x.receipts.Receipt()
+	if r == nil {
+		return nil
+	}
+	out := effective(r)
+	if x.server.PendingSites != nil && iam.RulesKeystone(x.Route.Permission) {
+		out.PendingSites = x.server.PendingSites(before)
+	}
+	return &out
 }
 
 func effective(r *fsm.Receipt) api.Effective {

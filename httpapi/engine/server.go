@@ -50,6 +50,8 @@ type Config struct {
 	Now          func() iam.Time // the time to go by
 	// Leased is Cluster.Read without waiting: false unless this node holds a lease now. Nil: there is no short path, see short.go.
 	Leased func() (lease.Reading, bool)
+	// PendingSites returns the sites at which what was taken away after a log entry does not hold yet. Nil: there are none.
+	PendingSites func(after uint64) *api.PendingSites
 	// Connections bounds those of the public API; see Bound.
 	Connections Connections
 	// BodyMemory is how many bytes of request bodies may lie in memory at once; 0: 64 MiB.

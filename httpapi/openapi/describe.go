@@ -24,6 +24,8 @@ var tags = []tag{
 	{"Keys", "The keys that sign tokens."},
 	{"Identity providers", "Other services with which people can sign in, such as Google and Microsoft."},
 	{"Webhooks", "Addresses that Keystone sends the events of the audit log to."},
+	{"Sites", "Clusters that follow a feed of this one, and sign people in without a link."},
+	{"Center", "For a site: its feed, its reports, and what it decides by itself."},
 	{"Cluster", "The nodes, and how much there is of everything."},
 	{"Platform", "For monitors and tools."},
 }

@@ -20,6 +20,7 @@ func User(st *store.Store, now iam.Time, u iam.User) (api.User, error) {
 		Roles: []string{}, Scopes: []string{}, LastLogin: TimeOrNull(u.LastLogin),
 		CreatedAt: u.CreatedAt.Std(), UpdatedAt: u.UpdatedAt.Std(), ExternalID: u.ExternalID,
 		NoPassword: iam.Unusable(u.PasswordHash), MustChangePassword: u.MustChangePassword, ExpiresAt: TimeOrNull(u.ExpiresAt),
+		Fed: u.Fed, SitePassword: u.SitePassword, Blocked: u.Blocked,
 	}
 	if u.LockedAt(now) {
 		out.LockedUntil = TimeOrNull(u.LockedUntil)
@@ -32,6 +33,7 @@ func User(st *store.Store, now iam.Time, u iam.User) (api.User, error) {
 			out.SetupLinkExpiresAt = TimeOrNull(link.ExpiresAt)
 		}
 		out.Owner, out.Hold = access.OwnerOf(r, u).String(), string(u.Hold)
+		out.NeedsSetupCode = access.NeedsFactorCode(r, u)
 		subject := access.Resolve(r, u)
 		out.Roles, out.EffectiveRoles, out.Scopes = access.RoleNames(r, u.Roles), subject.RoleNames(), subject.Scopes()
 		out.Groups, out.EffectiveGroups = access.GroupNames(r, u.Groups), subject.GroupNames()

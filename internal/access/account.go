@@ -23,6 +23,8 @@ func CheckSetupLink(m Moment, u iam.User) error {
 		return iam.Errorf(iam.Conflict, "The account is disabled: enable it first.")
 	case u.ExpiredAt(m.Now):
 		return iam.Errorf(iam.Conflict, "The account has expired: extend it first.")
+	case u.Blocked:
+		return iam.Errorf(iam.Conflict, "The person is blocked at this site: lift the block first.")
 	case OwnerOf(m.State, u).IsDirectory():
 		return iam.Errorf(iam.Conflict, "A directory has the password of this account: reset it there, or set the owner of the account to local.")
 	case secondFactorIsAtProvider(m.State, u.ID) && (iam.Unusable(u.PasswordHash) || NeedsSecondFactor(m.State, u)):
@@ -70,7 +72,7 @@ func MayHoldAllOf(r *store.Reader, by iam.Permissions, u iam.User) error {
 // SetupLinkAddsPasskey tells whether a link may be exchanged for a passkey. A passkey signs in alone, so it would get around a second
 // factor that the account has.
 func SetupLinkAddsPasskey(m Moment, u iam.User) bool {
-	return !HasSecondFactor(m.State, u.ID) && !secondFactorIsAtProvider(m.State, u.ID)
+	return !HasSecondFactor(m.State, u.ID) && !secondFactorIsAtProvider(m.State, u.ID) && !u.FedFactor && MayAddPasskey(m.State, u) == nil
 }
 
 // AfterSteps is InBrowser for the page on which the person does the steps that their browser session waits for.

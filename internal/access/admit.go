@@ -104,18 +104,24 @@ const (
 	NoConsent            Decision = "no_consent"
 	NotAssigned          Decision = "not_assigned"
 	AccessLapsed         Decision = "access_lapsed"
+
+	UserBlocked     = Decision(iam.CauseUserBlocked)
+	FeedExpired     = Decision(iam.CauseFeedExpired)
+	ClockBehindFeed = Decision(iam.CauseClockBehindFeed)
 )
 
 // Admit decides whether a user may come in. The order of the checks is part of the outcome of commands.
 func Admit(m Moment, e Entry) Decision {
 	rules, u := rulesSince[e.Occasion], e.User
-	switch {
+	switch atSite := admitAtSite(m, e); {
 	case u.ID.IsZero():
 		return UnknownUser
 	case !u.Active:
 		return UserDisabled
 	case u.ExpiredAt(m.Now):
 		return UserExpired
+	case atSite != Admitted:
+		return atSite
 	case e.unfinished:
 		return SignInUnfinished
 	case m.applies(rules.owner) && OwnerOf(m.State, u).Withdrawn():

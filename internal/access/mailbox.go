@@ -44,6 +44,9 @@ func ClaimMailbox(m Moment, u iam.User) MailboxClaim {
 // MayResetByMail tells whether a mailed link may give the user a password. It may not if that would get around a second factor
 // which only a provider can ask for.
 func MayResetByMail(m Moment, u iam.User) bool {
+	if u.Fed { // only the center can verify an address
+		return u.Verified && !u.Blocked
+	}
 	if !m.applies(4) || !secondFactorIsAtProvider(m.State, u.ID) {
 		return true
 	}

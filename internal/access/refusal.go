@@ -19,6 +19,8 @@ func (d Decision) Refusal(u iam.User) error {
 		return iam.Errorf(iam.AccountDisabled, "The account is disabled.")
 	case UserExpired:
 		return expiredRefusal()
+	case UserBlocked, FeedExpired, ClockBehindFeed:
+		return d.SiteRefusal(iam.AccountDisabled)
 	case OwnerWithdrawn:
 		return iam.Errorf(iam.AccountDisabled, "The directory that owns this account is disabled or deleted: ask an administrator.")
 	case UserLocked:

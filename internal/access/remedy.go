@@ -15,6 +15,9 @@ var remedies = map[Decision]string{
 	AddressUnconfirmed: "Have the person confirm their email address, or mark it as verified.",
 	SecondFactorUnset:  "Have the person set up a passkey or an authenticator app on their account page.",
 	ClientDisabled:     "Enable the application.",
+	UserBlocked:        "Lift the block with keystone site unblock.",
+	FeedExpired:        "Import a new feed, or bring back the link to the center.",
+	ClockBehindFeed:    "Set the clock of this site.",
 }
 
 // Remedy tells administrators what would admit somebody who was refused, and is "" for somebody who is admitted. Missing roles and

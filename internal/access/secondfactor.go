@@ -19,10 +19,10 @@ func HasSecondFactor(r *store.Reader, user iam.ID) bool {
 	return slices.ContainsFunc(r.FactorsOf(user), func(f iam.Factor) bool { return f.Kind != iam.FactorRecovery })
 }
 
-// NeedsSecondFactor tells whether the settings or a role require a second factor of the user.
+// NeedsSecondFactor tells whether the settings, a role or the center require a second factor of the user.
 func NeedsSecondFactor(r *store.Reader, u iam.User) bool {
 	settings, _ := r.Settings()
-	return settings.SecondFactor == iam.PolicyRequired || rolesNeedSecondFactor(r, u)
+	return u.FedFactor || settings.SecondFactor == iam.PolicyRequired || rolesNeedSecondFactor(r, u)
 }
 
 // MayKnowDevices tells whether the user may skip the second factor in known devices. A role that requires one rules that out.

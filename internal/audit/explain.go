@@ -49,6 +49,10 @@ var explanations = map[iam.Cause]string{
 	iam.CauseRefreshReplayed:      "A refresh token was used after it had been replaced, which ends its session.",
 	iam.CauseOtherClient:          "The refresh token belongs to another application, or its application did not authenticate.",
 
+	iam.CauseUserBlocked:     "The person is blocked at this site.",
+	iam.CauseFeedExpired:     "The feed of this site has expired.",
+	iam.CauseClockBehindFeed: "The clock of this site is behind the date of its feed.",
+
 	iam.Cause(access.UserExpired):         "The account has expired.",
 	iam.Cause(access.AddressUnconfirmed):  "The email address is not confirmed.",
 	iam.Cause(access.SignInUnfinished):    "The person has yet to choose a new password or accept the notice.",

@@ -45,10 +45,12 @@ func (u User) LastUse() Time {
 // ExpiredAt tells whether the account has come to its end at that instant.
 func (u User) ExpiredAt(now Time) bool { return u.ExpiresAt != 0 && u.ExpiresAt <= now }
 
-// MustReplacePassword tells whether the user's password is temporary or too old.
+// MustReplacePassword tells whether the user's password is temporary or too old. A fed one does not age, because only the center could
+// replace it everywhere.
 func (u User) MustReplacePassword(rules PasswordRules, now Time) bool {
 	most := time.Duration(rules.MaxAgeDays) * 24 * time.Hour
-	return u.MustChangePassword || most > 0 && now.Sub(max(u.PasswordChangedAt, u.CreatedAt)) > most
+	ages := !u.Fed || u.SitePassword
+	return u.MustChangePassword || ages && most > 0 && now.Sub(max(u.PasswordChangedAt, u.CreatedAt)) > most
 }
 
 // ErrPasswordMustChange refuses a sign-in, other than on the sign-in page, with a password that must be replaced.

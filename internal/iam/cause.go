@@ -42,6 +42,13 @@ const (
 	CauseOtherClient          Cause = "other_client"
 )
 
+// The causes of refusals at a site.
+const (
+	CauseUserBlocked     Cause = "user_blocked"
+	CauseFeedExpired     Cause = "feed_expired"
+	CauseClockBehindFeed Cause = "clock_behind_feed"
+)
+
 // Error makes it fit for Error.Cause.
 func (c Cause) Error() string { return string(c) }
 

@@ -65,6 +65,9 @@ type Client struct {
 	// InsecureRedirects allows http:// for any host in the addresses to which browsers are sent.
 	InsecureRedirects bool `cbor:"145,keyasint,omitempty"`
 
+	// Fed says that this is a site, and the client comes from its center; see WithLocalPart.
+	Fed bool `cbor:"190,keyasint,omitempty"`
+
 	SignIn
 	AccessRules
 	Associations

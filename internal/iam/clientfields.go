@@ -96,4 +96,5 @@ var ClientFields = Fields[Client]{
 	{Go: "PreviousUntil"},
 	{Go: "Registrant"},
 	{Go: "ManageDigest"},
+	{Go: "Fed"},
 }

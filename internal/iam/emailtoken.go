@@ -13,6 +13,7 @@ const (
 	EmailCode     EmailTokenPurpose = 4 // is a second factor: a code of six digits …
 	SMSCode       EmailTokenPurpose = 5 // … and one that is sent to a phone number
 	SetupLink     EmailTokenPurpose = 6 // an administrator's invitation or reset, which need not have been mailed
+	FactorCode    EmailTokenPurpose = 7 // an administrator's code with which a fed user sets up the first second factor at a site
 )
 
 // How long a SetupLink works, unless its maker says otherwise, and the limits of that.
@@ -22,6 +23,9 @@ const (
 	MinSetupLifetime   = time.Minute
 	MaxSetupLifetime   = 30 * 24 * time.Hour
 )
+
+// FactorCodeLifetime is how long a FactorCode works.
+const FactorCodeLifetime = InvitationLifetime
 
 // How long tickets are good, and how many are issued to one user for one purpose within TicketWindow: a
 // mailbox must not be flooded through us. No row may expire before its window is over.

@@ -19,6 +19,7 @@ var RoleFields = Fields[Role]{
 	{Go: "CreatedAt"},
 	{Go: "UpdatedAt"},
 	{Go: "Version"},
+	{Go: "Fed"},
 }
 
 // ScopeFields classifies the fields of a scope. Only the name has an effect, and that cannot change.
@@ -31,6 +32,7 @@ var ScopeFields = Fields[Scope]{
 	{Go: "CreatedAt"},
 	{Go: "UpdatedAt"},
 	{Go: "Version"},
+	{Go: "Fed"},
 }
 
 // Needs that several kinds and operations share.

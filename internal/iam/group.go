@@ -20,7 +20,8 @@ type Group struct {
 	Provisioned bool   `cbor:"8,keyasint,omitempty"` // a directory has created it by SCIM, and may delete it
 	CreatedAt   Time   `cbor:"9,keyasint"`
 	UpdatedAt   Time   `cbor:"10,keyasint"`
-	Version     uint64 `cbor:"11,keyasint"` // log index of the last change
+	Version     uint64 `cbor:"11,keyasint"`            // log index of the last change
+	Fed         bool   `cbor:"190,keyasint,omitempty"` // as of User
 }
 
 // Revision is the group's id and which version of it this is.
@@ -82,6 +83,7 @@ var GroupFields = Fields[Group]{
 	{Go: "ExternalID", Name: "external_id", Needs: changesMembers, When: func(_, next *Group) bool { return !next.Provider.IsZero() }},
 	{Go: "ID"},
 	{Go: "Provisioned"},
+	{Go: "Fed"},
 	{Go: "CreatedAt"},
 	{Go: "UpdatedAt"},
 	{Go: "Version"},

@@ -14,6 +14,7 @@ type Role struct {
 	// DirectoryName and ExternalID are the name and the key of the group in the directory that provisions the role.
 	DirectoryName string `cbor:"9,keyasint,omitempty"`
 	ExternalID    string `cbor:"10,keyasint,omitempty"`
+	Fed           bool   `cbor:"190,keyasint,omitempty"` // as of User
 }
 
 // Provisioned tells whether a directory provisions the role.
@@ -31,7 +32,8 @@ type Scope struct {
 	Action      string `cbor:"5,keyasint,omitempty"`
 	CreatedAt   Time   `cbor:"6,keyasint"`
 	UpdatedAt   Time   `cbor:"7,keyasint"`
-	Version     uint64 `cbor:"8,keyasint"` // log index of the last change
+	Version     uint64 `cbor:"8,keyasint"`             // log index of the last change
+	Fed         bool   `cbor:"190,keyasint,omitempty"` // as of User
 }
 
 // Revision is the scope's id and which version of it this is.

@@ -51,6 +51,12 @@ type User struct {
 	EnabledAt Time `cbor:"77,keyasint,omitempty"`
 	// SignedOutAtEnd is the ExpiresAt for which the user's sessions were ended.
 	SignedOutAtEnd Time `cbor:"130,keyasint,omitempty"`
+
+	// Fed says that this is a site, and the account comes from its center; see WithLocalPart.
+	Fed          bool `cbor:"190,keyasint,omitempty"`
+	FedFactor    bool `cbor:"191,keyasint,omitempty"` // the person has or needs a second factor at the center
+	SitePassword bool `cbor:"192,keyasint,omitempty"` // the password was set at the site, and replaces the fed one there
+	Blocked      bool `cbor:"193,keyasint,omitempty"` // there is a Block, which then need not be looked for at each sign-in
 }
 
 // MaxPreviousHashes bounds the hashes of earlier passwords in a user's row.

@@ -40,7 +40,7 @@ func (s *Jobs) inactiveUsers(before iam.Time) (inactive []iam.ID, err error) {
 	done := false
 	look := func(at store.UserAt) bool {
 		u := at.User()
-		if u.Active && u.LastUse() < before {
+		if u.Active && !u.Fed && u.LastUse() < before {
 			inactive = append(inactive, u.ID)
 		}
 		done = u.LastLogin >= before || len(inactive) == expireSteps

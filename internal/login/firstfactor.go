@@ -5,6 +5,7 @@ import (
 
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/secret"
 )
 
 // Newcomer is somebody whose first proof was right, and who must set up a second factor to log in. With it come recovery codes.
@@ -12,6 +13,8 @@ type Newcomer struct {
 	User   iam.User
 	First  fsm.Proof
 	Origin fsm.Origin
+	// SetupCode is what an administrator of a site has given them; see access.NeedsFactorCode.
+	SetupCode string
 }
 
 // AddFirstApp adds an authenticator app by a code that it shows, which is then good once for this login.
@@ -22,7 +25,11 @@ func (s *Service) AddFirstApp(ctx context.Context, n Newcomer, id iam.ID, code s
 	}
 	proof := fsm.Proof{Method: fsm.ByApp, Factor: id, Step: f.Step}
 	f.Step--
-	added, err := s.addFactor(ctx, n.Origin, &fsm.AddFactor{Factor: f, Proven: &n.First})
+	cmd := &fsm.AddFactor{Factor: f, Proven: &n.First}
+	if n.SetupCode != "" && n.User.Fed {
+		cmd.FactorCode = secret.FactorCodeDigest(n.SetupCode)
+	}
+	added, err := s.addFactor(ctx, n.Origin, cmd)
 	return added, proof, err
 }
 

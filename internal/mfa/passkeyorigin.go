@@ -21,6 +21,7 @@ import (
 //	Keystone's own pages             yes          yes
 //	an Android app of a client       yes          yes
 //	a page at or below the domain    yes          no
+//	a page of one of its sites       no           no
 //	a passkey origin of a client     yes          no
 //
 // An Apple app has no origin of its own: it answers as a page at the domain.
@@ -41,7 +42,7 @@ func (p *Passkeys) relyingParty(ctx context.Context, purpose string, said protoc
 		accepted, err = p.isAndroidApp(ctx, said.Origin, clientData)
 	case purpose != toEnrol:
 	case within(said.Origin, settings.PasskeyDomain()):
-		accepted = true
+		accepted, err = p.isOutsideSites(said.Origin)
 	default:
 		accepted, err = p.isAssociated(ctx, func(a iam.Associations) bool { return slices.Contains(a.PasskeyOrigins, said.Origin) })
 	}
@@ -52,6 +53,14 @@ func (p *Passkeys) relyingParty(ctx context.Context, purpose string, said protoc
 		config.RPOrigins = append(config.RPOrigins, said.Origin)
 	}
 	return webauthn.New(config)
+}
+
+// isOutsideSites is false for the pages of a site, which could else give its center a passkey in the name of a visitor.
+func (p *Passkeys) isOutsideSites(origin string) (bool, error) {
+	_, isSite, err := state.Get(p.State, func(r *store.Reader) (struct{}, bool) {
+		return struct{}{}, r.IsHostOfSite(iam.Site{URL: origin}.Host())
+	})
+	return !isSite, err
 }
 
 // isAndroidApp tells whether an active client names the app that has answered.

@@ -65,15 +65,17 @@ func (n *Node) api(memory *view.View, sealer *secret.Sealer, web *secret.WebSeal
 		KeepKeyFor: tokens.KeepKeyFor, AwaitRevocation: n.cluster.AwaitRevocation, ServiceMetadataURL: site.SignIn.ServiceMetadataURL,
 	}
 	n.shareSeen(memory, tokens)
+	n.connectSites(keys)
 	api := httpapi.Config{
 		Config: engine.Config{
 			State: replica, OAuth: tokens, Login: people, View: memory, Store: n.store, Audit: n.audit,
 			Cluster:        clusterView{Node: n.cluster, memory: memory, current: &n.current, duties: duties},
 			AllowedOrigins: c.AllowedOrigins, AllowedHosts: c.AllowedHosts, TrustedProxies: c.TrustedProxies,
 			Connections: c.Connections, BodyMemory: c.BodyMemory, Now: n.cluster.Now, Logger: c.Logger, Registry: n.registry(),
-			Leased: n.cluster.Leased,
+			Leased: n.cluster.Leased, PendingSites: n.center.Pending,
 		},
 		Resources: tokens.Resources, Hasher: hasher, Site: site, Events: &n.events, Streams: tokens.Resources.Streams, Backup: n.openBackup, CopyLog: n.cluster.CopyLog,
+		Center: n.center, Follower: n.follower,
 		Stated: n.agreement.stated, Local: n.localFacts, ProbeBackups: n.probeBackups, WithoutLease: clusterView{Node: n.cluster, memory: memory}.WithoutLease, MetricsToken: c.MetricsToken, Version: c.Version, Node: c.Name,
 	}
 	if !c.NoLimits {

@@ -89,6 +89,7 @@ func (n *Node) drain(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, requestGrace)
 	defer cancel()
 	n.events.Close() // streams have no end of their own
+	n.center.Close()
 	err := n.server.Shutdown(ctx)
 	if errors.Is(err, context.DeadlineExceeded) {
 		n.config.Logger.Warn("some connections were still busy when the node stopped")

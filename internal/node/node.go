@@ -31,6 +31,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/ratelimit"
 	"github.com/keystone-auth/keystone/internal/ratelimit/quorum"
 	"github.com/keystone-auth/keystone/internal/secret"
+	"github.com/keystone-auth/keystone/internal/site"
 	"github.com/keystone-auth/keystone/internal/token"
 	"github.com/keystone-auth/keystone/internal/view"
 	"github.com/keystone-auth/keystone/store"
@@ -131,6 +132,9 @@ type Node struct {
 	agreement  *agreement
 	server     *engine.Server
 	events     events.Hub
+	center     *site.Center
+	follower   *site.Follower
+	applied    func() uint64 // see fsm.FSM.Applied
 	proposals  *proposals
 	fences     prometheus.Histogram // how long what takes something away waited to be so everywhere
 	windows    *ratelimit.Limiter   // nil: no limits
@@ -175,7 +179,7 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 }
 
 func startOnce(ctx context.Context, c Config) (*Node, error) {
-	n := &Node{config: c, given: c, failed: make(chan error, 4)}
+	n := &Node{config: c, given: c, failed: make(chan error, 4), center: site.NewCenter(), follower: new(site.Follower)}
 	n.config.Fatal = n.fatal
 	if err := n.start(ctx); err != nil {
 		closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
@@ -268,6 +272,7 @@ func (n *Node) wire(ctx context.Context, clusterSecret secret.ClusterSecret) err
 			memory.Reload(n.store)
 			n.agreement.tell()
 			n.events.Reset()
+			n.center.Reload()
 		},
 	})
 	if err != nil {
@@ -277,7 +282,7 @@ func (n *Node) wire(ctx context.Context, clusterSecret secret.ClusterSecret) err
 	if err != nil {
 		return err
 	}
-	n.fences = newFenceHistogram()
+	n.fences, n.applied = newFenceHistogram(), machine.Applied
 	n.cluster, err = cluster.Start(ctx, cluster.Config{
 		Name: c.Name, DataDir: n.folder.path, Bind: c.Bind, Advertise: c.Advertise, Initial: c.Initial, Join: c.Join, NonVoter: c.NonVoter,
 		HTTPAddress: n.announcedHTTP(), Version: c.Version, Secret: clusterSecret, Previous: c.Previous,
@@ -325,6 +330,8 @@ func (n *Node) committed(memory *view.View) func([]store.Change) {
 			c.Committed() // first: a slow disk holds back what memory sees too
 		}
 		memory.Commit(changes)
+		n.center.Commit(changes)
+		n.follower.Commit(changes)
 		for _, change := range changes {
 			switch row := change.Row.(type) {
 			case iam.Epoch:

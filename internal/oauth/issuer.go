@@ -122,7 +122,13 @@ func (s *Service) accessClaims(a authorization, issued iam.Time) (*token.Claims,
 	case a.source != nil:
 		fill = s.fillForExchange
 	}
-	if err := s.State.Read(func(r *store.Reader) error { return fill(s.moment(r), a, c) }); err != nil {
+	if err := s.State.Read(func(r *store.Reader) error {
+		m := s.moment(r)
+		if err := fill(m, a, c); err != nil {
+			return err
+		}
+		return s.keepWithinFeed(m, a, &c.ExpiresAt)
+	}); err != nil {
 		return nil, nil, err
 	}
 	scope := c.Scope
@@ -134,6 +140,23 @@ func (s *Service) accessClaims(a authorization, issued iam.Time) (*token.Claims,
 		return nil, nil, iam.Errorf(iam.InvalidScope, "The token would be too large: ask for fewer scopes.")
 	}
 	return c, scope, nil
+}
+
+// keepWithinFeed ends a token of a fed user or client with the feed, and says why there is none once that is over.
+func (s *Service) keepWithinFeed(m access.Moment, a authorization, expires *int64) error {
+	term := s.View.FeedTerm()
+	if term == nil {
+		return nil
+	}
+	var user iam.User
+	if id, isPerson := a.user(); isPerson && (a.client == nil || !a.client.Fed) {
+		user, _ = m.State.User(id)
+	}
+	if !access.IsFed(user, a.client) {
+		return nil
+	}
+	*expires = min(*expires, term.ValidUntil.Unix())
+	return access.AdmitByFeed(*term, m.Now).SiteRefusal(iam.InvalidGrant)
 }
 
 func (s *Service) fillForService(m access.Moment, a authorization, c *token.Claims) error {

@@ -37,8 +37,14 @@ func (s *Service) signIDToken(ctx context.Context, a authorization, accessToken 
 		return "", err
 	}
 	now, settings := s.Now(), s.View.Settings()
+	expires := now.Unix() + idTokenSeconds
+	if s.View.FeedTerm() != nil {
+		if err := s.State.Read(func(r *store.Reader) error { return s.keepWithinFeed(s.moment(r), a, &expires) }); err != nil {
+			return "", err
+		}
+	}
 	maps.Copy(values, map[string]any{
-		"iss": cmp.Or(settings.Provider(), settings.Issuer), "aud": client.ClientID, "iat": now.Unix(), "exp": now.Unix() + idTokenSeconds,
+		"iss": cmp.Or(settings.Provider(), settings.Issuer), "aud": client.ClientID, "iat": now.Unix(), "exp": expires,
 		"auth_time": session.AuthTime.Unix(), "sid": session.SID().String(), "at_hash": token.HalfHash(algorithm, accessToken),
 	})
 	if a.nonce != "" {

@@ -19,7 +19,8 @@ type memory struct {
 	settings   iam.Settings // the row …
 	inForce    iam.Settings // … and what this node goes by, see iam.Settings.Over
 	epoch      iam.Epoch
-	rows       map[string]iam.Key // every key row, from which keys is made
+	feed       *atomic.Pointer[iam.FeedTerm] // of a site
+	rows       map[string]iam.Key            // every key row, from which keys is made
 	keys       *token.KeySet
 	clients    *xsync.Map[string, *iam.Client]
 	registered *atomic.Int64 // clients that introduced themselves
@@ -68,8 +69,8 @@ func keyOf(jti string) tokenKey {
 
 func newMemory(s *store.Store) *memory {
 	return &memory{
-		rights: newRights(s),
-		rows:   map[string]iam.Key{}, keys: new(token.KeySet),
+		rights: newRights(s), feed: new(atomic.Pointer[iam.FeedTerm]),
+		rows: map[string]iam.Key{}, keys: new(token.KeySet),
 		clients: xsync.NewMap[string, *iam.Client](), registered: new(atomic.Int64),
 		tokens: xsync.NewMap[tokenKey, struct{}](), sessions: xsync.NewMap[iam.ID, struct{}](),
 		users: xsync.NewMap[string, int64](), ended: xsync.NewMap[string, int64](), anyEnded: new(atomic.Bool), byClients: xsync.NewMap[string, cut](),
@@ -108,6 +109,8 @@ func (m *memory) take(row any, deleted bool) (rebuild bool) {
 		}
 	case iam.Role, iam.Scope, iam.Group:
 		m.rights.general.Add(1)
+	case iam.FeedTerm:
+		m.takeFeedTerm(r)
 	case iam.Key:
 		if deleted {
 			delete(m.rows, r.ID)

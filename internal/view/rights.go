@@ -59,7 +59,7 @@ func (m *memory) worth(issued *token.Claims, at iam.Time) (now token.Claims, ok 
 	changes := m.rights.general.Load() // before the state is read: what changes meanwhile has another count
 	err = m.rights.store.View(func(r *store.Reader) error {
 		if issued.Type == token.TypeService {
-			now, ok = worthOfClient(r, issued)
+			now, ok = worthOfClient(r, at, issued)
 		} else {
 			now, ok = m.worthOfPerson(access.Moment{State: r, Now: at, Version: access.Latest}, changes, issued)
 		}
@@ -72,10 +72,13 @@ func (m *memory) worth(issued *token.Claims, at iam.Time) (now token.Claims, ok 
 	return now, ok && err == nil, err
 }
 
-func worthOfClient(r *store.Reader, issued *token.Claims) (token.Claims, bool) {
+func worthOfClient(r *store.Reader, at iam.Time, issued *token.Claims) (token.Claims, bool) {
 	now := *issued
 	client, known := r.ClientByClientID(issued.Subject)
 	if !known || !client.Active || issued.ClientID != "" && issued.ClientID != issued.Subject {
+		return now, false
+	}
+	if now.ExpiresAt = access.NotBeyondFeed(r, iam.User{}, &client, now.ExpiresAt); client.Fed && now.ExpiresAt <= at.Unix() {
 		return now, false
 	}
 	// What only people have means nothing here, whoever signed it.
@@ -97,7 +100,7 @@ func (m *memory) worthOfPerson(moment access.Moment, changes uint64, issued *tok
 	if err != nil || access.Admit(moment, access.Entry{Occasion: access.TokenUse, User: user, Client: client}) != access.Admitted {
 		return now, false
 	}
-	now.ExpiresAt = access.NotBeyondAccount(user, now.ExpiresAt)
+	now.ExpiresAt = access.NotBeyondFeed(r, user, client, access.NotBeyondAccount(user, now.ExpiresAt))
 	session, open := iam.Session{}, false
 	if !issued.SessionID.IsZero() && (issued.MoreScopes || !issued.Proven) {
 		if session, open = r.Session(issued.SessionID); !open || session.UserID != id {

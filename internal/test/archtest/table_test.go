@@ -197,6 +197,11 @@ var table = []rule{
 		why:  "every way to change the configuration asks it, so it knows no protocol",
 	},
 	{
+		name: "internal/site", packages: append(useCases, "api", "internal/outbound", "internal/resource", "internal/vault"),
+		libs: []string{"filippo.io/age", "github.com/klauspost/compress", "github.com/go-json-experiment/json"},
+		why:  "feeds and reports are the same bytes in a file and on a link, encrypted and compressed as backups are; a center refuses in JSON",
+	},
+	{
 		name: "internal/apply", packages: []string{"api", "internal/iam", "internal/access", "internal/resource", "internal/state", "store", "fsm"},
 		libs: []string{"github.com/go-json-experiment/json"},
 		why:  "a whole configuration is many changes by the rules of package resource, whatever file it came from",
@@ -254,7 +259,7 @@ var table = []rule{
 		why:  "a mount knows its use cases and no other mount; what browsers say about passkeys is JSON",
 	},
 	{
-		name: "httpapi/admin", packages: append(mounts, "internal/apply", "internal/doctor", "internal/importfile", "internal/textfile", "httpapi/openapi", "internal/signin", "internal/saml", "internal/streams", "internal/audit", "internal/secret", "internal/settings", "internal/view"),
+		name: "httpapi/admin", packages: append(mounts, "internal/site", "internal/apply", "internal/doctor", "internal/importfile", "internal/textfile", "httpapi/openapi", "internal/signin", "internal/saml", "internal/streams", "internal/audit", "internal/secret", "internal/settings", "internal/view"),
 		libs: []string{"github.com/go-json-experiment/json"},
 		why:  "a mount knows its use cases and no other mount",
 	},
@@ -296,7 +301,7 @@ var table = []rule{
 		name: "httpapi",
 		packages: []string{
 			"internal/iam", "internal/secret", "internal/ratelimit", "fsm", "internal/doctor", "internal/hosted", "internal/events", "internal/streams",
-			"httpapi/engine", "httpapi/openapi", "httpapi/tokenapi", "httpapi/account", "httpapi/admin", "httpapi/pages", "httpapi/live", "httpapi/platform", "httpapi/scimapi", "httpapi/signalapi", "internal/scim", "internal/resource",
+			"httpapi/engine", "httpapi/openapi", "httpapi/tokenapi", "httpapi/account", "httpapi/admin", "httpapi/pages", "httpapi/live", "httpapi/platform", "httpapi/scimapi", "httpapi/signalapi", "internal/scim", "internal/resource", "internal/site",
 		},
 		libs: []string{"github.com/prometheus"},
 		why:  "it lists the mounts",

@@ -1,0 +1,132 @@
+package fsm
+
+import (
+	"crypto/sha256"
+
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// BlockUser keeps somebody out of a site, or lets them in again. Invariant: whoever is blocked has no session, token or link; one
+// administrator remains. It is idempotent. Its value is the number of sessions that ended.
+type BlockUser struct {
+	User   iam.ID `cbor:"1,keyasint"`
+	Reason string `cbor:"2,keyasint,omitempty"`
+	Lift   bool   `cbor:"3,keyasint,omitempty"` // also of somebody whom the feed has removed
+}
+
+// Kind implements Command.
+func (*BlockUser) Kind() Kind { return kindBlockUser }
+
+// Revokes implements Command.
+func (*BlockUser) Revokes() bool { return true }
+
+func (c *BlockUser) event() Event {
+	if c.Lift {
+		return Event{"user.unblocked", c.User.String()}
+	}
+	return Event{"user.blocked", c.User.String()}
+}
+
+// Validate implements Command.
+func (c *BlockUser) Validate() error {
+	if len(c.Reason) > iam.MaxBlockReason {
+		return iam.Invalid("reason", "must be at most %d bytes", iam.MaxBlockReason)
+	}
+	return iam.CheckName("reason", c.Reason, iam.MaxBlockReason)
+}
+
+func (c *BlockUser) apply(tx *store.Tx, m Meta) (any, error) {
+	u, exists := tx.User(c.User)
+	_, blocked := tx.Block(c.User)
+	switch {
+	case !tx.IsSite():
+		return nil, iam.Errorf(iam.Conflict, "This cluster is no site: disable the account, or lock it down.")
+	case !exists && !(c.Lift && blocked):
+		return nil, noUser()
+	case c.Lift:
+		tx.DeleteBlock(c.User)
+		if u.Blocked {
+			u.Blocked, u.UpdatedAt, u.Version = false, m.At, m.Index
+			tx.PutUser(u)
+		}
+		return 0, nil
+	}
+	if err := keepAnAdmin(tx, u, iam.User{}); err != nil {
+		return nil, err
+	}
+	return blockUser(tx, m, u, iam.Block{Reason: c.Reason}), nil
+}
+
+// blockUser writes the block and the user, and returns the number of sessions that ended.
+func blockUser(tx *store.Tx, m Meta, u iam.User, b iam.Block) int {
+	b.User, b.At = u.ID, m.At
+	tx.PutBlock(b)
+	u.Blocked, u.UpdatedAt, u.Version = true, m.At, m.Index
+	tx.PutUser(u)
+	dropTickets(tx, u.ID)
+	revokeIssued(tx, m, iam.RevokedUser, u.ID.String())
+	return endSessionsOf(tx, m.because(iam.CauseUserBlocked), u.ID)
+}
+
+// IssueFactorCode makes a code good with which a fed user sets up a first second factor at a site, and the one before it void. The
+// code opens nothing without the password. Its value is the iam.Time at which it expires.
+type IssueFactorCode struct {
+	User   iam.ID `cbor:"1,keyasint"`
+	Digest []byte `cbor:"2,keyasint"`
+}
+
+// Kind implements Command.
+func (*IssueFactorCode) Kind() Kind { return kindIssueFactorCode }
+
+// Revokes implements Command.
+func (*IssueFactorCode) Revokes() bool { return false }
+
+func (c *IssueFactorCode) event() Event { return Event{"factor.setup_code_created", c.User.String()} }
+
+// Validate implements Command.
+func (c *IssueFactorCode) Validate() error {
+	if len(c.Digest) != sha256.Size {
+		return iam.Errorf(iam.InternalError, "A code needs a digest.")
+	}
+	return nil
+}
+
+func (c *IssueFactorCode) apply(tx *store.Tx, m Meta) (any, error) {
+	u, exists := tx.User(c.User)
+	switch {
+	case !exists:
+		return nil, noUser()
+	case !u.FedFactor:
+		return nil, iam.Errorf(iam.Conflict, "This person needs no code: they can sign in and set up a second factor on their account page.")
+	case !u.Active || u.Blocked:
+		return nil, iam.Errorf(iam.Conflict, "The account is disabled or blocked.")
+	case !access.NeedsFactorCode(&tx.Reader, u):
+		return nil, iam.Errorf(iam.Conflict, "This person has a second factor here, and can add another one with it. If it is lost, reset their second factors first.")
+	case tx.HasTicket(c.Digest):
+		return nil, iam.Errorf(iam.Conflict, "This ticket exists.")
+	}
+	code := iam.EmailToken{Purpose: iam.FactorCode, User: u.ID, Digest: c.Digest, ExpiresAt: m.At.Add(iam.FactorCodeLifetime), Index: m.Index}
+	tx.PutEmailToken(code)
+	return code.ExpiresAt, nil
+}
+
+// checkAtSite refuses a factor that a fed user may not set up here, or not without an administrator's code.
+func (c *AddFactor) checkAtSite(tx *store.Tx, m Meta, u iam.User) error {
+	if u.Blocked {
+		return access.UserBlocked.Refusal(u)
+	}
+	if c.Factor.Kind == iam.FactorPasskey {
+		if err := access.MayAddPasskey(&tx.Reader, u); err != nil {
+			return err
+		}
+	}
+	if !access.NeedsFactorCode(&tx.Reader, u) {
+		return nil
+	}
+	if code, issued := tx.EmailToken(iam.FactorCode, u.ID); !issued || code.ExpiresAt <= m.At || !equal(code.Digest, c.FactorCode) {
+		return iam.Invalid("setup_code", "is wrong or has expired: ask an administrator of this site for one")
+	}
+	return nil
+}

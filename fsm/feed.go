@@ -1,0 +1,322 @@
+package fsm
+
+import (
+	"crypto/ed25519"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// A feed enters a site in three steps: StageFeed stores what differs, BeginFeed accepts it, and AdvanceFeed applies it. Before
+// BeginFeed nothing has changed, and after it the leader needs neither file nor link to finish.
+
+// PutCenter gives a cluster the keys with which it asks to become a site, or changes the link of a site. Invariant: nobody replaces
+// keys that they have not seen.
+type PutCenter struct {
+	Keys *iam.SiteKeys `cbor:"1,keyasint,omitempty"`
+	Was  []byte        `cbor:"2,keyasint,omitempty"` // the ReportKey that Keys replace
+	Link string        `cbor:"3,keyasint,omitempty"` // without Keys and Problem
+	// Problem is the new iam.Center.LinkProblem.
+	Problem *string `cbor:"4,keyasint,omitzero"`
+}
+
+// Kind implements Command.
+func (*PutCenter) Kind() Kind { return kindPutCenter }
+
+// Revokes implements Command.
+func (*PutCenter) Revokes() bool { return false }
+
+func (c *PutCenter) event() Event {
+	switch {
+	case c.Keys != nil:
+		return Event{"site.requested", iam.SiteID(c.Keys.ReportKey).String()}
+	case c.Problem != nil:
+		return Event{}
+	}
+	return Event{"site.link_changed", ""}
+}
+
+// Validate implements Command.
+func (c *PutCenter) Validate() error {
+	if k := c.Keys; k != nil && (len(k.ReportKey) != ed25519.PublicKeySize || k.Recipient == "" || len(k.Sealed) == 0) {
+		return iam.Errorf(iam.InternalError, "A site needs keys for feeds and for reports.")
+	}
+	if c.Problem != nil {
+		return iam.CheckText("problem", *c.Problem, iam.MaxLinkProblem)
+	}
+	return iam.CheckURL("link", c.Link)
+}
+
+func (c *PutCenter) apply(tx *store.Tx, _ Meta) (any, error) {
+	center, _ := tx.Center()
+	switch {
+	case c.Keys == nil && !center.Joined():
+		return nil, NotJoined()
+	case c.Keys == nil && c.Problem == nil:
+		center.Link, center.LinkProblem = c.Link, ""
+	case c.Keys == nil && center.Link == "":
+		return nil, nil
+	case c.Keys == nil:
+		center.LinkProblem = *c.Problem
+	case tx.SiteCount() > 0:
+		return nil, errIsCenter()
+	case !equal(center.Keys.ReportKey, c.Was):
+		return nil, iam.Errorf(iam.PreconditionFailed, "Somebody else made the keys of this site in the meantime: try again.")
+	default:
+		center.Keys = *c.Keys
+	}
+	tx.PutCenter(center)
+	return nil, nil
+}
+
+// NotJoined is the refusal of what only a site can do.
+func NotJoined() *iam.Error {
+	return iam.Errorf(iam.Conflict, "This cluster is no site yet: run keystone site request, have the center add it, and run keystone site join.")
+}
+
+func errIsCenter() error {
+	return iam.Errorf(iam.Conflict, "This cluster has sites, so it cannot be one.")
+}
+
+// Limits of a feed on its way in.
+const (
+	MaxFeedPartChanges = 500
+	MaxFeedParts       = 20_000
+)
+
+// StageFeed stores a part of what a verified feed changes. Part 0 takes the place of any upload that was not accepted. Invariant: the
+// parts are of one upload, without a gap, and were all compared with the rows as they are.
+type StageFeed struct {
+	Upload    iam.ID       `cbor:"1,keyasint"`
+	IfVersion uint64       `cbor:"2,keyasint,omitempty"` // of the iam.Center with which the feed was compared
+	Part      iam.FeedPart `cbor:"3,keyasint"`
+}
+
+// Kind implements Command.
+func (*StageFeed) Kind() Kind { return kindStageFeed }
+
+// Revokes implements Command.
+func (*StageFeed) Revokes() bool { return false }
+
+func (*StageFeed) event() Event { return Event{} }
+
+// Validate implements Command.
+func (c *StageFeed) Validate() error {
+	p := c.Part
+	if c.Upload.IsZero() || p.Number < 0 || p.Number >= MaxFeedParts || len(p.Changes) > MaxFeedPartChanges ||
+		slices.ContainsFunc(p.Changes, func(change iam.FeedChange) bool { return !change.Storable() }) {
+		return iam.Errorf(iam.InternalError, "A part of a feed needs an upload, and at most %d changes that can be stored.", MaxFeedPartChanges)
+	}
+	return nil
+}
+
+func (c *StageFeed) apply(tx *store.Tx, _ Meta) (any, error) {
+	center, err := centerWithUpload(tx, c.IfVersion, c.Upload, c.Part.Number)
+	if err != nil {
+		return nil, err
+	}
+	center.Intake = iam.FeedIntake{Upload: c.Upload, Parts: c.Part.Number + 1}
+	tx.PutCenter(center)
+	tx.PutFeedPart(c.Part)
+	return nil, nil
+}
+
+// centerWithUpload returns the site's row if so many parts of the upload are stored, and nothing has overtaken it.
+func centerWithUpload(tx *store.Tx, version uint64, upload iam.ID, parts int) (iam.Center, error) {
+	center, requested := tx.Center()
+	switch in := center.Intake; {
+	case !requested:
+		return center, NotJoined()
+	case in.Applying || center.Version != version || parts > 0 && (in.Upload != upload || in.Parts != parts):
+		return center, iam.Errorf(iam.PreconditionFailed, "Another feed arrived at the same time. Nothing was changed: try again.")
+	}
+	return center, nil
+}
+
+// BeginFeed accepts a feed whose changes are stored. Invariant: a site never goes back to an earlier feed of the same center, nor takes
+// one that has expired; it has an administrator of its own, and no shared signing key.
+type BeginFeed struct {
+	Upload    iam.ID       `cbor:"1,keyasint"`
+	IfVersion uint64       `cbor:"2,keyasint,omitempty"` // as of StageFeed
+	Parts     int          `cbor:"3,keyasint,omitempty"`
+	Head      iam.FeedHead `cbor:"4,keyasint"`
+	FeedKey   []byte       `cbor:"5,keyasint"` // that has signed it, and is pinned from now on
+	// Join says that an administrator has vouched for FeedKey, which no earlier key of this site's center endorses.
+	Join           bool   `cbor:"6,keyasint,omitempty"`
+	Link           string `cbor:"7,keyasint,omitempty"` // with Join
+	SharesPasskeys bool   `cbor:"8,keyasint,omitempty"` // as the changes assume
+	File           bool   `cbor:"9,keyasint,omitempty"` // somebody has brought it, which goes into the audit log
+}
+
+// Kind implements Command.
+func (*BeginFeed) Kind() Kind { return kindBeginFeed }
+
+// Revokes implements Command. The feed may end sooner than the one before it.
+func (*BeginFeed) Revokes() bool { return true }
+
+func (c *BeginFeed) event() Event {
+	switch {
+	case c.Join:
+		return Event{"site.joined", c.Head.Name}
+	case c.File:
+		return Event{"site.feed_imported", c.Head.Name}
+	}
+	return Event{}
+}
+
+// Validate implements Command.
+func (c *BeginFeed) Validate() error {
+	h := c.Head
+	if len(c.FeedKey) != ed25519.PublicKeySize || h.Mark.AsOf <= 0 || h.ValidUntil <= h.Mark.AsOf || h.ValidUntil.Sub(h.Mark.AsOf) > iam.MaxFeedAge || c.Parts < 0 {
+		return iam.Errorf(iam.InvalidRequest, "The feed has no key, or no time in which it is valid.")
+	}
+	return iam.CheckURL("link", c.Link)
+}
+
+// CheckFeed says why a site takes no feed with that head. The node that receives one asks before it stores anything.
+func CheckFeed(r *store.Reader, now iam.Time, h iam.FeedHead, join bool) error {
+	center, _ := r.Center()
+	settings, _ := r.Settings()
+	switch {
+	case !join && !center.Joined():
+		return NotJoined()
+	case r.HasSites():
+		return errIsCenter()
+	case h.Site != iam.SiteID(center.Keys.ReportKey):
+		return iam.Errorf(iam.InvalidRequest, "The feed is for another site. Nothing was changed.")
+	case (!join || h.Recipient == center.Begun.Recipient) && h.Mark.Compare(center.Begun.Mark) < 0:
+		return iam.Errorf(iam.Conflict, "The feed is from %s, and older than the one of %s that this site has. Nothing was changed.", feedDate(h.Mark.AsOf), feedDate(center.Begun.Mark.AsOf))
+	case h.ValidUntil <= now:
+		return iam.Errorf(iam.Conflict, "The feed expired on %s, and the clock of this site shows %s: get a new one from the center. Nothing was changed.", feedDate(h.ValidUntil), feedDate(now))
+	case settings.Algorithm == "HS256":
+		return errSharedKeyAtSite()
+	case settings.Version == 0:
+		return iam.Unavailable(time.Second, "This cluster is still starting.")
+	}
+	return nil
+}
+
+func feedDate(t iam.Time) string { return t.Std().Format("2006-01-02 15:04:05 UTC") }
+
+func (c *BeginFeed) apply(tx *store.Tx, m Meta) (any, error) {
+	center, err := centerWithUpload(tx, c.IfVersion, c.Upload, c.Parts)
+	if err == nil {
+		err = CheckFeed(&tx.Reader, m.At, c.Head, c.Join)
+	}
+	settings, _ := tx.Settings()
+	switch {
+	case err != nil:
+		return nil, err
+	case c.Join && !hasAdmin(tx, iam.ID{}):
+		return nil, iam.Errorf(iam.Conflict, "A site needs an administrator of its own, who can still sign in when its feed has expired: run keystone admin create first.")
+	case c.SharesPasskeys != settings.SharesPasskeysWith(c.Head.PasskeyDomain, tx.HasPasskeys()):
+		return nil, iam.Errorf(iam.PreconditionFailed, "The passkey domain of this site changed in the meantime. Nothing was changed: try again.")
+	}
+	c.takeSettings(tx, m, settings, !center.Joined())
+	center.Intake = iam.FeedIntake{Upload: c.Upload, Parts: c.Parts, Applying: true}
+	if restore, lost := c.Head.LostAfter(center.Begun.Mark); lost {
+		center.Intake.RestoredAt = restore.At
+	}
+	if c.Join {
+		center.Link, center.LinkProblem = c.Link, ""
+	}
+	center.FeedKey, center.Begun, center.Behind, center.Version = c.FeedKey, c.Head, false, m.Index
+	term, _ := tx.FeedTerm()
+	term.ValidUntil, term.SharesPasskeys = min(term.ValidUntil, c.Head.ValidUntil), c.SharesPasskeys
+	tx.PutFeedTerm(term)
+	tx.PutCenter(center)
+	if c.Parts == 0 { // the usual renewal takes one log entry
+		finishFeed(tx, m, center)
+	}
+	return nil, nil
+}
+
+// takeSettings follows the center. Registration ends when a cluster becomes a site, or strangers could use the center's applications there.
+func (c *BeginFeed) takeSettings(tx *store.Tx, m Meta, old iam.Settings, first bool) {
+	next := old
+	if next.Passwords = c.Head.Passwords; next.CheckAll() != nil {
+		next.Passwords = old.Passwords
+	}
+	if c.SharesPasskeys && next.PasskeyDomain() != c.Head.PasskeyDomain {
+		next.Domain = c.Head.PasskeyDomain
+	}
+	if first {
+		next.Registration = iam.RegistrationOff
+	}
+	if !sameRow(old, next) {
+		next.Version = m.Index
+		tx.PutSettings(next)
+		granted(tx, m, "settings.changed", "", []string{"feed"})
+	}
+}
+
+// AdvanceFeed applies more of the feed that was accepted. The leader repeats it while iam.FeedIntake.Applying. Invariant: nothing
+// refuses a change; only the last step extends the time in which fed users are admitted.
+type AdvanceFeed struct{}
+
+// Kind implements Command.
+func (*AdvanceFeed) Kind() Kind { return kindAdvanceFeed }
+
+// Revokes implements Command.
+func (*AdvanceFeed) Revokes() bool { return true }
+
+// event is zero because apply writes entries for what changes.
+func (*AdvanceFeed) event() Event { return Event{} }
+
+// Validate implements Command.
+func (*AdvanceFeed) Validate() error { return nil }
+
+const (
+	// maxFeedWork is how many rows a step has changed when it takes no further change, as with maxMemberWork.
+	maxFeedWork = 650
+	// maxStrayParts bounds the parts of abandoned uploads that one step removes.
+	maxStrayParts = 10
+)
+
+func (*AdvanceFeed) apply(tx *store.Tx, m Meta) (any, error) {
+	center, _ := tx.Center()
+	in := &center.Intake
+	if !in.Applying {
+		return nil, nil
+	}
+	if in.Part < in.Parts {
+		term, _ := tx.FeedTerm()
+		f := feeding{tx: tx, m: m, restoredAt: in.RestoredAt, sharesPasskeys: term.SharesPasskeys}
+		part, _ := tx.FeedPart(in.Part)
+		for begun := tx.Changed(); in.Done < len(part.Changes) && tx.Changed()-begun < maxFeedWork; in.Done++ {
+			f.applyChange(part.Changes[in.Done])
+			in.Changes++
+		}
+		if in.Done >= len(part.Changes) {
+			tx.DeleteFeedPart(in.Part)
+			in.Part, in.Done = in.Part+1, 0
+		}
+		tx.PutCenter(center)
+	}
+	if in.Part == in.Parts {
+		finishFeed(tx, m, center)
+	}
+	return nil, nil
+}
+
+// finishFeed makes the feed the one in force, once no part of an abandoned upload is left.
+func finishFeed(tx *store.Tx, m Meta, center iam.Center) {
+	strays := tx.FirstFeedParts(maxStrayParts)
+	for _, p := range strays {
+		tx.DeleteFeedPart(p.Number)
+	}
+	if len(strays) == maxStrayParts {
+		return
+	}
+	if n := center.Intake.Changes; n > 0 {
+		granted(tx, m, "site.feed_applied", center.Begun.Name, []string{strconv.Itoa(n), "changes"})
+	}
+	term, _ := tx.FeedTerm()
+	term.AsOf, term.ValidUntil = center.Begun.Mark.AsOf, center.Begun.ValidUntil
+	tx.PutFeedTerm(term)
+	center.Applied, center.Intake, center.Version = center.Begun, iam.FeedIntake{}, m.Index
+	tx.PutCenter(center)
+}

@@ -1,0 +1,148 @@
+package fsm
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// putUser writes a person of the feed, and takes back what they had here and have no longer. memo is what is remembered of the row.
+func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
+	tx, m := f.tx, f.m
+	old, exists := tx.User(memo.ID)
+	if exists && !old.Fed { // the same person, imported into both clusters
+		if administers(tx, old) || removeUser(tx, m, old) != nil {
+			memo.Digest = nil
+			return
+		}
+		old, exists = iam.User{}, false
+	}
+	var was iam.FedRow
+	if exists {
+		was, _ = tx.FedRow(iam.FedKindUser, memo.ID)
+	}
+	if !f.sharesPasskeys {
+		row.Passkeys = nil
+	}
+	memo.Sessions, memo.Factors, memo.PasswordChangedAt = row.Sessions, row.Factors, row.PasswordChangedAt
+	for _, p := range row.Passkeys {
+		memo.Passkeys = append(memo.Passkeys, p.ID)
+	}
+	u := f.userOf(memo.ID, row, old, !exists || was.PasswordChangedAt != row.PasswordChangedAt)
+	f.freeNames(u)
+	if exists {
+		f.withdrawFromUser(old, u, was, *memo)
+	}
+	tx.PutUser(u)
+	f.putPasskeys(u.ID, row.Passkeys, was.Passkeys)
+	if exists {
+		withdrawApplications(tx, m, old, u)
+		grantedToUser(tx, m, old, u)
+	}
+	if !u.Blocked && f.revives(old, u, was, *memo) {
+		blockUser(tx, m, u, iam.Block{Review: true})
+		granted(tx, m, "user.blocked", u.ID.String(), []string{"review"})
+	}
+}
+
+// userOf returns the account that a row describes. A site password stays until the password changes at the center.
+func (f feeding) userOf(id iam.ID, row iam.FedUser, old iam.User, newPassword bool) iam.User {
+	u := iam.User{
+		ID: id, Username: row.Username, Email: row.Email, Profile: row.Profile, Active: row.Active, Verified: row.Verified,
+		Roles: f.localRoles(row.Roles), Groups: iam.SortedIDs(row.Groups), ExpiresAt: row.ExpiresAt, CreatedAt: row.CreatedAt,
+		Holder: iam.HolderVouched, Fed: true, FedFactor: row.NeedsFactor,
+	}.WithLocalPart(old)
+	settleUser(f.tx, f.m, old, &u)
+	if newPassword || !old.SitePassword {
+		u.PasswordHash, u.PreviousHashes, u.SitePassword = cmp.Or(row.PasswordHash, iam.UnusableHash), nil, false
+		u.PasswordChangedAt, u.MustChangePassword = row.PasswordChangedAt, row.TemporaryPassword
+	}
+	if newPassword {
+		u.LockedUntil = 0
+	}
+	if old.ID.IsZero() {
+		_, u.Blocked = f.tx.Block(id)
+	}
+	u.UpdatedAt, u.Version = f.m.At, f.m.Index
+	return u
+}
+
+// freeNames renames the accounts that have the username or the address of a fed one. They are never merged.
+func (f feeding) freeNames(u iam.User) {
+	tx := f.tx
+	move := func(other iam.User, was, is string) {
+		other.UpdatedAt, other.Version = f.m.At, f.m.Index
+		tx.PutUser(other)
+		f.displace(iam.FedKindUser, other.ID, other.Fed, was, is)
+	}
+	if other, taken := tx.UserByUsername(u.Username); taken && other.ID != u.ID {
+		other.Username = freeName(other.Username, func(name string) bool { _, taken := tx.UserByUsername(name); return taken })
+		move(other, "username", "username") // the audit log has no names of people
+	}
+	if other, taken := tx.UserByEmail(u.Email); taken && other.ID != u.ID {
+		other.Email, other.Verified = iam.OtherEmail(other.Email, other.ID), false
+		if _, alsoTaken := tx.UserByEmail(other.Email); alsoTaken {
+			other.Email = ""
+		}
+		withdrawMailbox(tx, f.m, other.ID, iam.ID{})
+		move(other, "email", "email")
+	}
+}
+
+// withdrawFromUser does here what the center has done to a person since the last feed.
+func (f feeding) withdrawFromUser(old, u iam.User, was, is iam.FedRow) {
+	tx, m := f.tx, f.m
+	reset := was.Factors != is.Factors
+	if reset {
+		for _, factor := range tx.FactorsOf(u.ID) {
+			if !slices.Contains(was.Passkeys, factor.ID) {
+				tx.DeleteFactor(u.ID, factor.ID)
+			}
+		}
+		tx.DeleteTicket(iam.FactorCode, u.ID)
+		f.audit("factor.reset", u.ID.String())
+	}
+	if reset || demoted(m, old, u) || was.Sessions != is.Sessions || was.PasswordChangedAt != is.PasswordChangedAt {
+		if endSessionsOf(tx, m, u.ID) > 0 {
+			f.audit("user.revoked", u.ID.String())
+		}
+		revokeIssued(tx, m, iam.RevokedUser, u.ID.String())
+	}
+	if iam.Fold(u.Email) != iam.Fold(old.Email) {
+		withdrawMailbox(tx, m, u.ID, iam.ID{})
+	}
+	for _, id := range iam.Without(was.Passkeys, is.Passkeys) {
+		if passkey, exists := tx.Factor(u.ID, id); exists {
+			withdrawFactor(tx, m, passkey, iam.ID{})
+		}
+	}
+}
+
+// putPasskeys adds those that the feed before did not have.
+func (f feeding) putPasskeys(user iam.ID, passkeys []iam.FedPasskey, known []iam.ID) {
+	tx := f.tx
+	for _, p := range passkeys {
+		if slices.Contains(known, p.ID) || len(tx.FactorsOf(user)) >= iam.MaxFactors {
+			continue
+		}
+		if other, taken := tx.FactorByCredential(p.Credential); taken {
+			withdrawFactor(tx, f.m, other, iam.ID{})
+		}
+		tx.PutFactor(iam.Factor{
+			User: user, ID: p.ID, Kind: iam.FactorPasskey, Name: p.Name, Credential: p.Credential, PublicKey: p.PublicKey,
+			Synced: p.Synced, Transports: p.Transports, CreatedAt: f.m.At, Index: f.m.Index,
+		})
+	}
+}
+
+// revives tells whether the first feed of a restored center gives somebody back what may have been taken from them after its backup.
+func (f feeding) revives(old, u iam.User, was, is iam.FedRow) bool {
+	switch {
+	case f.restoredAt == 0 || !u.Active:
+		return false
+	case old.ID.IsZero():
+		return u.CreatedAt < f.restoredAt
+	}
+	return holdsLess(u, old) || is.PasswordChangedAt < was.PasswordChangedAt || lacks(was.Passkeys, is.Passkeys) || old.FedFactor && !u.FedFactor
+}

@@ -1,0 +1,264 @@
+package fsm
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// feeding applies the changes of a feed. Unlike an import it merges nothing and refuses nothing: whatever is in the way gives way.
+type feeding struct {
+	tx             *store.Tx
+	m              Meta
+	restoredAt     iam.Time // see iam.FeedIntake
+	sharesPasskeys bool
+}
+
+func (f feeding) applyChange(c iam.FeedChange) {
+	if c.Removes() {
+		f.removeRow(c.Kind, c.ID)
+		f.tx.DeleteFedRow(c.Kind, c.ID)
+		return
+	}
+	memo := iam.FedRow{Kind: c.Kind, ID: c.ID, Digest: c.Digest}
+	switch c.Kind {
+	case iam.FedKindScope:
+		f.putScope(c.ID, *c.Scope)
+	case iam.FedKindRole:
+		f.putRole(f.localRole(c.ID), *c.Role)
+	case iam.FedKindGroup:
+		f.putGroup(c.ID, *c.Group)
+	case iam.FedKindClient:
+		f.putClient(*c.Client, &memo)
+	case iam.FedKindUser:
+		f.putUser(*c.User, &memo)
+	}
+	f.tx.PutFedRow(memo)
+}
+
+// removeRow deletes what the feed no longer has. A role, group or scope that the site uses itself becomes local, and gives nothing.
+func (f feeding) removeRow(kind iam.FedKind, id iam.ID) {
+	tx, m := f.tx, f.m
+	switch kind {
+	case iam.FedKindUser:
+		if u, _ := tx.User(id); u.Fed && removeUser(tx, m, u) == nil { // who is never the last administrator
+			f.audit("user.deleted", id.String())
+		}
+	case iam.FedKindClient:
+		if c, _ := tx.Client(id); c.Fed {
+			removeClient(tx, m, c)
+			f.audit("client.deleted", id.String())
+		}
+	case iam.FedKindGroup:
+		if g, _ := tx.Group(id); g.Fed && (len(tx.MembersOf(id, iam.ID{}, 1)) > 0 || removeGroup(tx, m, id) != nil) {
+			f.writeGroup(g, iam.Group{ID: id, Name: g.Name, Description: g.Description, CreatedAt: g.CreatedAt})
+		}
+	case iam.FedKindRole:
+		if r, _ := tx.Role(f.localRole(id)); r.Fed {
+			f.releaseRole(r)
+		}
+	case iam.FedKindScope:
+		if s, _ := tx.Scope(id); s.Fed {
+			if _, inUse := (&DeleteScope{ID: id}).apply(tx, m); inUse != nil {
+				s.Fed, s.Version = false, m.Index
+				tx.PutScope(s)
+			}
+		}
+	}
+}
+
+func (f feeding) audit(kind, target string) {
+	record(f.tx, f.m, subject{Event: Event{kind, target}}, nil)
+}
+
+// displace is called for a row that gives up its name. A fed one is about to get its own new name, and is put again even if that fails.
+func (f feeding) displace(kind iam.FedKind, id iam.ID, fed bool, was, is string) {
+	if memo, known := f.tx.FedRow(kind, id); fed && known {
+		memo.Digest = nil
+		f.tx.PutFedRow(memo)
+		return
+	}
+	granted(f.tx, f.m, "site.local_name_changed", id.String(), []string{"-" + was, "+" + is})
+}
+
+// freeName returns a name like the given one that is not taken. Every kind of row may have 50 characters and a hyphen.
+func freeName(name string, taken func(string) bool) string {
+	for n := 1; ; n++ {
+		end := "-local"
+		if n > 1 {
+			end += strconv.Itoa(n)
+		}
+		if other := cutRunes(name, 50-len(end)) + end; !taken(other) {
+			return other
+		}
+	}
+}
+
+// putScope leaves a scope alone that the site has itself under that name, which is all that tokens carry.
+func (f feeding) putScope(id iam.ID, row iam.FedScope) {
+	old, exists := f.tx.Scope(id)
+	if other, taken := f.tx.ScopeByName(row.Name); taken && other.ID != id || exists && old.Name != row.Name {
+		return
+	}
+	s := iam.Scope{ID: id, Name: row.Name, Description: row.Description, Resource: row.Resource, Action: row.Action, Fed: true}
+	s.CreatedAt, s.UpdatedAt, s.Version = f.since(old.CreatedAt), f.m.At, f.m.Index
+	f.tx.PutScope(s)
+}
+
+// since is when a row was made that may be new.
+func (f feeding) since(created iam.Time) iam.Time {
+	if created == 0 {
+		return f.m.At
+	}
+	return created
+}
+
+func (f feeding) scopeIDs(names []string, travels func(string) bool) (ids []iam.ID) {
+	for _, name := range names {
+		if s, exists := f.tx.ScopeByName(name); exists && travels(name) {
+			ids = append(ids, s.ID)
+		}
+	}
+	return iam.SortedIDs(ids)
+}
+
+var sharedRoleIDs = []iam.ID{iam.SharedRoleID(iam.SharedRoles[0]), iam.SharedRoleID(iam.SharedRoles[1])}
+
+// localRole is the id that a role of the feed has here.
+func (f feeding) localRole(id iam.ID) iam.ID {
+	if i := slices.Index(sharedRoleIDs, id); i >= 0 {
+		if r, exists := f.tx.RoleByName(iam.SharedRoles[i]); exists {
+			return r.ID
+		}
+	}
+	return id
+}
+
+func (f feeding) localRoles(ids []iam.ID) []iam.ID {
+	local := make([]iam.ID, len(ids))
+	for i, id := range ids {
+		local[i] = f.localRole(id)
+	}
+	return iam.SortedIDs(local)
+}
+
+func (f feeding) putRole(id iam.ID, row iam.FedRole) {
+	tx := f.tx
+	old, _ := tx.Role(id)
+	if old.Name == iam.RoleAdmin {
+		return
+	}
+	isTaken := func(name string) bool { _, taken := tx.RoleAlike(name); return taken }
+	if slices.Contains(iam.SharedRoles, old.Name) {
+		row.Name = old.Name
+	} else if other, taken := tx.RoleByName(row.Name); taken && slices.Contains(iam.SharedRoles, other.Name) {
+		row.Name = freeName(row.Name, isTaken)
+	} else if taken && other.ID != id {
+		moved := other
+		moved.Name = freeName(other.Name, isTaken)
+		f.writeRole(other, moved)
+		f.displace(iam.FedKindRole, other.ID, other.Fed, other.Name, moved.Name)
+	}
+	f.writeRole(old, iam.Role{
+		ID: id, Name: row.Name, Description: row.Description, SecondFactor: row.SecondFactor, Fed: true, CreatedAt: f.since(old.CreatedAt),
+		Scopes: f.scopeIDs(row.Scopes, func(scope string) bool { return !iam.RulesKeystone(scope) }),
+	})
+}
+
+// writeRole keeps the default role of the site the same role under any name.
+func (f feeding) writeRole(old, r iam.Role) {
+	r.UpdatedAt, r.Version = f.m.At, f.m.Index
+	f.tx.PutRole(r)
+	grantedToRole(f.tx, f.m, old, r)
+	if settings, _ := f.tx.Settings(); settings.DefaultRole == old.Name && old.Name != r.Name {
+		settings.DefaultRole, settings.Version = r.Name, f.m.Index
+		f.tx.PutSettings(settings)
+	}
+}
+
+func (f feeding) releaseRole(old iam.Role) {
+	if _, inUse := (&DeleteRole{ID: old.ID}).apply(f.tx, f.m); inUse == nil {
+		return
+	}
+	r := old
+	r.Fed, r.Scopes = false, nil
+	if old.Name == iam.RoleUser { // as every cluster begins
+		r.Scopes = f.scopeIDs([]string{iam.ScopeReadProfile, iam.ScopeWriteProfile}, iam.OpensKeystone)
+	}
+	f.writeRole(old, r)
+}
+
+func (f feeding) putGroup(id iam.ID, row iam.FedGroup) {
+	tx := f.tx
+	if other, taken := tx.GroupByName(row.Name); taken && other.ID != id {
+		moved := other
+		moved.Name = freeName(other.Name, func(name string) bool { _, taken := tx.GroupByName(name); return taken })
+		f.writeGroup(other, moved)
+		f.displace(iam.FedKindGroup, other.ID, other.Fed, other.Name, moved.Name)
+	}
+	old, _ := tx.Group(id)
+	f.writeGroup(old, iam.Group{
+		ID: id, Name: row.Name, Description: row.Description, Roles: f.localRoles(row.Roles), Parents: iam.SortedIDs(row.Parents),
+		Fed: true, CreatedAt: f.since(old.CreatedAt),
+	})
+}
+
+// writeGroup is replaceGroup without its checks, which the center has made.
+func (f feeding) writeGroup(old, g iam.Group) {
+	tx, m := f.tx, f.m
+	g.UpdatedAt, g.Version = m.At, m.Index
+	loses := lacks(g.Roles, old.Roles) || lacks(g.Parents, old.Parents)
+	if !loses || takeFromMembers(tx, m, g.ID, func() { tx.PutGroup(g) }) != nil {
+		tx.PutGroup(g)
+	}
+	old.ID = g.ID
+	keepChangedAccess(tx, m, accessOfGroup(old), accessOfGroup(g))
+}
+
+func (f feeding) putClient(row iam.FedClient, memo *iam.FedRow) {
+	tx, m := f.tx, f.m
+	f.freeClientID(row.Client.ClientID, memo.ID)
+	old, exists := tx.Client(memo.ID)
+	if exists && (!old.Fed || old.ClientID != row.Client.ClientID || old.Type != row.Client.Type) {
+		removeClient(tx, m, old)
+		old, exists = iam.Client{}, false
+	}
+	was, _ := tx.FedRow(iam.FedKindClient, memo.ID)
+	memo.Tokens, memo.Sessions = row.Tokens, row.Sessions
+	c := row.Client.WithLocalPart(old)
+	c.ID, c.Fed, c.Registrant, c.UpdatedAt, c.Version = memo.ID, true, "", m.At, m.Index
+	c.Scopes, c.AccessRules = f.scopeIDs(row.Scopes, iam.TravelsWithClient), c.WithReferences(f.localRole)
+	if revived := f.restoredAt != 0 && c.Active && !old.Active; !exists || revived {
+		c.SecretDigest, c.PreviousDigest, c.PreviousUntil = iam.NoSecret, nil, 0
+	}
+	if !exists {
+		c.Generation, c.SessionsFrom = m.Index, m.Index
+		tx.PutClient(c)
+		f.audit("client.created", c.ClientID)
+		return
+	}
+	replaceClient(tx, m, old, &c)
+	grantedToClient(tx, m, old, c)
+	if was.Sessions != row.Sessions && c.SessionsFrom != m.Index {
+		_, _ = (&RevokeIssued{Client: c.ClientID}).apply(tx, m) // which refuses nothing
+		f.audit("client.revoked", c.ClientID)
+	} else if was.Tokens != row.Tokens {
+		revokeAccessTokens(tx, m, c)
+	}
+}
+
+// freeClientID moves another client out of the way. Its tokens end, because they carry the name.
+func (f feeding) freeClientID(name string, owner iam.ID) {
+	tx := f.tx
+	other, taken := tx.ClientByClientID(name)
+	if !taken || other.ID == owner {
+		return
+	}
+	removeClient(tx, f.m, other)
+	other.ClientID = freeName(name, func(name string) bool { _, taken := tx.ClientAlike(name); return taken })
+	other.Generation, other.SessionsFrom, other.UpdatedAt, other.Version = f.m.Index, f.m.Index, f.m.At, f.m.Index
+	tx.PutClient(other)
+	f.displace(iam.FedKindClient, other.ID, other.Fed, name, other.ClientID)
+}

@@ -1,0 +1,179 @@
+package fsm
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"slices"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// PutSite adds a site to a center, or replaces the one with its id. Invariant: a name names one site that is not retired; keys never
+// change; a retired site stays so; a site has no sites. Its value is the iam.Site.
+type PutSite struct {
+	Site      iam.Site `cbor:"1,keyasint"`
+	IfVersion uint64   `cbor:"2,keyasint,omitempty"` // as of UpdateUser; 0 for a new one
+	Resume    bool     `cbor:"3,keyasint,omitempty"` // its feeds go on after a restore
+}
+
+// Kind implements Command.
+func (*PutSite) Kind() Kind { return kindPutSite }
+
+// Revokes implements Command. No node may take a passkey from the site's address afterwards, nor send it an earlier selection.
+func (*PutSite) Revokes() bool { return true }
+
+func (c *PutSite) event() Event {
+	switch {
+	case c.IfVersion == 0:
+		return Event{"site.added", c.Site.ID.String()}
+	case c.Resume:
+		return Event{"site.resumed", c.Site.ID.String()}
+	}
+	return Event{"site.updated", c.Site.ID.String()}
+}
+
+// Validate implements Command.
+func (c *PutSite) Validate() error { return c.Site.Check() }
+
+func (c *PutSite) apply(tx *store.Tx, m Meta) (any, error) {
+	s := c.Site
+	old, exists := tx.Site(s.ID)
+	if err := cmp.Or(
+		CheckSitePlace(&tx.Reader, s, c.IfVersion == 0), checkRoomForSite(tx, exists), unchanged(c.IfVersion, old.Version),
+		checkRoles(tx, s.Roles), checkGroups(tx, "groups", s.Groups),
+	); err != nil {
+		return nil, err
+	}
+	s.Roles, s.Groups, s.Clients = iam.SortedIDs(s.Roles), iam.SortedIDs(s.Groups), iam.SortedIDs(s.Clients)
+	s.CreatedAt, s.UpdatedAt, s.Version, s.RetiredAt, s.Resumed = cmp.Or(old.CreatedAt, m.At), m.At, m.Index, 0, old.Resumed
+	if exists {
+		s.Recipient = old.Recipient
+	}
+	if epoch, _ := tx.Epoch(); !exists || c.Resume {
+		s.Resumed = epoch.Number
+	}
+	tx.PutSite(s)
+	grantedToSite(tx, m, old, s)
+	return s, nil
+}
+
+// CheckSitePlace says why a site cannot be added, or changed. A preview asks too.
+func CheckSitePlace(r *store.Reader, s iam.Site, isNew bool) error {
+	old, exists := r.Site(s.ID)
+	_, isSite := r.FeedTerm()
+	switch other, taken := r.SiteByName(s.Name); {
+	case isSite:
+		return iam.Errorf(iam.Conflict, "This cluster is a site itself: add the new one at its center.")
+	case old.Retired():
+		return iam.Errorf(iam.Conflict, "The site with these keys is retired, and others may know them: set it up again with an empty data folder.")
+	case exists && isNew:
+		return iam.Errorf(iam.Conflict, "This request was accepted before, as the site %s. For another feed, run: keystone site feed %[1]s", old.Name)
+	case taken && !other.Retired() && other.ID != s.ID:
+		return iam.Errorf(iam.Conflict, "A site with this name exists: retire it first, or choose another name.")
+	}
+	return nil
+}
+
+func checkRoomForSite(tx *store.Tx, exists bool) error {
+	switch _, hasKeys := tx.FeedSource(); {
+	case !hasKeys:
+		return iam.Errorf(iam.Conflict, "This cluster has no key to sign feeds with.")
+	case !exists && tx.SiteCount() >= iam.MaxSites:
+		return iam.Errorf(iam.Conflict, "There are %d sites, which is the limit.", iam.MaxSites)
+	}
+	return nil
+}
+
+// grantedToSite records how what travels to a site has changed.
+func grantedToSite(tx *store.Tx, m Meta, was, is iam.Site) {
+	clientID := func(id iam.ID) string { c, _ := tx.Client(id); return c.ClientID }
+	granted(tx, m, "site.selection_changed", is.ID.String(), slices.Concat(
+		difference(was.Roles, is.Roles, roleName(tx)),
+		difference(was.Groups, is.Groups, func(id iam.ID) string { return iam.GroupMark + groupName(tx)(id) }),
+		difference(was.Clients, is.Clients, func(id iam.ID) string { return "client/" + clientID(id) }),
+		marked("all_roles", was.AllRoles, is.AllRoles),
+		marked("passwords", !was.ID.IsZero() && !was.NoPasswords, !is.NoPasswords),
+	))
+}
+
+// RetireSite ends the feeds of a site for good. It is idempotent. Its value is the iam.Site.
+type RetireSite struct {
+	ID iam.ID `cbor:"1,keyasint"`
+}
+
+// Kind implements Command.
+func (*RetireSite) Kind() Kind { return kindRetireSite }
+
+// Revokes implements Command.
+func (*RetireSite) Revokes() bool { return true }
+
+func (c *RetireSite) event() Event { return Event{"site.retired", c.ID.String()} }
+
+// Validate implements Command.
+func (*RetireSite) Validate() error { return nil }
+
+func (c *RetireSite) apply(tx *store.Tx, m Meta) (any, error) {
+	s, exists := tx.Site(c.ID)
+	if !exists {
+		return nil, NoSite()
+	}
+	if !s.Retired() {
+		s.RetiredAt, s.UpdatedAt, s.Version = m.At, m.At, m.Index
+		tx.PutSite(s)
+	}
+	return s, nil
+}
+
+// NoSite is the refusal of a name or id that no site has.
+func NoSite() *iam.Error { return iam.Errorf(iam.NotFound, "There is no such site.") }
+
+// PutFeedSource gives a center its keys, or new ones. Invariant: nobody replaces keys that they have not seen.
+type PutFeedSource struct {
+	Source iam.FeedSource `cbor:"1,keyasint"` // its Version is that of the row which it replaces
+}
+
+// Kind implements Command.
+func (*PutFeedSource) Kind() Kind { return kindPutFeedSource }
+
+// Revokes implements Command.
+func (*PutFeedSource) Revokes() bool { return false }
+
+func (*PutFeedSource) event() Event { return Event{"site.feed_key_added", ""} }
+
+// Validate implements Command.
+func (c *PutFeedSource) Validate() error {
+	s := c.Source
+	if len(s.Keys) > iam.MaxFeedKeys {
+		return iam.Errorf(iam.Conflict, "The feed key was replaced %d times, which is the limit.", iam.MaxFeedKeys-1)
+	}
+	if len(s.Keys) == 0 || s.Recipient == "" || len(s.Sealed) == 0 ||
+		slices.ContainsFunc(s.Keys, func(k iam.FeedKey) bool { return len(k.Public) != ed25519.PublicKeySize }) {
+		return iam.Errorf(iam.InternalError, "A center needs keys for feeds and for reports.")
+	}
+	return nil
+}
+
+func (c *PutFeedSource) apply(tx *store.Tx, m Meta) (any, error) {
+	old, _ := tx.FeedSource()
+	if old.Version != c.Source.Version {
+		return nil, iam.Errorf(iam.PreconditionFailed, "Somebody else changed the feed key in the meantime: try again.")
+	}
+	s := c.Source
+	s.Restores, s.Version = old.Restores, m.Index
+	tx.PutFeedSource(s)
+	return nil, nil
+}
+
+// noteRestore pauses the feeds of a center that was restored, and has a site remember that it may have known more.
+func noteRestore(tx *store.Tx, m Meta, e iam.Epoch) {
+	if source, isCenter := tx.FeedSource(); isCenter {
+		source.Restores = append(source.Restores, iam.Restore{Epoch: e.Number, Index: e.Index, At: e.At})
+		source.Restores = source.Restores[max(0, len(source.Restores)-iam.MaxRestores):]
+		tx.PutFeedSource(source)
+	}
+	if center, _ := tx.Center(); center.Joined() {
+		center.RestoredEpoch, center.RestoredAudit, center.Behind, center.Version = e.Number, tx.Meta.AuditSequence, true, m.Index
+		tx.PutCenter(center)
+	}
+}

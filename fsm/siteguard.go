@@ -1,0 +1,151 @@
+package fsm
+
+import (
+	"bytes"
+	"time"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// Two rules hold for every command, whichever entrance it came by: at a site it changes nothing that the feed has brought, and at a
+// center what it takes away is noted for the sites. Both look at the rows that it wrote, so a new command cannot forget them.
+
+// applyWithSites applies a command under these rules. A cluster that is neither site nor center pays nothing for them.
+func applyWithSites(tx *store.Tx, m Meta, cmd Command) (value any, err error) {
+	isSite := tx.IsSite()
+	if !isSite && tx.SiteCount() == 0 || skipsSiteRules(cmd) {
+		return cmd.apply(tx, m)
+	}
+	refusal := tx.Inspect(func() { value, err = cmd.apply(tx, m) }, func(before *store.Reader, changes []store.Change) error {
+		for _, c := range changes {
+			if !isSite {
+				noteWithdrawal(tx, m, before, c)
+			} else if refusal := checkNotFed(before, c); refusal != nil {
+				return refusal
+			}
+		}
+		return nil
+	})
+	if refusal != nil {
+		return nil, refusal
+	}
+	return value, err
+}
+
+// skipsSiteRules names the commands that apply the feed, and the frequent ones that change no more than sign-ins do.
+func skipsSiteRules(cmd Command) bool {
+	switch cmd.(type) {
+	case *StageFeed, *BeginFeed, *AdvanceFeed, *RecordFeed, *RecordSiteReport,
+		*StartSession, *RotateSession, *StartBrowser, *ProveBrowser, *RedeemCode, *UseProxySession, *RevokeToken, *RecordAudit, *Expire:
+		return true
+	}
+	return false
+}
+
+// checkNotFed refuses a change of what only the center decides.
+func checkNotFed(before *store.Reader, c store.Change) error {
+	switch row := c.Row.(type) {
+	case iam.User:
+		if old, _ := before.User(row.ID); old.Fed && (c.Deleted || !sameRow(old, row.WithLocalPart(old))) {
+			return iam.Errorf(iam.Conflict, "This account comes from the center: change it there. To keep the person out of this site, block them.")
+		}
+	case iam.Client:
+		if old, _ := before.Client(row.ID); old.Fed && (c.Deleted || !sameRow(old, row.WithLocalPart(old))) {
+			return iam.Errorf(iam.Conflict, "This application comes from the center: change it there. This site can only replace its secret and revoke its tokens.")
+		}
+	case iam.Role:
+		old, _ := before.Role(row.ID)
+		return refuseIfFed(old.Fed, "role")
+	case iam.Group:
+		old, _ := before.Group(row.ID)
+		return refuseIfFed(old.Fed, "group")
+	case iam.Scope:
+		old, _ := before.Scope(row.ID)
+		return refuseIfFed(old.Fed, "scope")
+	case iam.Link:
+		owner, _ := before.User(row.User)
+		return refuseIfFed(owner.Fed && !c.Deleted, "account")
+	case iam.EmailToken:
+		owner, _ := before.User(row.User)
+		return refuseIfFed(owner.Fed && !c.Deleted && (row.Purpose == iam.ChangeEmail || row.Purpose == iam.VerifyEmail), "email address")
+	case iam.Settings:
+		if row.Algorithm == "HS256" {
+			return errSharedKeyAtSite()
+		}
+		if old, _ := before.Settings(); old.Passwords != row.Passwords {
+			return iam.Errorf(iam.Conflict, "The password rules come from the center: change them there.")
+		}
+	}
+	return nil
+}
+
+func refuseIfFed(fed bool, what string) error {
+	if !fed {
+		return nil
+	}
+	return iam.Errorf(iam.Conflict, "This %s comes from the center: change it there.", what)
+}
+
+func errSharedKeyAtSite() error {
+	return iam.Errorf(iam.Conflict, "A site cannot sign with HS256, because whoever took it would have the shared key: set JWT_ALGORITHM to ES256.")
+}
+
+func sameRow[R any](a, b R) bool { return bytes.Equal(store.Encode(&a), store.Encode(&b)) }
+
+// deletedWithdrawalLifetime outlasts every feed that may still have the subject.
+const deletedWithdrawalLifetime = iam.MaxFeedAge + 30*24*time.Hour
+
+// noteWithdrawal writes an iam.Withdrawal if a change takes anything that sites may have.
+func noteWithdrawal(tx *store.Tx, m Meta, before *store.Reader, c store.Change) {
+	if r, ok := c.Row.(iam.Revocation); ok && r.Kind == iam.RevokedUser && !c.Deleted {
+		if user, err := iam.ParseID(r.Subject); err == nil {
+			withdrawFromSites(tx, m, user, func(w *iam.Withdrawal) { w.Sessions = m.Index })
+		}
+		return
+	}
+	subject, taken := takenBy(before, c)
+	if !taken {
+		return
+	}
+	withdrawFromSites(tx, m, subject, func(w *iam.Withdrawal) {
+		if _, isFactor := c.Row.(iam.Factor); c.Deleted && !isFactor {
+			w.ExpiresAt = m.At.Add(deletedWithdrawalLifetime)
+		}
+	})
+}
+
+// takenBy returns the subject of a change, and whether that has lost something by it.
+func takenBy(before *store.Reader, c store.Change) (subject iam.ID, taken bool) {
+	switch row := c.Row.(type) {
+	case iam.User:
+		old, _ := before.User(row.ID)
+		return row.ID, c.Deleted || !old.ID.IsZero() && holdsLess(old, row)
+	case iam.Factor:
+		return row.User, c.Deleted && row.Kind == iam.FactorPasskey
+	case iam.Client:
+		old, existed := before.Client(row.ID)
+		return row.ID, c.Deleted || existed && old.Generation != row.Generation
+	case iam.Role:
+		old, _ := before.Role(row.ID)
+		return row.ID, c.Deleted || lacks(row.Scopes, old.Scopes)
+	case iam.Group:
+		old, _ := before.Group(row.ID)
+		return row.ID, c.Deleted || lacks(row.Roles, old.Roles) || lacks(row.Parents, old.Parents)
+	}
+	return iam.ID{}, false
+}
+
+func withdrawFromSites(tx *store.Tx, m Meta, subject iam.ID, change func(*iam.Withdrawal)) {
+	w := tx.Withdrawal(subject)
+	w.Index = m.Index
+	change(&w)
+	tx.PutWithdrawal(w)
+}
+
+// noteFactorReset has sites remove the factors that the user has set up there.
+func noteFactorReset(tx *store.Tx, m Meta, user iam.ID) {
+	if tx.SiteCount() > 0 {
+		withdrawFromSites(tx, m, user, func(w *iam.Withdrawal) { w.Factors = m.Index })
+	}
+}

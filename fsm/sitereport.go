@@ -1,0 +1,193 @@
+package fsm
+
+import (
+	"slices"
+	"time"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// MaxSentIDs bounds the ids of one RecordFeed.
+const MaxSentIDs = 10_000
+
+// RecordFeed notes what a site is about to be sent. Nothing leaves the center before it has succeeded. Invariant: the center knows
+// whose hashes each site may have, and when its last feed expires; a site that is retired or paused gets nothing more.
+type RecordFeed struct {
+	Site      iam.ID        `cbor:"1,keyasint"`
+	IfVersion uint64        `cbor:"2,keyasint"` // of the site, by whose selection the feed was made
+	Rows      iam.PackedIDs `cbor:"3,keyasint,omitempty"`
+	Hashes    iam.PackedIDs `cbor:"4,keyasint,omitempty"`
+
+	// What follows is in the last command for a feed.
+	Mark       iam.FeedMark `cbor:"5,keyasint,omitzero"`
+	ValidUntil iam.Time     `cbor:"6,keyasint,omitempty"`
+	People     int          `cbor:"7,keyasint,omitempty"`
+	File       bool         `cbor:"8,keyasint,omitempty"` // somebody takes it away, which goes into the audit log
+}
+
+// Kind implements Command.
+func (*RecordFeed) Kind() Kind { return kindRecordFeed }
+
+// Revokes implements Command.
+func (*RecordFeed) Revokes() bool { return false }
+
+func (c *RecordFeed) event() Event {
+	if c.File {
+		return Event{"site.feed_created", c.Site.String()}
+	}
+	return Event{}
+}
+
+// Validate implements Command.
+func (c *RecordFeed) Validate() error {
+	if c.Rows.Len()+c.Hashes.Len() > MaxSentIDs {
+		return iam.Errorf(iam.InternalError, "One change can record at most %d rows of a feed.", MaxSentIDs)
+	}
+	return nil
+}
+
+func (c *RecordFeed) apply(tx *store.Tx, _ Meta) (any, error) {
+	s, exists := tx.Site(c.Site)
+	if !exists {
+		return nil, NoSite()
+	}
+	if err := CheckFed(&tx.Reader, s); err != nil {
+		return nil, err
+	}
+	if s.Version != c.IfVersion {
+		return nil, iam.Unavailable(time.Second, "The site was changed while its feed was made: try again.")
+	}
+	var rows, hashes [256][]iam.ID
+	for _, id := range c.Rows.List() {
+		rows[id.Ending()] = append(rows[id.Ending()], id)
+	}
+	for _, id := range c.Hashes.List() {
+		hashes[id.Ending()] = append(hashes[id.Ending()], id)
+	}
+	for ending := range rows {
+		if len(rows[ending])+len(hashes[ending]) > 0 {
+			sent := tx.SentRows(s.ID, uint8(ending))
+			sent.Rows, sent.Hashes = sent.Rows.With(rows[ending]), sent.Hashes.With(hashes[ending])
+			tx.PutSentRows(sent)
+		}
+	}
+	if c.ValidUntil != 0 {
+		status := tx.SiteStatus(s.ID)
+		if status.Deadline = max(status.Deadline, c.ValidUntil); c.Mark.Compare(status.Issued) > 0 {
+			status.Issued, status.People = c.Mark, c.People
+		}
+		if status.First == (iam.FeedMark{}) || c.Mark.Compare(status.First) < 0 {
+			status.First = c.Mark
+		}
+		tx.PutSiteStatus(status)
+	}
+	return nil, nil
+}
+
+// CheckFed says why a site gets no feed.
+func CheckFed(r *store.Reader, s iam.Site) error {
+	switch source, _ := r.FeedSource(); {
+	case s.Retired():
+		return retiredSite()
+	case source.Pauses(s):
+		return iam.Errorf(iam.Conflict, "The feeds of this site are paused, because the center was restored. At the center, repeat what was revoked since the backup, then run: keystone site resume %s", s.Name)
+	}
+	return nil
+}
+
+func retiredSite() error { return iam.Errorf(iam.Conflict, "The site is retired.") }
+
+// MaxReportedEntries bounds the audit entries of one RecordSiteReport.
+const MaxReportedEntries = 500
+
+// RecordSiteReport takes what a site says about itself, or some of its audit entries. Invariant: no account changes; an older report
+// replaces no newer one; each entry is kept once, and one that does not follow the one before it is marked. Its value is the iam.SiteLog.
+type RecordSiteReport struct {
+	Site    iam.ID           `cbor:"1,keyasint"`
+	Report  *iam.SiteReport  `cbor:"2,keyasint,omitempty"`
+	Entries []iam.AuditEntry `cbor:"3,keyasint,omitempty"`
+	File    bool             `cbor:"4,keyasint,omitempty"` // somebody has brought it, which goes into the audit log
+}
+
+// Kind implements Command.
+func (*RecordSiteReport) Kind() Kind { return kindRecordSiteReport }
+
+// Revokes implements Command.
+func (*RecordSiteReport) Revokes() bool { return false }
+
+func (c *RecordSiteReport) event() Event {
+	if c.File {
+		return Event{"site.report_imported", c.Site.String()}
+	}
+	return Event{}
+}
+
+// Validate implements Command.
+func (c *RecordSiteReport) Validate() error {
+	if len(c.Entries) > MaxReportedEntries {
+		return iam.Errorf(iam.InternalError, "One change can record at most %d audit entries of a site.", MaxReportedEntries)
+	}
+	long := func(b iam.Block) bool { return len(b.Reason) > iam.MaxBlockReason }
+	if r := c.Report; r != nil && (len(r.Version) > 100 || len(r.Blocks) > iam.MaxReportedBlocks || slices.ContainsFunc(r.Blocks, long)) {
+		return iam.Errorf(iam.InvalidRequest, "The report is larger than any site makes one.")
+	}
+	return nil
+}
+
+func (c *RecordSiteReport) apply(tx *store.Tx, m Meta) (any, error) {
+	s, exists := tx.Site(c.Site)
+	status := tx.SiteStatus(c.Site)
+	switch {
+	case !exists:
+		return nil, NoSite()
+	case s.Retired():
+		return nil, retiredSite()
+	case c.Report != nil && c.Report.Mark.Compare(status.Report.Mark) < 0:
+		return nil, iam.Errorf(iam.Conflict, "The report is older than the last one of this site. Nothing was changed.")
+	}
+	if r := c.Report; r != nil {
+		rewindSiteLog(&status.Log, status.Report, *r)
+		status.Report, status.LastContact = *r, m.At
+	}
+	var expires iam.Time
+	if settings, _ := tx.Settings(); settings.AuditKeepDays > 0 {
+		expires = m.At.Add(time.Duration(settings.AuditKeepDays) * 24 * time.Hour)
+	}
+	for _, e := range c.Entries {
+		if broken, isNew := followSiteLog(&status.Log, e); isNew {
+			tx.PutSiteEntry(iam.SiteEntry{Site: s.ID, Number: status.Log.Count, Entry: e, Break: broken, ExpiresAt: expires})
+		}
+	}
+	tx.PutSiteStatus(status)
+	return status.Log, nil
+}
+
+// rewindSiteLog goes back to where a site's history parts from what it has reported, because it was restored or its log is shorter.
+func rewindSiteLog(log *iam.SiteLog, was, is iam.SiteReport) {
+	kept := is.AuditHead
+	if is.RestoredEpoch > was.RestoredEpoch {
+		kept = min(kept, is.RestoredAudit)
+	}
+	if kept < log.Last.Sequence {
+		log.Last, log.Forking = iam.AuditPosition{Sequence: kept}, true
+	}
+}
+
+// followSiteLog takes the next entry unless it came before, and tells how it breaks the chain.
+func followSiteLog(log *iam.SiteLog, e iam.AuditEntry) (broken string, isNew bool) {
+	last := log.Last
+	switch {
+	case e.Sequence < last.Sequence, e.Sequence == last.Sequence && (e.Hash == last.Hash || log.Forking):
+		return "", false
+	case log.Forking, e.Sequence == last.Sequence, e.Sequence == last.Sequence+1 && e.Previous != last.Hash:
+		broken = iam.BreakFork
+		log.Forks++
+	case e.Sequence > last.Sequence+1:
+		broken = iam.BreakGap
+		log.Gaps++
+	}
+	log.Count++
+	log.Last, log.Forking = iam.AuditPosition{Sequence: e.Sequence, Hash: e.Hash}, false
+	return broken, true
+}

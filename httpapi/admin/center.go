@@ -1,0 +1,135 @@
+package admin
+
+import (
+	"context"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/httpapi/engine"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/login"
+	"github.com/keystone-auth/keystone/internal/site"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// centerRoutes are those of a site.
+func (a *API) centerRoutes() []engine.Route {
+	const tag, person = "Center", "The user's id."
+	conflict := []iam.Code{iam.Conflict}
+	return []engine.Route{
+		{
+			Method: "GET", Path: "/center", Handle: engine.Handle(a.siteStatus), Permission: iam.ScopeReadCluster,
+			Doc: engine.Doc{Tag: tag, Summary: "Get the status of this site", ID: "siteStatus", Success: "The status, whose state is `none` if this cluster is no site."},
+		},
+		{
+			Method: "PUT", Path: "/center/link", Handle: engine.Handle(a.setSiteLink), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
+			Doc: engine.Doc{Tag: tag, Summary: "Set the link to the center", ID: "setSiteLink", Success: "The status.", Fails: conflict},
+		},
+		{
+			Method: "POST", Path: "/center/request", Handle: engine.Handle(a.requestEnrollment), Permission: iam.ScopeAdminCluster,
+			Doc: engine.Doc{Tag: tag, Summary: "Ask to become a site", ID: "requestEnrollment", Success: "The request, which is the same each time.", Fails: conflict},
+		},
+		{
+			Method: "POST", Path: "/center/feed", Handle: engine.Handle(a.importFeed), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, BodyLimit: engine.MaxImportBody, Revokes: true, Timeout: feedTimeout,
+			Doc: engine.Doc{
+				Tag: tag, Summary: "Import a feed file", ID: "importFeed", Success: "The feed is applied.", Fails: []iam.Code{iam.Conflict, iam.PreconditionFailed},
+				Text: "A damaged, truncated, older, expired or foreign file changes nothing. Joining a center takes all administrative rights, and turns registration off.",
+			},
+		},
+		{
+			Method: "POST", Path: "/center/report", Handle: engine.Handle(a.createReport), Permission: iam.ScopeAdminCluster, Timeout: feedTimeout,
+			Doc: engine.Doc{Tag: tag, Summary: "Create a report file", ID: "createReport", Success: "The report, which only the center can read.", Fails: conflict},
+		},
+		{
+			Method: "GET", Path: "/blocks", Handle: engine.Handle(a.siteBlocks), Permission: iam.ScopeReadUsers,
+			Doc: engine.Doc{Tag: tag, Summary: "List blocked people", ID: "siteBlocks", Success: "Up to 100 blocks.", Query: []engine.Parameter{cursorParameter}, Fails: []iam.Code{iam.ValidationError}},
+		},
+		{
+			Method: "POST", Path: "/users/{id}/block", Handle: engine.Handle(a.blockUser), Permission: iam.ScopeAdminUsers, Body: engine.BodyJSON, Revokes: true,
+			Doc: engine.Doc{Tag: tag, Summary: "Block somebody at this site", ID: "blockUser", Success: "The person is signed out and kept out.", Text: "No feed lifts the block.", InPath: person, Fails: conflict},
+		},
+		{
+			Method: "DELETE", Path: "/users/{id}/block", Handle: engine.Handle(a.unblockUser), Permission: iam.ScopeAdminUsers, Revokes: true,
+			Doc: engine.Doc{Tag: tag, Summary: "Lift a block", ID: "unblockUser", Success: "The person is not blocked.", InPath: person, Fails: conflict},
+		},
+		{
+			Method: "POST", Path: "/users/{id}/setup-code", Handle: engine.Handle(a.createSetupCode), Permission: iam.ScopeAdminUsers, Created: true,
+			Doc: engine.Doc{
+				Tag: tag, Summary: "Create a code for a first second factor", ID: "createSetupCode", Success: "The code, which is shown only once.", InPath: person, Fails: conflict,
+				Text: "A fed user who needs a second factor enters it after the password, to set up an authenticator app for this site. It works once, for seven days.",
+			},
+		},
+	}
+}
+
+func (a *API) siteStatus(_ context.Context, x *engine.Exchange, _ engine.Nothing) (out api.SiteStatus, err error) {
+	err = a.Store.View(func(r *store.Reader) error {
+		out = site.Status(r, x.Now)
+		return nil
+	})
+	return out, err
+}
+
+func (a *API) setSiteLink(ctx context.Context, x *engine.Exchange, r api.SiteLinkRequest) (api.SiteStatus, error) {
+	if err := a.Follower.SetLink(ctx, x.Origin(), r.Link); err != nil {
+		return api.SiteStatus{}, err
+	}
+	return a.siteStatus(ctx, x, engine.Nothing{})
+}
+
+func (a *API) requestEnrollment(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.SiteEnrollment, error) {
+	return a.Follower.Request(ctx, x.Origin())
+}
+
+func (a *API) importFeed(ctx context.Context, x *engine.Exchange, r api.FeedRequest) (api.FeedImport, error) {
+	return a.Follower.ImportFeed(ctx, x.Caller.Permissions(), x.Origin(), r)
+}
+
+func (a *API) createReport(ctx context.Context, _ *engine.Exchange, _ engine.Nothing) (api.SiteFile, error) {
+	return a.Follower.ReportFile(ctx)
+}
+
+func (a *API) siteBlocks(_ context.Context, x *engine.Exchange, _ engine.Nothing) (out api.SiteBlocks, err error) {
+	after, err := idCursor(x.Query("cursor"))
+	if err != nil {
+		return out, err
+	}
+	err = a.Store.View(func(r *store.Reader) error {
+		blocks := r.Blocks(after, sitePage+1)
+		if len(blocks) > sitePage {
+			blocks = blocks[:sitePage]
+			out.NextCursor = new(blocks[sitePage-1].User.String())
+		}
+		out.Blocks = site.DescribeBlocks(r, blocks)
+		return nil
+	})
+	return out, err
+}
+
+func (a *API) blockUser(ctx context.Context, x *engine.Exchange, r api.BlockRequest) (api.SessionsEnded, error) {
+	user, err := a.Login.Managed(ctx, login.Target{Ref: x.Key("id"), By: by(x)})
+	if err != nil {
+		return api.SessionsEnded{}, err
+	}
+	ended, err := a.Follower.Block(ctx, x.Origin(), fsm.BlockUser{User: user.ID, Reason: r.Reason})
+	return api.SessionsEnded{Message: "User blocked successfully", SessionsTerminated: ended}, err
+}
+
+func (a *API) unblockUser(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.Message, error) {
+	user, err := a.Login.Managed(ctx, login.Target{Ref: x.Key("id"), By: by(x)})
+	if id, notID := iam.ParseID(x.Key("id")); notID == nil && err != nil && iam.CodeOf(err) == iam.NotFound { // a block outlasts its account
+		user.ID, err = id, nil
+	}
+	if err == nil {
+		_, err = a.Follower.Block(ctx, x.Origin(), fsm.BlockUser{User: user.ID, Lift: true})
+	}
+	return api.Message{Message: "Block lifted successfully"}, err
+}
+
+func (a *API) createSetupCode(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.SetupCode, error) {
+	user, err := a.Login.Managed(ctx, login.Target{Ref: x.Key("id"), By: by(x)})
+	if err != nil {
+		return api.SetupCode{}, err
+	}
+	return a.Follower.NewSetupCode(ctx, x.Origin(), user)
+}

@@ -1,0 +1,254 @@
+package admin
+
+import (
+	"context"
+	"strconv"
+	"time"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/httpapi/engine"
+	"github.com/keystone-auth/keystone/internal/audit"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/login"
+	"github.com/keystone-auth/keystone/internal/site"
+	"github.com/keystone-auth/keystone/store"
+)
+
+const (
+	sitesTag = "Sites"
+	// feedTimeout bounds a request that reads or writes everybody of a site.
+	feedTimeout = 10 * time.Minute
+	// sitePage is how many people or events one answer has.
+	sitePage  = 100
+	allRights = "It takes all administrative rights."
+	siteRef   = "The name or the id of the site."
+)
+
+var cursorParameter = engine.Parameter{Name: "cursor", Text: "The `next_cursor` of the part before.", Schema: engine.Object{{"type", "string"}}}
+
+// siteRoutes are those of a center.
+func (a *API) siteRoutes() []engine.Route {
+	conflict := []iam.Code{iam.Conflict}
+	return []engine.Route{
+		{
+			Method: "GET", Path: "/sites", Handle: engine.Handle(a.sites), Permission: iam.ScopeReadCluster,
+			Doc: engine.Doc{Tag: sitesTag, Summary: "List sites", ID: "listSites", Success: "One page of sites.", Sorts: []string{"name", "last_contact", "deadline"}, Rising: true},
+		},
+		{
+			Method: "POST", Path: "/site-preview", Handle: engine.Handle(a.previewSite), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Timeout: feedTimeout,
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Preview what travels to a site", ID: "previewSite", Success: "Who and what would travel.", Text: "Nothing is changed. " + allRights, Fails: []iam.Code{iam.NotFound, iam.Conflict}},
+		},
+		{
+			Method: "POST", Path: "/sites", Handle: engine.Handle(a.addSite), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Created: true, Revokes: true, Timeout: feedTimeout,
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Add a site", ID: "addSite", Success: "The new site, which joins with its first feed.", Text: allRights, Versioned: true, Fails: conflict},
+		},
+		{
+			Method: "GET", Path: "/sites/{id}", Handle: engine.Handle(a.readSite), Permission: iam.ScopeReadCluster,
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Get a site", ID: "readSite", Success: "The site. Its blocks are shown to holders of `read:users`.", InPath: siteRef, Versioned: true},
+		},
+		{
+			Method: "PATCH", Path: "/sites/{id}", Handle: engine.Handle(a.patchSite), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true, Timeout: feedTimeout,
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Update a site", ID: "patchSite", Success: "The updated site.", Text: allRights, InPath: siteRef, Versioned: true, Fails: conflict},
+		},
+		{
+			Method: "POST", Path: "/sites/{id}/feed", Handle: engine.Handle(a.createFeed), Permission: iam.ScopeAdminCluster, Timeout: feedTimeout,
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Create a feed file", ID: "createFeed", Success: "The feed, which only the site can read.", InPath: siteRef, Fails: conflict},
+		},
+		{
+			Method: "POST", Path: "/site-reports", Handle: engine.Handle(a.importReport), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, BodyLimit: engine.MaxImportBody, Timeout: feedTimeout,
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Import a report file", ID: "importReport", Success: "The site that has made the report.", Text: "A report changes no account.", Versioned: true, Fails: conflict},
+		},
+		{
+			Method: "GET", Path: "/sites/{id}/audit", Handle: engine.Handle(a.siteEvents), Permission: iam.ScopeReadAudit,
+			Doc: engine.Doc{Tag: sitesTag, Summary: "List the audit events of a site", ID: "siteEvents", Success: "Up to 100 events, the newest first.", InPath: siteRef, Query: []engine.Parameter{cursorParameter}, Fails: []iam.Code{iam.ValidationError}},
+		},
+		{
+			Method: "POST", Path: "/sites/{id}/resume", Handle: engine.Handle(a.resumeSite), Permission: iam.ScopeAdminCluster, Revokes: true,
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Resume a site after a restore", ID: "resumeSite", Success: "The site, whose feeds go on.", Text: allRights, InPath: siteRef, Versioned: true, Fails: conflict},
+		},
+		{
+			Method: "POST", Path: "/sites/{id}/retire", Handle: engine.Handle(a.retireSite), Permission: iam.ScopeAdminCluster, Revokes: true,
+			Doc: engine.Doc{
+				Tag: sitesTag, Summary: "Retire a site", ID: "retireSite", Success: "The retired site.", InPath: siteRef, Versioned: true,
+				Text: "It cannot be undone. A site that still has its link removes everything that it was fed.",
+			},
+		},
+		{
+			Method: "GET", Path: "/sites/{id}/exposed", Handle: engine.Handle(a.exposedPeople), Permission: iam.ScopeReadUsers,
+			Doc: engine.Doc{Tag: sitesTag, Summary: "List whose hashes a site was sent", ID: "exposedPeople", Success: "Up to 100 people.", InPath: siteRef, Query: []engine.Parameter{cursorParameter}, Fails: []iam.Code{iam.ValidationError}},
+		},
+		{
+			Method: "POST", Path: "/sites/{id}/exposed/reset", Handle: engine.Handle(a.resetExposed), Permission: iam.ScopeAdminUsers, Body: engine.BodyJSON, Revokes: true, Timeout: feedTimeout,
+			Doc: engine.Doc{
+				Tag: sitesTag, Summary: "Reset the passwords that a retired site was sent", ID: "resetExposed", Success: "Up to 100 people, with a link for each whose password has ended.", InPath: siteRef, Fails: conflict,
+				Text: "Their sessions end too. Repeat it with `next_cursor`. It takes the same rights as setting each password.",
+			},
+		},
+		{
+			Method: "POST", Path: "/site-key/rotate", Handle: engine.Handle(a.rotateFeedKey), Permission: iam.ScopeAdminCluster,
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Replace the key that signs feeds", ID: "rotateFeedKey", Success: "The new key, which sites take with their next feed.", Text: allRights, Fails: conflict},
+		},
+	}
+}
+
+func (a *API) sites(_ context.Context, x *engine.Exchange, _ engine.Nothing) (out api.Sites, err error) {
+	q, err := x.ListUp("name", "last_contact", "deadline")
+	if err != nil {
+		return out, err
+	}
+	err = a.Store.View(func(r *store.Reader) error {
+		place := func(s iam.Site) engine.Position {
+			values := map[string]string{"name": s.Name}
+			if q.Field != "name" {
+				status := r.SiteStatus(s.ID)
+				values["last_contact"], values["deadline"] = engine.ByTime(status.LastContact), engine.ByTime(status.Deadline)
+			}
+			return engine.PlaceOf(q, s.ID, values)
+		}
+		rows, page := engine.PaginateTable(q, r.Sites, r.Site, place, func(s iam.Site) bool { return q.Finds(s.Name, s.URL) })
+		out.Page, out.Fingerprint = page, site.Fingerprint(r)
+		out.Sites = engine.Each(rows, func(s iam.Site) api.Site { return site.Describe(r, s, x.Now) })
+		return nil
+	})
+	return out, err
+}
+
+// shownSite returns what answers with one site.
+func (a *API) shownSite(x *engine.Exchange) func(iam.Site, error) (api.Site, error) {
+	return func(s iam.Site, err error) (out api.Site, _ error) {
+		if err != nil {
+			return out, err
+		}
+		x.Reflects(s.Version)
+		x.Version(s.Revision())
+		err = a.Store.View(func(r *store.Reader) error {
+			if out = site.Describe(r, s, x.Now); by(x).Grants(iam.ScopeReadUsers) {
+				out.Blocks = site.DescribeBlocks(r, r.SiteStatus(s.ID).Report.Blocks)
+			}
+			return nil
+		})
+		return out, err
+	}
+}
+
+// withSite calls fn with the site that the path names.
+func (a *API) withSite(x *engine.Exchange, fn func(*store.Reader, iam.Site)) error {
+	return a.Store.View(func(r *store.Reader) error {
+		s, err := site.Find(r, x.Key("id"))
+		if err == nil {
+			fn(r, s)
+		}
+		return err
+	})
+}
+
+func (a *API) readSite(_ context.Context, x *engine.Exchange, _ engine.Nothing) (api.Site, error) {
+	var found iam.Site
+	err := a.withSite(x, func(_ *store.Reader, s iam.Site) { found = s })
+	return a.shownSite(x)(found, err)
+}
+
+func (a *API) previewSite(ctx context.Context, x *engine.Exchange, r api.SitePreviewRequest) (api.SitePreview, error) {
+	return a.Center.Preview(ctx, x.Caller.Permissions(), r.Site, r.SiteSpec)
+}
+
+func (a *API) addSite(ctx context.Context, x *engine.Exchange, r api.SiteSpec) (api.Site, error) {
+	return a.shownSite(x)(a.Center.Save(ctx, editOf(x), "", r))
+}
+
+func (a *API) patchSite(ctx context.Context, x *engine.Exchange, r api.SiteSpec) (api.Site, error) {
+	return a.shownSite(x)(a.Center.Save(ctx, editOf(x), x.Key("id"), r))
+}
+
+func (a *API) resumeSite(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.Site, error) {
+	return a.shownSite(x)(a.Center.Resume(ctx, editOf(x), x.Key("id")))
+}
+
+func (a *API) retireSite(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.Site, error) {
+	return a.shownSite(x)(a.Center.Retire(ctx, x.Origin(), x.Key("id")))
+}
+
+func (a *API) createFeed(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.SiteFile, error) {
+	return a.Center.FeedFile(ctx, x.Origin(), x.Key("id"))
+}
+
+func (a *API) importReport(ctx context.Context, x *engine.Exchange, r api.SiteReportRequest) (api.Site, error) {
+	return a.shownSite(x)(a.Center.ImportReport(ctx, x.Origin(), r.Content))
+}
+
+func (a *API) rotateFeedKey(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.FeedKey, error) {
+	return a.Center.RotateKey(ctx, x.Caller.Permissions(), x.Origin())
+}
+
+func errCursor() error { return iam.Invalid("cursor", "must be the next_cursor of the part before") }
+
+func (a *API) siteEvents(_ context.Context, x *engine.Exchange, _ engine.Nothing) (out api.SiteEvents, err error) {
+	from, err := strconv.ParseUint(x.Query("cursor"), 10, 63)
+	if err != nil && x.Query("cursor") != "" {
+		return out, errCursor()
+	}
+	err = a.withSite(x, func(r *store.Reader, s iam.Site) {
+		if last := r.SiteStatus(s.ID).Log.Count; from == 0 || from > last {
+			from = last
+		}
+		for out.Events = []api.SiteEvent{}; from > 0; from-- {
+			e, kept := r.SiteEntry(s.ID, from)
+			if kept && len(out.Events) == sitePage {
+				out.NextCursor = new(strconv.FormatUint(from, 10))
+			}
+			if !kept || out.NextCursor != nil {
+				return
+			}
+			out.Events = append(out.Events, api.SiteEvent{AuditEvent: audit.Events(r, []iam.AuditEntry{e.Entry})[0], Break: e.Break})
+		}
+	})
+	return out, err
+}
+
+// idCursor reads a cursor that is the id of the last row before.
+func idCursor(text string) (iam.ID, error) {
+	after, err := iam.ParseID(text)
+	if err != nil && text != "" {
+		return after, errCursor()
+	}
+	return after, nil
+}
+
+func (a *API) exposedAfter(x *engine.Exchange, cursor string) (out api.ExposedPeople, retired bool, err error) {
+	after, err := idCursor(cursor)
+	if err != nil {
+		return out, false, err
+	}
+	err = a.withSite(x, func(r *store.Reader, s iam.Site) {
+		people, more := site.Exposed(r, s, after, sitePage)
+		if out.People, retired = append([]api.ExposedPerson{}, people...), s.Retired(); more {
+			out.NextCursor = new(people[len(people)-1].ID)
+		}
+	})
+	return out, retired, err
+}
+
+func (a *API) exposedPeople(_ context.Context, x *engine.Exchange, _ engine.Nothing) (api.ExposedPeople, error) {
+	out, _, err := a.exposedAfter(x, x.Query("cursor"))
+	return out, err
+}
+
+func (a *API) resetExposed(ctx context.Context, x *engine.Exchange, r api.ResetExposedRequest) (api.ExposedPeople, error) {
+	out, retired, err := a.exposedAfter(x, r.Cursor)
+	if err != nil {
+		return out, err
+	}
+	if !retired {
+		return out, iam.Errorf(iam.Conflict, "Retire the site first, or it would be sent the new passwords too.")
+	}
+	for i := range out.People {
+		if p := &out.People[i]; p.NeedsReset {
+			ended, link, err := a.Login.EndPassword(ctx, login.Target{Ref: p.ID, By: by(x), Origin: x.Origin()})
+			if p.NeedsReset, p.ResetURL = !ended, link.URL; err != nil {
+				refusal, _ := engine.RefusalOf(err)
+				p.Problem = refusal.Message
+			}
+		}
+	}
+	return out, nil
+}

@@ -1,0 +1,79 @@
+package access
+
+import (
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// admitAtSite is the part of Admit that only a site has. It reads nothing for local accounts at local applications.
+func admitAtSite(m Moment, e Entry) Decision {
+	switch {
+	case e.User.Blocked:
+		return UserBlocked
+	case !IsFed(e.User, e.Client):
+		return Admitted
+	}
+	term, _ := m.State.FeedTerm()
+	return AdmitByFeed(term, m.Now)
+}
+
+// IsFed tells whether a feed has brought the user or the client, of which either may be missing.
+func IsFed(u iam.User, client *iam.Client) bool { return u.Fed || client != nil && client.Fed }
+
+// AdmitByFeed decides whether anything that a feed has brought counts at that instant.
+func AdmitByFeed(term iam.FeedTerm, now iam.Time) Decision {
+	switch {
+	case term.Expired(now):
+		return FeedExpired
+	case term.ClockBehind(now):
+		return ClockBehindFeed
+	}
+	return Admitted
+}
+
+var siteRefusals = map[Decision]string{
+	UserBlocked:     "The account is blocked at this site: ask an administrator here.",
+	FeedExpired:     "This site has not heard from its center for too long, and its feed has expired: ask an administrator to import a new one.",
+	ClockBehindFeed: "The clock of this site is behind the date of its feed: ask an administrator to set it.",
+}
+
+// SiteRefusal is the refusal for a decision that only a site makes, and nil for all others.
+func (d Decision) SiteRefusal(code iam.Code) error {
+	if text, ofSite := siteRefusals[d]; ofSite {
+		return iam.Errorf(code, "%s", text).Because(iam.Cause(d))
+	}
+	return nil
+}
+
+// NotBeyondFeed cuts the end of a token, in Unix seconds, to the end of the feed if that has brought its user or its client.
+func NotBeyondFeed(r *store.Reader, u iam.User, client *iam.Client, expires int64) int64 {
+	if !IsFed(u, client) {
+		return expires
+	}
+	term, _ := r.FeedTerm()
+	return min(expires, term.ValidUntil.Unix())
+}
+
+// NeedsFactorCode tells whether setting up a second factor takes an administrator's code. Otherwise the password alone would get
+// around the factor that the person has at the center.
+func NeedsFactorCode(r *store.Reader, u iam.User) bool {
+	return u.FedFactor && !HasSecondFactor(r, u.ID)
+}
+
+// MayAddPasskey refuses a fed user where the site has the center's passkey domain: under the same domain and user handle, an
+// authenticator would overwrite the passkey that the center knows.
+func MayAddPasskey(r *store.Reader, u iam.User) error {
+	if !u.Fed {
+		return nil
+	}
+	if term, _ := r.FeedTerm(); term.SharesPasskeys {
+		return iam.Errorf(iam.Forbidden, "Passkeys of this account are set up at the center, and come with the next feed.")
+	}
+	return nil
+}
+
+// KnowsAllPasskeys tells whether a passkey that is unknown here is of no use anywhere, so that browsers may be told to forget it.
+func KnowsAllPasskeys(r *store.Reader) bool {
+	_, isSite := r.FeedTerm()
+	return !isSite && !r.HasSites()
+}

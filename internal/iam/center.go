@@ -1,0 +1,136 @@
+package iam
+
+import (
+	"slices"
+	"time"
+)
+
+// Center is what a site keeps about the cluster whose feed it follows. It exists from the first request for enrollment.
+type Center struct {
+	Keys    SiteKeys `cbor:"1,keyasint"`
+	FeedKey []byte   `cbor:"2,keyasint,omitempty"` // pinned when the site joins
+	Link    string   `cbor:"3,keyasint,omitempty"` // the URL that it asks for feeds; "" = they come as files
+
+	Applied FeedHead   `cbor:"4,keyasint,omitzero"` // the last feed that was applied whole
+	Begun   FeedHead   `cbor:"5,keyasint,omitzero"` // the last one that was accepted
+	Intake  FeedIntake `cbor:"6,keyasint,omitzero"`
+
+	// RestoredEpoch and RestoredAudit are as in SiteReport. Behind says that no feed has come since that restore.
+	RestoredEpoch uint64 `cbor:"7,keyasint,omitempty"`
+	RestoredAudit uint64 `cbor:"8,keyasint,omitempty"`
+	Behind        bool   `cbor:"9,keyasint,omitempty"`
+
+	Version     uint64 `cbor:"10,keyasint"`           // log index at which fed rows may have changed last
+	LinkProblem string `cbor:"11,keyasint,omitempty"` // why the link is down
+}
+
+// MaxLinkProblem bounds Center.LinkProblem in characters.
+const MaxLinkProblem = 500
+
+// Joined tells whether the cluster is a site.
+func (c Center) Joined() bool { return len(c.FeedKey) > 0 }
+
+// SiteKeys are the keys of a site.
+type SiteKeys struct {
+	ReportKey []byte `cbor:"1,keyasint"`
+	Recipient string `cbor:"2,keyasint"`
+	Sealed    []byte `cbor:"3,keyasint"` // the private halves, under DataKeySites
+}
+
+// FeedIntake is a feed on its way into the state. All its parts are stored before the first is applied, so that whichever node leads
+// after a crash can finish it.
+type FeedIntake struct {
+	Upload ID  `cbor:"1,keyasint"`
+	Parts  int `cbor:"2,keyasint,omitempty"`
+
+	Applying bool `cbor:"3,keyasint,omitempty"`
+	Part     int  `cbor:"4,keyasint,omitempty"` // that is next …
+	Done     int  `cbor:"5,keyasint,omitempty"` // … and how many of its changes are done
+	Changes  int  `cbor:"6,keyasint,omitempty"` // done in all
+	// RestoredAt is set if the center has lost a state that this site knew. Whoever gets something back is blocked.
+	RestoredAt Time `cbor:"7,keyasint,omitempty"`
+}
+
+// FeedPart is some changes of a FeedIntake.
+type FeedPart struct {
+	Number  int          `cbor:"1,keyasint"`
+	Changes []FeedChange `cbor:"2,keyasint"`
+}
+
+// FeedTerm says when fed users and clients are admitted. Every sign-in at a site reads it, so it is a row of its own.
+type FeedTerm struct {
+	AsOf       Time `cbor:"1,keyasint,omitempty"`
+	ValidUntil Time `cbor:"2,keyasint,omitempty"`
+	// SharesPasskeys says that the site has the center's passkey domain.
+	SharesPasskeys bool `cbor:"3,keyasint,omitempty"`
+}
+
+// FeedClockSlack is how far a site's clock may be before the AsOf of its feed. Any more would extend the feed by as much.
+const FeedClockSlack = time.Hour
+
+// Expired tells whether the feed is over at that instant.
+func (t FeedTerm) Expired(now Time) bool { return now >= t.ValidUntil }
+
+// ClockBehind tells whether a clock that shows now must be wrong.
+func (t FeedTerm) ClockBehind(now Time) bool { return t.AsOf.Sub(now) > FeedClockSlack }
+
+// FedRow is what a site remembers of a row of the last feed.
+type FedRow struct {
+	Kind FedKind `cbor:"1,keyasint"`
+	ID   ID      `cbor:"2,keyasint"`
+	// Digest is the SHA-256 of the row as it came. Without one, the next feed puts the row again.
+	Digest []byte `cbor:"3,keyasint,omitempty"`
+
+	// These are as in FedUser and FedClient.
+	Sessions          FeedMark `cbor:"4,keyasint,omitzero"`
+	Tokens            FeedMark `cbor:"5,keyasint,omitzero"`
+	Factors           uint64   `cbor:"6,keyasint,omitempty"`
+	PasswordChangedAt Time     `cbor:"7,keyasint,omitempty"`
+	Passkeys          []ID     `cbor:"8,keyasint,omitempty"` // one that was removed at the site does not come back
+}
+
+// Block keeps somebody out of one site. No feed lifts it, and it outlasts the account.
+type Block struct {
+	User   ID     `cbor:"1,keyasint"`
+	At     Time   `cbor:"2,keyasint"`
+	Reason string `cbor:"3,keyasint,omitempty"`
+	Review bool   `cbor:"4,keyasint,omitempty"` // nobody chose it: a restored center has given the person something back
+}
+
+// MaxBlockReason bounds Block.Reason in bytes.
+const MaxBlockReason = 200
+
+// NoSecret is the SecretDigest of a fed client until the site gives it one. No secret has it.
+var NoSecret = make([]byte, 32)
+
+// AwaitsSecret tells whether a fed client cannot authenticate yet.
+func (c Client) AwaitsSecret() bool {
+	return c.Fed && c.AuthMethod() == AuthBasic && slices.Equal(c.SecretDigest, NoSecret)
+}
+
+// WithLocalPart returns the client with those fields of another that each cluster has for itself. A site can change no others.
+func (c Client) WithLocalPart(of Client) Client {
+	c.SecretDigest, c.SecretHash, c.ManageDigest = of.SecretDigest, of.SecretHash, of.ManageDigest
+	c.PreviousDigest, c.PreviousHash, c.PreviousUntil = of.PreviousDigest, of.PreviousHash, of.PreviousUntil
+	c.LastUsed, c.TotalRequests, c.Generation, c.SessionsFrom = of.LastUsed, of.TotalRequests, of.Generation, of.SessionsFrom
+	c.UpdatedAt, c.Version = of.UpdatedAt, of.Version
+	return c
+}
+
+// WithLocalPart returns the user with those fields of another that each cluster has for itself. A site can change no others.
+func (u User) WithLocalPart(of User) User {
+	u.PasswordHash, u.PreviousHashes, u.PasswordChangedAt = of.PasswordHash, of.PreviousHashes, of.PasswordChangedAt
+	u.MustChangePassword, u.SitePassword, u.Blocked = of.MustChangePassword, of.SitePassword, of.Blocked
+	u.LockedUntil, u.LastLogin, u.Seen, u.EnabledAt, u.SignedOutAtEnd = of.LockedUntil, of.LastLogin, of.Seen, of.EnabledAt, of.SignedOutAtEnd
+	u.UpdatedAt, u.Version = of.UpdatedAt, of.Version
+	return u
+}
+
+// SharesPasskeysWith tells whether a site with these settings has the center's passkey domain, or can still take it.
+func (s Settings) SharesPasskeysWith(domain string, hasPasskeys bool) bool {
+	if domain == "" || s.PasskeyDomain() == domain {
+		return domain != ""
+	}
+	s.Domain = domain
+	return !hasPasskeys && s.Provider() != "" && s.CheckDomain() == nil
+}

@@ -1,0 +1,191 @@
+package iam
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// This file has what a feed says. Sites and centers of other versions read it, so numbers never change and a missing field must mean
+// what it did before. A new field that restricts access also needs a name in site.Row.Needs.
+
+// FeedFormat is the format of feeds and reports. It is independent of the command version and of the store's format.
+const FeedFormat = 1
+
+// FeedMark is a place in the history of a cluster.
+type FeedMark struct {
+	Epoch uint64 `cbor:"1,keyasint,omitempty"`
+	Index uint64 `cbor:"2,keyasint,omitempty"`
+	AsOf  Time   `cbor:"3,keyasint,omitempty"`
+}
+
+// Compare orders marks. The epoch comes first, because a restore sets the index back.
+func (m FeedMark) Compare(other FeedMark) int {
+	return cmp.Or(cmp.Compare(m.Epoch, other.Epoch), cmp.Compare(m.Index, other.Index), cmp.Compare(m.AsOf, other.AsOf))
+}
+
+// FeedHead is the signed part of a feed.
+type FeedHead struct {
+	Site       ID       `cbor:"1,keyasint"`
+	Name       string   `cbor:"2,keyasint"` // of the site
+	Mark       FeedMark `cbor:"3,keyasint"`
+	ValidUntil Time     `cbor:"4,keyasint"`
+	List       []byte   `cbor:"5,keyasint"` // SHA-256 of the list of its chunks
+	People     int      `cbor:"6,keyasint,omitempty"`
+	Retired    bool     `cbor:"7,keyasint,omitempty"` // it is empty, and the last one
+
+	CenterURL    string        `cbor:"8,keyasint,omitempty"`
+	Recipient    string        `cbor:"9,keyasint"`           // for which reports are encrypted
+	Acknowledged AuditPosition `cbor:"10,keyasint,omitzero"` // the site's last audit entry that the center has
+	Restores     []Restore     `cbor:"11,keyasint,omitempty"`
+
+	Passwords     PasswordRules `cbor:"12,keyasint"`
+	PasskeyDomain string        `cbor:"13,keyasint,omitempty"`
+}
+
+// LostAfter returns the restore by which the center has lost a state that an earlier feed described.
+func (h FeedHead) LostAfter(known FeedMark) (Restore, bool) {
+	i := slices.IndexFunc(h.Restores, func(r Restore) bool { return r.Epoch > known.Epoch && r.Index <= known.Index })
+	if i < 0 {
+		return Restore{}, false
+	}
+	return h.Restores[i], true
+}
+
+// FedKind says what a row of a feed is. Rows name only those of the kinds before their own, and groups name groups.
+type FedKind uint8
+
+// The kinds of rows.
+const (
+	FedKindScope  FedKind = 1
+	FedKindRole   FedKind = 2
+	FedKindGroup  FedKind = 3
+	FedKindClient FedKind = 4
+	FedKindUser   FedKind = 5
+)
+
+// FedScope is a scope in a feed. Other rows name scopes by their names, because each cluster has its own ids for Keystone's.
+type FedScope struct {
+	Name        string `cbor:"1,keyasint"`
+	Description string `cbor:"2,keyasint,omitempty"`
+	Resource    string `cbor:"3,keyasint,omitempty"`
+	Action      string `cbor:"4,keyasint,omitempty"`
+}
+
+// FedRole is a role in a feed.
+type FedRole struct {
+	Name         string   `cbor:"1,keyasint"`
+	Description  string   `cbor:"2,keyasint,omitempty"`
+	Scopes       []string `cbor:"3,keyasint,omitempty"`
+	SecondFactor bool     `cbor:"4,keyasint,omitempty"`
+}
+
+// SharedRoles are those that every cluster has under an id of its own. A feed calls each by its SharedRoleID.
+var SharedRoles = []string{RoleUser, RoleService}
+
+// SharedRoleID is the id of one of SharedRoles in feeds.
+func SharedRoleID(name string) ID { return DerivedID("shared role", name) }
+
+// FedGroup is a group in a feed.
+type FedGroup struct {
+	Name        string `cbor:"1,keyasint"`
+	Description string `cbor:"2,keyasint,omitempty"`
+	Roles       []ID   `cbor:"3,keyasint,omitempty"`
+	Parents     []ID   `cbor:"4,keyasint,omitempty"`
+}
+
+// FedClient is a client in a feed.
+type FedClient struct {
+	Client Client   `cbor:"1,keyasint"` // without secrets, scopes and what its use changes; see Client.WithLocalPart
+	Scopes []string `cbor:"2,keyasint,omitempty"`
+	// Tokens and Sessions change when the center revokes the client's tokens, and ends its sessions.
+	Tokens   FeedMark `cbor:"3,keyasint,omitzero"`
+	Sessions FeedMark `cbor:"4,keyasint,omitzero"`
+}
+
+// FedUser is a person in a feed. It has nothing that a sign-in changes.
+type FedUser struct {
+	Username  string  `cbor:"1,keyasint"`
+	Email     string  `cbor:"2,keyasint,omitempty"`
+	Profile   Profile `cbor:"3,keyasint,omitzero"`
+	Active    bool    `cbor:"4,keyasint,omitempty"`
+	Verified  bool    `cbor:"5,keyasint,omitempty"`
+	Roles     []ID    `cbor:"6,keyasint,omitempty"`
+	Groups    []ID    `cbor:"7,keyasint,omitempty"`
+	ExpiresAt Time    `cbor:"8,keyasint,omitempty"`
+	CreatedAt Time    `cbor:"9,keyasint,omitempty"`
+
+	PasswordHash      string `cbor:"10,keyasint,omitempty"`
+	PasswordChangedAt Time   `cbor:"11,keyasint,omitempty"`
+	TemporaryPassword bool   `cbor:"12,keyasint,omitempty"`
+
+	NeedsFactor bool         `cbor:"13,keyasint,omitempty"`
+	Passkeys    []FedPasskey `cbor:"14,keyasint,omitempty"`
+
+	// Sessions and Factors are those of the Withdrawal.
+	Sessions FeedMark `cbor:"15,keyasint,omitzero"`
+	Factors  uint64   `cbor:"16,keyasint,omitempty"`
+}
+
+// FedPasskey is the public part of a passkey. Each cluster keeps its own counter.
+type FedPasskey struct {
+	ID         ID       `cbor:"1,keyasint"`
+	Name       string   `cbor:"2,keyasint,omitempty"`
+	Credential []byte   `cbor:"3,keyasint"`
+	PublicKey  []byte   `cbor:"4,keyasint"`
+	Synced     bool     `cbor:"5,keyasint,omitempty"`
+	Transports []string `cbor:"6,keyasint,omitempty"`
+}
+
+// FeedChange puts or removes one row at a site. It has the row of its kind, or none for a removal.
+type FeedChange struct {
+	Kind   FedKind    `cbor:"1,keyasint"`
+	ID     ID         `cbor:"2,keyasint"`
+	Digest []byte     `cbor:"3,keyasint,omitempty"` // see FedRow
+	Scope  *FedScope  `cbor:"4,keyasint,omitempty"`
+	Role   *FedRole   `cbor:"5,keyasint,omitempty"`
+	Group  *FedGroup  `cbor:"6,keyasint,omitempty"`
+	Client *FedClient `cbor:"7,keyasint,omitempty"`
+	User   *FedUser   `cbor:"8,keyasint,omitempty"`
+}
+
+// Removes tells whether the row is gone.
+func (c FeedChange) Removes() bool {
+	return c.Scope == nil && c.Role == nil && c.Group == nil && c.Client == nil && c.User == nil
+}
+
+// Storable tells whether the store can take the change. It asks no more than that, because a newer center may allow more than this
+// version does.
+func (c FeedChange) Storable() bool {
+	isKey := func(name string) bool { return name != "" && len(name) <= 2048 }
+	switch {
+	case c.ID.IsZero() || c.Kind < FedKindScope || c.Kind > FedKindUser:
+		return false
+	case c.Removes():
+		return true
+	}
+	switch c.Kind {
+	case FedKindScope:
+		return c.Scope != nil && isKey(c.Scope.Name)
+	case FedKindRole:
+		return c.Role != nil && isKey(c.Role.Name) && Fold(c.Role.Name) != RoleAdmin
+	case FedKindGroup:
+		return c.Group != nil && isKey(c.Group.Name)
+	case FedKindClient:
+		return c.Client != nil && isKey(c.Client.Client.ClientID)
+	}
+	u := c.User
+	return u != nil && isKey(u.Username) && len(u.Email) <= 2048 && u.ExpiresAt >= 0 && u.CreatedAt >= 0 && len(u.Passkeys) <= MaxFactors &&
+		!slices.ContainsFunc(u.Passkeys, func(p FedPasskey) bool { return p.ID.IsZero() || len(p.Credential) == 0 })
+}
+
+// RulesKeystone tells whether a scope opens the administration of Keystone. An application's own, such as admin:shop, does not.
+func RulesKeystone(scope string) bool {
+	action, resource, _ := strings.Cut(scope, ":")
+	return (action == "admin" || action == "read" || action == "write") && Administered("admin:"+resource)
+}
+
+// TravelsWithClient tells whether a client keeps a scope at a site. Of the rights over Keystone it keeps those to check tokens.
+func TravelsWithClient(scope string) bool {
+	return !RulesKeystone(scope) || strings.HasSuffix(scope, ":tokens") || strings.HasSuffix(scope, ":permissions")
+}

@@ -1,0 +1,195 @@
+package iam
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"net/url"
+	"regexp"
+	"strings"
+	"time"
+)
+
+// This file has what a center keeps about its sites. feed.go has what travels, and center.go what a site keeps.
+
+// Site is a cluster that follows a feed of this one.
+type Site struct {
+	ID        ID     `cbor:"1,keyasint"` // follows from ReportKey
+	Name      string `cbor:"2,keyasint"` // unique among the sites that are not retired
+	URL       string `cbor:"3,keyasint"` // at which people sign in there
+	Recipient string `cbor:"4,keyasint"` // for which its feeds are encrypted, as age writes it
+	ReportKey []byte `cbor:"5,keyasint"` // the Ed25519 key that verifies what it sends
+
+	// Whoever has one of the Roles or is in one of the Groups travels, unless they administer Keystone.
+	Roles   []ID `cbor:"6,keyasint,omitempty"`
+	Groups  []ID `cbor:"7,keyasint,omitempty"`
+	Clients []ID `cbor:"8,keyasint,omitempty"`
+	// AllRoles lets people keep the roles and groups that neither the selection nor one of the Clients names.
+	AllRoles      bool  `cbor:"9,keyasint,omitempty"`
+	NoPasswords   bool  `cbor:"10,keyasint,omitempty"`
+	MaxAgeSeconds int64 `cbor:"11,keyasint"` // how long a feed is valid
+
+	RetiredAt Time   `cbor:"12,keyasint,omitempty"`
+	Resumed   uint64 `cbor:"13,keyasint,omitempty"` // the epoch in which it was added or last resumed; see FeedSource.Pauses
+	CreatedAt Time   `cbor:"14,keyasint"`
+	UpdatedAt Time   `cbor:"15,keyasint"`
+	Version   uint64 `cbor:"16,keyasint"` // log index of the last change
+}
+
+// Limits of sites.
+const (
+	MaxSites        = 20_000 // the retired ones included
+	MaxSitePeople   = 200_000
+	MaxSiteSelected = 1000 // roles, groups and clients, each
+	DefaultFeedAge  = 14 * 24 * time.Hour
+	MinFeedAge      = time.Hour
+	MaxFeedAge      = 365 * 24 * time.Hour
+)
+
+var siteNameForm = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,49}$`)
+
+// Revision is the site's id and which version of it this is.
+func (s Site) Revision() (ID, uint64) { return s.ID, s.Version }
+
+// Retired tells whether the site gets no more feeds, for good.
+func (s Site) Retired() bool { return s.RetiredAt != 0 }
+
+// Host is that of the URL, in lower case.
+func (s Site) Host() string {
+	u, err := url.Parse(s.URL)
+	if err != nil {
+		return ""
+	}
+	return strings.ToLower(u.Hostname())
+}
+
+// MaxAge is how long a feed is valid.
+func (s Site) MaxAge() time.Duration { return time.Duration(s.MaxAgeSeconds) * time.Second }
+
+// SiteID is the id of the site that has this key.
+func SiteID(reportKey []byte) ID { return DerivedID("site", string(reportKey)) }
+
+// Check says what is wrong with a site.
+func (s Site) Check() error {
+	_, notID := ParseID(s.Name)
+	return cmp.Or(
+		when(!siteNameForm.MatchString(s.Name) || notID == nil, "name", "must be 1 to 50 lower-case letters, digits and . _ -, and no UUID"),
+		when(s.URL == "", "url", "must be the address at which people sign in at the site"),
+		CheckURL("url", s.URL),
+		when(len(s.ReportKey) != ed25519.PublicKeySize || s.ID != SiteID(s.ReportKey) || s.Recipient == "" || len(s.Recipient) > 100, "request", "must hold the keys of the site"),
+		when(len(s.Roles)+len(s.Groups) == 0, "groups", "or roles must say who signs in at the site"),
+		when(len(s.Roles) > MaxSiteSelected, "roles", "must be at most %d", MaxSiteSelected),
+		when(len(s.Groups) > MaxSiteSelected, "groups", "must be at most %d", MaxSiteSelected),
+		when(len(s.Clients) > MaxSiteSelected, "clients", "must be at most %d", MaxSiteSelected),
+		when(s.MaxAgeSeconds < int64(MinFeedAge/time.Second) || s.MaxAgeSeconds > int64(MaxFeedAge/time.Second), "max_age", "must be between one hour and 365 days"),
+	)
+}
+
+// FeedSource is what all feeds of a center have in common.
+type FeedSource struct {
+	Keys      []FeedKey `cbor:"1,keyasint"`           // oldest first; the last one signs
+	Recipient string    `cbor:"2,keyasint"`           // for which reports are encrypted
+	Sealed    []byte    `cbor:"3,keyasint"`           // the private halves of both, under DataKeySites
+	Restores  []Restore `cbor:"4,keyasint,omitempty"` // the last MaxRestores, oldest first
+	Version   uint64    `cbor:"5,keyasint"`
+}
+
+// FeedKey is an Ed25519 key that signs feeds.
+type FeedKey struct {
+	Public      []byte `cbor:"1,keyasint"`
+	Endorsement []byte `cbor:"2,keyasint,omitempty"` // by the key before it
+}
+
+// Restore is where the history of a center was cut off, by a restore or a recovery.
+type Restore struct {
+	Epoch uint64 `cbor:"1,keyasint"` // that began with it
+	Index uint64 `cbor:"2,keyasint"` // the first log index of the new history
+	At    Time   `cbor:"3,keyasint"`
+}
+
+// Limits of a FeedSource.
+const (
+	MaxFeedKeys = 50
+	MaxRestores = 20
+)
+
+// DataKeySites seals the private keys of a center or a site.
+const DataKeySites = "sites"
+
+// Pauses tells whether the center was restored since an administrator last vouched for the site, which may have been retired meanwhile.
+func (f FeedSource) Pauses(s Site) bool {
+	return len(f.Restores) > 0 && s.Resumed < f.Restores[len(f.Restores)-1].Epoch
+}
+
+// SiteStatus is what has passed between the center and a site.
+type SiteStatus struct {
+	Site        ID         `cbor:"1,keyasint"`
+	Issued      FeedMark   `cbor:"2,keyasint,omitzero"`  // the newest feed that was handed out
+	Deadline    Time       `cbor:"3,keyasint,omitempty"` // at which all feeds that were handed out have expired
+	People      int        `cbor:"4,keyasint,omitempty"` // in that feed
+	LastContact Time       `cbor:"5,keyasint,omitempty"` // when the last report arrived
+	Report      SiteReport `cbor:"6,keyasint,omitzero"`
+	Log         SiteLog    `cbor:"7,keyasint,omitzero"`
+	First       FeedMark   `cbor:"8,keyasint,omitzero"` // the oldest feed that was handed out
+}
+
+// SiteReport is what a site says about itself. The center only shows it.
+type SiteReport struct {
+	Mark       FeedMark `cbor:"1,keyasint"`          // in the site's own history, by its own clock
+	Applied    FeedMark `cbor:"2,keyasint,omitzero"` // the last feed that it has applied whole
+	ValidUntil Time     `cbor:"3,keyasint,omitempty"`
+	Format     uint64   `cbor:"4,keyasint"` // the newest format of feeds that it reads
+	Version    string   `cbor:"5,keyasint,omitempty"`
+	Blocks     []Block  `cbor:"6,keyasint,omitempty"` // at most MaxReportedBlocks
+	BlockCount int      `cbor:"7,keyasint,omitempty"`
+	AuditHead  uint64   `cbor:"8,keyasint,omitempty"` // the sequence number of its last audit entry
+	// RestoredEpoch began with its last restore, and RestoredAudit is the last audit entry that this kept.
+	RestoredEpoch uint64 `cbor:"9,keyasint,omitempty"`
+	RestoredAudit uint64 `cbor:"10,keyasint,omitempty"`
+}
+
+// MaxReportedBlocks bounds the blocks that a report names.
+const MaxReportedBlocks = 500
+
+// SiteLog says how far the center has a site's audit log.
+type SiteLog struct {
+	Count   uint64        `cbor:"1,keyasint,omitempty"` // entries that it has ever taken
+	Last    AuditPosition `cbor:"2,keyasint,omitzero"`
+	Gaps    uint64        `cbor:"3,keyasint,omitempty"`
+	Forks   uint64        `cbor:"4,keyasint,omitempty"`
+	Forking bool          `cbor:"5,keyasint,omitempty"` // the next entry belongs to another history than those before
+}
+
+// AuditPosition names an audit entry.
+type AuditPosition struct {
+	Sequence uint64    `cbor:"1,keyasint"`
+	Hash     AuditHash `cbor:"2,keyasint,omitzero"`
+}
+
+// SiteEntry is an audit entry that a site has reported.
+type SiteEntry struct {
+	Site      ID         `cbor:"1,keyasint"`
+	Number    uint64     `cbor:"2,keyasint"` // in the order of arrival, from 1
+	Entry     AuditEntry `cbor:"3,keyasint"`
+	Break     string     `cbor:"4,keyasint,omitempty"` // BreakGap or BreakFork, if it does not follow the one before
+	ExpiresAt Time       `cbor:"5,keyasint,omitempty"`
+}
+
+// How a site's audit log can be broken.
+const (
+	BreakGap  = "gap"  // entries are missing
+	BreakFork = "fork" // the site has another history than it has reported
+)
+
+// MaxSiteEntries is how many audit entries of each site the center keeps.
+const MaxSiteEntries = 100_000
+
+// Withdrawal records that something was taken from a user, client, role or group, which sites have yet to hear.
+type Withdrawal struct {
+	Subject ID     `cbor:"1,keyasint"`
+	Index   uint64 `cbor:"2,keyasint"` // of the last log entry that took anything
+	// Sessions and Factors are the log indexes at which all sessions of a user were last ended, and all factors reset. A site does the
+	// same when they change, even if the account has been enabled again.
+	Sessions  uint64 `cbor:"3,keyasint,omitempty"`
+	Factors   uint64 `cbor:"4,keyasint,omitempty"`
+	ExpiresAt Time   `cbor:"5,keyasint,omitempty"` // once the subject is deleted
+}

@@ -1,0 +1,22 @@
+package login
+
+import (
+	"context"
+
+	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// EndPassword takes a password that others may know from its account, ends the sessions, and makes a reset link. A temporary password
+// would not do, because a thief could replace it first. The password may have ended even if there is no link.
+func (s *Service) EndPassword(ctx context.Context, t Target) (ended bool, link SetupLink, err error) {
+	t.Origin.RequestID = iam.ID{}
+	if _, err := s.onOther(ctx, t, func(u iam.User) (fsm.Command, error) {
+		none := fsm.NewPassword{Hash: iam.UnusableHash, OldHash: u.PasswordHash, Remember: max(1, s.policy().remember())}
+		return &fsm.SetPassword{ID: u.ID, New: none, IfVersion: u.Version}, nil
+	}); err != nil {
+		return false, link, err
+	}
+	link, err = s.CreateSetupLink(ctx, t, int64(iam.InvitationLifetime.Seconds()), false)
+	return true, link, err
+}

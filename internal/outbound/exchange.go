@@ -1,0 +1,53 @@
+package outbound
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"time"
+)
+
+// Exchange posts bytes over a link that may be slow, and returns an answer of at most so many. It has no deadline, and gives up when
+// nothing has arrived for as long as patience. The error is one sentence for an operator.
+func (c *Client) Exchange(ctx context.Context, uri string, body []byte, most int64, patience time.Duration) (status int, answer []byte, err error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, uri, bytes.NewReader(body))
+	if err != nil {
+		return 0, nil, errors.New("the URI is not valid")
+	}
+	r.Header = http.Header{"Content-Type": {"application/octet-stream"}, "User-Agent": {"Keystone"}}
+	silent := time.AfterFunc(patience, func() { cancel(context.DeadlineExceeded) })
+	defer silent.Stop()
+	response, err := c.transportFor(r.URL).RoundTrip(r)
+	if err == nil {
+		defer response.Body.Close()
+		status = response.StatusCode
+		answer, err = io.ReadAll(io.LimitReader(progress{response.Body, func() { silent.Reset(patience) }}, most+1))
+	}
+	switch {
+	case err != nil && errors.Is(context.Cause(ctx), context.DeadlineExceeded):
+		return 0, nil, fmt.Errorf("%s did not answer in time", r.URL.Host)
+	case err != nil:
+		return 0, nil, Explain(&url.Error{URL: uri, Err: err})
+	case int64(len(answer)) > most:
+		return 0, nil, fmt.Errorf("the answer of %s is longer than %d KiB", r.URL.Host, most>>10)
+	}
+	return status, answer, nil
+}
+
+// progress tells of each read.
+type progress struct {
+	io.Reader
+	moved func()
+}
+
+// Read implements io.Reader.
+func (p progress) Read(into []byte) (int, error) {
+	defer p.moved()
+	return p.Reader.Read(into)
+}

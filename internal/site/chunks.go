@@ -1,0 +1,168 @@
+package site
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"slices"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// The rows of a feed are divided into chunks by a hash of their ids. The digest of a chunk is that of the digests of its rows, in the
+// order of kinds and ids. So a site can tell from the digests of the rows that it has which chunks it needs.
+
+// Row is one row of a feed.
+type Row struct {
+	Kind iam.FedKind `cbor:"1,keyasint"`
+	ID   iam.ID      `cbor:"2,keyasint"`
+	Body []byte      `cbor:"3,keyasint"` // an iam.FedUser or its like, whose unknown fields are ignored
+	// Needs names the restrictions in Body that came after format 1, of which there are none yet. A site that does not know one
+	// disables the user or client, and takes away what the role or group gives.
+	Needs []string `cbor:"4,keyasint,omitempty"`
+}
+
+type digest = [sha256.Size]byte
+
+const (
+	rowsPerChunk = 256 // on average, at most
+	maxChunks    = 1 << 12
+	maxRowBytes  = 190 << 10 // so that every row fits into a command
+)
+
+// chunkCount is a power of two, so that it seldom changes: then all chunks do.
+func chunkCount(rows int) int {
+	n := 1
+	for n*rowsPerChunk < rows && n < maxChunks {
+		n *= 2
+	}
+	return n
+}
+
+func chunkOf(id iam.ID, count int) int {
+	sum := sha256.Sum256(id[:])
+	return int(binary.BigEndian.Uint16(sum[:])) % count
+}
+
+// chunkList is the digests of all chunks, one after the other.
+type chunkList []byte
+
+func (l chunkList) count() int { return len(l) / sha256.Size }
+
+func (l chunkList) at(i int) digest { return digest(l[i*sha256.Size:]) }
+
+func (l chunkList) digest() []byte {
+	sum := sha256.Sum256(l)
+	return sum[:]
+}
+
+// chunker divides rows, which come in the order of kinds and ids.
+type chunker struct {
+	rows    [][]byte // of each chunk: each row after its length
+	digests [][]byte
+}
+
+func newChunker(rows int) *chunker {
+	n := chunkCount(rows)
+	return &chunker{rows: make([][]byte, n), digests: make([][]byte, n)}
+}
+
+func (c *chunker) add(row Row) error {
+	raw, i := store.Encode(&row), chunkOf(row.ID, len(c.rows))
+	if len(raw) > maxRowBytes {
+		return iam.Errorf(iam.Conflict, "The role, group or client %s is too large for a feed: it may have %d KiB.", row.ID, maxRowBytes>>10)
+	}
+	sum := sha256.Sum256(raw)
+	c.rows[i] = append(binary.AppendUvarint(c.rows[i], uint64(len(raw))), raw...)
+	c.digests[i] = append(c.digests[i], sum[:]...)
+	return nil
+}
+
+// finish returns the list and the compressed chunks. Those that are among known are not compressed again.
+func (c *chunker) finish(known map[digest][]byte) (list chunkList, chunks map[digest][]byte) {
+	var p packer
+	chunks = make(map[digest][]byte, len(c.rows))
+	for i := range c.rows {
+		sum := sha256.Sum256(c.digests[i])
+		if chunks[sum] = known[sum]; chunks[sum] == nil {
+			chunks[sum] = p.pack(c.rows[i])
+		}
+		list, c.rows[i] = append(list, sum[:]...), nil
+	}
+	return list, chunks
+}
+
+// splitChunk returns the rows of a compressed chunk, and its digest.
+func splitChunk(packed []byte) (rows [][]byte, sum digest, err error) {
+	plain, err := unpack(packed)
+	if err != nil {
+		return nil, sum, err
+	}
+	all := sha256.New()
+	for len(plain) > 0 {
+		length, n := binary.Uvarint(plain)
+		if n <= 0 || length == 0 || length > maxRowBytes || length > uint64(len(plain)-n) {
+			return nil, sum, errDamaged()
+		}
+		end := n + int(length)
+		one := sha256.Sum256(plain[n:end])
+		all.Write(one[:])
+		rows, plain = append(rows, plain[n:end:end]), plain[end:]
+	}
+	return rows, digest(all.Sum(nil)), nil
+}
+
+// changeOf reads a row. One that this version cannot read or store comes back as a removal.
+func changeOf(raw []byte) (iam.FeedChange, error) {
+	var row Row
+	if store.Decode(raw, &row) != nil {
+		return iam.FeedChange{}, errDamaged()
+	}
+	sum := sha256.Sum256(raw)
+	c := iam.FeedChange{Kind: row.Kind, ID: row.ID, Digest: sum[:]}
+	switch row.Kind {
+	case iam.FedKindScope:
+		c.Scope = decodeBody[iam.FedScope](row)
+	case iam.FedKindRole:
+		c.Role = decodeBody[iam.FedRole](row)
+	case iam.FedKindGroup:
+		c.Group = decodeBody[iam.FedGroup](row)
+	case iam.FedKindClient:
+		c.Client = decodeBody[iam.FedClient](row)
+	case iam.FedKindUser:
+		c.User = decodeBody[iam.FedUser](row)
+	}
+	if c.Removes() || !c.Storable() {
+		return iam.FeedChange{Kind: row.Kind, ID: row.ID}, nil
+	}
+	if len(row.Needs) > 0 {
+		return withoutAccess(c), nil
+	}
+	return c, nil
+}
+
+func decodeBody[V any](row Row) *V {
+	body := new(V)
+	if store.Decode(row.Body, body) != nil {
+		return nil
+	}
+	return body
+}
+
+// withoutAccess is what is left of a row with an unknown restriction. It has no digest, so a version that knows more puts it again.
+func withoutAccess(c iam.FeedChange) iam.FeedChange {
+	c.Digest = nil
+	switch {
+	case c.User != nil:
+		c.User.Active = false
+	case c.Client != nil:
+		c.Client.Client.Active = false
+	case c.Role != nil:
+		c.Role.Scopes = nil
+	case c.Group != nil:
+		c.Group.Roles, c.Group.Parents = nil, nil
+	}
+	return c
+}
+
+func compareIDs(a, b iam.ID) int { return slices.Compare(a[:], b[:]) }

@@ -1,0 +1,147 @@
+package site
+
+import (
+	"slices"
+	"time"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+func dateOrNull(t iam.Time) *time.Time {
+	if t == 0 {
+		return nil
+	}
+	return new(t.Std())
+}
+
+// Fingerprint is that of the key which signs a center's feeds.
+func Fingerprint(r *store.Reader) string {
+	source, _ := r.FeedSource()
+	return sourceFingerprint(source)
+}
+
+// StateOf is api.Site.State.
+func StateOf(source iam.FeedSource, s iam.Site) string {
+	switch {
+	case s.Retired():
+		return api.SiteRetired
+	case source.Pauses(s):
+		return api.SitePaused
+	}
+	return api.SiteActive
+}
+
+// Describe returns a site as the center knows it, without its blocks.
+func Describe(r *store.Reader, s iam.Site, now iam.Time) api.Site {
+	source, _ := r.FeedSource()
+	status := r.SiteStatus(s.ID)
+	report := status.Report
+	out := api.Site{
+		ID: s.ID.String(), Name: s.Name, URL: s.URL, State: StateOf(source, s), Fingerprint: siteFingerprint(s.ReportKey, s.Recipient),
+		Roles: access.RoleNames(r, s.Roles), Groups: access.GroupNames(r, s.Groups), Clients: []string{},
+		AllRoles: s.AllRoles, NoPasswords: s.NoPasswords, MaxAge: s.MaxAgeSeconds,
+		People: status.People, Deadline: dateOrNull(status.Deadline), PendingRevocations: countPending(r, status, now),
+		LastContact: dateOrNull(status.LastContact), FeedAsOf: dateOrNull(report.Applied.AsOf), FeedValidUntil: dateOrNull(report.ValidUntil),
+		Version: report.Version, BlockCount: report.BlockCount, AuditGaps: status.Log.Gaps, AuditForks: status.Log.Forks,
+		CreatedAt: s.CreatedAt.Std(), RetiredAt: dateOrNull(s.RetiredAt),
+	}
+	for _, id := range s.Clients {
+		if c, exists := r.Client(id); exists {
+			out.Clients = append(out.Clients, c.ClientID)
+		}
+	}
+	slices.Sort(out.Clients)
+	return out
+}
+
+// DescribeBlocks names the people as far as this cluster knows them. It is never nil.
+func DescribeBlocks(r *store.Reader, blocks []iam.Block) []api.SiteBlock {
+	out := make([]api.SiteBlock, len(blocks))
+	for i, b := range blocks {
+		u, _ := r.User(b.User)
+		out[i] = api.SiteBlock{UserID: b.User.String(), Username: u.Username, BlockedAt: b.At.Std(), Reason: b.Reason, Review: b.Review}
+	}
+	return out
+}
+
+// maxPending bounds the withdrawals that are looked at to count a site's.
+const maxPending = 100_000
+
+// countPending counts the subjects that have lost something which a site has not confirmed, and still admits. A new epoch counts as one.
+func countPending(r *store.Reader, status iam.SiteStatus, now iam.Time) (n int) {
+	if status.Deadline <= now {
+		return 0
+	}
+	confirmed := status.Report.Applied
+	if confirmed.Compare(status.First) < 0 { // no feed has anything from before the first one
+		confirmed = status.First
+	}
+	if epoch, _ := r.Epoch(); confirmed.Epoch < epoch.Number {
+		n, confirmed.Index = 1, min(confirmed.Index, epoch.Index)
+	}
+	sent := sentTo(r, status.Site)
+	for _, id := range r.WithdrawnAfter(confirmed.Index, maxPending) {
+		if sent(id).Rows.Has(id) {
+			n++
+		}
+	}
+	return n
+}
+
+const (
+	maxNamedSites = 20
+	// maxTraced is for how many subjects of one request the sites are looked up. Beyond that, all sites count as pending.
+	maxTraced = 50
+)
+
+// Pending returns the sites that have something which was taken away after a log entry, and nil if there are none.
+func (c *Center) Pending(after uint64) *api.PendingSites {
+	var all []api.PendingSite
+	now := c.Now()
+	_ = c.State.Read(func(r *store.Reader) error { // a state that cannot be read stops the node
+		subjects := r.WithdrawnAfter(after, maxTraced+1)
+		epoch, _ := r.Epoch()
+		everywhere := epoch.Index > after || len(subjects) > maxTraced
+		if len(subjects) == 0 && !everywhere {
+			return nil
+		}
+		for _, s := range allSites(r) {
+			sent := sentTo(r, s.ID)
+			if !everywhere && !slices.ContainsFunc(subjects, func(id iam.ID) bool { return sent(id).Rows.Has(id) }) {
+				continue
+			}
+			if deadline := r.SiteStatus(s.ID).Deadline; deadline > now {
+				all = append(all, api.PendingSite{Name: s.Name, Deadline: deadline.Std()})
+			}
+		}
+		return nil
+	})
+	if len(all) == 0 {
+		return nil
+	}
+	slices.SortFunc(all, func(a, b api.PendingSite) int { return b.Deadline.Compare(a.Deadline) })
+	return &api.PendingSites{Count: len(all), Deadline: all[0].Deadline, First: all[:min(len(all), maxNamedSites)]}
+}
+
+// Exposed returns up to most people whose password hash a site was ever sent, after the given one, and whether more may follow.
+func Exposed(r *store.Reader, s iam.Site, after iam.ID, most int) (people []api.ExposedPerson, more bool) {
+	for ending := int(after.Ending()); ending <= 0xff; ending++ {
+		for _, id := range r.SentRows(s.ID, uint8(ending)).Hashes.List() {
+			u, exists := r.User(id)
+			if !exists || id.Ending() == after.Ending() && compareIDs(id, after) <= 0 {
+				continue
+			}
+			if len(people) == most {
+				return people, true
+			}
+			people = append(people, api.ExposedPerson{
+				ID: id.String(), Username: u.Username, Email: u.Email, HasSecondFactor: access.HasSecondFactor(r, id),
+				NeedsReset: !iam.Unusable(u.PasswordHash) && (!s.Retired() || u.PasswordChangedAt <= s.RetiredAt),
+			})
+		}
+	}
+	return people, false
+}

@@ -1,0 +1,285 @@
+package site
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/state"
+	"github.com/keystone-auth/keystone/store"
+)
+
+const (
+	// After a failure the link waits firstRetry, and twice as long each time up to lastRetry.
+	firstRetry = time.Second
+	lastRetry  = 20 * time.Second
+	// silence is how long the link may carry nothing before a request is given up, beyond the time for which a poll is held.
+	silence = 25 * time.Second
+	// reportEvery is how often a site with nothing new still reports.
+	reportEvery = 10 * time.Minute
+	// maxAnswer bounds one answer of the center.
+	maxAnswer = 16 << 20
+)
+
+// link is what the leader of a site keeps between its requests to the center.
+type link struct {
+	*Follower
+	center iam.Center
+	keys   keyPair
+
+	chunks       map[digest][]byte // that were fetched and not applied yet, so that an interruption loses one answer at most
+	acknowledged iam.AuditPosition
+	reported     iam.SiteReport
+	reportedAt   time.Time
+	notedAt      time.Time // when the cluster was last told of a problem
+	wasDown      bool      // the center could not be reached
+}
+
+// Run finishes feeds that were accepted, and keeps the link to the center, until ctx ends. It is a duty of the leader.
+func (f *Follower) Run(ctx context.Context) {
+	l := &link{Follower: f, chunks: map[digest][]byte{}}
+	for retry := firstRetry; ctx.Err() == nil; {
+		err := l.round(ctx)
+		if err == nil || ctx.Err() != nil {
+			retry = firstRetry
+			continue
+		}
+		l.noteProblem(ctx, messageOf(err))
+		waiting, stop := untilWoken(ctx, f.news.next())
+		pause(waiting, retry)
+		stop()
+		retry = min(2*retry, lastRetry)
+	}
+}
+
+// untilWoken returns a context that also ends with news.
+func untilWoken(ctx context.Context, news <-chan struct{}) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	go func() {
+		select {
+		case <-news:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, cancel
+}
+
+// round reports, waits for one feed and takes it. Without a link it waits for a change.
+func (l *link) round(ctx context.Context) (err error) {
+	if err := l.finishFeed(ctx); err != nil {
+		return err
+	}
+	waiting, stop := untilWoken(ctx, l.news.next())
+	defer stop()
+	if l.center, _, err = state.Get(l.State, (*store.Reader).Center); err != nil || l.center.Intake.Applying {
+		return err
+	}
+	if l.center.Link == "" || l.center.Applied.Retired {
+		<-waiting.Done()
+		return nil
+	}
+	if l.keys, err = openKeyPair(ctx, l.Keys, l.center.Keys.Sealed); err != nil {
+		return err
+	}
+	// A report that is refused must not keep a feed out, and with it what the center has revoked.
+	unreported := l.report(ctx)
+	if unreported != nil && !errors.As(unreported, new(centerRefusal)) {
+		return unreported
+	}
+	answer, err := l.send(waiting, makeSignedFrame(framePoll, l.keys.signer, store.Encode(l.nextPoll())), pollTime+silence)
+	switch {
+	case waiting.Err() != nil:
+		pause(ctx, gatherTime)
+		return nil
+	case err == nil && len(answer) > 0:
+		err = l.takeAnswer(ctx, answer)
+	case err == nil:
+		pause(ctx, gatherTime) // a node that is stopping answers at once
+	}
+	if err == nil && unreported == nil {
+		l.noteProblem(ctx, "")
+	} else if err == nil {
+		l.noteProblem(ctx, unreported.Error())
+	}
+	return err
+}
+
+// nextPoll leaves out the list where every row has to be put again.
+func (l *link) nextPoll() poll {
+	p := poll{Have: l.center.Applied.Mark, List: l.center.Applied.List}
+	_ = l.State.Read(func(r *store.Reader) error { // a state that cannot be read stops the node
+		settings, _ := r.Settings()
+		if term, _ := r.FeedTerm(); l.center.Behind || term.SharesPasskeys != settings.SharesPasskeysWith(l.center.Applied.PasskeyDomain, r.HasPasskeys()) {
+			p.List = nil
+		}
+		return nil
+	})
+	return p
+}
+
+// takeAnswer fetches the chunks that a feed needs, and applies it.
+func (l *link) takeAnswer(ctx context.Context, answer []byte) error {
+	feed, err := openFeed(answer, iam.SiteID(l.center.Keys.ReportKey), l.keys.identity)
+	if err != nil {
+		return fmt.Errorf("%s does not answer as this site's center: %s", l.center.Link, messageOf(err))
+	}
+	if len(feed.List) > 0 {
+		listed := map[digest]bool{}
+		for i := range feed.List.count() {
+			listed[feed.List.at(i)] = true
+		}
+		maps.DeleteFunc(l.chunks, func(sum digest, _ []byte) bool { return !listed[sum] })
+	}
+	a, origin := &arrival{openedFeed: feed, chunks: l.chunks}, fsm.Origin{Actor: iam.ActorSystem}
+	_, _, err = l.takeFeed(ctx, origin, a, false)
+	if missing := new(missingError); errors.As(err, missing) {
+		if whole, err := l.fetch(ctx, missing.chunks); err != nil || !whole {
+			return err // the next poll brings a newer list
+		}
+		_, _, err = l.takeFeed(ctx, origin, a, false)
+	}
+	if err == nil {
+		clear(l.chunks)
+	}
+	return err
+}
+
+// fetch gets chunks, and tells whether the center still had all of them.
+func (l *link) fetch(ctx context.Context, missing chunkList) (whole bool, err error) {
+	for len(missing) > 0 {
+		want := missing[:min(missing.count(), maxWanted)*len(digest{})]
+		answer, err := l.send(ctx, makeSignedFrame(framePoll, l.keys.signer, store.Encode(poll{Want: want})), silence)
+		if err == nil {
+			err = l.keepChunks(answer, want)
+		}
+		if err != nil {
+			return false, err
+		}
+		before := len(missing)
+		for len(missing) > 0 && l.chunks[missing.at(0)] != nil {
+			missing = missing[len(digest{}):]
+		}
+		if len(missing) == before {
+			pause(ctx, gatherTime)
+			return false, nil
+		}
+	}
+	return true, nil
+}
+
+func (l *link) keepChunks(answer []byte, want chunkList) error {
+	f, err := parseFrame(answer)
+	if err != nil {
+		return err
+	}
+	plain, err := decryptWith(l.keys.identity, f.content)
+	var chunks [][]byte
+	if err != nil || store.Decode(plain, &chunks) != nil || len(chunks) > want.count() {
+		return errDamaged()
+	}
+	for _, chunk := range chunks {
+		_, sum, err := splitChunk(chunk)
+		if err != nil {
+			return err
+		}
+		l.chunks[sum] = chunk
+	}
+	return nil
+}
+
+// maxReportsInRow is how many reports go out before the site looks for a feed again.
+const maxReportsInRow = 20
+
+// report sends what the center has not heard yet.
+func (l *link) report(ctx context.Context) error {
+	if l.reportedAt.IsZero() {
+		l.acknowledged = l.center.Begun.Acknowledged
+	}
+	for range maxReportsInRow {
+		var body reportBody
+		if err := l.State.Read(func(r *store.Reader) error {
+			body = readReport(r, l.center, l.acknowledged, maxLinkEntries)
+			return nil
+		}); err != nil {
+			return err
+		}
+		// Every change of a block is an audit entry too.
+		if len(body.Entries) == 0 && body.Report.Applied == l.reported.Applied && time.Since(l.reportedAt) < reportEvery && l.center.LinkProblem == "" {
+			return nil
+		}
+		sealed, err := l.sealReport(l.center, l.keys, &body)
+		if err != nil {
+			return err
+		}
+		answer, err := l.send(ctx, sealed, 2*silence)
+		if err != nil {
+			return err
+		}
+		l.acknowledged = iam.AuditPosition{}
+		if store.Decode(answer, &l.acknowledged) != nil {
+			return fmt.Errorf("%s does not answer as a Keystone center", l.center.Link)
+		}
+		l.reported, l.reportedAt = body.Report, time.Now()
+		if l.noteProblemEnded(ctx); l.acknowledged.Sequence >= body.Report.AuditHead || len(body.Entries) == 0 {
+			return nil
+		}
+	}
+	return nil
+}
+
+// noteProblemEnded is called when the center has answered. Only a link that was down is known to work by that.
+func (l *link) noteProblemEnded(ctx context.Context) {
+	if l.wasDown {
+		l.noteProblem(ctx, "")
+	}
+}
+
+// centerRefusal is what the center has said in place of an answer.
+type centerRefusal struct{ message string }
+
+func (r centerRefusal) Error() string { return "the center says: " + r.message }
+
+func (l *link) send(ctx context.Context, request []byte, patience time.Duration) ([]byte, error) {
+	status, answer, err := l.Web.Exchange(ctx, l.center.Link+LinkPath, request, maxAnswer, patience)
+	switch {
+	case err != nil:
+		l.wasDown = l.wasDown || ctx.Err() == nil
+		return nil, err
+	case status == http.StatusOK, status == http.StatusNoContent:
+		return answer, nil
+	}
+	var problem api.Problem
+	if json.Unmarshal(answer, &problem) != nil || problem.Description == "" || status == http.StatusNotFound {
+		l.wasDown = true
+		return nil, fmt.Errorf("%s answered with status %d, and not as a Keystone center", l.center.Link, status)
+	}
+	return nil, centerRefusal{problem.Description}
+}
+
+// noteProblem has the cluster remember why the link is down, or with "" that it works. Attempts that fail alike write nothing.
+func (l *link) noteProblem(ctx context.Context, problem string) {
+	problem, _ = iam.TidyText(strings.ToValidUTF8(problem, "?"), iam.MaxLinkProblem)
+	was := l.center.LinkProblem
+	if problem == was || problem != "" && was != "" && time.Since(l.notedAt) < time.Minute {
+		return
+	}
+	if problem == "" {
+		l.wasDown = false
+		l.Log.Info("the link to the center works")
+	} else {
+		l.Log.Warn("cannot follow the center, and will try again", "error", problem)
+	}
+	if _, err := l.State.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, &fsm.PutCenter{Problem: &problem}); err == nil {
+		l.center.LinkProblem, l.notedAt = problem, time.Now()
+	}
+}

@@ -1,0 +1,155 @@
+package site
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+
+	"filippo.io/age"
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// Every file and every message of the link is a frame: the line "keystone-KIND FORMAT SITE LENGTH", and that many bytes. The line proves
+// nothing. It lets a wrong or truncated file be refused in words that say so.
+
+// frameKind says what a frame holds.
+type frameKind string
+
+const (
+	frameFeed   frameKind = "feed"   // a feedBody, encrypted for the site
+	frameChunks frameKind = "chunks" // chunks that the site has asked for, likewise
+	frameReport frameKind = "report" // a reportBody, compressed and encrypted for the center, then the site's signature
+	framePoll   frameKind = "poll"   // a poll, then the site's signature
+)
+
+const (
+	framePrefix  = "keystone-"
+	maxFrameLine = 100
+)
+
+type frame struct {
+	kind    frameKind
+	site    iam.ID
+	content []byte
+	whole   []byte // with the line
+}
+
+func frameLine(kind frameKind, site iam.ID, length int) []byte {
+	return fmt.Appendf(nil, "%s%s %d %s %d\n", framePrefix, kind, iam.FeedFormat, site, length)
+}
+
+func makeFrame(kind frameKind, site iam.ID, content []byte) []byte {
+	return append(frameLine(kind, site, len(content)), content...)
+}
+
+// makeSignedFrame signs the line too, so that a poll cannot pass for a report.
+func makeSignedFrame(kind frameKind, key ed25519.PrivateKey, content []byte) []byte {
+	site := iam.SiteID(key.Public().(ed25519.PublicKey))
+	signed := append(frameLine(kind, site, len(content)+ed25519.SignatureSize), content...)
+	return append(signed, ed25519.Sign(key, signed)...)
+}
+
+func refuseFile(format string, args ...any) error {
+	return iam.Errorf(iam.InvalidRequest, format+" Nothing was changed.", args...)
+}
+
+func errDamaged() error { return refuseFile("The file is damaged: copy it again, as a binary file.") }
+
+func parseFrame(data []byte) (f frame, err error) {
+	line, _, ended := bytes.Cut(data[:min(len(data), maxFrameLine)], []byte("\n"))
+	words := strings.Split(string(line), " ")
+	switch {
+	case len(data) == 0:
+		return f, refuseFile("The file is empty.")
+	case bytes.HasPrefix(data, []byte("\xff\xfek\x00")), bytes.HasPrefix(data, []byte("\xef\xbb\xbfk")), bytes.HasPrefix(data, []byte(framePrefix)) && bytes.HasSuffix(line, []byte("\r")):
+		return f, refuseFile("The file was saved or transferred as text, which has damaged it: copy it again, as a binary file.")
+	case !bytes.HasPrefix(data, []byte(framePrefix)):
+		return f, refuseFile("The file is neither a feed nor a report of Keystone.")
+	case !ended && len(data) < maxFrameLine:
+		return f, refuseFile("The file is truncated: copy it again.")
+	case !ended || len(words) != 4:
+		return f, errDamaged()
+	}
+	format, badFormat := strconv.ParseUint(words[1], 10, 16)
+	length, badLength := strconv.ParseUint(words[3], 10, 31)
+	f = frame{kind: frameKind(strings.TrimPrefix(words[0], framePrefix)), content: data[len(line)+1:], whole: data}
+	f.site, err = iam.ParseID(words[2])
+	switch {
+	case err != nil || badFormat != nil || badLength != nil || format == 0 || uint64(len(f.content)) > length:
+		return f, errDamaged()
+	case format > iam.FeedFormat:
+		return f, refuseFile("The file has format %d, and this Keystone reads format %d: upgrade this cluster.", format, iam.FeedFormat)
+	case uint64(len(f.content)) < length:
+		return f, refuseFile("The file is truncated: it has %d of %d bytes. Copy it again.", len(f.content), length)
+	}
+	return f, nil
+}
+
+// signedContent returns the content without its signature, if that is by the key.
+func (f frame) signedContent(key ed25519.PublicKey) ([]byte, bool) {
+	if len(f.content) < ed25519.SignatureSize || len(key) != ed25519.PublicKeySize {
+		return nil, false
+	}
+	end := len(f.whole) - ed25519.SignatureSize
+	return f.content[:len(f.content)-ed25519.SignatureSize], ed25519.Verify(key, f.whole[:end], f.whole[end:])
+}
+
+func encryptFor(recipient string, plain []byte) ([]byte, error) {
+	to, err := age.ParseX25519Recipient(recipient)
+	if err != nil {
+		return nil, fmt.Errorf("the key of the other cluster cannot be read: %w", err)
+	}
+	out := bytes.NewBuffer(make([]byte, 0, len(plain)+len(plain)/1000+512))
+	w, err := age.Encrypt(out, to)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := w.Write(plain); err != nil {
+		return nil, err
+	}
+	err = w.Close()
+	return out.Bytes(), err
+}
+
+func decryptWith(identity age.Identity, encrypted []byte) ([]byte, error) {
+	r, err := age.Decrypt(bytes.NewReader(encrypted), identity)
+	if err != nil {
+		return nil, errDamaged()
+	}
+	plain := bytes.NewBuffer(make([]byte, 0, len(encrypted)+bytes.MinRead))
+	if _, err := io.Copy(plain, r); err != nil {
+		return nil, errDamaged()
+	}
+	return plain.Bytes(), nil
+}
+
+// maxUnpacked bounds a chunk or a report once it is no longer compressed.
+const maxUnpacked = 64 << 20
+
+// packer compresses. Its tables are large, so none is kept while nothing is packed.
+type packer struct{ encoder *zstd.Encoder }
+
+func (p *packer) pack(plain []byte) []byte {
+	if p.encoder == nil {
+		p.encoder, _ = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<20), zstd.WithZeroFrames(true)) // the options are valid
+	}
+	return bytes.Clone(p.encoder.EncodeAll(plain, nil))
+}
+
+func unpack(packed []byte) ([]byte, error) {
+	decoder, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxUnpacked))
+	if err != nil {
+		return nil, err
+	}
+	defer decoder.Close()
+	plain, err := decoder.DecodeAll(packed, nil)
+	if err != nil {
+		return nil, errDamaged()
+	}
+	return plain, nil
+}

@@ -1,0 +1,124 @@
+package site
+
+import (
+	"sync"
+	"sync/atomic"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// journal remembers the latest changes that can alter a feed, so that a thousand waiting sites need not each be read again for a change
+// that concerns one. Sign-ins, which write the same rows, are not in it.
+type journal struct {
+	begun atomic.Bool // a cluster that no site has asked keeps none
+
+	mu      sync.Mutex
+	seen    uint64 // the highest version of any row so far
+	count   uint64
+	entries []journalEntry // a ring
+	news    broadcast
+}
+
+// journalEntry is a change of one subject, or of something that concerns all sites.
+type journalEntry struct {
+	subject       iam.ID // zero: all sites
+	roles, groups []iam.ID
+}
+
+const journalLength = 4096
+
+// begin starts the journal, and returns the place after which all changes will be in it.
+func (j *journal) begin(applied uint64) uint64 {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if !j.begun.Swap(true) {
+		j.seen, j.entries = applied, make([]journalEntry, journalLength)
+	}
+	return j.count
+}
+
+func (j *journal) commit(changes []store.Change) {
+	if !j.begun.Load() {
+		return
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	before, seen := j.count, j.seen
+	for _, c := range changes {
+		if e, version, matters := journalEntryOf(c); matters && (c.Deleted || version == 0 || version > seen) {
+			j.entries[j.count%journalLength] = e
+			j.count, j.seen = j.count+1, max(j.seen, version)
+		}
+	}
+	if j.count != before {
+		j.news.wake()
+	}
+}
+
+// journalEntryOf also returns the version of a row that is written more often than it changes, and else 0.
+func journalEntryOf(c store.Change) (e journalEntry, version uint64, matters bool) {
+	switch row := c.Row.(type) {
+	case iam.User:
+		return journalEntry{row.ID, row.Roles, row.Groups}, max(1, row.Version), true
+	case iam.Factor:
+		return journalEntry{subject: row.User}, max(1, row.Index), true
+	case iam.Client:
+		return journalEntry{subject: row.ID}, max(1, row.Version, row.Generation), true
+	case iam.Withdrawal:
+		return journalEntry{subject: row.Subject}, 0, true
+	case iam.Site:
+		return journalEntry{subject: row.ID}, 0, true
+	case iam.Role, iam.Group, iam.Scope, iam.Provider, iam.Settings, iam.Epoch, iam.FeedSource:
+		return e, 0, true
+	}
+	return e, 0, false
+}
+
+// reset is for a state that was replaced whole.
+func (j *journal) reset() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.count += journalLength + 1
+	j.news.wake()
+}
+
+// since returns the present place, and whether anything that matches has changed after an earlier one.
+func (j *journal) since(place uint64, matches func(journalEntry) bool) (now uint64, changed bool) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.count-place > journalLength {
+		return j.count, true
+	}
+	for ; place < j.count; place++ {
+		if e := j.entries[place%journalLength]; e.subject.IsZero() || matches(e) {
+			return j.count, true
+		}
+	}
+	return j.count, false
+}
+
+// broadcast wakes all who wait. The zero value is ready.
+type broadcast struct {
+	mu      sync.Mutex
+	waiting chan struct{}
+}
+
+// next is closed by the next wake.
+func (b *broadcast) next() <-chan struct{} {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.waiting == nil {
+		b.waiting = make(chan struct{})
+	}
+	return b.waiting
+}
+
+func (b *broadcast) wake() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.waiting != nil {
+		close(b.waiting)
+		b.waiting = nil
+	}
+}

@@ -1,0 +1,164 @@
+package site
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/state"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// arrival is a feed on its way into a site.
+type arrival struct {
+	openedFeed
+	chunks map[digest][]byte // that are at hand
+	begin  fsm.BeginFeed
+}
+
+// ImportFeed verifies a feed that somebody has brought, and returns when it is applied.
+func (f *Follower) ImportFeed(ctx context.Context, by iam.Permissions, o fsm.Origin, r api.FeedRequest) (api.FeedImport, error) {
+	center, keys, err := f.enrollment(ctx)
+	if err != nil {
+		return api.FeedImport{}, err
+	}
+	feed, err := openFeed(r.Content, iam.SiteID(center.Keys.ReportKey), keys.identity)
+	if err == nil && (len(feed.Chunks) != feed.List.count() || len(feed.Chunks) == 0) {
+		err = errDamaged()
+	}
+	if err != nil {
+		return api.FeedImport{}, err
+	}
+	head := feed.head
+	out := api.FeedImport{
+		Name: head.Name, CenterURL: head.CenterURL, Fingerprint: fingerprint(feed.signingKey()), Trusted: feed.isFrom(center),
+		AsOf: head.Mark.AsOf.Std(), ValidUntil: head.ValidUntil.Std(), People: head.People,
+	}
+	a := &arrival{openedFeed: feed, chunks: map[digest][]byte{}, begin: fsm.BeginFeed{Join: !out.Trusted, File: true}}
+	for i, chunk := range feed.Chunks {
+		a.chunks[feed.List.at(i)] = chunk
+	}
+	if !r.DryRun || r.Fingerprint != "" {
+		if err := mayTake(by, feed, center, r.Fingerprint); err != nil {
+			return api.FeedImport{}, err
+		}
+	}
+	if a.begin.Join && !r.Offline {
+		a.begin.Link = head.CenterURL
+	}
+	d, repeated, err := f.takeFeed(ctx, o, a, r.DryRun)
+	out.Added, out.Changed, out.Removed, out.Repeated = d.added, d.changed, d.removed, repeated
+	return out, err
+}
+
+// isFrom tells whether the key that a site has pinned has signed the feed, or endorses the one that has.
+func (f openedFeed) isFrom(center iam.Center) bool {
+	return leadsFrom(f.Keys, func(key []byte) bool { return bytes.Equal(key, center.FeedKey) })
+}
+
+// mayTake refuses a feed unless it is from the site's center, or an administrator with all rights names its key.
+func mayTake(by iam.Permissions, feed openedFeed, center iam.Center, named string) error {
+	switch {
+	case named != "" && !leadsFrom(feed.Keys, func(key []byte) bool { return SameFingerprint(fingerprint(key), named) }):
+		return refuseFile("The feed is not signed by the key with that fingerprint: ask the center's administrator again, and distrust the file if it is right.")
+	case feed.isFrom(center):
+		return nil
+	case named != "":
+		return iam.OpensAccounts.Check(by, "Joining a center")
+	case !center.Joined():
+		return refuseFile("This cluster has not joined a center yet: run keystone site join with this file.")
+	}
+	return errForeignKey()
+}
+
+func errForeignKey() error {
+	return refuseFile("The feed is not signed by the present key of this site's center: it is from another center, or older than a change of the key. If the center was set up again, run keystone site join with a new feed.")
+}
+
+// missingError says which chunks a feed still needs.
+type missingError struct{ chunks chunkList }
+
+func (missingError) Error() string { return "chunks of the feed are missing" }
+
+// takeFeed verifies all that a feed changes, then stores that, and then applies it.
+func (f *Follower) takeFeed(ctx context.Context, o fsm.Origin, a *arrival, dryRun bool) (d difference, repeated bool, err error) {
+	f.taking.Lock()
+	defer f.taking.Unlock()
+	if err := f.finishFeed(ctx); err != nil { // the rows stand still from here on
+		return d, false, err
+	}
+	if err := f.State.Read(func(r *store.Reader) (err error) {
+		d, repeated, err = a.compare(r, f.Now())
+		return err
+	}); err != nil || repeated || dryRun {
+		return d, repeated, err
+	}
+	o.RequestID, a.begin.Upload = iam.ID{}, iam.NewID()
+	for a.begin.Parts = 0; len(d.steps) > 0; a.begin.Parts++ {
+		part, err := d.nextPart(a.begin.Parts)
+		if err == nil {
+			_, err = f.State.Propose(ctx, o, &fsm.StageFeed{Upload: a.begin.Upload, IfVersion: a.begin.IfVersion, Part: part})
+		}
+		if err != nil {
+			return d, false, err
+		}
+	}
+	if _, err := f.State.Propose(ctx, o, &a.begin); err != nil {
+		return d, false, err
+	}
+	if err := f.finishFeed(ctx); err != nil {
+		refusal := iam.Unavailable(time.Second, "The feed was accepted, and is still being applied: see keystone site status.")
+		refusal.Cause = err
+		return d, false, refusal
+	}
+	return d, false, nil
+}
+
+// compare completes the command that accepts the feed, and returns what the feed changes.
+func (a *arrival) compare(r *store.Reader, now iam.Time) (d difference, repeated bool, err error) {
+	center, _ := r.Center()
+	term, _ := r.FeedTerm()
+	settings, _ := r.Settings()
+	if !a.begin.Join && !a.isFrom(center) { // another feed has brought a newer key meanwhile
+		return d, false, errForeignKey()
+	}
+	if err := fsm.CheckFeed(r, now, a.head, a.begin.Join); err != nil {
+		return d, false, err
+	}
+	if !a.begin.Join && a.head.Mark == center.Begun.Mark {
+		return d, true, nil
+	}
+	b := &a.begin
+	b.IfVersion, b.Head, b.FeedKey = center.Version, a.head, a.signingKey()
+	b.SharesPasskeys = settings.SharesPasskeysWith(a.head.PasskeyDomain, r.HasPasskeys())
+	putAgain := b.SharesPasskeys != term.SharesPasskeys
+	if len(a.List) == 0 {
+		if putAgain || !bytes.Equal(a.head.List, center.Applied.List) {
+			return d, false, errors.New("the feed has no list of its chunks")
+		}
+		return d, false, nil
+	}
+	held := heldChunks(r, a.List.count(), putAgain)
+	if missing := missingChunks(a.List, held, a.chunks); len(missing) > 0 {
+		return d, false, missingError{missing}
+	}
+	d, err = differenceOf(a.List, held, a.chunks)
+	return d, false, err
+}
+
+// finishFeed applies what is left of the feed that was accepted last. Several nodes may do that at once.
+func (f *Follower) finishFeed(ctx context.Context) error {
+	for {
+		center, _, err := state.Get(f.State, (*store.Reader).Center)
+		if err != nil || !center.Intake.Applying {
+			return err
+		}
+		if _, err := f.State.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, &fsm.AdvanceFeed{}); err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,54 @@
+package site
+
+import (
+	"crypto/ed25519"
+	"encoding/base64"
+	"strings"
+
+	"filippo.io/age"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// request is what a cluster hands to a center in order to become its site. It travels as one word that can be pasted into a message.
+type request struct {
+	URL       string `cbor:"1,keyasint"`
+	Recipient string `cbor:"2,keyasint"`
+	ReportKey []byte `cbor:"3,keyasint"`
+}
+
+const (
+	requestPrefix = "keystone-site-request."
+	requestLabel  = "keystone site request v1\n"
+	maxRequest    = 8 << 10
+)
+
+func makeRequest(url string, keys keyPair) string {
+	body := store.Encode(request{URL: url, Recipient: keys.recipient(), ReportKey: keys.public()})
+	signature := ed25519.Sign(keys.signer, append([]byte(requestLabel), body...))
+	return requestPrefix + base64.RawURLEncoding.EncodeToString(append(body, signature...)) + "."
+}
+
+// parseRequest passes over whatever surrounds the request, and over the line breaks and quotation marks that mail adds.
+func parseRequest(text string) (r request, err error) {
+	if len(text) > maxRequest {
+		return r, iam.Invalid("request", "must be at most %d bytes", maxRequest)
+	}
+	joined := strings.Join(strings.Fields(strings.ReplaceAll(text, ">", " ")), "")
+	_, rest, found := strings.Cut(joined, requestPrefix)
+	if !found {
+		return r, iam.Invalid("request", "must be what keystone site request prints at the site")
+	}
+	encoded, _, _ := strings.Cut(rest, ".")
+	raw, err := base64.RawURLEncoding.DecodeString(encoded)
+	end := len(raw) - ed25519.SignatureSize
+	if err != nil || end < 0 || store.Decode(raw[:end], &r) != nil || len(r.ReportKey) != ed25519.PublicKeySize ||
+		!ed25519.Verify(r.ReportKey, append([]byte(requestLabel), raw[:end]...), raw[end:]) {
+		return request{}, iam.Invalid("request", "is damaged or truncated: copy it again")
+	}
+	if _, err := age.ParseX25519Recipient(r.Recipient); err != nil {
+		return request{}, iam.Invalid("request", "has a key that this version of Keystone cannot encrypt for")
+	}
+	return r, nil
+}

@@ -1,0 +1,279 @@
+package site
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// selection decides who and what travels to a site. Nothing else does, for files, links and previews alike.
+type selection struct {
+	r     *store.Reader
+	site  iam.Site
+	epoch uint64
+
+	selecting  idSet    // the roles and groups whose direct holders are selected
+	candidates []iam.ID // these holders, sorted
+	clients    []iam.Client
+	attributes map[string]bool // of people, that the clients' claims name
+
+	// People keep those of their roles and groups that are relevant. The ones that somebody keeps, or that the site or a client names, travel.
+	relevant      idSet
+	roles, groups idSet
+	portable      map[iam.ID]iam.ID // the ids of iam.SharedRoles in feeds
+	holdings      map[string]holding
+}
+
+type idSet map[iam.ID]bool
+
+func (s idSet) add(ids ...iam.ID) {
+	for _, id := range ids {
+		s[id] = true
+	}
+}
+
+func (s idSet) sorted() []iam.ID { return slices.SortedFunc(maps.Keys(s), compareIDs) }
+
+func (s idSet) hasAny(ids []iam.ID) bool {
+	return slices.ContainsFunc(ids, func(id iam.ID) bool { return s[id] })
+}
+
+// holding is what follows from the roles and groups that somebody was given, which many people have in common.
+type holding struct {
+	administers, needsFactor bool
+	roles, groups            []iam.ID // as they travel
+}
+
+func newSelection(r *store.Reader, site iam.Site) (*selection, error) {
+	epoch, _ := r.Epoch()
+	s := &selection{
+		r: r, site: site, epoch: epoch.Number, attributes: map[string]bool{}, portable: map[iam.ID]iam.ID{}, holdings: map[string]holding{},
+		selecting: idSet{}, relevant: idSet{}, roles: idSet{}, groups: idSet{},
+	}
+	if site.Retired() {
+		return s, nil
+	}
+	for _, name := range iam.SharedRoles {
+		role, _ := r.RoleByName(name)
+		s.portable[role.ID] = iam.SharedRoleID(name)
+	}
+	s.roles.add(site.Roles...)
+	s.groups.add(site.Groups...)
+	s.readClients()
+	s.findRelevant()
+	return s, s.findCandidates()
+}
+
+func (s *selection) readClients() {
+	for _, id := range s.site.Clients {
+		c, exists := s.r.Client(id)
+		if !exists {
+			continue
+		}
+		s.clients = append(s.clients, c)
+		roles, groups := c.References()
+		s.roles.add(roles...)
+		s.groups.add(groups...)
+		for _, claim := range c.Claims {
+			if name, isAttribute := strings.CutPrefix(claim.From, iam.AttributeSource); isAttribute {
+				s.attributes[name] = true
+			}
+		}
+	}
+}
+
+func (s *selection) findRelevant() {
+	roles := maps.Clone(s.roles)
+	settings, _ := s.r.Settings()
+	if usual, exists := s.r.RoleByName(settings.DefaultRole); exists {
+		roles.add(usual.ID)
+	}
+	for _, m := range access.Memberships(s.r, access.GroupsWithin(s.r, s.site.Groups)) {
+		roles.add(m.Roles...)
+	}
+	maps.Copy(s.relevant, roles)
+	s.relevant.add(access.GroupsWithin(s.r, s.groups.sorted())...)
+	s.relevant.add(access.GroupsGiving(s.r, roles.sorted()...)...)
+}
+
+func (s *selection) findCandidates() error {
+	const most = iam.MaxSitePeople + 1
+	groups := append(access.GroupsWithin(s.r, s.site.Groups), access.GroupsGiving(s.r, s.site.Roles...)...)
+	s.selecting.add(slices.Concat(groups, s.site.Roles)...)
+	people := idSet(access.PeopleIn(s.r, groups, most))
+	for _, role := range s.site.Roles {
+		if len(people) < most {
+			people.add(s.r.HoldersOf(role, most)...)
+		}
+	}
+	if len(people) >= most {
+		return iam.Errorf(iam.Conflict, "The site %s selects more than %d people, which is the limit.", s.site.Name, iam.MaxSitePeople)
+	}
+	s.candidates = people.sorted()
+	return nil
+}
+
+// holdingOf also notes the roles and groups that travel because of somebody who has these.
+func (s *selection) holdingOf(u iam.User) holding {
+	if u.Superuser {
+		return holding{administers: true}
+	}
+	key := string(iam.PackIDs(u.Roles)) + "/" + string(iam.PackIDs(u.Groups))
+	h, known := s.holdings[key]
+	if known {
+		return h
+	}
+	subject := access.Resolve(s.r, u)
+	h.administers = slices.ContainsFunc(subject.Scopes(), iam.RulesKeystone) || slices.Contains(subject.RoleNames(), iam.RoleAdmin)
+	if !h.administers {
+		h.needsFactor = access.NeedsSecondFactor(s.r, u)
+		for _, role := range subject.Roles {
+			s.keep(s.roles, role.ID)
+		}
+		for _, group := range subject.Groups {
+			s.keep(s.groups, group.ID)
+		}
+		h.roles, h.groups = s.travelling(s.roles, u.Roles), s.travelling(s.groups, u.Groups)
+	}
+	s.holdings[key] = h
+	return h
+}
+
+func (s *selection) keep(in idSet, id iam.ID) {
+	if s.site.AllRoles || s.relevant[id] {
+		in.add(id)
+	}
+}
+
+// travelling returns those of the ids that are in the set, as feeds name them.
+func (s *selection) travelling(in idSet, ids []iam.ID) (kept []iam.ID) {
+	for _, id := range ids {
+		if in[id] {
+			kept = append(kept, s.portableID(id))
+		}
+	}
+	return iam.SortedIDs(kept)
+}
+
+func (s *selection) portableID(id iam.ID) iam.ID {
+	if shared, is := s.portable[id]; is {
+		return shared
+	}
+	return id
+}
+
+// eachPerson calls travels with everybody who does, in the order of ids, and stays with the administrators. Only afterwards is it known
+// which roles and groups travel.
+func (s *selection) eachPerson(travels func(iam.ID, *iam.FedUser), stays func(iam.User)) {
+	for _, id := range s.candidates {
+		u, _ := s.r.User(id)
+		if h := s.holdingOf(u); h.administers {
+			stays(u)
+		} else {
+			travels(id, s.describePerson(u, h))
+		}
+	}
+}
+
+func (s *selection) describePerson(u iam.User, h holding) *iam.FedUser {
+	// The moment has no time, so that the row stays the same when the account expires. The site sees to that by itself.
+	admitted := access.Admit(access.Moment{State: s.r, Version: access.Latest}, access.Entry{Occasion: access.FirstFactor, User: u}) == access.Admitted
+	withdrawn := s.r.Withdrawal(u.ID)
+	row := &iam.FedUser{
+		Username: u.Username, Email: u.Email, Profile: u.Profile, Active: admitted, Verified: u.Verified, Roles: h.roles, Groups: h.groups,
+		ExpiresAt: u.ExpiresAt, CreatedAt: u.CreatedAt, PasswordChangedAt: u.PasswordChangedAt, NeedsFactor: h.needsFactor,
+		Sessions: iam.FeedMark{Epoch: s.epoch, Index: withdrawn.Sessions}, Factors: withdrawn.Factors,
+	}
+	row.Profile.Bio = ""
+	maps.DeleteFunc(row.Profile.Attributes, func(name, _ string) bool { return !s.attributes[name] })
+	if admitted && !s.site.NoPasswords && isStrongHash(u.PasswordHash) && !access.OwnerOf(s.r, u).IsDirectory() {
+		row.PasswordHash, row.TemporaryPassword = u.PasswordHash, u.MustChangePassword
+	}
+	for _, f := range s.r.FactorsOf(u.ID) {
+		row.NeedsFactor = row.NeedsFactor || f.Kind != iam.FactorRecovery
+		if f.Kind == iam.FactorPasskey {
+			row.Passkeys = append(row.Passkeys, iam.FedPasskey{ID: f.ID, Name: f.Name, Credential: f.Credential, PublicKey: f.PublicKey, Synced: f.Synced, Transports: f.Transports})
+		}
+	}
+	return row
+}
+
+// isStrongHash tells whether a hash may travel: Argon2id, or bcrypt with a cost of 10 or more. It does not ask the hashing policy, or
+// raising that would take everybody's password from all sites.
+func isStrongHash(hash string) bool {
+	parts := strings.SplitN(hash, "$", 4)
+	if len(parts) < 4 || parts[0] != "" {
+		return false
+	}
+	return parts[1] == "argon2id" || slices.Contains([]string{"2a", "2b", "2y"}, parts[1]) && len(parts[2]) == 2 && parts[2] >= "10"
+}
+
+// configuration returns the scopes, roles, groups and clients that travel, in the order of kinds and ids.
+func (s *selection) configuration() (all []iam.FeedChange) {
+	scopes := map[string]bool{}
+	scopeNames := func(ids []iam.ID, travels func(string) bool) []string {
+		names := access.Filter(s.r.ScopeNames(ids), travels)
+		for _, name := range names {
+			scopes[name] = true
+		}
+		return names
+	}
+	for id := range s.roles {
+		if role, exists := s.r.Role(id); exists {
+			row := &iam.FedRole{Name: role.Name, Description: role.Description, SecondFactor: role.SecondFactor}
+			if iam.Fold(role.Name) == iam.RoleAdmin { // a client names it, and would be open to all without it
+				row.Name += "-at-center"
+			} else {
+				row.Scopes = scopeNames(role.Scopes, func(scope string) bool { return !iam.RulesKeystone(scope) })
+			}
+			all = append(all, iam.FeedChange{Kind: iam.FedKindRole, ID: s.portableID(id), Role: row})
+		}
+	}
+	for id := range s.groups {
+		if g, exists := s.r.Group(id); exists {
+			row := &iam.FedGroup{Name: g.Name, Description: g.Description, Roles: s.travelling(s.roles, g.Roles), Parents: s.travelling(s.groups, g.Parents)}
+			all = append(all, iam.FeedChange{Kind: iam.FedKindGroup, ID: id, Group: row})
+		}
+	}
+	for _, c := range s.clients {
+		row := &iam.FedClient{
+			Client: c.WithLocalPart(iam.Client{}), Scopes: scopeNames(c.Scopes, iam.TravelsWithClient),
+			Tokens: iam.FeedMark{Epoch: s.epoch, Index: c.Generation}, Sessions: iam.FeedMark{Epoch: s.epoch, Index: c.SessionsFrom},
+		}
+		row.Client.Scopes, row.Client.Hold, row.Client.AccessRules = nil, "", c.WithReferences(s.portableID)
+		for _, name := range c.Asks {
+			scopes[name] = true
+		}
+		all = append(all, iam.FeedChange{Kind: iam.FedKindClient, ID: c.ID, Client: row})
+	}
+	for name := range scopes {
+		own := slices.ContainsFunc(iam.OwnScopes, func(o iam.OwnScope) bool { return o.Name == name })
+		if scope, exists := s.r.ScopeByName(name); exists && !own {
+			row := &iam.FedScope{Name: name, Description: scope.Description, Resource: scope.Resource, Action: scope.Action}
+			all = append(all, iam.FeedChange{Kind: iam.FedKindScope, ID: scope.ID, Scope: row})
+		}
+	}
+	slices.SortFunc(all, func(a, b iam.FeedChange) int { return compareKeys(rowKey{a.Kind, a.ID}, rowKey{b.Kind, b.ID}) })
+	return all
+}
+
+// rowKey names a row of a feed.
+type rowKey struct {
+	kind iam.FedKind
+	id   iam.ID
+}
+
+func compareKeys(a, b rowKey) int {
+	if a.kind != b.kind {
+		return int(a.kind) - int(b.kind)
+	}
+	return compareIDs(a.id, b.id)
+}
+
+// allSites reads every site.
+func allSites(r *store.Reader) []iam.Site { return r.Sites(iam.ID{}, math.MaxInt32) }

@@ -1,0 +1,226 @@
+package site
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// snapshot is the content of a site's feed, from one read of the state.
+type snapshot struct {
+	site   iam.Site
+	head   iam.FeedHead // without its times
+	source iam.FeedSource
+	// headChanged is the log index from which the head is as it is now, apart from its mark and its list.
+	headChanged uint64
+	list        chunkList
+	ids         iam.PackedIDs // of its rows, as this cluster names them
+	selecting   idSet
+	made        time.Time
+}
+
+// concerns tells whether a change may have altered the snapshot.
+func (s *snapshot) concerns(e journalEntry) bool {
+	return e.subject == s.site.ID || s.ids.Has(e.subject) || s.selecting.hasAny(e.roles) || s.selecting.hasAny(e.groups)
+}
+
+// unrecorded is what a snapshot has that its site was never sent.
+type unrecorded struct{ rows, hashes []iam.ID }
+
+// readSnapshot returns the compressed chunks too. Those that are among known are not compressed again.
+func readSnapshot(r *store.Reader, site iam.Site, known map[digest][]byte) (_ *snapshot, chunks map[digest][]byte, unsent unrecorded, err error) {
+	sel, err := newSelection(r, site)
+	if err != nil {
+		return nil, nil, unsent, err
+	}
+	var people []Row
+	var ids, hashes []iam.ID
+	sel.eachPerson(func(id iam.ID, u *iam.FedUser) {
+		people, ids = append(people, Row{Kind: iam.FedKindUser, ID: id, Body: store.Encode(u)}), append(ids, id)
+		if u.PasswordHash != "" {
+			hashes = append(hashes, id)
+		}
+	}, func(iam.User) {})
+	configuration := sel.configuration()
+	divider := newChunker(len(configuration) + len(people))
+	for _, c := range configuration {
+		err = cmp.Or(err, divider.add(rowOf(c)))
+	}
+	for i := range people {
+		err = cmp.Or(err, divider.add(people[i]))
+		people[i].Body = nil
+	}
+	if err != nil {
+		return nil, nil, unsent, err
+	}
+	s := &snapshot{site: site, selecting: sel.selecting, made: time.Now()}
+	s.ids = iam.PackIDs(slices.Concat(ids, sel.roles.sorted(), sel.groups.sorted(), site.Clients))
+	s.list, chunks = divider.finish(known)
+	s.describe(r, len(people))
+	sent := sentTo(r, site.ID)
+	unsent.rows = slices.DeleteFunc(s.ids.List(), func(id iam.ID) bool { return sent(id).Rows.Has(id) })
+	unsent.hashes = slices.DeleteFunc(hashes, func(id iam.ID) bool { return sent(id).Hashes.Has(id) })
+	return s, chunks, unsent, nil
+}
+
+func rowOf(c iam.FeedChange) Row {
+	bodies := map[iam.FedKind]any{iam.FedKindScope: c.Scope, iam.FedKindRole: c.Role, iam.FedKindGroup: c.Group, iam.FedKindClient: c.Client}
+	return Row{Kind: c.Kind, ID: c.ID, Body: store.Encode(bodies[c.Kind])}
+}
+
+func (s *snapshot) describe(r *store.Reader, people int) {
+	settings, _ := r.Settings()
+	epoch, _ := r.Epoch()
+	s.source, _ = r.FeedSource()
+	s.headChanged = max(s.site.Version, settings.Version, s.source.Version)
+	s.head = iam.FeedHead{
+		Site: s.site.ID, Name: s.site.Name, Mark: iam.FeedMark{Epoch: epoch.Number, Index: r.Index()}, List: s.list.digest(),
+		People: people, Retired: s.site.Retired(), CenterURL: settings.Provider(), Recipient: s.source.Recipient, Restores: s.source.Restores,
+		Passwords: settings.Passwords, PasskeyDomain: settings.PasskeyDomain(),
+	}
+}
+
+// sentTo returns what finds the part of everything that a site was sent in which an id would be. It reads each part once.
+func sentTo(r *store.Reader, site iam.ID) func(iam.ID) iam.SentRows {
+	parts := map[uint8]iam.SentRows{}
+	return func(id iam.ID) iam.SentRows {
+		part, read := parts[id.Ending()]
+		if !read {
+			part = r.SentRows(site, id.Ending())
+			parts[id.Ending()] = part
+		}
+		return part
+	}
+}
+
+// makeSnapshot reads a site's feed, and has the cluster record who is in it before anything of it can leave this node.
+func (c *Center) makeSnapshot(ctx context.Context, id iam.ID, known map[digest][]byte) (s *snapshot, chunks map[digest][]byte, err error) {
+	var unsent unrecorded
+	c.reading.Lock()
+	err = c.State.Read(func(r *store.Reader) (err error) {
+		if err := ctx.Err(); err != nil { // the wait may have been long
+			return err
+		}
+		site, exists := r.Site(id)
+		if !exists {
+			return fsm.NoSite()
+		}
+		if err := fsm.CheckFed(r, site); err != nil && !site.Retired() {
+			return err
+		}
+		s, chunks, unsent, err = readSnapshot(r, site, known)
+		return err
+	})
+	c.reading.Unlock()
+	if err != nil || s.site.Retired() {
+		return s, chunks, err
+	}
+	byEnding := func(a, b iam.ID) int { return cmp.Compare(a.Ending(), b.Ending()) } // so that each command writes few rows
+	slices.SortFunc(unsent.rows, byEnding)
+	slices.SortFunc(unsent.hashes, byEnding)
+	for len(unsent.rows)+len(unsent.hashes) > 0 {
+		rows, hashes := min(len(unsent.rows), fsm.MaxSentIDs/2), min(len(unsent.hashes), fsm.MaxSentIDs/2)
+		cmd := &fsm.RecordFeed{Site: id, IfVersion: s.site.Version, Rows: iam.PackIDs(unsent.rows[:rows]), Hashes: iam.PackIDs(unsent.hashes[:hashes])}
+		if _, err := c.State.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, cmd); err != nil {
+			return nil, nil, err
+		}
+		unsent = unrecorded{unsent.rows[rows:], unsent.hashes[hashes:]}
+	}
+	return s, chunks, nil
+}
+
+const (
+	// snapshotLifetime bounds how long a site misses what the journal leaves out, such as a hash that a sign-in has strengthened.
+	snapshotLifetime = time.Hour
+	// maxKeptChunks bounds the bytes of all chunks that a node keeps. A site whose chunks were dropped has them made again.
+	maxKeptChunks = 64 << 20
+)
+
+// linkedSite is what a node keeps of a site that asks it for feeds.
+type linkedSite struct {
+	mu      sync.Mutex // held while the snapshot is checked or replaced
+	current *snapshot
+	checked uint64 // the place of the journal up to which nothing has altered it
+
+	// These belong to linkedSites.mu.
+	chunks  map[digest][]byte
+	bytes   int
+	used    time.Time
+	endPoll context.CancelFunc
+}
+
+// linkedSites are all of them. The zero value is ready.
+type linkedSites struct {
+	mu    sync.Mutex
+	sites map[iam.ID]*linkedSite
+	bytes int
+}
+
+func (l *linkedSites) get(id iam.ID) *linkedSite {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.sites[id] == nil {
+		if l.sites == nil {
+			l.sites = map[iam.ID]*linkedSite{}
+		}
+		l.sites[id] = new(linkedSite)
+	}
+	l.sites[id].used = time.Now()
+	return l.sites[id]
+}
+
+func (l *linkedSites) chunksOf(s *linkedSite) map[digest][]byte {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return s.chunks
+}
+
+// keepChunks makes room by dropping those of the sites that have not asked for the longest time.
+func (l *linkedSites) keepChunks(s *linkedSite, chunks map[digest][]byte) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.bytes -= s.bytes
+	s.chunks, s.bytes = chunks, 0
+	for _, chunk := range chunks {
+		s.bytes += len(chunk)
+	}
+	if l.bytes += s.bytes; l.bytes <= maxKeptChunks {
+		return
+	}
+	for _, old := range slices.SortedFunc(maps.Values(l.sites), func(a, b *linkedSite) int { return a.used.Compare(b.used) }) {
+		if old != s && l.bytes > maxKeptChunks/2 {
+			l.bytes -= old.bytes
+			old.chunks, old.bytes = nil, 0
+		}
+	}
+}
+
+// currentSnapshot returns a snapshot that reflects everything which this node had applied when it was called.
+func (c *Center) currentSnapshot(ctx context.Context, id iam.ID, needsChunks bool) (*snapshot, error) {
+	linked := c.linked.get(id)
+	linked.mu.Lock()
+	defer linked.mu.Unlock()
+	known := c.linked.chunksOf(linked)
+	if s := linked.current; s != nil && time.Since(s.made) < snapshotLifetime && (known != nil || !needsChunks) {
+		if place, changed := c.journal.since(linked.checked, s.concerns); !changed {
+			linked.checked = place
+			return s, nil
+		}
+	}
+	place := c.journal.begin(c.Applied())
+	s, chunks, err := c.makeSnapshot(ctx, id, known)
+	if err != nil {
+		linked.current = nil
+		return nil, err
+	}
+	linked.current, linked.checked = s, place
+	c.linked.keepChunks(linked, chunks)
+	return s, nil
+}

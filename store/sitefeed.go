@@ -1,0 +1,112 @@
+package store
+
+import (
+	"slices"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// The tables of a site.
+var (
+	center = table[iam.Center]{
+		bucket: "center",
+		key:    func(*iam.Center) []byte { return onlyKey },
+	}
+	feedTerm = table[iam.FeedTerm]{
+		bucket: "feed_term",
+		key:    func(*iam.FeedTerm) []byte { return onlyKey },
+	}
+	feedParts = table[iam.FeedPart]{
+		bucket: "feed_parts",
+		key:    func(p *iam.FeedPart) []byte { return sequenceKey(uint64(p.Number)) },
+	}
+	fedRows = table[iam.FedRow]{
+		bucket: "fed_rows",
+		key:    func(f *iam.FedRow) []byte { return fedKey(f.Kind, f.ID) },
+	}
+	blocks = table[iam.Block]{
+		bucket: "blocks",
+		key:    func(b *iam.Block) []byte { return b.User[:] },
+	}
+)
+
+func fedKey(kind iam.FedKind, id iam.ID) []byte { return append([]byte{byte(kind)}, id[:]...) }
+
+// Center returns what a site keeps about its center.
+func (r *Reader) Center() (iam.Center, bool) { return center.get(r, onlyKey) }
+
+// FeedTerm returns when fed users and clients are admitted, and false if the cluster is no site.
+func (r *Reader) FeedTerm() (iam.FeedTerm, bool) { return feedTerm.get(r, onlyKey) }
+
+// FeedPart returns a part of the feed that is on its way in.
+func (r *Reader) FeedPart(number int) (iam.FeedPart, bool) {
+	return feedParts.get(r, sequenceKey(uint64(number)))
+}
+
+// FirstFeedParts returns up to most parts, by their numbers.
+func (r *Reader) FirstFeedParts(most int) []iam.FeedPart { return feedParts.page(r, nil, most) }
+
+// FedRow returns what a site remembers of a row of the last feed.
+func (r *Reader) FedRow(kind iam.FedKind, id iam.ID) (iam.FedRow, bool) {
+	return fedRows.get(r, fedKey(kind, id))
+}
+
+// EachFedRow calls fn with all of them, by kind and id.
+func (r *Reader) EachFedRow(fn func(iam.FedRow)) {
+	r.fail(r.each(&fedRows, func(row any) { fn(row.(iam.FedRow)) }))
+}
+
+// Block returns the block on somebody.
+func (r *Reader) Block(user iam.ID) (iam.Block, bool) { return blocks.get(r, user[:]) }
+
+// Blocks returns up to most blocks after the given user, in the order of ids.
+func (r *Reader) Blocks(after iam.ID, most int) []iam.Block {
+	return blocks.page(r, start(after), most)
+}
+
+// BlockCount is how many blocks there are.
+func (r *Reader) BlockCount() int {
+	meta, err := r.meta()
+	r.fail(err)
+	return int(meta.Rows[blocks.bucket])
+}
+
+// IsSite tells whether the cluster follows a feed.
+func (tx *Tx) IsSite() bool { return tx.Meta.Rows[feedTerm.bucket] > 0 }
+
+// PutCenter writes what a site keeps about its center.
+func (tx *Tx) PutCenter(c iam.Center) { center.put(tx, c) }
+
+// PutFeedTerm writes when fed users and clients are admitted.
+func (tx *Tx) PutFeedTerm(t iam.FeedTerm) { feedTerm.put(tx, t) }
+
+// PutFeedPart writes a part of a feed.
+func (tx *Tx) PutFeedPart(p iam.FeedPart) { feedParts.put(tx, p) }
+
+// DeleteFeedPart removes a part of a feed.
+func (tx *Tx) DeleteFeedPart(number int) { feedParts.remove(tx, sequenceKey(uint64(number))) }
+
+// PutFedRow remembers a row of a feed.
+func (tx *Tx) PutFedRow(f iam.FedRow) { fedRows.put(tx, f) }
+
+// DeleteFedRow forgets a row of a feed.
+func (tx *Tx) DeleteFedRow(kind iam.FedKind, id iam.ID) { fedRows.remove(tx, fedKey(kind, id)) }
+
+// PutBlock writes a block.
+func (tx *Tx) PutBlock(b iam.Block) { blocks.put(tx, b) }
+
+// DeleteBlock removes a block.
+func (tx *Tx) DeleteBlock(user iam.ID) { blocks.remove(tx, user[:]) }
+
+// Inspect calls change, and then shows inspect what that has written, beside the state before it. An error of inspect takes all of it back.
+func (tx *Tx) Inspect(change func(), inspect func(before *Reader, changes []Change) error) error {
+	layers := slices.Clone(tx.layers)
+	layers[0] = layers[0].copy()
+	before, begun := &Reader{stack: stack{file: tx.file, layers: layers, backlog: tx.backlog}}, len(tx.changes)
+	return tx.Attempt(func() error {
+		change()
+		err := inspect(before, slices.Clip(tx.changes[begun:]))
+		tx.fail(before.err)
+		return err
+	})
+}

@@ -1,0 +1,173 @@
+package store
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// The tables of a center.
+var (
+	sites = table[iam.Site]{
+		bucket: "sites",
+		key:    func(s *iam.Site) []byte { return s.ID[:] },
+		indexes: []index[iam.Site]{
+			{bucket: "sites_by_name", keys: func(s *iam.Site) [][]byte { return digested(s.Name) }},
+			{bucket: "sites_by_host", keys: func(s *iam.Site) [][]byte { return digested(s.Host()) }},
+			{bucket: "sites_by_selection", keys: func(s *iam.Site) [][]byte {
+				if s.Retired() {
+					return nil
+				}
+				return ids(iam.SortedIDs(slices.Concat(s.Roles, s.Groups)))
+			}},
+		},
+	}
+	feedSource = table[iam.FeedSource]{
+		bucket: "feed_source",
+		key:    func(*iam.FeedSource) []byte { return onlyKey },
+	}
+	siteStatus = table[iam.SiteStatus]{
+		bucket: "site_status",
+		key:    func(s *iam.SiteStatus) []byte { return s.Site[:] },
+	}
+	sentRows = table[iam.SentRows]{
+		bucket: "sent_rows",
+		key:    func(s *iam.SentRows) []byte { return sentKey(s.Site, s.Ending) },
+	}
+	siteEntries = table[iam.SiteEntry]{
+		bucket: "site_entries",
+		key:    func(e *iam.SiteEntry) []byte { return siteEntryKey(e.Site, e.Number) },
+		indexes: []index[iam.SiteEntry]{
+			{bucket: "site_entries_by_expiry", keys: func(e *iam.SiteEntry) [][]byte { return instant(e.ExpiresAt) }},
+		},
+	}
+	withdrawals = table[iam.Withdrawal]{
+		bucket: "withdrawals",
+		key:    func(w *iam.Withdrawal) []byte { return w.Subject[:] },
+		indexes: []index[iam.Withdrawal]{
+			{bucket: "withdrawals_by_index", keys: func(w *iam.Withdrawal) [][]byte { return [][]byte{sequenceKey(w.Index)} }},
+			{bucket: "withdrawals_by_expiry", keys: func(w *iam.Withdrawal) [][]byte { return instant(w.ExpiresAt) }},
+		},
+	}
+)
+
+// onlyKey is that of a table with one row.
+var onlyKey = []byte("only")
+
+func sentKey(site iam.ID, ending uint8) []byte { return append(site[:len(site):len(site)], ending) }
+
+func siteEntryKey(site iam.ID, number uint64) []byte {
+	return append(site[:len(site):len(site)], sequenceKey(number)...)
+}
+
+// Site returns the site with that id.
+func (r *Reader) Site(id iam.ID) (iam.Site, bool) { return sites.get(r, id[:]) }
+
+// SiteByName returns the site of that name, and if all such are retired, the one that was retired last.
+func (r *Reader) SiteByName(name string) (found iam.Site, ok bool) {
+	for _, digest := range digested(name) {
+		for _, s := range sites.under(r, "sites_by_name", digest, iam.MaxSites) {
+			if !s.Retired() {
+				return s, true
+			}
+			if s.RetiredAt >= found.RetiredAt {
+				found, ok = s, true
+			}
+		}
+	}
+	return found, ok
+}
+
+// Sites returns up to most sites after the given id, in the order of ids.
+func (r *Reader) Sites(after iam.ID, most int) []iam.Site { return sites.page(r, start(after), most) }
+
+// HasSites tells whether the cluster is a center.
+func (r *Reader) HasSites() bool { return r.leads("sites_by_name", nil, 1) }
+
+// SitesSelecting returns up to most sites, retired ones apart, that select people by the role or group.
+func (r *Reader) SitesSelecting(roleOrGroup iam.ID, most int) []iam.Site {
+	return sites.under(r, "sites_by_selection", roleOrGroup[:], most)
+}
+
+// IsHostOfSite tells whether a host is that of a site, or below one. Retired sites count: a thief has their certificates.
+func (r *Reader) IsHostOfSite(host string) bool {
+	for host = strings.ToLower(host); host != ""; _, host, _ = strings.Cut(host, ".") {
+		if r.leads("sites_by_host", digested(host)[0], 1) {
+			return true
+		}
+	}
+	return false
+}
+
+// FeedSource returns what the feeds of a center have in common.
+func (r *Reader) FeedSource() (iam.FeedSource, bool) { return feedSource.get(r, onlyKey) }
+
+// SiteStatus returns what has passed between the center and a site, which may be nothing.
+func (r *Reader) SiteStatus(site iam.ID) iam.SiteStatus {
+	status, _ := siteStatus.get(r, site[:])
+	status.Site = site
+	return status
+}
+
+// SentRows returns the ids with that ending which a site was ever sent.
+func (r *Reader) SentRows(site iam.ID, ending uint8) iam.SentRows {
+	sent, _ := sentRows.get(r, sentKey(site, ending))
+	sent.Site, sent.Ending = site, ending
+	return sent
+}
+
+// SiteEntry returns the audit entry of a site that arrived with that number.
+func (r *Reader) SiteEntry(site iam.ID, number uint64) (iam.SiteEntry, bool) {
+	return siteEntries.get(r, siteEntryKey(site, number))
+}
+
+// Withdrawal returns what was last taken from a user, client, role or group, which may be nothing.
+func (r *Reader) Withdrawal(subject iam.ID) iam.Withdrawal {
+	w, _ := withdrawals.get(r, subject[:])
+	w.Subject = subject
+	return w
+}
+
+// WithdrawnAfter returns up to most subjects from which something was taken after that log entry, the earliest first.
+func (r *Reader) WithdrawnAfter(index uint64, most int) (subjects []iam.ID) {
+	c := r.bucket("withdrawals_by_index").cursor()
+	for k, key := c.Seek(sequenceKey(index + 1)); k != nil && len(subjects) < most; k, key = c.Next() {
+		subjects = append(subjects, iam.ID(bytes.Clone(key)))
+	}
+	return subjects
+}
+
+// Index is that of the last log entry that this Reader sees.
+func (r *Reader) Index() uint64 {
+	meta, err := r.meta()
+	r.fail(err)
+	return meta.Index
+}
+
+// SiteCount is how many sites there are, the retired ones included.
+func (tx *Tx) SiteCount() int { return int(tx.Meta.Rows[sites.bucket]) }
+
+// PutSite writes a site.
+func (tx *Tx) PutSite(s iam.Site) { sites.put(tx, s) }
+
+// PutFeedSource writes what the feeds of a center have in common.
+func (tx *Tx) PutFeedSource(f iam.FeedSource) { feedSource.put(tx, f) }
+
+// PutSiteStatus writes what has passed between the center and a site.
+func (tx *Tx) PutSiteStatus(s iam.SiteStatus) { siteStatus.put(tx, s) }
+
+// PutSentRows writes a part of what a site was sent.
+func (tx *Tx) PutSentRows(s iam.SentRows) { sentRows.put(tx, s) }
+
+// PutSiteEntry writes an audit entry of a site, and removes the one that makes room for it.
+func (tx *Tx) PutSiteEntry(e iam.SiteEntry) {
+	siteEntries.put(tx, e)
+	if e.Number > iam.MaxSiteEntries {
+		siteEntries.remove(tx, siteEntryKey(e.Site, e.Number-iam.MaxSiteEntries))
+	}
+}
+
+// PutWithdrawal writes what was taken from a subject.
+func (tx *Tx) PutWithdrawal(w iam.Withdrawal) { withdrawals.put(tx, w) }
