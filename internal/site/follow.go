@@ -37,6 +37,8 @@ type link struct {
 	keys   keyPair
 
 	chunks       map[digest][]byte // that were fetched and not applied yet, so that an interruption loses one answer at most
+	window       int               // chunks in one request: it grows while the link holds
+	retry        time.Duration
 	acknowledged iam.AuditPosition
 	reported     iam.SiteReport
 	reportedAt   time.Time
@@ -46,18 +48,18 @@ type link struct {
 
 // Run finishes feeds that were accepted, and keeps the link to the center, until ctx ends. It is a duty of the leader.
 func (f *Follower) Run(ctx context.Context) {
-	l := &link{Follower: f, chunks: map[digest][]byte{}}
-	for retry := firstRetry; ctx.Err() == nil; {
+	l := &link{Follower: f, chunks: map[digest][]byte{}, window: 1, retry: firstRetry}
+	for ctx.Err() == nil {
 		err := l.round(ctx)
 		if err == nil || ctx.Err() != nil {
-			retry = firstRetry
+			l.retry = firstRetry
 			continue
 		}
 		l.noteProblem(ctx, messageOf(err))
 		waiting, stop := untilWoken(ctx, f.news.next())
-		pause(waiting, retry)
+		pause(waiting, l.retry)
 		stop()
-		retry = min(2*retry, lastRetry)
+		l.retry = min(2*l.retry, lastRetry)
 	}
 }
 
@@ -157,14 +159,16 @@ func (l *link) takeAnswer(ctx context.Context, answer []byte) error {
 // fetch gets chunks, and tells whether the center still had all of them.
 func (l *link) fetch(ctx context.Context, missing chunkList) (whole bool, err error) {
 	for len(missing) > 0 {
-		want := missing[:min(missing.count(), maxWanted)*len(digest{})]
+		want := missing[:min(missing.count(), l.window)*len(digest{})]
 		answer, err := l.send(ctx, makeSignedFrame(framePoll, l.keys.signer, store.Encode(poll{Want: want})), silence)
 		if err == nil {
 			err = l.keepChunks(answer, want)
 		}
 		if err != nil {
+			l.window = 1
 			return false, err
 		}
+		l.window, l.retry = min(l.window+1, maxWanted), firstRetry
 		before := len(missing)
 		for len(missing) > 0 && l.chunks[missing.at(0)] != nil {
 			missing = missing[len(digest{}):]

@@ -428,6 +428,10 @@ var table = []rule{
 		why:  "its tests compare a real node with a model of who may have what",
 	},
 	{
+		name: "internal/test/sites",
+		why:  "its tests run a center and its sites",
+	},
+	{
 		name: "internal/test/corruption",
 		why:  "its tests damage the files of real nodes",
 	},
