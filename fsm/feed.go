@@ -170,8 +170,9 @@ func (c *BeginFeed) event() Event {
 // Validate implements Command.
 func (c *BeginFeed) Validate() error {
 	h := c.Head
-	if len(c.FeedKey) != ed25519.PublicKeySize || h.Mark.AsOf <= 0 || h.ValidUntil <= h.Mark.AsOf || h.ValidUntil.Sub(h.Mark.AsOf) > iam.MaxFeedAge || c.Parts < 0 {
-		return iam.Errorf(iam.InvalidRequest, "The feed has no key, or no time in which it is valid.")
+	dated := h.Mark.AsOf > 0 && h.ValidUntil > h.Mark.AsOf && h.ValidUntil.IsDate() && h.ValidUntil <= h.Mark.AsOf.Add(iam.MaxFeedAge)
+	if len(c.FeedKey) != ed25519.PublicKeySize || !dated || len(h.Name) > 255 || c.Parts < 0 {
+		return iam.Errorf(iam.InvalidRequest, "The feed has no key, no usable name, or no time in which it is valid.")
 	}
 	return iam.CheckURL("link", c.Link)
 }
@@ -272,6 +273,8 @@ func (*AdvanceFeed) Validate() error { return nil }
 const (
 	// maxFeedWork is how many rows a step has changed when it takes no further change, as with maxMemberWork.
 	maxFeedWork = 650
+	// maxWorkBeforeClient is the same for a client, which may take maxEnded sessions with it.
+	maxWorkBeforeClient = 50
 	// maxStrayParts bounds the parts of abandoned uploads that one step removes.
 	maxStrayParts = 10
 )
@@ -284,9 +287,9 @@ func (*AdvanceFeed) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	if in.Part < in.Parts {
 		term, _ := tx.FeedTerm()
-		f := feeding{tx: tx, m: m, restoredAt: in.RestoredAt, sharesPasskeys: term.SharesPasskeys}
+		f := feeding{tx: tx, m: m, restoredAt: in.RestoredAt, sharesPasskeys: term.SharesPasskeys, begun: tx.Changed()}
 		part, _ := tx.FeedPart(in.Part)
-		for begun := tx.Changed(); in.Done < len(part.Changes) && tx.Changed()-begun < maxFeedWork; in.Done++ {
+		for ; in.Done < len(part.Changes) && f.hasRoomFor(part.Changes[in.Done]); in.Done++ {
 			f.applyChange(part.Changes[in.Done])
 			in.Changes++
 		}

@@ -85,7 +85,7 @@ func (f feeding) freeNames(u iam.User) {
 		if _, alsoTaken := tx.UserByEmail(other.Email); alsoTaken {
 			other.Email = ""
 		}
-		withdrawMailbox(tx, f.m, other.ID, iam.ID{})
+		withdrawMailbox(tx, f.sparing(), other.ID, iam.ID{})
 		move(other, "email", "email")
 	}
 }
@@ -104,9 +104,10 @@ func (f feeding) withdrawFromUser(old, u iam.User, was, is iam.FedRow) {
 		f.audit("factor.reset", u.ID.String())
 	}
 	if reset || demoted(m, old, u) || was.Sessions != is.Sessions || was.PasswordChangedAt != is.PasswordChangedAt {
-		if endSessionsOf(tx, m, u.ID) > 0 {
+		if len(tx.SessionsOf(u.ID, 1)) > 0 {
 			f.audit("user.revoked", u.ID.String())
 		}
+		endSessionsOf(tx, f.sparing(), u.ID)
 		revokeIssued(tx, m, iam.RevokedUser, u.ID.String())
 	}
 	if iam.Fold(u.Email) != iam.Fold(old.Email) {
@@ -127,7 +128,7 @@ func (f feeding) putPasskeys(user iam.ID, passkeys []iam.FedPasskey, known []iam
 			continue
 		}
 		if other, taken := tx.FactorByCredential(p.Credential); taken {
-			withdrawFactor(tx, f.m, other, iam.ID{})
+			withdrawFactor(tx, f.sparing(), other, iam.ID{})
 		}
 		tx.PutFactor(iam.Factor{
 			User: user, ID: p.ID, Kind: iam.FactorPasskey, Name: p.Name, Credential: p.Credential, PublicKey: p.PublicKey,

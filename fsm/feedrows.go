@@ -14,6 +14,25 @@ type feeding struct {
 	m              Meta
 	restoredAt     iam.Time // see iam.FeedIntake
 	sharesPasskeys bool
+	begun          int // how many rows the transaction had changed before this step
+}
+
+func (f feeding) work() int { return f.tx.Changed() - f.begun }
+
+// hasRoomFor tells whether this step takes another change.
+func (f feeding) hasRoomFor(c iam.FeedChange) bool {
+	if c.Kind == iam.FedKindClient {
+		return f.work() < maxWorkBeforeClient
+	}
+	return f.work() < maxFeedWork
+}
+
+// sparing is the Meta for a change that signs out more than one person or client: once the step has done its share, their sessions end
+// without their rows being removed.
+func (f feeding) sparing() Meta {
+	m := f.m
+	m.later = f.work() >= maxFeedWork
+	return m
 }
 
 func (f feeding) applyChange(c iam.FeedChange) {
@@ -217,12 +236,15 @@ func (f feeding) writeGroup(old, g iam.Group) {
 	keepChangedAccess(tx, m, accessOfGroup(old), accessOfGroup(g))
 }
 
+// maxRestrictedAtSite leaves room for all restricted clients of the center and of the site. Further ones arrive disabled.
+const maxRestrictedAtSite = 2 * iam.MaxRestrictedClients
+
 func (f feeding) putClient(row iam.FedClient, memo *iam.FedRow) {
 	tx, m := f.tx, f.m
 	f.freeClientID(row.Client.ClientID, memo.ID)
 	old, exists := tx.Client(memo.ID)
 	if exists && (!old.Fed || old.ClientID != row.Client.ClientID || old.Type != row.Client.Type) {
-		removeClient(tx, m, old)
+		removeClient(tx, f.sparing(), old)
 		old, exists = iam.Client{}, false
 	}
 	was, _ := tx.FedRow(iam.FedKindClient, memo.ID)
@@ -230,6 +252,9 @@ func (f feeding) putClient(row iam.FedClient, memo *iam.FedRow) {
 	c := row.Client.WithLocalPart(old)
 	c.ID, c.Fed, c.Registrant, c.UpdatedAt, c.Version = memo.ID, true, "", m.At, m.Index
 	c.Scopes, c.AccessRules = f.scopeIDs(row.Scopes, iam.TravelsWithClient), c.WithReferences(f.localRole)
+	if c.Restricted() && !old.Restricted() && len(tx.ClientsNaming(iam.ID{}, maxRestrictedAtSite)) == maxRestrictedAtSite {
+		c.Active, c.AllowedRoles, c.AllowedGroups, memo.Digest = false, nil, nil, nil
+	}
 	if revived := f.restoredAt != 0 && c.Active && !old.Active; !exists || revived {
 		c.SecretDigest, c.PreviousDigest, c.PreviousUntil = iam.NoSecret, nil, 0
 	}
@@ -239,10 +264,10 @@ func (f feeding) putClient(row iam.FedClient, memo *iam.FedRow) {
 		f.audit("client.created", c.ClientID)
 		return
 	}
-	replaceClient(tx, m, old, &c)
+	replaceClient(tx, f.sparing(), old, &c)
 	grantedToClient(tx, m, old, c)
 	if was.Sessions != row.Sessions && c.SessionsFrom != m.Index {
-		_, _ = (&RevokeIssued{Client: c.ClientID}).apply(tx, m) // which refuses nothing
+		_, _ = (&RevokeIssued{Client: c.ClientID}).apply(tx, f.sparing()) // which refuses nothing
 		f.audit("client.revoked", c.ClientID)
 	} else if was.Tokens != row.Tokens {
 		revokeAccessTokens(tx, m, c)
@@ -256,8 +281,9 @@ func (f feeding) freeClientID(name string, owner iam.ID) {
 	if !taken || other.ID == owner {
 		return
 	}
+	free := freeName(name, func(name string) bool { _, taken := tx.ClientAlike(name); return taken }) // while name is still taken
 	removeClient(tx, f.m, other)
-	other.ClientID = freeName(name, func(name string) bool { _, taken := tx.ClientAlike(name); return taken })
+	other.ClientID = free
 	other.Generation, other.SessionsFrom, other.UpdatedAt, other.Version = f.m.Index, f.m.Index, f.m.At, f.m.Index
 	tx.PutClient(other)
 	f.displace(iam.FedKindClient, other.ID, other.Fed, name, other.ClientID)

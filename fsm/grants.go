@@ -22,7 +22,11 @@ func granted(tx *store.Tx, m Meta, kind, target string, changes []string) {
 	}
 	text := strings.Join(changes, " ")
 	if len(text) > maxGrants {
-		text = text[:strings.LastIndexByte(text[:maxGrants], ' ')] + " ..."
+		end := strings.LastIndexByte(text[:maxGrants], ' ')
+		if end < 0 { // a feed can bring one value that is so long
+			end = maxGrants
+		}
+		text = cut(text, end) + " ..."
 	}
 	tx.AppendAudit(iam.AuditEntry{
 		At: m.At, Type: kind, Target: target, Result: iam.AuditSuccess, Reason: text,

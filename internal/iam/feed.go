@@ -172,10 +172,11 @@ func (c FeedChange) Storable() bool {
 	case FedKindGroup:
 		return c.Group != nil && isKey(c.Group.Name)
 	case FedKindClient:
-		return c.Client != nil && isKey(c.Client.Client.ClientID)
+		return c.Client != nil && isKey(c.Client.Client.ClientID) && c.Client.Client.CreatedAt.IsDate()
 	}
 	u := c.User
-	return u != nil && isKey(u.Username) && len(u.Email) <= 2048 && u.ExpiresAt >= 0 && u.CreatedAt >= 0 && len(u.Passkeys) <= MaxFactors &&
+	return u != nil && isKey(u.Username) && len(u.Email) <= 2048 && len(u.Passkeys) <= MaxFactors &&
+		u.ExpiresAt >= 0 && u.CreatedAt.IsDate() && u.PasswordChangedAt >= 0 &&
 		!slices.ContainsFunc(u.Passkeys, func(p FedPasskey) bool { return p.ID.IsZero() || len(p.Credential) == 0 })
 }
 

@@ -33,3 +33,8 @@ func (t Time) Add(d time.Duration) Time { return t + Time(d/time.Microsecond) }
 
 // Sub returns how much later t is than u.
 func (t Time) Sub(u Time) time.Duration { return time.Duration(t-u) * time.Microsecond }
+
+// IsDate tells whether the instant is in the years 1970 to 9998, which indexes and JSON can hold.
+func (t Time) IsDate() bool { return t >= 0 && t < lastDate }
+
+const lastDate Time = 253_370_764_800_000_000 // 9999-01-01
