@@ -50,7 +50,7 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 func (f feeding) userOf(id iam.ID, row iam.FedUser, old iam.User, newPassword bool) iam.User {
 	u := iam.User{
 		ID: id, Username: row.Username, Email: row.Email, Profile: row.Profile, Active: row.Active, Verified: row.Verified,
-		Roles: f.localRoles(row.Roles), Groups: iam.SortedIDs(row.Groups), ExpiresAt: row.ExpiresAt, CreatedAt: row.CreatedAt,
+		Roles: f.fedRoles(row.Roles), Groups: f.fedGroups(row.Groups), ExpiresAt: row.ExpiresAt, CreatedAt: row.CreatedAt,
 		Holder: iam.HolderVouched, Fed: true, FedFactor: row.NeedsFactor,
 	}.WithLocalPart(old)
 	settleUser(f.tx, f.m, old, &u)

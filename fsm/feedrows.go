@@ -48,7 +48,7 @@ func (f feeding) applyChange(c iam.FeedChange) {
 	case iam.FedKindRole:
 		f.putRole(f.localRole(c.ID), *c.Role)
 	case iam.FedKindGroup:
-		f.putGroup(c.ID, *c.Group)
+		f.putGroup(*c.Group, &memo)
 	case iam.FedKindClient:
 		f.putClient(*c.Client, &memo)
 	case iam.FedKindUser:
@@ -155,12 +155,23 @@ func (f feeding) localRole(id iam.ID) iam.ID {
 	return id
 }
 
-func (f feeding) localRoles(ids []iam.ID) []iam.ID {
-	local := make([]iam.ID, len(ids))
-	for i, id := range ids {
-		local[i] = f.localRole(id)
+// fedRoles returns the ids that roles have here. It leaves out the site's own, such as admin, whose ids its reports tell the center.
+func (f feeding) fedRoles(ids []iam.ID) (fed []iam.ID) {
+	for _, id := range ids {
+		id = f.localRole(id)
+		if r, exists := f.tx.Role(id); r.Fed || !exists {
+			fed = append(fed, id)
+		}
 	}
-	return iam.SortedIDs(local)
+	return iam.SortedIDs(fed)
+}
+
+// fedGroups leaves out the site's own groups that give anything. One that was released gives nothing, and may be about to be fed again.
+func (f feeding) fedGroups(ids []iam.ID) []iam.ID {
+	return slices.DeleteFunc(iam.SortedIDs(ids), func(id iam.ID) bool {
+		g, _ := f.tx.Group(id)
+		return !g.Fed && len(g.Roles)+len(g.Parents) > 0
+	})
 }
 
 func (f feeding) putRole(id iam.ID, row iam.FedRole) {
@@ -209,8 +220,8 @@ func (f feeding) releaseRole(old iam.Role) {
 	f.writeRole(old, r)
 }
 
-func (f feeding) putGroup(id iam.ID, row iam.FedGroup) {
-	tx := f.tx
+func (f feeding) putGroup(row iam.FedGroup, memo *iam.FedRow) {
+	tx, id := f.tx, memo.ID
 	if other, taken := tx.GroupByName(row.Name); taken && other.ID != id {
 		moved := other
 		moved.Name = freeName(other.Name, func(name string) bool { _, taken := tx.GroupByName(name); return taken })
@@ -218,8 +229,12 @@ func (f feeding) putGroup(id iam.ID, row iam.FedGroup) {
 		f.displace(iam.FedKindGroup, other.ID, other.Fed, other.Name, moved.Name)
 	}
 	old, _ := tx.Group(id)
+	parents := f.fedGroups(row.Parents)
+	if lacks(parents, row.Parents) { // the parent may come later in this feed
+		memo.Digest = nil
+	}
 	f.writeGroup(old, iam.Group{
-		ID: id, Name: row.Name, Description: row.Description, Roles: f.localRoles(row.Roles), Parents: iam.SortedIDs(row.Parents),
+		ID: id, Name: row.Name, Description: row.Description, Roles: f.fedRoles(row.Roles), Parents: parents,
 		Fed: true, CreatedAt: f.since(old.CreatedAt),
 	})
 }
