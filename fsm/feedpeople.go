@@ -12,9 +12,13 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 	tx, m := f.tx, f.m
 	old, exists := tx.User(memo.ID)
 	if exists && !old.Fed { // the same person, imported into both clusters
+		block, blocked := tx.Block(old.ID)
 		if administers(tx, old) || removeUser(tx, m, old) != nil {
 			memo.Digest = nil
 			return
+		}
+		if blocked {
+			tx.PutBlock(block)
 		}
 		old, exists = iam.User{}, false
 	}
@@ -60,9 +64,6 @@ func (f feeding) userOf(id iam.ID, row iam.FedUser, old iam.User, newPassword bo
 	}
 	if newPassword {
 		u.LockedUntil = 0
-	}
-	if old.ID.IsZero() {
-		_, u.Blocked = f.tx.Block(id)
 	}
 	u.UpdatedAt, u.Version = f.m.At, f.m.Index
 	return u

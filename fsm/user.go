@@ -58,6 +58,9 @@ func settleUser(tx *store.Tx, m Meta, old iam.User, u *iam.User) {
 		u.Verified, u.MustConfirm = false, false
 	}
 	u.EnabledAt, u.SignedOutAtEnd, u.Blocked, u.SitePassword = old.EnabledAt, old.SignedOutAtEnd, old.Blocked, old.SitePassword
+	if old.ID.IsZero() && tx.IsSite() { // a block outlasts its account
+		_, u.Blocked = tx.Block(u.ID)
+	}
 	if u.ExpiresAt != old.ExpiresAt {
 		u.SignedOutAtEnd = 0
 	}
