@@ -71,7 +71,7 @@ func (f feeding) removeRow(kind iam.FedKind, id iam.ID) {
 			f.audit("client.deleted", id.String())
 		}
 	case iam.FedKindGroup:
-		if g, _ := tx.Group(id); g.Fed && (len(tx.MembersOf(id, iam.ID{}, 1)) > 0 || removeGroup(tx, m, id) != nil) {
+		if g, _ := tx.Group(id); g.Fed && (f.usesGroup(id) || dropGroup(tx, m, id) != nil) {
 			f.writeGroup(g, iam.Group{ID: id, Name: g.Name, Description: g.Description, CreatedAt: g.CreatedAt})
 		}
 	case iam.FedKindRole:
@@ -86,6 +86,13 @@ func (f feeding) removeRow(kind iam.FedKind, id iam.ID) {
 			}
 		}
 	}
+}
+
+// usesGroup tells whether the site needs a group that the feed no longer has. Fed groups that are still inside it are about to go too.
+func (f feeding) usesGroup(id iam.ID) bool {
+	isLocal := func(inner iam.ID) bool { g, _ := f.tx.Group(inner); return !g.Fed }
+	return len(f.tx.MembersOf(id, iam.ID{}, 1)) > 0 || checkNotInRules(f.tx, "group", id) != nil ||
+		slices.ContainsFunc(f.tx.GroupsInside(id, iam.MaxGroups), isLocal)
 }
 
 func (f feeding) audit(kind, target string) {
@@ -117,6 +124,9 @@ func freeName(name string, taken func(string) bool) string {
 
 // putScope leaves a scope alone that the site has itself under that name, which is all that tokens carry.
 func (f feeding) putScope(id iam.ID, row iam.FedScope) {
+	if earlier, _ := f.tx.ScopeByName(row.Name); earlier.Fed && earlier.ID != id { // the center has deleted it, and made it again
+		f.removeRow(iam.FedKindScope, earlier.ID)
+	}
 	old, exists := f.tx.Scope(id)
 	if other, taken := f.tx.ScopeByName(row.Name); taken && other.ID != id || exists && old.Name != row.Name {
 		return

@@ -184,6 +184,11 @@ func removeGroup(tx *store.Tx, m Meta, id iam.ID) error {
 	if len(tx.GroupsInside(id, 1)) > 0 {
 		return iam.Errorf(iam.Conflict, "Other groups are inside this one: move or delete them first.")
 	}
+	return dropGroup(tx, m, id)
+}
+
+// dropGroup deletes a group, whatever names it, unless the last administrator needs it.
+func dropGroup(tx *store.Tx, m Meta, id iam.ID) error {
 	old, _ := tx.Group(id)
 	if err := takeFromMembers(tx, m, id, func() { tx.DeleteGroup(id) }); err != nil {
 		return err
