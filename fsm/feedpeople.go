@@ -101,8 +101,13 @@ func (f feeding) withdrawFromUser(old, u iam.User, was, is iam.FedRow) {
 				tx.DeleteFactor(u.ID, factor.ID)
 			}
 		}
-		tx.DeleteTicket(iam.FactorCode, u.ID)
 		f.audit("factor.reset", u.ID.String())
+	}
+	if reset || demoted(m, old, u) {
+		tx.DeleteTicket(iam.FactorCode, u.ID)
+	}
+	if was.PasswordChangedAt != is.PasswordChangedAt {
+		f.audit("password.set", u.ID.String())
 	}
 	if reset || demoted(m, old, u) || was.Sessions != is.Sessions || was.PasswordChangedAt != is.PasswordChangedAt {
 		if len(tx.SessionsOf(u.ID, 1)) > 0 {

@@ -9,6 +9,9 @@ import (
 // claimMailbox does to the links, factors and address of a user what access.ClaimMailbox has decided. The caller replaces the
 // password, ends the sessions and writes the user.
 func claimMailbox(tx *store.Tx, m Meta, u *iam.User, claim access.MailboxClaim) {
+	if u.Fed { // only the center verifies an address
+		return
+	}
 	switch claim {
 	case access.ProvesNothing:
 		u.Verified = false
