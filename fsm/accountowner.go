@@ -59,6 +59,7 @@ func withdrawOwner(tx *store.Tx, m Meta, user, provider iam.ID) {
 		return
 	}
 	endSessionsOf(tx, m, u.ID)
+	noteSignOut(tx, m, u.ID)
 	if u.OwningDirectory != owner.Directory {
 		u.OwningDirectory = owner.Directory
 		tx.PutUser(u)

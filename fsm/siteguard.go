@@ -100,7 +100,7 @@ const deletedWithdrawalLifetime = iam.MaxFeedAge + 30*24*time.Hour
 func noteWithdrawal(tx *store.Tx, m Meta, before *store.Reader, c store.Change) {
 	if r, ok := c.Row.(iam.Revocation); ok && r.Kind == iam.RevokedUser && !c.Deleted {
 		if user, err := iam.ParseID(r.Subject); err == nil {
-			withdrawFromSites(tx, m, user, func(w *iam.Withdrawal) { w.Sessions = m.Index })
+			noteSignOut(tx, m, user)
 		}
 		return
 	}
@@ -120,20 +120,27 @@ func takenBy(before *store.Reader, c store.Change) (subject iam.ID, taken bool) 
 	switch row := c.Row.(type) {
 	case iam.User:
 		old, _ := before.User(row.ID)
-		return row.ID, c.Deleted || !old.ID.IsZero() && holdsLess(old, row)
+		return row.ID, c.Deleted || !old.ID.IsZero() && (holdsLess(old, row) || iam.Fold(old.Email) != iam.Fold(row.Email))
 	case iam.Factor:
 		return row.User, c.Deleted && row.Kind == iam.FactorPasskey
 	case iam.Client:
 		old, existed := before.Client(row.ID)
-		return row.ID, c.Deleted || existed && old.Generation != row.Generation
+		return row.ID, c.Deleted || existed && (old.Generation != row.Generation || losesCredential(old, row))
 	case iam.Role:
-		old, _ := before.Role(row.ID)
-		return row.ID, c.Deleted || lacks(row.Scopes, old.Scopes)
+		old, existed := before.Role(row.ID)
+		return row.ID, c.Deleted || lacks(row.Scopes, old.Scopes) || existed && row.SecondFactor && !old.SecondFactor
 	case iam.Group:
 		old, _ := before.Group(row.ID)
 		return row.ID, c.Deleted || lacks(row.Roles, old.Roles) || lacks(row.Parents, old.Parents)
 	}
 	return iam.ID{}, false
+}
+
+// losesCredential tells whether somebody may no longer act as the client, or is no longer trusted. Its secrets are not those of sites.
+func losesCredential(old, c iam.Client) bool {
+	fewerAddresses := len(c.AllowedIPs) > 0 && (len(old.AllowedIPs) == 0 || lacks(c.AllowedIPs, old.AllowedIPs))
+	return old.Trusted && !c.Trusted || fewerAddresses || lacks(c.CertThumbprints, old.CertThumbprints) ||
+		old.CertName != c.CertName || old.KeysURI != c.KeysURI || !bytes.Equal(old.Keys, c.Keys)
 }
 
 func withdrawFromSites(tx *store.Tx, m Meta, subject iam.ID, change func(*iam.Withdrawal)) {
@@ -147,5 +154,12 @@ func withdrawFromSites(tx *store.Tx, m Meta, subject iam.ID, change func(*iam.Wi
 func noteFactorReset(tx *store.Tx, m Meta, user iam.ID) {
 	if tx.SiteCount() > 0 {
 		withdrawFromSites(tx, m, user, func(w *iam.Withdrawal) { w.Factors = m.Index })
+	}
+}
+
+// noteSignOut has sites end the sessions of a user.
+func noteSignOut(tx *store.Tx, m Meta, user iam.ID) {
+	if tx.SiteCount() > 0 {
+		withdrawFromSites(tx, m, user, func(w *iam.Withdrawal) { w.Sessions = m.Index })
 	}
 }
