@@ -29,6 +29,9 @@ func (b *importing) scope(s iam.Scope) {
 		b.done(iam.ImportScope, s.ID, iam.ImportUnchanged)
 		return
 	}
+	if b.refusesFed(iam.ImportScope, s.ID, here.Fed) {
+		return
+	}
 	if !exists {
 		local := s.ID
 		if known {
@@ -124,6 +127,8 @@ func (b *importing) role(row ImportedRole) {
 	switch {
 	case known && exists && here.ID == rec.Local() && p.same(rec.Marks) && bytes.Equal(marks, rec.Details):
 		b.done(iam.ImportRole, r.ID, iam.ImportUnchanged)
+		return
+	case b.refusesFed(iam.ImportRole, r.ID, here.Fed):
 		return
 	case known && !exists:
 		b.refuse(iam.ImportRole, r.ID, "id", goneHere)
@@ -221,6 +226,8 @@ func (b *importing) client(row ImportedClient, last bool) (waits bool, err error
 	switch {
 	case exists && known && p.same(rec.Marks) && bytes.Equal(marks, rec.Details) && !b.mends(old.SecretHash, row.Client.SecretHash):
 		b.done(iam.ImportClient, id, iam.ImportUnchanged)
+		return false, nil
+	case b.refusesFed(iam.ImportClient, id, old.Fed):
 		return false, nil
 	case known && !exists:
 		b.refuse(iam.ImportClient, id, "id", goneHere)

@@ -57,6 +57,9 @@ func (b *importing) exists(key ImportedKey) (exists bool) {
 
 // remove deletes a row that there is, with the links to it as the source's database does, or says why not.
 func (b *importing) remove(key ImportedKey) (reason string) {
+	if reason = b.keptByFeed(key); reason != "" {
+		return reason
+	}
 	switch key.Kind {
 	case iam.ImportScope:
 		reason = b.removeScope(key.ID)
@@ -64,7 +67,7 @@ func (b *importing) remove(key ImportedKey) (reason string) {
 		reason = b.removeRole(key.ID)
 	case iam.ImportGroup:
 		if removeGroup(b.tx, b.m, key.ID) != nil {
-			return "a client names it, other groups are inside it, or the last administrator needs it"
+			return "a client or a site names it, other groups are inside it, or the last administrator needs it"
 		}
 	case iam.ImportUser:
 		u, _ := b.tx.User(key.ID)
@@ -126,7 +129,7 @@ func (b *importing) removeRole(id iam.ID) (reason string) {
 	case fixed(b.tx, r.Name):
 		return "it is a role that Keystone needs"
 	case checkRoleUnused(b.tx, id) != nil:
-		return "a group holds it, or the access rules of a client name it"
+		return "a group holds it, or a client or a site names it"
 	case b.m.later && len(holders) > 0:
 		return tooMuchAtOnce
 	case len(holders) > maxDetached:

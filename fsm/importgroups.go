@@ -72,6 +72,9 @@ func (b *importing) group(row ImportedGroup) {
 		b.refuse(iam.ImportGroup, theirs.ID, "id", goneHere)
 		return
 	}
+	if b.refusesFed(iam.ImportGroup, theirs.ID, here.Fed) {
+		return
+	}
 	g := b.mergedGroup(row, here, p, rec.Marks)
 	outcome := outcomeOf(exists, bytes.Equal(store.Encode(&here), store.Encode(&g)))
 	if outcome != iam.ImportUnchanged {

@@ -59,6 +59,8 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	case exists && known && same && !b.mends(old.PasswordHash, row.User.PasswordHash):
 		b.done(iam.ImportUser, id, iam.ImportUnchanged)
 		return false, nil
+	case b.refusesFed(iam.ImportUser, id, old.Fed):
+		return false, nil
 	case known && !exists:
 		return refuse("id", goneHere)
 	case (row.User.Superuser || old.Superuser) && !b.batch.Superusers:
