@@ -8,6 +8,9 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
+// StillShutOut is in the reason of an audit entry that enables or unblocks somebody whom the other of the two still keeps out.
+const StillShutOut = "still_shut_out"
+
 // BlockUser keeps somebody out of a site, or lets them in again. Invariant: whoever is blocked has no session, token or link; one
 // administrator remains. It is idempotent. Its value is the number of sessions that ended.
 type BlockUser struct {

@@ -76,7 +76,11 @@ func grantedToUser(tx *store.Tx, m Meta, was, is iam.User) {
 		if m.Version >= 3 {
 			kind = map[bool]string{true: "user.enabled", false: "user.disabled"}[is.Active]
 		}
-		granted(tx, m, kind, id, marked("active", was.Active, is.Active))
+		activity := marked("active", was.Active, is.Active)
+		if is.Blocked && is.Active && !was.Active {
+			activity = append(activity, StillShutOut)
+		}
+		granted(tx, m, kind, id, activity)
 		if iam.Fold(was.Email) != iam.Fold(is.Email) { // whoever reads its mail can reset the password
 			granted(tx, m, "user.email_changed", id, []string{"email"})
 		}

@@ -53,6 +53,10 @@ func subjectOf(tx *store.Tx, m Meta, cmd Command) subject {
 		if f, ok := tx.Factor(c.User, c.ID); ok {
 			s.change = "-" + factorNames[f.Kind]
 		}
+	case *BlockUser:
+		if u, _ := tx.User(c.User); c.Lift && !u.Active {
+			s.change = StillShutOut
+		}
 	case *RevokeToken:
 		if !c.User.IsZero() {
 			s.Target = c.User.String()

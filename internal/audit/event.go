@@ -55,8 +55,8 @@ func Event(e iam.AuditEntry) api.AuditEvent {
 	return out
 }
 
-// nameOf is the name of the client, person, role, scope, identity provider or webhook that an entry names so, or of the person whose
-// session it is; "" if there is none. People and applications can call themselves anything, such as The operator, so what counts is the
+// nameOf is the name of the client, person, role, scope, identity provider, webhook or site that an entry names so, or of the person
+// whose session it is; "" if there is none. People and applications can call themselves anything, such as The operator, so what counts is the
 // name that nobody else can have.
 func nameOf(r *store.Reader, ref string) string {
 	if client, ok := r.ClientByClientID(iam.ActorClientID(ref)); ok {
@@ -87,6 +87,9 @@ func nameOf(r *store.Reader, ref string) string {
 	}
 	if stream, ok := r.Stream(id); ok {
 		return cmp.Or(stream.Title, stream.URL)
+	}
+	if site, ok := r.Site(id); ok {
+		return site.Name
 	}
 	scope, _ := r.Scope(id)
 	return scope.Name

@@ -6,7 +6,9 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 
+	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/audit"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/secret"
@@ -34,6 +36,7 @@ var signals = map[string]string{
 	"session.ended": sessionRevoked, "session.replayed": sessionRevoked, "browser.ended": sessionRevoked, "user.revoked": sessionRevoked, "factor.reset": sessionRevoked,
 	"password.changed": credentialChange, "password.set": credentialChange, "password.reset": credentialChange, "factor.added": credentialChange, "factor.removed": credentialChange,
 	"user.disabled": accountDisabled, "user.locked_down": accountDisabled, "user.expired": sessionRevoked, "user.enabled": accountEnabled, "user.deleted": accountPurged,
+	"user.blocked": accountDisabled, "user.unblocked": accountEnabled,
 }
 
 // credentials are the credential types of CAEP 1.0 §3.3 for the factors that entries name.
@@ -46,6 +49,9 @@ func wants(s iam.Stream, e iam.AuditEntry) bool {
 	}
 	happened := e.Result == iam.AuditSuccess || e.Type == "session.replayed" // which refuses the token and ends the session
 	if kind, known := signals[e.Type]; !known || !happened || !slices.Contains(s.Events, kind) {
+		return false
+	}
+	if signals[e.Type] == accountEnabled && strings.HasSuffix(e.Reason, fsm.StillShutOut) {
 		return false
 	}
 	user, err := iam.ParseID(e.Target)
