@@ -24,6 +24,7 @@ func (a *API) explainRoutes() []engine.Route {
 			Method: "GET", Path: "/clients/{id}/access", Handle: engine.Handle(a.accessReport), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
 				Tag: "Clients", Summary: "List who can use a client", ID: "accessReport", Success: "A part of the people.", InPath: inPathClient,
+				Text:  "At a site it leaves out people who are blocked, and goes by the last feed even if that has expired.",
 				Query: partQuery, Fails: []iam.Code{iam.ValidationError},
 			},
 		},

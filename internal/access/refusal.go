@@ -58,6 +58,12 @@ func (d Decision) Reason(client *iam.Client) string {
 		return "The user needs a second factor and has none yet."
 	case ClientDisabled:
 		return "The application is disabled."
+	case UserBlocked:
+		return "The person is blocked at this site."
+	case FeedExpired:
+		return "The person or the application comes from the center, and the feed of this site has expired."
+	case ClockBehindFeed:
+		return "The person or the application comes from the center, and the clock of this site is behind the date of its feed."
 	}
 	var refusal *iam.Error
 	if errors.As(d.Refusal(iam.User{}), &refusal) {

@@ -20,11 +20,21 @@ var remedies = map[Decision]string{
 	ClockBehindFeed:    "Set the clock of this site.",
 }
 
+// atCenter begins the remedy for what a site cannot change.
+const atCenter = "At the center: "
+
 // Remedy tells administrators what would admit somebody who was refused, and is "" for somebody who is admitted. Missing roles and
 // groups are named even if something else was refused first.
 func (d Decision) Remedy(r *store.Reader, u iam.User, client *iam.Client) string {
+	remedy := remedies[d]
+	if u.Fed && (d == UserDisabled || d == UserExpired) || client.Fed && d == ClientDisabled {
+		remedy = atCenter + remedy
+	}
 	if isAssigned(r, u, client) {
-		return remedies[d]
+		return remedy
+	}
+	if u.Fed && !client.Fed {
+		return strings.TrimSpace(remedy + " Only the center gives this person roles and groups: allow one that they have in the application.")
 	}
 	var ways []string
 	if names := GroupNames(r, client.AllowedGroups); len(names) > 0 {
@@ -33,5 +43,9 @@ func (d Decision) Remedy(r *store.Reader, u iam.User, client *iam.Client) string
 	if names := RoleNames(r, client.AllowedRoles); len(names) > 0 {
 		ways = append(ways, "give them the role "+strings.Join(names, " or "))
 	}
-	return strings.TrimSpace(remedies[d] + " To let the person in, " + strings.Join(ways, ", or ") + ".")
+	where := ""
+	if u.Fed {
+		where = " at the center"
+	}
+	return strings.TrimSpace(remedy + " To let the person in, " + strings.Join(ways, ", or ") + where + ".")
 }

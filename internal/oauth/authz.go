@@ -115,11 +115,12 @@ func (c Caller) verdictsOn(m access.Moment, subject string) func(scope string) V
 	}
 	client, known := m.State.ClientByClientID(subject)
 	held := m.State.ScopeNames(client.Scopes)
+	term, _ := m.State.FeedTerm()
 	return func(scope string) Verdict {
 		switch {
 		case !known:
 			return denied(ReasonUnknown)
-		case !client.Active:
+		case !client.Active, client.Fed && access.AdmitByFeed(term, m.Now) != access.Admitted:
 			return denied(ReasonDisabled)
 		case !iam.GrantsSorted(held, scope):
 			return denied(ReasonNotHeld)

@@ -86,13 +86,16 @@ func accessTokenClaims(s *access.Subject, scope []string, v claims.Values) map[s
 const maxLookedAt = 5000
 
 // Admitted returns up to most people who can use a client, in the order of their ids after the given one. next is the id after which
-// more may follow, and zero at the end. A lock after failed sign-ins does not count: it ends by itself.
+// more may follow, and zero at the end. A lock after failed sign-ins does not count: it ends by itself. Nor does the end of a
+// site's feed: a review of access must not miss the people whom the next one lets in again.
 func (s *Service) Admitted(client *iam.Client, after iam.ID, most int) (found []Standing, next iam.ID, err error) {
+	client = new(*client)
+	client.Fed = false
 	err = s.State.Read(func(r *store.Reader) error {
 		for range max(1, maxLookedAt/most) {
 			part := candidates(r, client, after, most)
 			for _, u := range part {
-				after, u.LockedUntil = u.ID, 0
+				after, u.LockedUntil, u.Fed = u.ID, 0, false
 				standing := s.standing(r, u, client)
 				if standing.Decision != access.Admitted {
 					continue
