@@ -39,9 +39,16 @@ var notCarried = map[string]string{
 	"Link.Provider":       "providers are matched by name",
 	"Link.LinkedAt":       "the import connects the account anew",
 	"Link.LastUsed":       "likewise",
+
+	"Scope.Fed": ofOneSite, "Role.Fed": ofOneSite, "Group.Fed": ofOneSite, "Client.Fed": ofOneSite,
+	"User.Fed": ofOneSite, "User.FedFactor": ofOneSite, "User.SitePassword": ofOneSite,
+	"User.Blocked": "arrives as a disabled account; see TestBlockedPersonIsExportedDisabled",
 }
 
-const logIndex = "an index of one cluster's log"
+const (
+	logIndex  = "an index of one cluster's log"
+	ofOneSite = "is about the feed of one site"
+)
 
 var sampleProvider = iam.Provider{ID: iam.DerivedID("provider"), Name: "local", Kind: iam.ProviderGitHub}
 

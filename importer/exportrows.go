@@ -168,7 +168,17 @@ func exportedHash(hash string) string {
 	return strings.TrimPrefix(hash, iam.UnusableHash)
 }
 
+// withBlockAsHold is a user as other systems and clusters must have them, which know no blocks: disabled by an administrator.
+func withBlockAsHold(u *iam.User) *iam.User {
+	if u.Blocked {
+		u = new(*u)
+		u.Active, u.Hold = false, cmp.Or(u.Hold, iam.HoldDisabled)
+	}
+	return u
+}
+
 func userRows(s *side, t *target, u *iam.User) [][]any {
+	u = withBlockAsHold(u)
 	name := iam.Fold(u.Username)
 	switch t {
 	case usersTable:

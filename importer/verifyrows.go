@@ -66,6 +66,7 @@ func createdUnless(adopted bool, created time.Time) time.Time {
 }
 
 func (v *verifier) user(s *api.ImportUser, here *iam.User) (f findings) {
+	here = withBlockAsHold(here)
 	f.differ("external_id", s.ExternalID != "" && s.ExternalID != here.ExternalID)
 	f.differ("username", !sameName(s.Username, here.Username))
 	f.differ("email", !sameName(s.Email, here.Email))
