@@ -1,6 +1,7 @@
 package scim
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -21,7 +22,7 @@ func (s *Service) disableOnly(ctx context.Context, c Caller, ref string, refusal
 		return Resource{}, err
 	}
 	version, err := c.Match(id)
-	if err != nil {
+	if err := cmp.Or(err, s.checkLocalUser(id)); err != nil {
 		return Resource{}, err
 	}
 	c.Origin.RequestID = iam.ID{} // the refusal may be the stored outcome of that one

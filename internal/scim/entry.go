@@ -19,7 +19,7 @@ type entry struct {
 	id               iam.ID
 	name, key        string
 	created, updated iam.Time
-	provisioned      bool
+	provisioned, fed bool
 	role             *iam.Role // nil for a group
 }
 
@@ -27,12 +27,12 @@ type entry struct {
 func groupOfRole(role iam.ID) iam.ID { return iam.DerivedID("group of a role", role.String()) }
 
 func groupEntry(g iam.Group) (entry, bool) {
-	return entry{g.ID, g.Name, g.ExternalID, g.CreatedAt, g.UpdatedAt, g.Provisioned, nil}, g.Provider.IsZero()
+	return entry{g.ID, g.Name, g.ExternalID, g.CreatedAt, g.UpdatedAt, g.Provisioned, g.Fed, nil}, g.Provider.IsZero()
 }
 
 func roleEntry(r *store.Reader, role iam.Role) (entry, bool) {
 	_, hidden := r.Group(groupOfRole(role.ID)) // the directory knows it as that group
-	return entry{role.ID, cmp.Or(role.DirectoryName, role.Name), role.ExternalID, role.CreatedAt, role.UpdatedAt, role.Provisioned(), &role}, !hidden
+	return entry{role.ID, cmp.Or(role.DirectoryName, role.Name), role.ExternalID, role.CreatedAt, role.UpdatedAt, role.Provisioned(), role.Fed, &role}, !hidden
 }
 
 func entryOf(r *store.Reader, id iam.ID) (entry, bool) {
@@ -122,7 +122,7 @@ func (s *Service) create(ctx context.Context, c Caller, g group) (e entry, index
 			return e, 0, err
 		}
 		if role := made.Row; !state.SinceVersion(s.State, 4, true) { // some nodes know no groups yet
-			return entry{role.ID, g.name, g.key, role.CreatedAt, role.UpdatedAt, true, &role}, made.Index, nil
+			return entry{role.ID, g.name, g.key, role.CreatedAt, role.UpdatedAt, true, false, &role}, made.Index, nil
 		}
 		id, roles, c.Origin.RequestID = groupOfRole(made.Row.ID), []iam.ID{made.Row.ID}, iam.ID{}
 	}
@@ -149,6 +149,9 @@ func (g group) groupSpec() api.GroupSpec {
 func (s *Service) describe(ctx context.Context, c Caller, e entry, g group) (uint64, error) {
 	if err := c.needs(iam.ScopeWriteRoles); err != nil {
 		return 0, err
+	}
+	if e.fed {
+		return 0, errFed("group", e.id)
 	}
 	if e.role != nil {
 		return indexOf(s.Resources.Roles().Update(ctx, c.edit(), e.id.String(), g.roleSpec()))

@@ -59,7 +59,7 @@ func (s *Service) sortMembers(ctx context.Context, e entry, add, remove []iam.ID
 		if e.role != nil && len(join.groups) > 0 {
 			return refuse(invalidValue, "This is a role, whose members can only be users.")
 		}
-		return nil
+		return e.checkLocalMembers(r, join, leave)
 	})
 	return join, leave, err
 }

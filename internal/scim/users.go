@@ -242,6 +242,9 @@ func (s *Service) changeUser(ctx context.Context, c Caller, ref string, change f
 		if err != nil {
 			return Resource{}, err
 		}
+		if was.Fed {
+			return Resource{}, errFed("account", id)
+		}
 		if !isVouched(was) {
 			return Resource{}, iam.Errorf(iam.Conflict, "The e-mail address of this account is not verified, so it may be somebody else's: check the account, and delete it or run keystone user update with --verified.")
 		}
@@ -284,7 +287,7 @@ func (s *Service) DeleteUser(ctx context.Context, c Caller, ref string) (uint64,
 		return 0, err
 	}
 	version, err := c.Match(id)
-	if err != nil {
+	if err := cmp.Or(err, s.checkLocalUser(id)); err != nil {
 		return 0, err
 	}
 	return s.Login.DeleteUser(ctx, login.Target{Ref: id.String(), Version: version, By: c.By, Origin: c.Origin, Provisioning: true})
