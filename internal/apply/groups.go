@@ -27,6 +27,7 @@ func groups(s *resource.Service) section {
 			}
 			return imported(r, iam.ImportGroup, g.ID)
 		},
+		fed: func(g iam.Group) bool { return g.Fed },
 	}
 }
 

@@ -45,6 +45,7 @@ func scopes(s *resource.Service) section {
 			return imported(r, iam.ImportScope, scope.ID)
 		},
 		hidden: ownScope,
+		fed:    func(scope iam.Scope) bool { return scope.Fed },
 	}
 }
 
@@ -76,6 +77,7 @@ func roles(s *resource.Service) section {
 			}
 			return imported(r, iam.ImportRole, role.ID)
 		},
+		fed: func(role iam.Role) bool { return role.Fed },
 	}
 }
 
@@ -166,6 +168,10 @@ func clients(s *resource.Service) section {
 		},
 		spared: spareClient,
 		hidden: func(c iam.Client) bool { return c.Registrant != "" },
+		fed:    func(c iam.Client) bool { return c.Fed },
+		localPart: func(spec api.ClientSpec) api.ClientSpec {
+			return api.ClientSpec{ClientID: spec.ClientID, ClientSecret: spec.ClientSecret}
+		},
 	}
 }
 

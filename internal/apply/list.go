@@ -55,7 +55,13 @@ type list[R state.Row, S any] struct {
 	spared func(*store.Reader, Caller, R) string
 	// hidden tells whether dumps leave a row out. Nil: none.
 	hidden func(R) bool
+	// fed tells whether a row comes from the center of this site, so that it is neither dumped, changed nor pruned. Nil: none does.
+	fed func(R) bool
+	// localPart is what of an entry counts for a fed row all the same. Nil: nothing.
+	localPart func(S) S
 }
+
+func (l list[R, S]) isFed(row R) bool { return l.fed != nil && l.fed(row) }
 
 // builtIn is the reason for sparing that needs no note.
 const builtIn = "are built in"
@@ -172,6 +178,9 @@ func (l list[R, S]) positions(entries []S) []int {
 }
 
 func (l list[R, S]) putOne(ctx context.Context, x *run, old stored[R, S], spec S) error {
+	if l.isFed(old.row) {
+		return l.putFed(ctx, x, old, spec)
+	}
 	if l.remark != nil {
 		note, skip := l.remark(old.row, spec)
 		if note != "" {
@@ -185,6 +194,24 @@ func (l list[R, S]) putOne(ctx context.Context, x *run, old stored[R, S], spec S
 		l.complete(&spec, old.row, old.spec)
 	}
 	resetOmitted(&spec, l.stays)
+	return l.patch(ctx, x, old, spec)
+}
+
+// putFed refuses nothing: a file that was written before the site joined, or for several clusters, must still apply at each start.
+func (l list[R, S]) putFed(ctx context.Context, x *run, old stored[R, S], spec S) error {
+	if l.localPart == nil {
+		x.note("The %s %s comes from the center, so its entry is ignored.", l.noun, l.labelOf(spec))
+		return nil
+	}
+	local := l.localPart(spec)
+	if len(membersOf(local)) < len(membersOf(spec)) {
+		x.note("The %s %s comes from the center, so only the secret in its entry counts.", l.noun, l.labelOf(spec))
+	}
+	return l.patch(ctx, x, old, local)
+}
+
+// patch sets the members that a spec names, and records the change.
+func (l list[R, S]) patch(ctx context.Context, x *run, old stored[R, S], spec S) error {
 	p, err := l.Plan(ctx, x.caller.By, old.row, spec)
 	if err != nil {
 		return err
@@ -259,7 +286,9 @@ func (l list[R, S]) doomed(x *run, entries []S) (doomed []stored[R, S], err erro
 	err = x.service.State.Read(func(r *store.Reader) error {
 		for _, i := range slices.Backward(l.positions(specs)) {
 			why := ""
-			if l.spared != nil {
+			if l.isFed(others[i].row) {
+				why = "come from the center"
+			} else if l.spared != nil {
 				why = l.spared(r, x.caller, others[i].row)
 			}
 			if why == "" {
@@ -282,7 +311,7 @@ func (l list[R, S]) dump(r *store.Reader, by iam.Permissions, into *api.Configur
 	}
 	entries := []S{}
 	for _, one := range l.stock(r) {
-		if l.hidden == nil || !l.hidden(one.row) {
+		if !l.isFed(one.row) && (l.hidden == nil || !l.hidden(one.row)) {
 			entries = append(entries, one.spec)
 		}
 	}

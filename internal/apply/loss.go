@@ -81,7 +81,7 @@ func (c *comparison) countEverybody(ctx context.Context) {
 				c.loss.Partial = true
 				return
 			}
-			if last = u.ID; u.Active && c.count(u) {
+			if last = u.ID; u.Active && !u.Blocked && c.count(u) {
 				c.loss.People++
 			}
 		}

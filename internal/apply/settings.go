@@ -2,6 +2,9 @@ package apply
 
 import (
 	"context"
+	"maps"
+	"slices"
+	"strings"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -30,7 +33,11 @@ func (s settingsSection) change(ctx context.Context, x *run) error {
 		return err
 	}
 	old := x.service.View.Settings()
-	p, err := s.Plan(ctx, x.caller.By, old, api.ChangeSettingsRequest{Settings: x.request.Configuration.Settings})
+	own, fed := splitFedSettings(x.service.View.FeedTerm(), x.request.Configuration.Settings)
+	if len(fed) > 0 {
+		x.note("These settings come from the center, and are ignored: %s.", strings.Join(fed, ", "))
+	}
+	p, err := s.Plan(ctx, x.caller.By, old, api.ChangeSettingsRequest{Settings: own})
 	if err != nil {
 		return err
 	}
@@ -59,5 +66,20 @@ func (settingsSection) prune(context.Context, *run) error { return nil }
 func (s settingsSection) dump(r *store.Reader, by iam.Permissions, into *api.Configuration) error {
 	inForce, _ := s.Find(r, "")
 	into.Settings = s.Spec(r, inForce).Settings
+	if term, isSite := r.FeedTerm(); isSite {
+		into.Settings, _ = splitFedSettings(&term, into.Settings)
+	}
 	return needs(by, iam.ScopeReadCluster, "Reading the settings")
+}
+
+// splitFedSettings returns the settings that the cluster decides itself, and the names of the others. term is nil unless it is a site.
+func splitFedSettings(term *iam.FeedTerm, all map[string]*string) (own map[string]*string, fed []string) {
+	own = maps.Clone(all)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if term != nil && term.Decides(name) {
+			fed = append(fed, name)
+			delete(own, name)
+		}
+	}
+	return own, fed
 }
