@@ -13,7 +13,7 @@ import (
 func (a *API) siteLinkRoutes() []engine.Route {
 	return []engine.Route{{
 		Method: "POST", Path: site.LinkPath, Handle: engine.Raw(a.serveSiteLink), Auth: engine.Anyone, Body: engine.BodyBytes, BodyLimit: site.MaxLinkBody,
-		NoStore: true, LogDebug: true, Doc: engine.Doc{Hidden: true},
+		NoStore: true, Held: true, LogDebug: true, Doc: engine.Doc{Hidden: true},
 	}}
 }
 

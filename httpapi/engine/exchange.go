@@ -78,8 +78,8 @@ type operatorMark struct{}
 func (s *Server) serve(rt *Route, h handler) fasthttp.RequestHandler {
 	m, head, maxBody := s.metrics.endpoint(rt), commonHead(rt), rt.maxBody()
 	return func(ctx *fasthttp.RequestCtx) {
-		s.metrics.inFlight.Add(1)
-		defer s.metrics.inFlight.Add(-1)
+		m.inFlight.Add(1)
+		defer m.inFlight.Add(-1)
 		head.CopyTo(&ctx.Response.Header)
 		x := s.newExchange(ctx, rt)
 		if rt.isPage() {

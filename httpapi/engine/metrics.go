@@ -19,6 +19,7 @@ type metrics struct {
 	attempts *prometheus.CounterVec
 	tokens   *prometheus.CounterVec
 	inFlight atomic.Int64
+	held     atomic.Int64 // see Route.Held
 
 	refusedConnections *prometheus.CounterVec
 }
@@ -49,6 +50,7 @@ func newMetrics(c Config) *metrics {
 	c.Registry.MustRegister(m.requests, m.duration, m.attempts, m.tokens, m.refusedConnections)
 	c.Registry.MustRegister(
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "keystone_http_requests_in_flight", Help: "Requests in progress."}, func() float64 { return float64(m.inFlight.Load()) }),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "keystone_http_requests_held", Help: "Requests of sites that wait for a feed. They count neither as in progress nor in the durations."}, func() float64 { return float64(m.held.Load()) }),
 	)
 	return m
 }
@@ -58,6 +60,7 @@ type endpointMetrics struct {
 	method, path string
 	requests     *prometheus.CounterVec
 	duration     prometheus.Observer
+	inFlight     *atomic.Int64
 	byStatus     func() *[600]atomic.Pointer[prometheus.Counter] // made at the first request, for most routes see none
 }
 
@@ -66,9 +69,12 @@ func (m *metrics) endpoint(rt *Route) *endpointMetrics {
 	if method == "" {
 		method = "other" // what a client makes up must not become a label
 	}
+	duration, inFlight := prometheus.Observer(prometheus.ObserverFunc(func(float64) {})), &m.held
+	if !rt.Held {
+		duration, inFlight = m.duration.WithLabelValues(method, rt.Path), &m.inFlight
+	}
 	return &endpointMetrics{
-		method: method, path: rt.Path, requests: m.requests,
-		duration: m.duration.WithLabelValues(method, rt.Path),
+		method: method, path: rt.Path, requests: m.requests, duration: duration, inFlight: inFlight,
 		byStatus: sync.OnceValue(func() *[600]atomic.Pointer[prometheus.Counter] { return new([600]atomic.Pointer[prometheus.Counter]) }),
 	}
 }

@@ -43,6 +43,7 @@ type Route struct {
 	Revokes     bool          // it may take something away, and its answer says where that is so; see receipt.go
 	AnyOrigin   bool          // scripts of every origin may call it, without cookies
 	SameOrigin  bool          // no script of another origin may read it, whatever origins are allowed
+	Held        bool          // it waits for news, so its requests count neither as slow nor as in progress
 	LogDebug    bool          // too many and too alike for a log line each, unless the log is set to debug
 
 	// ReadOnly are members of the answer that a PUT ignores, so that it accepts what GET returned.
