@@ -103,9 +103,9 @@ const MaxBlockReason = 200
 // NoSecret is the SecretDigest of a fed client until the site gives it one. No secret has it.
 var NoSecret = make([]byte, 32)
 
-// AwaitsSecret tells whether a fed client cannot authenticate yet.
+// AwaitsSecret tells whether a fed client cannot authenticate yet. One that uses SAML never does.
 func (c Client) AwaitsSecret() bool {
-	return c.Fed && c.AuthMethod() == AuthBasic && slices.Equal(c.SecretDigest, NoSecret)
+	return c.Fed && c.SAML == nil && c.AuthMethod() == AuthBasic && slices.Equal(c.SecretDigest, NoSecret)
 }
 
 // WithLocalPart returns the client with those fields of another that each cluster has for itself. A site can change no others.
