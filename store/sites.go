@@ -83,6 +83,14 @@ func (r *Reader) SiteByName(name string) (found iam.Site, ok bool) {
 // Sites returns up to most sites after the given id, in the order of ids.
 func (r *Reader) Sites(after iam.ID, most int) []iam.Site { return sites.page(r, start(after), most) }
 
+// EachSite calls fn with every site and its status, in the order of ids.
+func (r *Reader) EachSite(fn func(iam.Site, iam.SiteStatus)) {
+	r.fail(r.each(&sites, func(row any) {
+		s := row.(iam.Site)
+		fn(s, r.SiteStatus(s.ID))
+	}))
+}
+
 // HasSites tells whether the cluster is a center.
 func (r *Reader) HasSites() bool { return r.leads("sites_by_name", nil, 1) }
 

@@ -1,6 +1,6 @@
 // Package doctor looks for what an operator should know: what is broken, what is risky, and what is left to set up. It only reads.
 //
-// Each finding has a code that scripts and the console rely on, so codes are never renamed. All texts are in findings.go.
+// Each finding has a code that scripts and the console rely on, so codes are never renamed. findings.go lists their texts.
 package doctor
 
 import (
@@ -72,6 +72,8 @@ func (d *Doctor) Examine(by iam.Permissions, cluster api.Cluster, now time.Time)
 		e.checkSAMLCertificates(r)
 		e.checkWebhooks(r)
 		e.checkAppDrift(r)
+		e.checkCenter(r)
+		e.checkSite(r)
 		return nil
 	})
 	findings := []api.Finding{}
@@ -94,10 +96,15 @@ func (e *examination) report(c code, values ...any) {
 
 // reportEach records a finding if it has subjects. It names them to callers who hold the scope.
 func (e *examination) reportEach(c code, scope string, subjects []string) {
-	if len(subjects) == 0 {
+	e.reportSome(c, scope, len(subjects), subjects)
+}
+
+// reportSome is reportEach where only some of the subjects are known by name.
+func (e *examination) reportSome(c code, scope string, count int, subjects []string) {
+	if count == 0 {
 		return
 	}
-	e.report(c, len(subjects))
+	e.report(c, count)
 	if e.by.Grants(scope) {
 		f := e.found[c]
 		f.Subjects = slices.Sorted(slices.Values(subjects))[:min(len(subjects), maxSubjects)]

@@ -1,6 +1,10 @@
 package doctor
 
-import "github.com/keystone-auth/keystone/api"
+import (
+	"slices"
+
+	"github.com/keystone-auth/keystone/api"
+)
 
 // code names a finding. It is part of the API.
 type code string
@@ -69,7 +73,9 @@ const (
 )
 
 // texts are in the order in which findings are shown.
-var texts = []text{
+var texts = slices.Concat(criticalTexts, criticalAtSite, criticalAtCenter, warningsAtSite, warningsAtCenter, warningTexts, nextTexts, nextAtCenter)
+
+var criticalTexts = []text{
 	{
 		noLeader, critical, "This node reaches no leader, so nobody can sign in here and nothing can be changed.",
 		"Start the nodes that are down, and check that they reach each other on the cluster port.", showStatus, pageTrouble,
@@ -93,7 +99,9 @@ var texts = []text{
 		verificationNoMail, critical, "People who register must confirm their address, but there is no mail server.",
 		"Connect a mail server, or close registration.", closeSignUp, "operator/mail.html",
 	},
+}
 
+var warningTexts = []text{
 	{backupMissing, warning, "No backup is on record%s.", "Make one, and keep it on another machine.", "keystone backup create FILE", "operator/backup.html"},
 	{backupOld, warning, "The last backup is from %s.", "Make one now. If backups are scheduled, the leader's log says why they fail.", "keystone backup create FILE", pageBackups},
 	{registrationOpen, warning, "Anybody who reaches Keystone can create an account.", "Close registration, unless it is meant for the public.", closeSignUp, pageHardening},
@@ -143,7 +151,9 @@ var texts = []text{
 	appsDriftText,
 	{rateLimitsOff, warning, "This node does not limit failed sign-ins, so passwords can be guessed quickly.", "Turn rate limits on, and set RATE_LIMIT_LOGIN.", "", pageSettings},
 	{lockoutOff, warning, "Wrong passwords never lock an account.", "Limit the attempts.", "keystone settings unset MAX_LOGIN_ATTEMPTS", pageSettings},
+}
 
+var nextTexts = []text{
 	{noAdmin, next, "There is no administrator yet.", "Create one, and sign in to the console.", "keystone admin create --username NAME --email ADDRESS", pageFirstHour},
 	{
 		noPublicURL, next, "Keystone does not know its own address, which applications and passkeys need.", "Set the address at which browsers reach the cluster.",

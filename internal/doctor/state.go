@@ -23,7 +23,7 @@ func (e *examination) checkPeople(r *store.Reader) {
 	var weak []string
 	active := 0
 	for _, u := range admins {
-		if !u.Active || u.ExpiredAt(iam.TimeOf(e.now)) {
+		if !u.Active || u.Blocked || u.ExpiredAt(iam.TimeOf(e.now)) {
 			continue
 		}
 		active++

@@ -157,6 +157,8 @@ type SiteLog struct {
 	Gaps    uint64        `cbor:"3,keyasint,omitempty"`
 	Forks   uint64        `cbor:"4,keyasint,omitempty"`
 	Forking bool          `cbor:"5,keyasint,omitempty"` // the next entry belongs to another history than those before
+	// BrokenAt is when the last gap or fork arrived.
+	BrokenAt Time `cbor:"6,keyasint,omitempty"`
 }
 
 // AuditPosition names an audit entry.

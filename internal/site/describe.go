@@ -139,7 +139,7 @@ func Exposed(r *store.Reader, s iam.Site, after iam.ID, most int) (people []api.
 			}
 			people = append(people, api.ExposedPerson{
 				ID: id.String(), Username: u.Username, Email: u.Email, HasSecondFactor: access.HasSecondFactor(r, id),
-				NeedsReset: !iam.Unusable(u.PasswordHash) && (!s.Retired() || u.PasswordChangedAt <= s.RetiredAt),
+				NeedsReset: s.MayKnowPassword(u),
 			})
 		}
 	}

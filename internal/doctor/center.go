@@ -1,0 +1,140 @@
+package doctor
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/keystone-auth/keystone/internal/access"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// The findings at a center.
+const (
+	sitesExpired       code = "sites_expired"
+	sitesPaused        code = "sites_paused"
+	sitesEnding        code = "sites_ending"
+	sitesExposed       code = "retired_sites_know_passwords"
+	siteLogsBroken     code = "site_logs_broken"
+	inactiveAtCenter   code = "inactivity_ignores_sites"
+	sitesWithoutFactor code = "site_hashes_without_second_factor"
+)
+
+var criticalAtCenter = []text{
+	{
+		sitesExpired, critical, "Sites whose feed has expired, so that they refuse the people of this cluster: %d.",
+		"Bring them a new feed or repair their link. Retire those that are gone.", "keystone site feed NAME", pageSites + "#carry-files",
+	},
+	{
+		sitesPaused, critical, "Sites that get no feeds, because this cluster was restored: %d.",
+		"Repeat what was revoked since the backup, and retire the sites that were. Then resume the others.", "keystone site resume NAME", pageSites + "#after-a-restore",
+	},
+}
+
+var warningsAtCenter = []text{
+	{
+		sitesEnding, warning, "Sites whose feed is past half of its time: %d.", "Bring them a new feed or repair their link.",
+		"keystone site feed NAME", pageSites + "#carry-files",
+	},
+	{
+		sitesExposed, warning, "Recently retired sites that were sent hashes of passwords which are still in use: %d.",
+		"Unless you know that their disks were erased, reset these passwords.", "keystone site exposed NAME --reset", pageSites + "#a-stolen-site",
+	},
+	{
+		siteLogsBroken, warning, "Sites whose audit log arrived with a gap or a fork in the last 30 days: %d.",
+		"Ask them why. A restore explains a fork, and entries that expired before they were reported explain a gap.", "keystone site audit NAME", pageSites + "#after-a-restore",
+	},
+	{
+		inactiveAtCenter, warning, "KEYSTONE_INACTIVE_DAYS counts only sign-ins here, so it also disables people who sign in at sites.",
+		"Turn it off, unless everybody signs in here too.", "keystone settings unset KEYSTONE_INACTIVE_DAYS", pageSites + "#people-at-a-site",
+	},
+}
+
+var nextAtCenter = []text{{
+	sitesWithoutFactor, next, "Sites that get the password hashes of people who need no second factor: %d.",
+	"Require one for the roles that they select, so that a stolen site opens no account here. Or send them no hashes.",
+	"keystone role update ROLE --second-factor", pageSites + "#a-stolen-site",
+}}
+
+const (
+	// Nobody can dismiss a finding, so those about an event end after these times.
+	brokenLogNotice = 30 * day
+	retiredNotice   = 90 * day
+	// maxExposed bounds the people of one retired site who are looked at.
+	maxExposed = 1000
+)
+
+func (e *examination) checkCenter(r *store.Reader) {
+	source, _ := r.FeedSource()
+	now, secured := iam.TimeOf(e.now), map[iam.ID]bool{}
+	byStanding := map[iam.SiteStanding][]string{}
+	var broken, weak []string
+	var retired []iam.Site
+	fed := false
+	r.EachSite(func(s iam.Site, status iam.SiteStatus) {
+		if s.Retired() {
+			if now.Sub(s.RetiredAt) < retiredNotice {
+				retired = append(retired, s)
+			}
+			return
+		}
+		standing := source.Standing(s, s.LikelyTerm(status, now), now)
+		fed, byStanding[standing] = true, append(byStanding[standing], s.Name)
+		if at := status.Log.BrokenAt; at != 0 && now.Sub(at) < brokenLogNotice {
+			broken = append(broken, s.Name)
+		}
+		if !s.NoPasswords && !selectsSecured(r, s, secured) {
+			weak = append(weak, s.Name)
+		}
+	})
+	e.reportEach(sitesExpired, iam.ScopeReadCluster, byStanding[iam.StandingExpired])
+	e.reportEach(sitesPaused, iam.ScopeReadCluster, byStanding[iam.StandingPaused])
+	e.reportEach(sitesEnding, iam.ScopeReadCluster, byStanding[iam.StandingEnding])
+	e.reportEach(siteLogsBroken, iam.ScopeReadCluster, broken)
+	e.reportEach(sitesWithoutFactor, iam.ScopeReadCluster, weak)
+	e.reportEach(sitesExposed, iam.ScopeReadCluster, knowingPasswords(r, retired))
+	if fed && e.settings.Accounts.InactiveDays > 0 {
+		e.report(inactiveAtCenter)
+	}
+}
+
+// selectsSecured tells whether everybody whom a site selects needs a second factor. known has the answers for roles and groups so far.
+func selectsSecured(r *store.Reader, s iam.Site, known map[iam.ID]bool) bool {
+	for _, id := range slices.Concat(s.Roles, s.Groups) {
+		secured, asked := known[id]
+		if !asked {
+			secured = access.NeedsSecondFactor(r, iam.User{Roles: []iam.ID{id}, Groups: []iam.ID{id}}) // it is one of the two
+			known[id] = secured
+		}
+		if !secured {
+			return false
+		}
+	}
+	return true
+}
+
+// knowingPasswords names those among the sites that were retired last whose people still have to be reset.
+func knowingPasswords(r *store.Reader, retired []iam.Site) (names []string) {
+	slices.SortFunc(retired, func(a, b iam.Site) int { return cmp.Compare(b.RetiredAt, a.RetiredAt) })
+	for _, s := range retired[:min(len(retired), maxSubjects)] {
+		if knowsPassword(r, s) {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}
+
+// knowsPassword begins with the people whom keystone site exposed resets last, so that it notices a run that was cut short.
+func knowsPassword(r *store.Reader, s iam.Site) bool {
+	left := maxExposed
+	for ending := math.MaxUint8; ending >= 0 && left > 0; ending-- {
+		for _, id := range slices.Backward(r.SentRows(s.ID, uint8(ending)).Hashes.List()) {
+			if u, exists := r.User(id); exists && s.MayKnowPassword(u) {
+				return true
+			}
+			left--
+		}
+	}
+	return false
+}

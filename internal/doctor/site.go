@@ -1,0 +1,161 @@
+package doctor
+
+import (
+	"math"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// The findings at a site.
+const (
+	feedExpired          code = "feed_expired"
+	clockBehindFeed      code = "clock_behind_feed"
+	siteRetired          code = "site_retired"
+	siteWithoutAdmin     code = "site_without_admin"
+	feedEnding           code = "feed_ending"
+	linkDown             code = "link_down"
+	siteRestored         code = "site_restored"
+	blocksToReview       code = "blocks_to_review"
+	clientsWithoutSecret code = "clients_without_secret"
+	passkeysNotShared    code = "passkeys_not_shared"
+	certificateBeforeEnd code = "certificate_ends_before_feed"
+)
+
+const (
+	pageSites  = "operator/sites.html"
+	importFeed = "keystone site import FILE"
+	showSite   = "keystone site status"
+)
+
+var criticalAtSite = []text{
+	{
+		feedExpired, critical, "The feed expired on %s, so people and applications of the center are refused.",
+		"Import a new feed, or bring back the link.", importFeed, pageSites + "#carry-files",
+	},
+	{
+		clockBehindFeed, critical, "The clock is behind the date of the feed, %s, so people and applications of the center are refused.",
+		"Set the clock of this site. If it is right, have the center set its own.", showSite, pageSites + "#limits",
+	},
+	{
+		siteRetired, critical, "The center has retired this site, so only its own accounts remain.",
+		"To enroll it again, set it up with an empty data folder.", showSite, pageSites + "#a-stolen-site",
+	},
+	{
+		siteWithoutAdmin, critical, "This site has no administrator who can sign in, and no feed brings one.", "Create one on a node of this site.",
+		"keystone admin create --username NAME --email ADDRESS", pageSites + "#enroll-a-site",
+	},
+}
+
+var warningsAtSite = []text{
+	{feedEnding, warning, "Half of the feed's time is over. It expires on %s.", "Import a new feed, or bring back the link.", importFeed, pageSites + "#carry-files"},
+	{
+		linkDown, warning, "The link to the center is down, so what it revokes does not arrive: %s",
+		"Check the network and the address of the center. Until then, carry feeds as files.", showSite, pageSites + "#the-link",
+	},
+	{
+		siteRestored, warning, "This site was restored from a backup, and may admit people whom later feeds or blocks kept out.",
+		"Import a new feed, and repeat the blocks that were set since the backup.", importFeed, pageSites + "#after-a-restore",
+	},
+	{
+		blocksToReview, warning, "People who are blocked because a restored center gave them something back: %d.",
+		"Check each of them with the center, then lift the block or block them yourself.", "keystone site blocks", pageSites + "#after-a-restore",
+	},
+	{
+		clientsWithoutSecret, warning, "Applications of the center that have no secret here yet: %d.", "Make one for each, and give it to the application at this site.",
+		"keystone client rotate-secret ID", pageSites + "#enroll-a-site",
+	},
+	{
+		passkeysNotShared, warning, "Passkeys of the center do not work here, because this site has passkeys for a domain of its own in place of %s.",
+		"Have all passkeys here removed. The next feed then brings those of the center.", showSite, pageSites + "#passkeys",
+	},
+	{
+		certificateBeforeEnd, warning, "The TLS certificate expires on %s, before the feed does.",
+		"Install one that outlasts the feed: without a link it may not be renewed in time.", "", pageSites + "#limits",
+	},
+}
+
+// remediesAtSite replace those that would not help at a site. They have no command, which would be one for the center.
+var remediesAtSite = map[code]string{
+	noApplication:         "Select applications for this site at the center, or register one of its own here.",
+	noPeople:              "Select people for this site at the center, or add its own here.",
+	peerCertificateEnding: "Get their new metadata, and update them before they change their keys. Those that come from the center are updated there.",
+	settingsIgnored:       "The cluster's settings count, and the password rules come from the center. Remove the values from the configuration of the nodes.",
+}
+
+// checkSite comes after the other checks, some of whose findings it puts differently.
+func (e *examination) checkSite(r *store.Reader) {
+	center, _ := r.Center()
+	if !center.Joined() {
+		return
+	}
+	e.adaptToSite()
+	if center.Applied.Retired {
+		e.report(siteRetired)
+		return
+	}
+	term, _ := r.FeedTerm()
+	e.checkTerm(term)
+	if center.Link != "" && center.LinkProblem != "" {
+		e.report(linkDown, center.LinkProblem)
+	}
+	if center.Behind {
+		e.report(siteRestored)
+	}
+	if domain := center.Begun.PasskeyDomain; e.settings.SharesPasskeysWith(domain, false) && !e.settings.SharesPasskeysWith(domain, r.HasPasskeys()) {
+		e.report(passkeysNotShared, domain)
+	}
+	var waiting []string
+	for _, c := range r.Clients(iam.ID{}, math.MaxInt32) {
+		if c.Active && c.AwaitsSecret() {
+			waiting = append(waiting, c.ClientID)
+		}
+	}
+	e.reportEach(clientsWithoutSecret, iam.ScopeReadClients, waiting)
+	e.checkBlocks(r)
+}
+
+func (e *examination) adaptToSite() {
+	if _, found := e.found[noAdmin]; found {
+		delete(e.found, noAdmin)
+		e.report(siteWithoutAdmin)
+	}
+	for c, remedy := range remediesAtSite {
+		if f, found := e.found[c]; found {
+			f.Remedy, f.Command = remedy, ""
+			e.found[c] = f
+		}
+	}
+}
+
+func (e *examination) checkTerm(term iam.FeedTerm) {
+	end := term.ValidUntil.Std()
+	switch now := iam.TimeOf(e.now); {
+	case term.AsOf == 0: // the first feed is being applied
+	case term.Expired(now):
+		e.report(feedExpired, date(end))
+	case term.ClockBehind(now):
+		e.report(clockBehindFeed, date(term.AsOf.Std()))
+	case term.HalfOver(now):
+		e.report(feedEnding, date(end))
+	}
+	if until := e.local.CertificateUntil; until.After(e.now) && until.Before(end) {
+		e.report(certificateBeforeEnd, date(until))
+	}
+}
+
+// checkBlocks reads only the accounts that it names: a restore may have blocked everybody.
+func (e *examination) checkBlocks(r *store.Reader) {
+	count, names := 0, []string(nil)
+	for _, b := range r.Blocks(iam.ID{}, iam.MaxSitePeople) {
+		if !b.Review {
+			continue
+		}
+		if count++; len(names) < maxSubjects {
+			if u, exists := r.User(b.User); exists {
+				names = append(names, u.Username)
+			}
+		}
+	}
+	e.reportSome(blocksToReview, iam.ScopeReadUsers, count, names)
+}
