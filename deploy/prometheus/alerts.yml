@@ -152,3 +152,50 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is still waiting for a new copy of the data."
           description: The other nodes need a majority without it. See the recovery guide.
+      - alert: KeystoneFeedEnding
+        expr: min by (job) (keystone_site_feed_left_seconds > 0 and keystone_site_feed_left_seconds <= keystone_site_feed_age_seconds)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The feed of this site expires in {{ $value | humanizeDuration }}.
+          description: Half of its time is over. Import a new feed, or bring back the link to the center.
+      - alert: KeystoneFeedExpired
+        expr: min by (job) (keystone_site_feed_left_seconds) < 0
+        labels: {severity: critical}
+        annotations:
+          summary: The feed of this site has expired.
+          description: People and applications of the center are refused. Import a new feed, or bring back the link.
+      - alert: KeystoneClockBehindFeed
+        expr: keystone_site_feed_age_seconds < -3600
+        labels: {severity: critical}
+        annotations:
+          summary: The clock of {{ $labels.instance }} is behind the date of its feed.
+          description: People and applications of the center are refused. Set the clock.
+      - alert: KeystoneSiteLinkDown
+        expr: max by (job) (keystone_site_link_up) == 0 and max by (job) (keystone_site_has_link) == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: This site does not reach its center.
+          description: What the center revokes does not arrive. keystone site status says why. Raise the time of this alert if the link is often down.
+      - alert: KeystoneSitesEnding
+        expr: max by (job) (keystone_sites{state="ending"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} sites are past half of their feed's time."
+          description: keystone doctor names them. Bring them a new feed, or repair their link.
+      - alert: KeystoneSitesExpired
+        expr: max by (job) (keystone_sites{state="expired"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The feeds of {{ $value }} sites have expired.
+          description: They refuse the people of this cluster. keystone doctor names them. Bring them a new feed, or retire those that are gone.
+      - alert: KeystoneSitesPaused
+        expr: max by (job) (keystone_sites{state="paused"}) > 0
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} sites get no feeds since this cluster was restored."
+          description: Repeat what was revoked since the backup, then run keystone site resume for each.

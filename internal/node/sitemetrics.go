@@ -1,0 +1,93 @@
+package node
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// siteFigures are those of a site and of a center. A cluster has zeros for what it is not.
+type siteFigures struct {
+	joined, hasLink, linkUp bool
+	age, left               float64 // of the feed, in seconds
+	blocks                  int
+
+	standings    map[iam.SiteStanding]int
+	nextDeadline iam.Time
+}
+
+func readSiteFigures(r *store.Reader, now iam.Time) siteFigures {
+	center, _ := r.Center()
+	f := siteFigures{joined: center.Joined(), hasLink: center.Link != "", blocks: r.BlockCount(), standings: map[iam.SiteStanding]int{}}
+	f.linkUp = f.hasLink && center.LinkProblem == ""
+	if term, _ := r.FeedTerm(); term.AsOf != 0 {
+		f.age, f.left = now.Sub(term.AsOf).Seconds(), term.ValidUntil.Sub(now).Seconds()
+	}
+	source, _ := r.FeedSource()
+	r.EachSite(func(s iam.Site, status iam.SiteStatus) {
+		term := s.LikelyTerm(status, now)
+		f.standings[source.Standing(s, term, now)]++
+		if !s.Retired() && !term.Expired(now) && (f.nextDeadline == 0 || term.ValidUntil < f.nextDeadline) {
+			f.nextDeadline = term.ValidUntil
+		}
+	})
+	return f
+}
+
+type siteGauge struct {
+	desc  *prometheus.Desc
+	value func(siteFigures) float64
+}
+
+func newSiteGauge(name, help string, value func(siteFigures) float64) siteGauge {
+	return siteGauge{prometheus.NewDesc(name, help, nil, nil), value}
+}
+
+var siteGauges = []siteGauge{
+	newSiteGauge("keystone_site_joined", "1 if this cluster is a site.", func(f siteFigures) float64 { return oneIf(f.joined) }),
+	newSiteGauge("keystone_site_feed_age_seconds", "At a site: age of its feed. Negative if its clock is behind.", func(f siteFigures) float64 { return f.age }),
+	newSiteGauge("keystone_site_feed_left_seconds", "At a site: time until its feed expires. Negative afterwards.", func(f siteFigures) float64 { return f.left }),
+	newSiteGauge("keystone_site_has_link", "1 if this site asks its center for feeds, and 0 if they come as files.", func(f siteFigures) float64 { return oneIf(f.hasLink) }),
+	newSiteGauge("keystone_site_link_up", "1 while that link works.", func(f siteFigures) float64 { return oneIf(f.linkUp) }),
+	newSiteGauge("keystone_site_blocks", "People who are blocked at this site.", func(f siteFigures) float64 { return float64(f.blocks) }),
+	newSiteGauge("keystone_sites_next_deadline_seconds", "At a center: when the next feed of a site expires, in seconds since 1970. 0 if there is none.",
+		func(f siteFigures) float64 { return float64(f.nextDeadline.Unix()) }),
+}
+
+var sitesDesc = prometheus.NewDesc("keystone_sites", "At a center: its sites that are new, valid, ending (past half of their feed's time), expired, paused or retired.", []string{"state"}, nil)
+
+func oneIf(yes bool) float64 {
+	if yes {
+		return 1
+	}
+	return 0
+}
+
+// siteCollector reads the replicated state, so all nodes tell the same. It has no label for each site, of which there may be thousands.
+type siteCollector struct {
+	store *store.Store
+	now   func() iam.Time
+}
+
+// Describe implements prometheus.Collector.
+func (siteCollector) Describe(to chan<- *prometheus.Desc) {
+	to <- sitesDesc
+	for _, g := range siteGauges {
+		to <- g.desc
+	}
+}
+
+// Collect implements prometheus.Collector.
+func (c siteCollector) Collect(to chan<- prometheus.Metric) {
+	var f siteFigures
+	if c.store.View(func(r *store.Reader) error { f = readSiteFigures(r, c.now()); return nil }) != nil {
+		return // nodeCollector reports a store that cannot be read
+	}
+	for _, g := range siteGauges {
+		to <- prometheus.MustNewConstMetric(g.desc, prometheus.GaugeValue, g.value(f))
+	}
+	for _, standing := range iam.SiteStandings {
+		to <- prometheus.MustNewConstMetric(sitesDesc, prometheus.GaugeValue, float64(f.standings[standing]), string(standing))
+	}
+}
