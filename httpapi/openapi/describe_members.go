@@ -18,6 +18,8 @@ var (
 
 	optionalEmail = engine.Object{{"pattern", "^$|@"}, {"maxLength", 254}} // "" is none
 
+	feedAge = engine.Object{{"minimum", int(iam.MinFeedAge.Seconds())}, {"maximum", int(iam.MaxFeedAge.Seconds())}}
+
 	tokenType = engine.Object{{"enum", []string{"Bearer", "DPoP"}}}
 )
 
@@ -71,6 +73,12 @@ var rules = map[string]engine.Object{
 	"Provider.kind": providerKind, "ProviderRequest.kind": providerKind, "Provider.issuer": uri, "callback_url": {{"maxLength", 1000}},
 
 	"Finding.severity": {{"enum", []string{"critical", "warning", "next"}}},
+
+	"Site.state": {{"enum", []string{api.SiteActive, api.SitePaused, api.SiteRetired}}}, "SiteEvent.break": {{"enum", []string{iam.BreakGap, iam.BreakFork}}},
+	"SiteStatus.state": {{"enum", []string{
+		api.FeedValid, api.FeedEnding, api.FeedExpired, api.FeedClockBehind, api.FeedRetired, api.FeedNone, api.FeedRequested, api.FeedApplying,
+	}}},
+	"Site.max_age": feedAge, "SiteSpec.max_age": feedAge, "ExposedPerson.email": optionalEmail, "SiteBlock.user_id": uuid,
 
 	"Key.status":        {{"enum", []string{"published", "signing", "retired"}}},
 	"AuditEvent.result": {{"enum", []string{iam.AuditSuccess, iam.AuditRefused}}},
@@ -174,8 +182,20 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"Finding.code": "node_down", "Finding.summary": "Nodes that do not answer: 1.", "Finding.remedy": "Start them, or remove them from the cluster.",
 	"Finding.command": "keystone cluster status", "Finding.subjects": []string{"node-3"}, "Finding.manual": "/docs/guide/operator/recovery.html",
 
+	"Site.name": "ship7", "SiteSpec.name": "ship7", "SiteStatus.name": "ship7", "FeedImport.name": "ship7", "PendingSite.name": "ship7", "SitePreviewRequest.site": leftOut{},
+	"Site.url": sampleSite, "SiteSpec.url": sampleSite, "SitePreview.url": sampleSite, "Site.state": api.SiteActive, "SiteStatus.state": api.FeedValid, "max_age": 1209600,
+	"Site.clients": []string{"billing"}, "SiteSpec.clients": []string{"billing"}, "SitePreview.clients": []string{"billing"}, "clients_without_secret": []string{"billing"},
+	"center_url": "https://auth.example", "SiteStatus.link": "https://auth.example", "SiteLinkRequest.link": "https://auth.example", "link_problem": "",
+	"fingerprint": sampleFingerprint, "center_fingerprint": sampleFingerprint, "usernames": []string{"alice"}, "SomePeople.count": 1, "PendingSites.count": 1,
+	"SiteSpec.request": "keystone-site-request.…", "SiteEnrollment.request": "keystone-site-request.…", "SiteFile.file_name": "ship7-20270301T120000Z.feed",
+	"SiteBlock.reason": "Lost their badge.", "BlockRequest.reason": "Lost their badge.", "SetupCode.code": "k3fa-x7qm-2dnb-w5rt", "ResetExposedRequest.cursor": leftOut{},
+	"SiteEvent.break": leftOut{}, "ExposedPerson.problem": leftOut{}, "reset_url": leftOut{}, "pending_sites": leftOut{},
+	"fed": leftOut{}, "User.site_password": leftOut{}, "User.blocked": leftOut{}, "User.needs_setup_code": leftOut{},
+
 	"error": "not_found", "error_description": "There is no such user.", "path": "/api/v1/users/me", "field": "email", "retry_after": 12,
 }
+
+const sampleSite, sampleFingerprint = "https://ship7.auth.example", "9f86-d081-884c-7d65-9a2f-eaa0-c55a-d015"
 
 // commonDoc says what members are, wherever their own comment does not.
 var commonDoc = map[string]string{ //nolint:gosec // words about secrets
@@ -230,6 +250,9 @@ var commonDoc = map[string]string{ //nolint:gosec // words about secrets
 	"id_token_signing_alg_values_supported":         "The algorithms of access tokens, for libraries that look here.",
 	"email_verified":                                "Whether the person has proved that the address is theirs.",
 	"active_users":                                  "Users that are not disabled.", "revocations": "What is revoked and has not expired.", "uptime_seconds": "Seconds since this node was started.",
+	"sites": "The sites.", "blocks": "The blocks.", "blocked_at": "When the block was set.", "retired_at": "When it was retired; null: it is not.",
+	"as_of": "The instant that it describes.", "valid_until": "When the feed expires.", "center_url": "The public URL of the center.", "usernames": "The first hundred usernames.",
+	"all_roles": "Whether people keep all their roles and groups at the site.", "no_passwords": "Whether the site gets no password hashes.", "block_count": "How many people the site has blocked.",
 	"timestamp": "When it was refused.", "field": "The member of the request.", "grant_type": "The grant.", "active": "Whether the token is good.",
 }
 
