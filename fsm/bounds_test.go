@@ -204,6 +204,12 @@ func heaviest(t *testing.T, m *machine) map[Kind]Command {
 		kindUseProxySession: &UseProxySession{Session: nth('T', 1), ExpiresAt: m.now + 1},
 
 		kindStartDevice: waiting(2, 2), kindAnswerDevice: &AnswerDevice{ID: id('q', 1), User: ann, Browser: nth('W', 1), Allow: true},
+
+		kindPutSite: &PutSite{Site: siteRow(1, "boat")}, kindRetireSite: &RetireSite{ID: theSite}, kindPutFeedSource: feedSource(),
+		kindRecordFeed: crowdIsSent(), kindRecordSiteReport: &RecordSiteReport{Site: theSite, Entries: reportedEntries('a', 1, MaxReportedEntries)},
+		kindPutCenter: &PutCenter{}, kindStageFeed: &StageFeed{Upload: id('z', 1)}, kindBeginFeed: changedFeed(m, func(c *BeginFeed) { c.SharesPasskeys = false }),
+		kindAdvanceFeed: &AdvanceFeed{}, // see feedStepsAreBounded
+		kindBlockUser:   &BlockUser{User: bob}, kindIssueFactorCode: &IssueFactorCode{User: nth('U', 2), Digest: digest(15)},
 	}
 }
 
@@ -226,11 +232,13 @@ func TestNoCommandIsUnbounded(t *testing.T) {
 			if kind == kindImportBatch {
 				most = maxChangesImport
 			}
+			prepareSites(tx, kind)
+			begun := tx.Changed()
 			_, err := cmd.apply(tx, Meta{Index: m.index + 1, At: m.now, Version: Version()})
 			if err != nil && kind != kindInitialize {
 				t.Errorf("%T is refused: %v", cmd, err)
 			}
-			if n := tx.Changed(); n > most {
+			if n := tx.Changed() - begun; n > most {
 				t.Errorf("%T changes %d rows", cmd, n)
 			}
 			return undo
@@ -239,6 +247,7 @@ func TestNoCommandIsUnbounded(t *testing.T) {
 			t.Error(err)
 		}
 	}
+	feedStepsAreBounded(t, m)
 }
 
 // TestEndedAtOnce: whatever ends many sessions ends all of them for every reader at once, and their rows are gone after

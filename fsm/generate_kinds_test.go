@@ -8,9 +8,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// kinds draws the commands; those about sessions come more often.
+// kinds draws the commands; those about sessions come more often. TestSitesHold adds those of sites.
 var kinds = func() []Kind {
-	all := slices.Sorted(maps.Keys(registry))
+	all := slices.DeleteFunc(slices.Sorted(maps.Keys(registry)), func(kind Kind) bool { return slices.Contains(siteKinds, kind) })
 	for range 9 {
 		all = append(all, kindStartSession, kindRotateSession, kindRotateSession)
 	}

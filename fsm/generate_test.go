@@ -59,6 +59,10 @@ var generators = map[Kind]func(*rapid.T, *hints) Command{
 		return &UseProxySession{Session: h.session(t).ID, ExpiresAt: h.now.Add(time.Hour)}
 	},
 
+	kindPutSite: genPutSite, kindRetireSite: genRetireSite, kindPutFeedSource: genPutFeedSource, kindRecordFeed: genRecordFeed, kindRecordSiteReport: genRecordSiteReport,
+	kindPutCenter: genPutCenter, kindStageFeed: genStageFeed, kindBeginFeed: genBeginFeed, kindBlockUser: genBlockUser, kindIssueFactorCode: genIssueFactorCode,
+	kindAdvanceFeed: func(*rapid.T, *hints) Command { return &AdvanceFeed{} },
+
 	kindTrimAudit: genTrimAudit,
 	kindSignAudit: genSignAudit,
 
@@ -167,6 +171,7 @@ type hints struct {
 	next       int
 	now        iam.Time
 	begin      iam.AuditHash // of the first audit entry, where the log begins with Initialize
+	live       *machine      // to which the log is applied while it is drawn; only for siteKinds
 }
 
 // between draws evenly. The numbers and samples of rapid lean to the small and early, which here are

@@ -40,6 +40,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/secret"
 	"github.com/keystone-auth/keystone/internal/settings"
 	"github.com/keystone-auth/keystone/internal/signin"
+	"github.com/keystone-auth/keystone/internal/site"
 	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/internal/streams"
 	"github.com/keystone-auth/keystone/internal/vault"
@@ -143,6 +144,9 @@ func newStack(t testing.TB, options ...option) *stack {
 		KeepKeyFor: c.OAuth.KeepKeyFor, AwaitRevocation: c.OAuth.AwaitRevocation, ServiceMetadataURL: c.Site.SignIn.ServiceMetadataURL,
 	}
 	c.OAuth.Resources = c.Resources
+	c.Center = site.NewCenter()
+	c.Center.State, c.Center.Keys, c.Center.Now, c.Center.Applied = c.State, c.Streams.Keys, iam.Now, s.log.fsm.Applied
+	c.Follower, c.PendingSites = &site.Follower{State: c.State, Keys: c.Streams.Keys, Now: iam.Now, Version: c.Version}, c.Center.Pending
 	if c.Limiter != nil {
 		t.Cleanup(c.Limiter.Windows.Close)
 	}

@@ -26,6 +26,10 @@ func populate(n *node, routes object) facts {
 		populateSignIn(n, &f)
 		questions = append(questions, "/clients/shop", "/users/careful/factors", "/users/careful/grants", "/providers", "/webhooks", "/clients/shop/look")
 	}
+	if routes[admin+"/sites"] != nil {
+		populateSites(n)
+		questions = append(questions, "/sites/ship/audit", "/sites/ship/exposed") // the site itself is paused after a restore
+	}
 	f.Issuers = n.issuers(f)
 	n.stop() // which stores the counters and audit entries that wait in memory
 	n.start()
@@ -125,6 +129,23 @@ func populateSignIn(n *node, f *facts) {
 	b.Submit(`name="answer"`, "answer", "allow")
 	n.call("", "POST /oauth2/token", asShop+"&grant_type=authorization_code&code_verifier=dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"+
 		"&redirect_uri="+back+"&code="+b.At.Query().Get("code"))
+}
+
+// populateSites makes the node a center. Its site takes its files offline, and is not recorded.
+func populateSites(n *node) {
+	ship := newNode(n.T, n.program).start()
+	defer ship.stop()
+	ship.createUser("captain")
+	ship.call(operator, "PUT "+admin+"/users/captain/roles", `{"roles":["admin"]}`)
+	request := ship.call(operator, "POST "+admin+"/center/request", "")["request"]
+	n.call(operator, "POST "+admin+"/sites", fmt.Sprintf(`{"name":"ship","request":%q,"roles":["reader"],"clients":["reports"]}`, request))
+	feed := n.call(operator, "POST "+admin+"/sites/ship/feed", "")
+	ship.call(operator, "POST "+admin+"/center/feed", fmt.Sprintf(`{"content":%q,"fingerprint":%q,"offline":true}`, feed["content"], feed["fingerprint"]))
+	ship.call(operator, "POST "+admin+"/users/ada/block", `{"reason":"recording"}`)
+	report := ship.call(operator, "POST "+admin+"/center/report", "")
+	n.call(operator, "POST "+admin+"/site-reports", fmt.Sprintf(`{"content":%q}`, report["content"]))
+	n.call(operator, "POST "+admin+"/site-key/rotate", "")
+	n.call(operator, "DELETE "+admin+"/users/imported/sessions", "") // which sites have to hear
 }
 
 func (n *node) oneTimeCode(f facts, ahead time.Duration) string {
