@@ -105,7 +105,7 @@ func (w *wire) carry(to, from net.Conn, towardSite bool) {
 // hireMany imports people whose hashes compress no better than real ones.
 func (f fleet) hireMany(n int) {
 	f.t.Helper()
-	r := api.ImportRequest{Source: "crew", Cursor: "0"}
+	r := api.ImportRequest{Source: "crew", OnConflict: api.ConflictFail, Cursor: "0"}
 	for i := range n {
 		random := strings.NewReplacer("-", "").Replace(iam.NewID().String() + iam.DerivedID("a", fmt.Sprint(i)).String() + iam.DerivedID("b", fmt.Sprint(i)).String())
 		r.Users = append(r.Users, api.ImportUser{
@@ -114,7 +114,7 @@ func (f fleet) hireMany(n int) {
 		})
 		if len(r.Users) == 500 || i == n-1 {
 			must(f.admin().Import(f.t.Context(), r))(f.t)
-			r = api.ImportRequest{Source: "crew", After: r.Cursor, Cursor: fmt.Sprint(i)}
+			r = api.ImportRequest{Source: "crew", OnConflict: api.ConflictFail, After: r.Cursor, Cursor: fmt.Sprint(i)}
 		}
 	}
 }
