@@ -57,6 +57,8 @@ type ImportSAML struct {
 	Unasked        bool                  `json:"idp_initiated,omitempty"`
 	Indexes        []ImportSAMLIndex     `json:"acs_indexes,omitempty"`
 	Required       []string              `json:"required_attributes,omitempty"`
+
+	LogoutResponseURI string `json:"logout_response_uri,omitempty"`
 }
 
 // ImportSAMLIndex is the number by which an application names one of its assertion consumer services.

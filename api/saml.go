@@ -28,6 +28,8 @@ type SAML struct {
 	ACSIndexes map[string]string `json:"acs_indexes,omitzero"`
 	// The attributes that its metadata insist on. Those that Keystone does not know have to be added to attributes or claims.
 	RequiredAttributes []string `json:"required_attributes,omitzero"`
+	// Where it takes the answers to its own logout requests. Absent: at logout_uri.
+	LogoutResponseURI string `json:"logout_response_uri,omitzero"`
 }
 
 // SAMLProvider is what applications that use SAML have to know of the cluster.

@@ -26,7 +26,7 @@ func (c *PutProvider) needsVersion() uint64 {
 	return max(
 		withField(c.Provider.SyncGroups || c.Provider.GroupsClaim != "", 4),
 		withField(d != nil && (len(d.Fallbacks) > 0 || d.GroupBase != ""), 4),
-		withField(s != nil && (s.SignOnByForm || s.OwnNameID), 4),
+		withField(s != nil && (s.SignOnByForm || s.OwnNameID || s.LogoutResponse != ""), 4),
 	)
 }
 

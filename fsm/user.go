@@ -49,7 +49,7 @@ func provisioned(u iam.User) uint64 {
 
 // accountFields is the version that a node needs for a user without an address, with a temporary password or with an end.
 func accountFields(u iam.User) uint64 {
-	return withField(u.Email == "" || u.MustChangePassword || u.ExpiresAt != 0 || u.EnabledAt != 0, 4)
+	return withField(u.Email == "" || u.MustChangePassword || u.ExpiresAt != 0 || u.EnabledAt != 0 || !u.NamesMark.IsZero(), 4)
 }
 
 // settleUser sets what follows from a change of a user, whoever makes it. old is zero for a new one.

@@ -30,6 +30,7 @@ var notCarried = map[string]string{
 	"User.EnabledAt":      "the import starts the count of inactive days anew",
 	"User.SignedOutAtEnd": "is about the sessions of one cluster",
 	"User.Holder":         "an imported account's holder is unknown, which is the safe value",
+	"User.NamesMark":      "holds the id of a provider, and providers are matched by name",
 	"Factor.AddedIn":      "names a session of one cluster",
 	"Factor.Seed":         "sealed anew; TestRoundTrip signs in with it",
 	"Factor.TOTP":         "travels with the seed",
@@ -84,7 +85,7 @@ func sampleRows(r *rand.Rand, n int) []any {
 			SAML: maybe(r, &iam.SAML{
 				LogoutURI: maybe(r, uri()), Certificates: [][]byte{digest()}, NameID: maybe(r, iam.NameIDEmail), SignedRequests: flag(), LogoutByForm: flag(),
 				Attributes: maybe(r, []iam.SAMLAttribute{{Name: "mail", Claim: "email"}}),
-				Unasked:    flag(), Indexes: maybe(r, []iam.SAMLIndex{{Index: 1, URI: uri()}}), Required: maybe(r, []string{"mail"}),
+				Unasked:    flag(), Indexes: maybe(r, []iam.SAMLIndex{{Index: 1, URI: uri()}}), Required: maybe(r, []string{"mail"}), LogoutResponseURI: maybe(r, uri()),
 			}),
 		}),
 	}

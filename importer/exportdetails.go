@@ -50,7 +50,7 @@ func clientDetails(c *iam.Client) api.ClientDetails {
 	}
 	if s := c.SAML; s != nil {
 		d.SAML = &api.ImportSAML{LogoutURI: s.LogoutURI, LogoutByForm: s.LogoutByForm, Certificates: s.Certificates, NameID: s.NameID, SignedRequests: s.SignedRequests}
-		d.SAML.Unasked, d.SAML.Required = s.Unasked, s.Required
+		d.SAML.Unasked, d.SAML.Required, d.SAML.LogoutResponseURI = s.Unasked, s.Required, s.LogoutResponseURI
 		for _, i := range s.Indexes {
 			d.SAML.Indexes = append(d.SAML.Indexes, api.ImportSAMLIndex(i))
 		}

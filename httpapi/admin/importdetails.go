@@ -32,7 +32,7 @@ func importClientDetails(c *iam.Client, d api.ClientDetails) {
 	}
 	if s := d.SAML; s != nil {
 		c.SAML = &iam.SAML{LogoutURI: s.LogoutURI, LogoutByForm: s.LogoutByForm, Certificates: s.Certificates, NameID: s.NameID, SignedRequests: s.SignedRequests}
-		c.SAML.Unasked, c.SAML.Required = s.Unasked, s.Required
+		c.SAML.Unasked, c.SAML.Required, c.SAML.LogoutResponseURI = s.Unasked, s.Required, s.LogoutResponseURI
 		for _, i := range s.Indexes {
 			c.SAML.Indexes = append(c.SAML.Indexes, iam.SAMLIndex(i))
 		}

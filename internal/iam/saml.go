@@ -24,6 +24,8 @@ type SAML struct {
 	Indexes []SAMLIndex `cbor:"156,keyasint,omitempty"`
 	// Required are the attributes that its metadata insist on, sorted.
 	Required []string `cbor:"157,keyasint,omitempty"`
+	// LogoutResponseURI is where it takes the answers to its logout requests; "" = at LogoutURI.
+	LogoutResponseURI string `cbor:"185,keyasint,omitempty"`
 }
 
 // SAMLIndex is the number of an assertion consumer service in the application's metadata.
@@ -119,19 +121,24 @@ func (c Client) checkSAML() error {
 		u, err := url.Parse(uri)
 		return err == nil && (u.Scheme == "https" || u.Scheme == "http")
 	}
-	problem := ""
-	if c.SAML.LogoutURI != "" {
-		if problem = c.redirectRules().problem(c.SAML.LogoutURI); problem == "" && !web(c.SAML.LogoutURI) {
-			problem = "must begin with https://"
+	problem := func(uri string) string {
+		if uri == "" {
+			return ""
 		}
+		if problem := c.redirectRules().problem(uri); problem != "" || web(uri) {
+			return problem
+		}
+		return "must begin with https://"
 	}
 	switch {
 	case len(c.RedirectURIs) == 0:
 		return Invalid("redirect_uris", "must have the application's assertion consumer service, to which people are sent back")
 	case !all(c.RedirectURIs, web):
 		return Invalid("redirect_uris", "must be web addresses for an application that uses SAML")
-	case problem != "":
-		return Invalid("saml.logout_uri", "%s", problem)
+	case problem(c.SAML.LogoutURI) != "":
+		return Invalid("saml.logout_uri", "%s", problem(c.SAML.LogoutURI))
+	case problem(c.SAML.LogoutResponseURI) != "":
+		return Invalid("saml.logout_response_uri", "%s", problem(c.SAML.LogoutResponseURI))
 	case len(c.SAML.Certificates) > maxSAMLCertificates || slices.ContainsFunc(c.SAML.Certificates, func(der []byte) bool { return len(der) > maxCertificate }):
 		return Invalid("saml.certificates", "must be at most %d, of at most %d bytes each", maxSAMLCertificates, maxCertificate)
 	case c.SAML.SignedRequests && len(c.SAML.Certificates) == 0:
@@ -185,6 +192,8 @@ type SAMLSource struct {
 	// OwnNameID says that it offered no persistent name ID when it was added, so that requests ask for none. It never changes: people
 	// would get other names.
 	OwnNameID bool `cbor:"156,keyasint,omitempty"`
+	// LogoutResponse is where it takes the answers to its logout requests; "" = at Logout.
+	LogoutResponse string `cbor:"185,keyasint,omitempty"`
 }
 
 // SAMLSourceClaims are the claims that an attribute of an identity provider can stand for. The first one is the subject, by whom
@@ -196,7 +205,7 @@ func (s *SAMLSource) check(entityID string) error {
 	if s == nil || entityID == "" {
 		return Invalid("saml_metadata", "must be the metadata of the identity provider, or their address")
 	}
-	for _, address := range []string{s.MetadataURI, s.SignOn, s.Logout} {
+	for _, address := range []string{s.MetadataURI, s.SignOn, s.Logout, s.LogoutResponse} {
 		if u, err := url.Parse(address); address != "" && (err != nil || redirectProblem(address) != "" || u.Host == "") {
 			return Invalid("saml_metadata", "must have addresses that begin with https://")
 		}
@@ -220,4 +229,6 @@ func (s *SAML) Released() []SAMLAttribute {
 }
 
 // Extended tells whether the registration has something that command version 3 does not know.
-func (s *SAML) Extended() bool { return s != nil && (s.Unasked || len(s.Indexes)+len(s.Required) > 0) }
+func (s *SAML) Extended() bool {
+	return s != nil && (s.Unasked || len(s.Indexes)+len(s.Required) > 0 || s.LogoutResponseURI != "")
+}

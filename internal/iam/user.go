@@ -51,6 +51,9 @@ type User struct {
 	EnabledAt Time `cbor:"77,keyasint,omitempty"`
 	// SignedOutAtEnd is the ExpiresAt for which the user's sessions were ended.
 	SignedOutAtEnd Time `cbor:"130,keyasint,omitempty"`
+	// NamesMark is a digest of the provider that created the account and of the names that it gave last. Names that no longer fit it
+	// were changed here, and stay.
+	NamesMark ID `cbor:"185,keyasint,omitzero"`
 }
 
 // MaxPreviousHashes bounds the hashes of earlier passwords in a user's row.

@@ -126,6 +126,7 @@ const read = (entered: Entered): Flat => ({
 	attributes: entered.pairs("attributes"),
 	logout_uri: entered.text("logout_uri"),
 	logout_binding: entered.text("logout_uri") ? (entered.text("logout_binding") as SAML["logout_binding"]) : undefined,
+	logout_response_uri: entered.text("logout_response_uri") || undefined,
 	certificates: certificatesOf(entered.text("certificates")),
 	require_signed_requests: entered.checked("require_signed_requests"),
 	idp_initiated: entered.checked("idp_initiated"),
@@ -181,6 +182,7 @@ export function SAMLSettings({ client }: { client: Editable<Client> }) {
 							]}
 						/>
 					</div>
+					<Field label="Its address for responses" name="logout_response_uri" type="url" defaultValue={saml.logout_response_uri} hint="Only if that is another one." />
 					<Lines label="Certificates of the application" name="certificates" values={saml.certificates} hint="In PEM. Keystone checks the signatures of its requests with them." />
 					<Check label="Requests must be signed" name="require_signed_requests" defaultChecked={saml.require_signed_requests} />
 					<Check label="Sign-in can begin at Keystone" name="idp_initiated" defaultChecked={saml.idp_initiated} hint="From “My applications”. For applications that send no requests, such as the AWS console." />
