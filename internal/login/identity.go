@@ -11,6 +11,7 @@ import (
 
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -72,6 +73,7 @@ func (s *Service) SignUp(ctx context.Context, o fsm.Origin, n SignUp) (iam.User,
 	if u.CheckProfile() != nil {
 		u.Profile = iam.Profile{} // the person can enter a name that fits
 	}
+	u.NamesMark = state.SinceVersion(s.State, 4, namesMark(n.Link.Provider, u.Profile))
 	err := checkNewEmail(u.Email)
 	if err == nil {
 		u.Roles, err = s.roles(nil, iam.Permissions{})

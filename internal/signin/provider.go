@@ -148,6 +148,9 @@ func (s *Service) LogInByProvider(ctx context.Context, o fsm.Origin, user iam.ID
 	if err := s.Login.MayLogIn(ctx, o, user); err != nil {
 		return nil, "", err
 	}
+	if err := s.Login.TakeProviderNames(ctx, o, user, p, i); err != nil {
+		return nil, "", err
+	}
 	if err := s.Login.TakeGroups(ctx, o, user, p, i.Groups); err != nil {
 		return nil, "", err
 	}
