@@ -133,6 +133,11 @@ func parseDER(der []byte, password string) ([]*x509.Certificate, error) {
 	return found, nil
 }
 
+// IsArchive tells whether the content holds PKCS #12. Reading that takes as many rounds of hashing as its author has chosen.
+func IsArchive(data []byte) bool {
+	return slices.ContainsFunc(blocks(data), func(block *pem.Block) bool { return isPFX(block.Bytes) })
+}
+
 // isPFX looks for a sequence that begins with the version 3 (RFC 7292 §4), also where its length is left open.
 func isPFX(der []byte) bool {
 	if len(der) < 16 || der[0] != 0x30 || der[1] < 0x80 || der[1] > 0x84 {

@@ -39,20 +39,25 @@ openssl pkcs8 -topk8 -in key.pem -passout pass:sesame -outform der -out encrypte
 openssl pkcs8 -topk8 -in key.pem -passout pass:sesame -v1 PBE-SHA1-3DES -out ancient.key
 `
 
-func TestForms(t *testing.T) {
+// writeForms returns a function that reads one of the forms.
+func writeForms(t testing.TB) func(name string) []byte {
 	need.Program(t, "openssl")
 	script := exec.Command("sh", "-ec", forms)
 	script.Dir = t.TempDir()
 	if said, err := script.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, said)
 	}
-	read := func(name string) []byte {
+	return func(name string) []byte {
 		data, err := os.ReadFile(filepath.Join(script.Dir, name))
 		if err != nil {
 			t.Fatal(err)
 		}
 		return data
 	}
+}
+
+func TestForms(t *testing.T) {
+	read := writeForms(t)
 	for name, count := range map[string]int{
 		"chain.pem": 3, "reversed.pem": 3, "all.pem": 3, "indented.pem": 3, "oneline.pem": 3, "utf16.pem": 3,
 		"chain.p7b": 3, "chain.p7c": 3, "open.pfx": 3, "server.der": 1, "server.b64": 1,
@@ -102,6 +107,10 @@ func TestForms(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
+	read := writeForms(f)
+	for _, name := range []string{"all.pem", "oneline.pem", "server.b64", "server.der", "chain.p7c", "open.pfx", "key.der", "traditional.key", "encrypted.der"} {
+		f.Add(read(name))
+	}
 	f.Add([]byte("-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----"))
 	f.Add([]byte("\x30\x82\x00\x0c\x02\x01\x03\x30\x00\x30\x00\x30\x00\x30\x01\x00"))
 	f.Fuzz(func(t *testing.T, data []byte) {

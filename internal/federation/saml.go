@@ -28,6 +28,10 @@ type metadataAt struct {
 	read, failed iam.Time
 }
 
+// outlived tells whether the metadata have expired since they were read. Those that a provider still serves after their end are
+// current all the same, because they come from it over TLS.
+func (m metadataAt) outlived(now iam.Time) bool { return m.read < m.ValidUntil && m.ValidUntil <= now }
+
 const (
 	// refreshMetadata is how soon metadata are read again if they have no certificate for an answer. Anybody can send such answers.
 	refreshMetadata = keep / 60
@@ -82,7 +86,7 @@ func (s *Service) samlProvider(ctx context.Context, p iam.Provider, age time.Dur
 	s.mu.Lock()
 	known := s.metadata[p.SAML.MetadataURI]
 	s.mu.Unlock()
-	usable := known.EntityID == p.Issuer && age > 0 && s.Now().Sub(known.read) < keepStale
+	usable := known.EntityID == p.Issuer && age > 0 && s.Now().Sub(known.read) < keepStale && !known.outlived(s.Now())
 	if usable && (s.Now().Sub(known.read) < age || s.Now().Sub(known.failed) < retryStale) {
 		return known.Provider, nil
 	}

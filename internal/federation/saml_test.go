@@ -1,6 +1,7 @@
 package federation_test
 
 import (
+	"bytes"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/x509"
@@ -23,7 +24,8 @@ type company struct {
 	*upstream
 	saml.Provider
 	signer saml.Signer
-	asked  int // for the metadata
+	asked  int  // for the metadata
+	down   bool // they cannot be read
 }
 
 func newCompany(t *testing.T) *company {
@@ -36,7 +38,12 @@ func newCompany(t *testing.T) *company {
 		if err != nil {
 			t.Error(err)
 		}
-		_, _ = w.Write(document)
+		if c.ValidUntil != 0 {
+			document = bytes.Replace(document, []byte("entityID="), []byte(`validUntil="`+c.ValidUntil.Std().Format(time.RFC3339)+`" entityID=`), 1)
+		}
+		if !c.down {
+			_, _ = w.Write(document)
+		}
 	}))
 	t.Cleanup(site.Close)
 	c.EntityID, c.SignOn = "urn:company", site.URL
@@ -140,4 +147,20 @@ func TestSAMLMetadataAreReadAgain(t *testing.T) {
 	c.renew(t)
 	c.EntityID, now = "urn:other", now.Add(90*time.Second)
 	ask(false, 3)
+}
+
+// TestSAMLMetadataExpire: a copy is not used beyond its validUntil, but what the provider itself serves is.
+func TestSAMLMetadataExpire(t *testing.T) {
+	c, now := newCompany(t), iam.Now()
+	c.Now, c.ValidUntil = func() iam.Time { return now }, now.Add(time.Minute)
+	p := iam.Provider{ID: iam.NewID(), Kind: iam.ProviderSAML, Issuer: c.EntityID, ClientID: "https://auth.example", SAML: &iam.SAMLSource{MetadataURI: c.SignOn}}
+	for i, step := range []struct {
+		after       time.Duration
+		down, works bool
+	}{{0, false, true}, {30 * time.Second, true, true}, {time.Minute, true, false}, {0, false, true}} {
+		now, c.down = now.Add(step.after), step.down
+		if _, err := c.identify(t, p, c.NewTrip(false), saml.Assertion{Subject: persistent("1")}); (err == nil) != step.works {
+			t.Errorf("step %d: %v", i, err)
+		}
+	}
 }

@@ -31,5 +31,5 @@ func (s *Service) LogoutService(ctx context.Context, p iam.Provider) (saml.Logou
 	if err != nil {
 		s.Log.Warn("cannot tell an identity provider of a logout", "provider", p.Name, "error", err)
 	}
-	return saml.Logout{Issuer: p.ClientID, Destination: provider.Logout, Post: provider.LogoutByForm}, err == nil && provider.Logout != ""
+	return saml.Logout{Issuer: p.ClientID, Destination: provider.Logout, Post: provider.LogoutByForm, Responses: provider.LogoutResponse}, err == nil && provider.Logout != ""
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/outbound"
+	"github.com/keystone-auth/keystone/internal/saml"
 )
 
 // Step is one thing that a test has tried.
@@ -107,8 +108,12 @@ func (s *Service) testTokenEndpoint(ctx context.Context, e *endpoints, p iam.Pro
 
 // testSAML reads the metadata and asks for a login. A provider that does not know Keystone answers with an error.
 func (s *Service) testSAML(ctx context.Context, r *Report, p iam.Provider, callback string) {
-	if _, err := s.samlProvider(ctx, p, 0); !r.Add("metadata", p.Issuer, err) {
+	provider, err := s.samlProvider(ctx, p, 0)
+	if !r.Add("metadata", p.Issuer, err) {
 		return
+	}
+	if saml.CheckValidUntil(provider.ValidUntil, s.Now()) != nil {
+		r.Add("validUntil", "has passed; Keystone uses the metadata while the provider serves them", nil)
 	}
 	status, err := s.visitSignIn(ctx, p, callback)
 	if status >= http.StatusBadRequest {

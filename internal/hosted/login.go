@@ -121,7 +121,7 @@ func (s *Site) askPassword(ctx context.Context, q *Request, r signin.Request, th
 	if s.mayRegister() {
 		p.Register = q.onward(PathRegister, fieldFound, q.value(fieldFound))
 	}
-	if p.Found, _ = s.found(q); p.Found.Provider == "" {
+	if p.Found, _ = s.found(q); p.Found.Provider == "" && !r.ForbidsProviders() {
 		if p.Providers, err = s.providers(q); err != nil {
 			return nil, err
 		}

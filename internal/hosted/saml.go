@@ -49,9 +49,9 @@ func (s *Site) beginSAML(ctx context.Context, q *Request, r signin.Request) (*Re
 // message is the SAML message that a browser brought.
 func (q *Request) message() saml.Incoming {
 	if q.isPost() {
-		return saml.Incoming{Form: q.Form}
+		return saml.Incoming{Form: q.Form, Host: q.Host}
 	}
-	return saml.Incoming{Query: q.RawQuery}
+	return saml.Incoming{Query: q.RawQuery, Host: q.Host}
 }
 
 // isHere tells whether the browser calls the site by the name under which it has its cookies.

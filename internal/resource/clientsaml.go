@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/pem"
@@ -39,6 +40,9 @@ func (s *Service) readSAML(ctx context.Context, r *api.SAML) (*saml.Application,
 		return nil, err
 	}
 	part.NameID = cmp.Or(r.NameID, part.NameID)
+	if r.LogoutResponseURI != "" || r.LogoutURI != "" && r.LogoutURI != part.LogoutURI {
+		part.LogoutResponseURI = r.LogoutResponseURI
+	}
 	if r.LogoutURI != "" || r.LogoutBinding != "" {
 		part.LogoutURI, part.LogoutByForm = cmp.Or(r.LogoutURI, part.LogoutURI), r.LogoutBinding == bindingPost
 	}
@@ -73,7 +77,7 @@ func (s *Service) readSAML(ctx context.Context, r *api.SAML) (*saml.Application,
 // readSAMLExtras reads the members that nodes of earlier releases do not know. While there are such nodes, metadata alone set none.
 func (s *Service) readSAMLExtras(part *iam.SAML, r *api.SAML) error {
 	part.Indexes, part.Required = state.SinceVersion(s.State, 4, part.Indexes), state.SinceVersion(s.State, 4, part.Required)
-	part.Unasked = r.IDPInitiated
+	part.Unasked, part.LogoutResponseURI = r.IDPInitiated, state.SinceVersion(s.State, 4, part.LogoutResponseURI)
 	if r.Metadata != "" || r.MetadataURL != "" { // what was read of earlier ones is outdated
 		return nil
 	}
@@ -120,6 +124,21 @@ func aboutField(field string, err error) error {
 	return err
 }
 
+// checkExpiry refuses metadata that have expired, unless the client has their addresses and certificates already: a configuration that is
+// applied again and again names the same file for years.
+func checkExpiry(old, next iam.Client, app *saml.Application) error {
+	if app == nil || old.SAML != nil && slices.Equal(old.RedirectURIs, next.RedirectURIs) && hasCertificates(old.SAML.Certificates, next.SAML.Certificates) {
+		return nil
+	}
+	return aboutField("saml.metadata", saml.CheckValidUntil(app.ValidUntil, iam.Now()))
+}
+
+func hasCertificates(known, wanted [][]byte) bool {
+	return !slices.ContainsFunc(wanted, func(der []byte) bool {
+		return !slices.ContainsFunc(known, func(other []byte) bool { return bytes.Equal(der, other) })
+	})
+}
+
 // useSAML makes the client the application, or one that does not use SAML. uris says that its redirect URIs were given, and those of the
 // metadata do not count.
 func useSAML(c *iam.Client, app *saml.Application, uris bool) {
@@ -144,6 +163,7 @@ func samlOf(part *iam.SAML) *api.SAML {
 		return nil
 	}
 	out := &api.SAML{LogoutURI: part.LogoutURI, NameID: part.NameID, RequireSignedRequests: part.SignedRequests, IDPInitiated: part.Unasked, RequiredAttributes: part.Required}
+	out.LogoutResponseURI = part.LogoutResponseURI
 	for _, i := range part.Indexes {
 		if out.ACSIndexes == nil {
 			out.ACSIndexes = map[string]string{}

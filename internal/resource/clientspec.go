@@ -61,7 +61,7 @@ func ClientSpec(r *store.Reader, c iam.Client) api.ClientSpec {
 // mergeClient returns the client with the members of the spec, except for its scopes.
 func (s *Service) mergeClient(ctx context.Context, c iam.Client, spec api.ClientSpec) (iam.Client, error) {
 	tidyClient(&spec)
-	isNew := c.ID.IsZero()
+	old, isNew := c, c.ID.IsZero()
 	if isNew {
 		c.ID, c.Type, c.Active = iam.NewID(), iam.Confidential, true
 	} else if spec.RedirectURIs.Sent {
@@ -82,6 +82,9 @@ func (s *Service) mergeClient(ctx context.Context, c iam.Client, spec api.Client
 			return c, err
 		}
 		useSAML(&c, app, len(spec.RedirectURIs.Value) > 0)
+		if err := checkExpiry(old, c, app); err != nil {
+			return c, err
+		}
 	}
 	if spec.FirstParty.Sent || isNew {
 		c.ThirdParty = !valueOr(spec.FirstParty, len(c.RedirectURIs) == 0 && c.SAML == nil)

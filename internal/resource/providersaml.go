@@ -32,10 +32,15 @@ func (s *Service) changeSAML(ctx context.Context, p *iam.Provider, r api.Provide
 		if err != nil {
 			return err
 		}
+		// As for applications, see checkExpiry.
+		if err := saml.CheckValidUntil(read.ValidUntil, iam.Now()); err != nil && (read.SignOn != next.SignOn || !hasCertificates(next.Certificates, read.Certificates)) {
+			return aboutField("saml_metadata", err)
+		}
 		p.Issuer = read.EntityID
 		source := iam.SAMLSource{MetadataURI: text} // where the rest is read when it is needed
 		if strings.HasPrefix(text, "<") {
 			source = iam.SAMLSource{SignOn: read.SignOn, SignOnByForm: read.SignOnByForm, Certificates: read.Certificates, Logout: read.Logout, LogoutByForm: read.LogoutByForm}
+			source.LogoutResponse = state.SinceVersion(s.State, 4, read.LogoutResponse)
 		}
 		source.Attributes, source.SignOut, source.Encrypted = next.Attributes, next.SignOut, next.Encrypted
 		if source.OwnNameID = next.OwnNameID; p.SAML == nil {

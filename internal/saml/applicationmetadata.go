@@ -15,6 +15,8 @@ type Application struct {
 	EntityID string
 	ACS      []string // assertion consumer services with the POST binding, the default first
 	SAML     iam.SAML
+
+	ValidUntil iam.Time // when the metadata expire; 0 = never
 }
 
 // ReadMetadata reads the description of an application.
@@ -29,7 +31,8 @@ func ReadMetadata(document []byte) (a Application, err error) {
 	if a.ACS, a.SAML.Indexes = consumers(role); len(a.ACS) == 0 {
 		return a, refusal("The metadata names no AssertionConsumerService with the binding HTTP-POST.")
 	}
-	a.SAML.LogoutURI, a.SAML.LogoutByForm = service(role, "SingleLogoutService")
+	a.ValidUntil = validUntil(role)
+	a.SAML.LogoutURI, a.SAML.LogoutResponseURI, a.SAML.LogoutByForm = service(role, "SingleLogoutService")
 	a.SAML.NameID = neededNameID(nameIDFormats(role))
 	a.SAML.Attributes, a.SAML.Required = requestedAttributes(role)
 	a.SAML.Certificates, err = certificates(role)

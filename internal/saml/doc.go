@@ -52,4 +52,5 @@ const (
 	StatusRequestDenied  = "urn:oasis:names:tc:SAML:2.0:status:RequestDenied"
 
 	StatusInvalidNameIDPolicy = "urn:oasis:names:tc:SAML:2.0:status:InvalidNameIDPolicy"
+	StatusProxyCountExceeded  = "urn:oasis:names:tc:SAML:2.0:status:ProxyCountExceeded"
 )

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/beevik/etree"
 
@@ -33,6 +34,10 @@ func wrapped(parties ...string) string {
 	return `<EntitiesDescriptor xmlns="` + nsMetadata + `">` + strings.Join(parties, "") + "</EntitiesDescriptor>"
 }
 
+// endlessArchive is PKCS #12 whose checksum takes 2^47 rounds of SHA-1.
+var endlessArchive = []byte("\x30\x81\x81\x02\x01\x03\x30\x0f\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x01\xa0\x02\x04\x00" +
+	"\x30\x6b\x30\x1f\x30\x07\x06\x05\x2b\x0e\x03\x02\x1a\x04\x14" + strings.Repeat("d", 20) + "\x04\x40" + strings.Repeat("s", 64) + "\x02\x06\x7f\xff\xff\xff\xff\xff")
+
 type applicationCase struct {
 	document string
 	acs      string // the default; "" = the document is refused
@@ -46,6 +51,9 @@ func applicationCases(s Signer) map[string]applicationCase {
 	with := func(elements string) string {
 		return described(s, "SPSSODescriptor", "", elements+acs("a", `index="0"`))
 	}
+	logout := func(responses string) string {
+		return with(endpoint("SingleLogoutService", bindingRedirect, "https://a/slo", `ResponseLocation="`+responses+`"`))
+	}
 	const mail = "urn:oid:0.9.2342.19200300.100.1.3"
 	return map[string]applicationCase{
 		"nothing special":          {with(""), "a", iam.SAML{}},
@@ -57,6 +65,11 @@ func applicationCases(s Signer) map[string]applicationCase {
 		"two parties":              {wrapped(with(""), with("")), "", iam.SAML{}},
 		"SAML 1.1":                 {strings.Replace(with(""), nsProtocol, "urn:oasis:names:tc:SAML:1.1:protocol", 1), "", iam.SAML{}},
 		"the first is not default": {with(acs("b", `index="7" isDefault="false"`)), "a", iam.SAML{Indexes: []iam.SAMLIndex{{Index: 0, URI: "a"}, {Index: 7, URI: "b"}}}},
+
+		"an address for responses": {logout("https://a/done"), "a", iam.SAML{LogoutURI: "https://a/slo", LogoutResponseURI: "https://a/done"}},
+		"the same address":         {logout("https://a/slo"), "a", iam.SAML{LogoutURI: "https://a/slo"}},
+		"a placeholder":            {logout("TODO"), "a", iam.SAML{LogoutURI: "https://a/slo"}},
+		"an endless archive":       {described(Signer{Certificate: endlessArchive}, "SPSSODescriptor", "", acs("a", "")), "", iam.SAML{}},
 		"requested attributes": {
 			with(`<AttributeConsumingService index="1"><RequestedAttribute Name="` + mail + `" isRequired="true"/><RequestedAttribute Name="x" FriendlyName="sn"/>` +
 				`<RequestedAttribute Name="badge" isRequired="true"/><RequestedAttribute Name="shoe"/><RequestedAttribute Name="email"/></AttributeConsumingService>`), "a",
@@ -84,6 +97,8 @@ func TestElementsOfProviders(t *testing.T) {
 		formats(FormatUnspecified, FormatEmail) + redirect: {SignOn: "redirect", OwnNameID: true},
 		formats(FormatEmail, FormatPersistent) + redirect:  {SignOn: "redirect"},
 		formats(FormatTransient) + redirect:                {SignOn: "redirect"},
+
+		endpoint("SingleLogoutService", bindingRedirect, "https://a/slo", `ResponseLocation="https://a/done"`) + redirect: {SignOn: "redirect", Logout: "https://a/slo", LogoutResponse: "https://a/done"},
 	} {
 		want.EntityID, want.Certificates = "urn:party", [][]byte{s.Certificate}
 		for _, document := range []string{wrapped(described(s, "IDPSSODescriptor", "", elements)), want.Document()} {
@@ -99,6 +114,9 @@ func TestElementsOfRequests(t *testing.T) {
 	set := func(name, value string) func(*etree.Element) {
 		return func(e *etree.Element) { e.CreateAttr(name, value) }
 	}
+	scoping := func(count string) func(*etree.Element) {
+		return func(e *etree.Element) { e.CreateElement("samlp:Scoping").CreateAttr("ProxyCount", count) }
+	}
 	for name, c := range map[string]struct {
 		change func(*etree.Element)
 		want   AuthnRequest
@@ -107,6 +125,8 @@ func TestElementsOfRequests(t *testing.T) {
 		"a time without a zone":      {set("IssueInstant", strings.TrimSuffix(instant(now), "Z")+".1234567"), AuthnRequest{}},
 		"the binding of the request": {set("ProtocolBinding", bindingRedirect), AuthnRequest{}},
 		"truth as a number":          {set("ForceAuthn", "1"), AuthnRequest{Fresh: true}},
+		"no other provider":          {scoping("0"), AuthnRequest{Direct: true}},
+		"two other providers":        {scoping("2"), AuthnRequest{}},
 		"a subject":                  {func(e *etree.Element) { addNameID(e.CreateElement("saml:Subject"), iam.SAMLSubject{NameID: "ada"}) }, AuthnRequest{Name: "ada"}},
 		"a better context": {func(e *etree.Element) {
 			asked := e.CreateElement("samlp:RequestedAuthnContext")
@@ -126,6 +146,42 @@ func TestElementsOfRequests(t *testing.T) {
 			if r, err := m.AuthnRequest(now); err != nil || !reflect.DeepEqual(r, c.want) {
 				t.Errorf("%s: %+v, %v", name, r, err)
 			}
+		}
+	}
+}
+
+func TestValidUntil(t *testing.T) {
+	const early, late = `validUntil="2020-01-01T00:00:00Z"`, `validUntil="2040-01-01T00:00:00Z"`
+	s, now := signer(t), iam.TimeOf(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
+	for _, c := range []struct {
+		list, party, role string
+		expired           bool
+	}{{"", "", "", false}, {late, late, late, false}, {"", `validUntil="soon"`, "", false}, {early, late, "", true}, {"", early, late, true}, {late, "", early, true}} {
+		document := func(role, service string) []byte {
+			text := wrapped(described(s, role, c.role, endpoint(service, bindingPost, "a", "")))
+			return []byte(strings.NewReplacer("<EntitiesDescriptor", "<EntitiesDescriptor "+c.list, "<EntityDescriptor", "<EntityDescriptor "+c.party).Replace(text))
+		}
+		a, errA := ReadMetadata(document("SPSSODescriptor", "AssertionConsumerService"))
+		p, errP := ReadProvider(document("IDPSSODescriptor", "SingleSignOnService"))
+		if errA != nil || errP != nil || a.ValidUntil != p.ValidUntil || (CheckValidUntil(a.ValidUntil, now) != nil) != c.expired {
+			t.Errorf("%+v: until %v and %v: %v, %v", c, a.ValidUntil, p.ValidUntil, errA, errP)
+		}
+	}
+}
+
+func TestDestination(t *testing.T) {
+	for destination, ours := range map[string]bool{
+		"": true, "https://auth.example/saml/sso": true, "http://AUTH.example:8443/old/path?x": true, "https://inside/saml/sso": true,
+		"https://other.example/saml/sso": false, "https://auth.example@other.example/": false, "/saml/sso": false,
+	} {
+		in := byForm(plain(t, message("AuthnRequest", app, destination, iam.Now())))
+		in.Host = "inside:8000"
+		m, err := Read(in)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := m.CheckDestination("https://auth.example"); (err == nil) != ours {
+			t.Errorf("%q: %v", destination, err)
 		}
 	}
 }

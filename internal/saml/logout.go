@@ -1,6 +1,8 @@
 package saml
 
 import (
+	"cmp"
+
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
@@ -72,6 +74,13 @@ type Logout struct {
 	Issuer      string // Keystone's entity ID
 	Destination string // the other side's single logout service
 	Post        bool   // which takes messages by a form and not by a redirect
+	Responses   string // its address for answers; "" = Destination
+}
+
+// ForAnswer is the same service at its address for answers.
+func (l Logout) ForAnswer() Logout {
+	l.Destination = cmp.Or(l.Responses, l.Destination)
+	return l
 }
 
 // Ask makes the request to end a login.

@@ -19,6 +19,7 @@ import (
 type Incoming struct {
 	Form  url.Values // of the POST binding
 	Query string     // of the redirect binding, as it came: what is signed is its text; "" = the message came by a form
+	Host  string     // by which the browser called Keystone
 }
 
 // value is a parameter of the message. Of the redirect binding it is the very text that is signed: a second parameter whose name is
@@ -36,6 +37,7 @@ type Message struct {
 	RelayState string // which goes back with the answer
 	root       *etree.Element
 	query      string
+	host       string
 }
 
 const (
@@ -60,7 +62,7 @@ func Read(in Incoming) (*Message, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &Message{root: root, query: in.Query, RelayState: in.value("RelayState")}
+	m := &Message{root: root, query: in.Query, host: in.Host, RelayState: in.value("RelayState")}
 	if len(m.RelayState) > maxRelayState {
 		return nil, refusal("The RelayState is too long: it may have %d bytes.", maxRelayState)
 	}
@@ -203,6 +205,24 @@ func (m *Message) check(tag string, now iam.Time) (iam.Time, error) {
 	return iam.TimeOf(issued), nil
 }
 
+// CheckDestination refuses a message that was made for another server than the one with that URL (SAML 2.0 Core §3.2.1). Only the host
+// name counts, because proxies change the rest, and it may also be the one at which the message arrived.
+func (m *Message) CheckDestination(site string) error {
+	text := strings.TrimSpace(m.root.SelectAttrValue("Destination", ""))
+	if to := hostName(text); text == "" || to != "" && (to == hostName(site) || to == hostName("//"+m.host)) {
+		return nil
+	}
+	return refusal("The SAML message was made for another server: its Destination must begin with %s.", site)
+}
+
+func hostName(address string) string {
+	u, err := url.Parse(address)
+	if err != nil {
+		return ""
+	}
+	return strings.ToLower(u.Hostname())
+}
+
 // AuthnRequest asks to sign somebody in (SAML 2.0 Core §3.4.1).
 type AuthnRequest struct {
 	ID       string
@@ -214,6 +234,7 @@ type AuthnRequest struct {
 	Silent   bool     // no page may be shown
 	Contexts []string // of which the login has to have one; nil = any
 	Better   bool     // the login has to be stronger than one of Contexts
+	Direct   bool     // no other identity provider may be asked (SAML 2.0 Core §3.4.1.5)
 }
 
 // AuthnRequest reads the message as one.
@@ -233,6 +254,10 @@ func (m *Message) AuthnRequest(now iam.Time) (r AuthnRequest, err error) {
 	}
 	if subject := child(m.root, nsAssertion, "Subject"); subject != nil {
 		r.Name = textOf(child(subject, nsAssertion, "NameID"))
+	}
+	if scoping := child(m.root, nsProtocol, "Scoping"); scoping != nil { // its IDPList is advice
+		count, err := strconv.Atoi(strings.TrimSpace(scoping.SelectAttrValue("ProxyCount", "")))
+		r.Direct = err == nil && count == 0
 	}
 	switch m.root.SelectAttrValue("ProtocolBinding", "") {
 	case "", bindingPost, bindingRedirect: // no assertion may travel by the last, so the application means its request

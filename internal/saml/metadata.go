@@ -8,6 +8,7 @@ import (
 	"github.com/beevik/etree"
 
 	"github.com/keystone-auth/keystone/internal/certfile"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // Provider is what an identity provider publishes about itself (SAML 2.0 Metadata §2.4.3).
@@ -19,6 +20,9 @@ type Provider struct {
 	LogoutByForm bool     // which takes messages by a form (HTTP-POST) and not by a redirect
 	SignOnByForm bool     // the same of SignOn
 	OwnNameID    bool     // it offers no persistent name ID, but an address or one of its own choice
+
+	LogoutResponse string   // where it takes the answers to its logout requests; "" = at Logout
+	ValidUntil     iam.Time // when the metadata expire; 0 = never
 }
 
 // Metadata makes the document. It is not signed: applications fetch it over TLS, or an administrator carries it there.
@@ -113,16 +117,38 @@ func nameIDFormats(role *etree.Element) (formats []string) {
 	return formats
 }
 
-// service is the address of a service; "" = there is none that a browser can bring a message to.
-func service(role *etree.Element, tag string) (address string, byForm bool) {
+// service is the address of a service; "" = there is none that a browser can bring a message to. responses is its address for answers,
+// if that is another one (SAML 2.0 Metadata §2.2.2). Placeholders there, and addresses with another scheme, are passed over.
+func service(role *etree.Element, tag string) (address, responses string, byForm bool) {
 	for _, binding := range []string{bindingPost, bindingRedirect} { // the latter is better: a form brings no cookies
 		for _, s := range children(role, nsMetadata, tag) {
 			if s.SelectAttrValue("Binding", "") == binding {
-				address, byForm = s.SelectAttrValue("Location", ""), binding == bindingPost
+				address, responses, byForm = s.SelectAttrValue("Location", ""), s.SelectAttrValue("ResponseLocation", ""), binding == bindingPost
 			}
 		}
 	}
-	return address, byForm
+	if scheme, _, _ := strings.Cut(address, "://"); responses == address || !strings.HasPrefix(responses, scheme+"://") {
+		responses = ""
+	}
+	return address, responses, byForm
+}
+
+// validUntil is the earliest end of validity of a role and of the elements around it (SAML 2.0 Metadata §2.3.1); 0 = there is none.
+func validUntil(role *etree.Element) (end iam.Time) {
+	for e := role; e != nil; e = e.Parent() {
+		if at, err := parseInstant(e.SelectAttrValue("validUntil", "")); err == nil && (end == 0 || iam.TimeOf(at) < end) {
+			end = iam.TimeOf(at)
+		}
+	}
+	return end
+}
+
+// CheckValidUntil refuses metadata that have expired.
+func CheckValidUntil(end, now iam.Time) error {
+	if end == 0 || now < end {
+		return nil
+	}
+	return refusal("The metadata expired at %s (validUntil). Get current ones, or remove validUntil if you know that nothing has changed.", instant(end))
 }
 
 // certificates are those of the keys with which the application signs.
@@ -144,6 +170,9 @@ func certificates(role *etree.Element) (all [][]byte, err error) {
 
 // ParseCertificate reads a certificate in PEM, or in base64 alone as metadata has it, and returns its DER.
 func ParseCertificate(text string) ([]byte, error) {
+	if certfile.IsArchive([]byte(text)) { // with which metadata could keep a processor busy for hours
+		return nil, refusal("A certificate is a .pfx archive. It must be an X.509 certificate in PEM.")
+	}
 	chain, err := certfile.Parse([]byte(text))
 	if err != nil {
 		return nil, refusal("A certificate cannot be read. It must be an X.509 certificate in PEM.")

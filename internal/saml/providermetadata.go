@@ -18,8 +18,9 @@ func ReadProvider(text []byte) (p Provider, err error) {
 	if role == nil {
 		return p, refusal("This is not the metadata of one identity provider: it has no EntityDescriptor with an IDPSSODescriptor for SAML 2.0.")
 	}
-	p.SignOn, p.SignOnByForm = service(role, "SingleSignOnService")
-	p.Logout, p.LogoutByForm = service(role, "SingleLogoutService")
+	p.ValidUntil = validUntil(role)
+	p.SignOn, _, p.SignOnByForm = service(role, "SingleSignOnService")
+	p.Logout, p.LogoutResponse, p.LogoutByForm = service(role, "SingleLogoutService")
 	// A provider that lists transient ones alone, as SimpleSAMLphp does, may still have persistent ones for those who ask.
 	formats := nameIDFormats(role)
 	p.OwnNameID = !slices.Contains(formats, FormatPersistent) && (slices.Contains(formats, FormatEmail) || slices.Contains(formats, FormatUnspecified))
@@ -41,7 +42,7 @@ func ReadProvider(text []byte) (p Provider, err error) {
 func StoredProvider(entityID string, s iam.SAMLSource) Provider {
 	return Provider{
 		EntityID: entityID, Certificates: s.Certificates, OwnNameID: s.OwnNameID,
-		SignOn: s.SignOn, SignOnByForm: s.SignOnByForm, Logout: s.Logout, LogoutByForm: s.LogoutByForm,
+		SignOn: s.SignOn, SignOnByForm: s.SignOnByForm, Logout: s.Logout, LogoutResponse: s.LogoutResponse, LogoutByForm: s.LogoutByForm,
 	}
 }
 
@@ -60,18 +61,21 @@ func (p Provider) Document() string {
 		info.CreateAttr("xmlns", nsSignature)
 		info.CreateElement("X509Data").CreateElement("X509Certificate").SetText(base64.StdEncoding.EncodeToString(der))
 	}
-	addService := func(tag, address string, byForm bool) {
+	addService := func(tag, address, responses string, byForm bool) {
 		e := role.CreateElement(tag)
 		e.CreateAttr("Binding", map[bool]string{true: bindingPost, false: bindingRedirect}[byForm])
 		e.CreateAttr("Location", address)
+		if responses != "" {
+			e.CreateAttr("ResponseLocation", responses)
+		}
 	}
 	if p.Logout != "" {
-		addService("SingleLogoutService", p.Logout, p.LogoutByForm)
+		addService("SingleLogoutService", p.Logout, p.LogoutResponse, p.LogoutByForm)
 	}
 	if p.OwnNameID {
 		role.CreateElement("NameIDFormat").SetText(FormatUnspecified)
 	}
-	addService("SingleSignOnService", p.SignOn, p.SignOnByForm)
+	addService("SingleSignOnService", p.SignOn, "", p.SignOnByForm)
 	doc.Indent(2)
 	text, _ := doc.WriteToString() // writing to memory does not fail
 	return text

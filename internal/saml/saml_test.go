@@ -230,6 +230,7 @@ func FuzzRead(f *testing.F) {
 		}
 		_, _ = m.AuthnRequest(iam.Now())
 		_, _ = m.LogoutRequest(iam.Now())
+		_ = m.CheckDestination("https://auth.example")
 		m.LoggedOut()
 	})
 }

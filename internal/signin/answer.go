@@ -108,6 +108,9 @@ func (s *Service) Go(ctx context.Context, r Request, b *iam.Browser) (Progress, 
 		return Progress{}, err
 	}
 	p := Progress{Client: *client, Request: r}
+	if b, err = s.withinScoping(r, b); err != nil {
+		return s.refuse(p, err)
+	}
 	var missing, methods []string
 	if b != nil {
 		if methods, err = s.methods(ctx, r, b); err != nil {

@@ -21,6 +21,8 @@ type SAMLRequest struct {
 	ID       string   `cbor:"1,keyasint"`           // "" = the sign-in began at Keystone
 	Format   string   `cbor:"2,keyasint,omitempty"` // of the name identifier
 	Contexts []string `cbor:"3,keyasint,omitempty"` // of which one has to be answered
+	// Direct says that nobody may sign in at another identity provider.
+	Direct bool `cbor:"185,keyasint,omitempty"`
 }
 
 // The paths of the identity provider. The first is its entity ID too.
@@ -142,7 +144,7 @@ func (s *Service) samlRequest(ctx context.Context, r Request, client *iam.Client
 	digest := sha256.Sum256([]byte(uri))
 	r.RedirectURI, r.State, r.FormPost = uri, relayState, true
 	r.Grant = oauth.Grant{Client: client.ClientID, RedirectURI: digest[:], Scope: samlScope(client, asked.Format)}
-	r.SAML = &SAMLRequest{ID: asked.ID, Format: asked.Format, Contexts: asked.Contexts}
+	r.SAML = &SAMLRequest{ID: asked.ID, Format: asked.Format, Contexts: asked.Contexts, Direct: asked.Direct}
 	r.Fresh, r.Silent = asked.Fresh, asked.Silent
 	for _, class := range asked.Contexts {
 		if acr := samlContexts[class]; acr != "" && !slices.Contains(r.Essential, acr) {
@@ -172,6 +174,8 @@ func (s *Service) samlClient(ctx context.Context, m *saml.Message) (*iam.Client,
 		err = invalid("The application signs its SAML requests with SHA-1, which is not secure. Set it to RSA-SHA256: in node-saml and passport-saml that is signatureAlgorithm: \"sha256\".")
 	case client.SAML.SignedRequests && err == nil && signature != saml.Signed:
 		err = invalid("The SAML request is not signed, and the application is registered as one that signs them.")
+	case signature == saml.Signed: // anybody can write the Destination of others
+		err = m.CheckDestination(s.Issuer())
 	}
 	return client, signature, err
 }
@@ -262,11 +266,12 @@ func (r SAMLRequest) context(acr string) string {
 
 // samlStatuses say to applications why nobody was signed in.
 var samlStatuses = map[iam.Code]saml.Status{
-	loginRequired:     {Code: saml.StatusResponder, Detail: saml.StatusNoPassive},
-	consentRequired:   {Code: saml.StatusResponder, Detail: saml.StatusNoPassive},
-	selectionRequired: {Code: saml.StatusResponder, Detail: saml.StatusNoPassive},
-	unmetRequirements: {Code: saml.StatusResponder, Detail: saml.StatusNoAuthnContext},
-	accessDenied:      {Code: saml.StatusResponder, Detail: saml.StatusRequestDenied},
+	loginRequired:      {Code: saml.StatusResponder, Detail: saml.StatusNoPassive},
+	consentRequired:    {Code: saml.StatusResponder, Detail: saml.StatusNoPassive},
+	selectionRequired:  {Code: saml.StatusResponder, Detail: saml.StatusNoPassive},
+	unmetRequirements:  {Code: saml.StatusResponder, Detail: saml.StatusNoAuthnContext},
+	accessDenied:       {Code: saml.StatusResponder, Detail: saml.StatusRequestDenied},
+	proxyCountExceeded: {Code: saml.StatusResponder, Detail: saml.StatusProxyCountExceeded},
 }
 
 func (s *Service) samlRefused(r Request, refusal *iam.Error) *Answer {

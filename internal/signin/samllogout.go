@@ -186,6 +186,7 @@ func (s *Service) lastAnswer(ctx context.Context, signer saml.Signer, f Farewell
 	if !ok {
 		return nil, nil, nil
 	}
+	to = to.ForAnswer()
 	p, err := signer.Answer(to, asker.ID, asker.State, !f.Partial, s.Now())
 	return &Answer{RedirectURI: to.Destination, FormPost: to.Post, Client: client, Parameters: p}, nil, err
 }
@@ -196,7 +197,7 @@ func (s *Service) logoutService(id string) (client string, to saml.Logout, ok bo
 	if !known || c.SAML == nil || c.SAML.LogoutURI == "" {
 		return "", to, false
 	}
-	return c.ClientID, saml.Logout{Issuer: s.Issuer() + PathSAMLMetadata, Destination: c.SAML.LogoutURI, Post: c.SAML.LogoutByForm}, true
+	return c.ClientID, saml.Logout{Issuer: s.Issuer() + PathSAMLMetadata, Destination: c.SAML.LogoutURI, Post: c.SAML.LogoutByForm, Responses: c.SAML.LogoutResponseURI}, true
 }
 
 // SealFarewell is the logout as the cookie has it.

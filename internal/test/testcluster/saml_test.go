@@ -170,15 +170,15 @@ const (
 func TestSAMLLogout(t *testing.T) {
 	c := provider(t)
 	c.CreateUser("alice")
-	register(t, c, api.SAML{LogoutURI: "https://wiki.example/slo"}, true)
+	register(t, c, api.SAML{LogoutURI: "https://wiki.example/slo", LogoutResponseURI: "https://wiki.example/done"}, true)
 	b := newBrowser(t, c)
 	signIn := func() (session string) {
 		t.Helper()
 		return b.open(authnRequest(t, wiki, "")).logIn("alice").asserted(c).FindElement("./Assertion/AuthnStatement").SelectAttrValue("SessionIndex", "")
 	}
-	sentTo := func(parameter string) {
+	sentTo := func(path, parameter string) {
 		t.Helper()
-		if b.answered(parameter) == "" || b.back.Path != "/slo" || b.answered("Signature") == "" {
+		if b.answered(parameter) == "" || b.back.Path != path || b.answered("Signature") == "" {
 			t.Fatalf("the application got %s, want a signed %s", b.back, parameter)
 		}
 	}
@@ -186,13 +186,13 @@ func TestSAMLLogout(t *testing.T) {
 	session := signIn()
 	b.open(logoutMessage(t, "SAMLRequest", logoutRequest)).shows(`id="logout-confirm"`)
 	b.open(logoutMessage(t, "SAMLRequest", strings.Replace(logoutRequest, "SESSION", session, 1)))
-	if sentTo("SAMLResponse"); b.answered("RelayState") != "there" {
+	if sentTo("/done", "SAMLResponse"); b.answered("RelayState") != "there" {
 		t.Errorf("the application lost its state: %s", b.back)
 	}
 
 	signIn()
 	b.open(issuer+"/logout").submit("answer", "confirm")
-	sentTo("SAMLRequest")
+	sentTo("/slo", "SAMLRequest")
 	b.open(logoutMessage(t, "SAMLResponse", logoutResponse)).shows(`id="logout-login"`)
 	b.open(issuer + "/account").shows(`id="login-submit"`)
 }

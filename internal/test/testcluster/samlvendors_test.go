@@ -1,6 +1,7 @@
 package testcluster_test
 
 import (
+	"encoding/base64"
 	"fmt"
 	"html"
 	"net/url"
@@ -8,8 +9,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 )
 
@@ -59,6 +62,70 @@ func TestSAMLFromAPortal(t *testing.T) {
 	// The link for a tile works with OpenID Connect too.
 	up.verified(t, "ada")
 	up.between(t, down).open(issuer + "/login/with/acme").logIn("ada").shows(`id="sign-out-everywhere"`)
+
+	// A new name arrives at the next sign-in.
+	v.must(there.UpdateUser(ctx, "ada", api.UpdateUserRequest{ProfileChange: api.ProfileChange{LastName: new("Vogt")}}))
+	b = up.between(t, down).open(issuer + "/login/with/acme").logIn("ada").shows(`id="sign-out-everywhere"`)
+	if ada, err := here.User(ctx, "ada"); err != nil || ada.LastName != "Vogt" {
+		t.Errorf("her name is %q, %v", ada.LastName, err)
+	}
+
+	// An application that forbids other providers does not take that sign-in, but one with a password.
+	register(t, down, api.SAML{}, true)
+	down.CreateUser("alice")
+	direct := issuer + "/saml/sso?RelayState=here&SAMLRequest=" + url.QueryEscape(base64.StdEncoding.EncodeToString(deflated(t, fmt.Sprintf(
+		`<AuthnRequest xmlns="urn:oasis:names:tc:SAML:2.0:protocol" ID="_1" Version="2.0" IssueInstant="%s"><Issuer xmlns="urn:oasis:names:tc:SAML:2.0:assertion">%s</Issuer>`+
+			`<Scoping ProxyCount="0"/></AuthnRequest>`, time.Now().UTC().Format(time.RFC3339), html.EscapeString(wiki)))))
+	b.open(authnRequest(t, wiki, "")).asserted(down)
+	if b.open(direct).shows(`id="login-submit"`); strings.Contains(b.Page, "provider-acme") {
+		t.Error("the page offers a provider")
+	}
+	if newBrowser(t, down).open(direct).logIn("alice").asserted(down).FindElement("./Assertion") == nil {
+		t.Error("a password is not enough")
+	}
+}
+
+// TestExpiredSAMLMetadata: they register nothing new, and go on describing what is registered.
+func TestExpiredSAMLMetadata(t *testing.T) {
+	c := testcluster.StartWith(t, 1, func(c *node.Config) { c.Settings.URL = issuer })
+	operator, ctx, v := c.Leader().Operator(), t.Context(), &visitor{t: t}
+	testcluster.Poll(t, "there is no key", func() error {
+		_, err := operator.SAMLStatus(ctx)
+		return err
+	})
+	theirs := newBrowser(t, c).open(issuer + "/saml/metadata").Page
+	app := `<EntityDescriptor xmlns="urn:oasis:names:tc:SAML:2.0:metadata" entityID="urn:app"><SPSSODescriptor>` +
+		`<AssertionConsumerService Binding="urn:oasis:names:tc:SAML:2.0:bindings:HTTP-POST" Location="https://app.example/acs"/></SPSSODescriptor></EntityDescriptor>`
+	for name, kind := range map[string]struct {
+		metadata, address string
+		create, update    func(metadata string) error
+	}{
+		"application": {app, "/acs", func(metadata string) error {
+			_, err := operator.CreateClient(ctx, api.CreateClientRequest{SAML: &api.SAML{Metadata: metadata}})
+			return err
+		}, func(metadata string) error {
+			_, err := operator.PatchClient(ctx, "urn:app", api.PatchClientRequest{SAML: api.To(&api.SAML{Metadata: metadata})})
+			return err
+		}},
+		"provider": {strings.ReplaceAll(theirs, issuer, "https://idp.example"), "/sso", func(metadata string) error {
+			_, err := operator.CreateProvider(ctx, api.ProviderRequest{Kind: "saml", ProviderSettings: api.ProviderSettings{Name: api.To("idp"), Title: api.To("IdP"), SAMLMetadata: api.To(metadata)}})
+			return err
+		}, func(metadata string) error {
+			_, err := operator.PatchProvider(ctx, "idp", api.ProviderSettings{SAMLMetadata: api.To(metadata)})
+			return err
+		}},
+	} {
+		expired := strings.Replace(kind.metadata, "entityID=", `validUntil="2020-01-01T00:00:00Z" entityID=`, 1)
+		refused := func(err error) {
+			if err == nil || !strings.Contains(err.Error(), "expired at 2020") {
+				t.Errorf("%s: %v", name, err)
+			}
+		}
+		refused(kind.create(expired))
+		v.must(nil, kind.create(kind.metadata))
+		v.must(nil, kind.update(expired))
+		refused(kind.update(strings.ReplaceAll(expired, kind.address, "/moved")))
+	}
 }
 
 // TestSAMLBeginsAtKeystone is the AWS console, which sends no requests and wants an attribute with a value for each role.
