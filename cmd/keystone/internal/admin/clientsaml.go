@@ -18,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/certfile"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/saml"
 	"github.com/keystone-auth/keystone/internal/textfile"
 )
 
@@ -26,6 +27,7 @@ func samlFlags(f *pflag.FlagSet) {
 	f.String("saml-metadata", "", "file with the metadata of a SAML application; replaces the --saml flags below")
 	f.StringArray("saml-acs", nil, "its assertion consumer service (ACS) URL, to which people return after signing in; can be repeated")
 	f.String("saml-logout-uri", "", "its single logout URL")
+	f.String("saml-logout-response-uri", "", "where it takes logout responses; empty = at its single logout URL")
 	f.String("saml-logout-binding", "", "binding of the single logout URL: redirect or post; empty = redirect")
 	f.StringArray("saml-certificate", nil, "file with the certificate for checking its signatures; can be repeated")
 	f.String("saml-name-id", "", "by what it knows people: "+strings.Join(iam.NameIDs, ", ")+"; empty = as it asks")
@@ -49,7 +51,15 @@ func samlChange(f *pflag.FlagSet, was *api.SAML, r *api.PatchClientRequest) erro
 	if was != nil {
 		part = *was
 	}
-	for name, to := range map[string]*string{"saml-logout-uri": &part.LogoutURI, "saml-logout-binding": &part.LogoutBinding, "saml-name-id": &part.NameID} {
+	if err := readSAMLMetadata(f, &part); err != nil {
+		return err
+	}
+	if f.Changed("saml-logout-uri") {
+		part.LogoutResponseURI = ""
+	}
+	for name, to := range map[string]*string{
+		"saml-logout-uri": &part.LogoutURI, "saml-logout-response-uri": &part.LogoutResponseURI, "saml-logout-binding": &part.LogoutBinding, "saml-name-id": &part.NameID,
+	} {
 		if f.Changed(name) {
 			*to, _ = f.GetString(name)
 		}
@@ -75,7 +85,7 @@ func samlChange(f *pflag.FlagSet, was *api.SAML, r *api.PatchClientRequest) erro
 		}
 	}
 	r.SAML = api.To(&part)
-	return readSAMLFiles(f, &part)
+	return readSAMLCertificates(f, &part)
 }
 
 // cutLast cuts around the last separator: names of attributes may be addresses that have some.
@@ -87,14 +97,28 @@ func cutLast(text, separator string) (before, after string, found bool) {
 	return text[:i], text[i+len(separator):], true
 }
 
-func readSAMLFiles(f *pflag.FlagSet, part *api.SAML) error {
-	if name, _ := f.GetString("saml-metadata"); name != "" {
-		text, err := textfile.ReadFilled(name)
-		if err != nil {
-			return fmt.Errorf("--saml-metadata cannot be read: %w", err)
-		}
-		part.Metadata = string(text)
+// readSAMLMetadata also removes the old values for which the file has new ones: the members of a request go before its metadata.
+func readSAMLMetadata(f *pflag.FlagSet, part *api.SAML) error {
+	name, _ := f.GetString("saml-metadata")
+	if name == "" {
+		return nil
 	}
+	text, err := textfile.ReadFilled(name)
+	if err != nil {
+		return fmt.Errorf("--saml-metadata cannot be read: %w", err)
+	}
+	part.Metadata = string(text)
+	app, _ := saml.ReadMetadata(text) // the node says what is wrong with them
+	if len(app.SAML.Certificates) > 0 {
+		part.Certificates = nil
+	}
+	if app.SAML.LogoutURI != "" {
+		part.LogoutURI, part.LogoutResponseURI, part.LogoutBinding = "", "", ""
+	}
+	return nil
+}
+
+func readSAMLCertificates(f *pflag.FlagSet, part *api.SAML) error {
 	if names, _ := f.GetStringArray("saml-certificate"); f.Changed("saml-certificate") {
 		part.Certificates = nil
 		for _, name := range names {
@@ -152,6 +176,7 @@ func samlRows(c api.Client) []table.Row {
 		{"SAML sign-in from Keystone", yes(c.SAML.IDPInitiated)},
 		{"SAML certificates", len(c.SAML.Certificates)},
 		{"SAML logout URI", c.SAML.LogoutURI},
+		{"SAML logout response URI", c.SAML.LogoutResponseURI},
 	}
 }
 
