@@ -29,8 +29,8 @@ type ClientAuth struct {
 }
 
 // AuthenticateClient returns the client if it is who it says. Unknown names and wrong secrets are
-// refused with the same words. A public client has no secret to present, and must not present one. The
-// client is shared and must not be changed.
+// refused with the same words. A public client has no secret to present, and must not present one, except as
+// mayHaveBuiltInSecret says. The client is shared and must not be changed.
 func (s *Service) AuthenticateClient(ctx context.Context, a ClientAuth) (*iam.Client, error) {
 	if a.At == 0 {
 		a.At = s.Now()
@@ -127,7 +127,7 @@ func (s *Service) proves(ctx context.Context, c *iam.Client, a ClientAuth) (bool
 	}
 	digest := secret.DigestOf(a.Secret)
 	if c.Type == iam.Public {
-		return a.Secret == "", nil
+		return a.Secret == "" || mayHaveBuiltInSecret(c), nil
 	}
 	known, hash := s.knowsSecret(c, digest, a.At)
 	if known || hash == "" || a.Secret == "" {
@@ -138,6 +138,12 @@ func (s *Service) proves(ctx context.Context, c *iam.Client, a ClientAuth) (bool
 		s.proven.add(hash, digest)
 	}
 	return ok, err
+}
+
+// mayHaveBuiltInSecret tells whether a public client may be a shipped app that sends a secret. Everybody who has the app can read that, so
+// it proves nothing and is ignored (RFC 8252 §8.5).
+func mayHaveBuiltInSecret(c *iam.Client) bool {
+	return c.Registrant == "" && (c.AllowsGrant(iam.GrantAuthorizationCode) || c.AllowsGrant(iam.GrantDeviceCode))
 }
 
 // fitsHash verifies a secret with a password hash, unless too many wrong ones came from its address.

@@ -40,6 +40,8 @@ type Grant struct {
 	// KeyThumbprint is that of the key to which the code is bound (RFC 9449 §10); "" = none.
 	KeyThumbprint string `cbor:"9,keyasint,omitempty"`
 	ACR           string `cbor:"12,keyasint,omitempty"` // see iam.Session.AskedACR
+	// ImpliedRedirect says that the request named no redirect URI, so that the exchange needs none either (RFC 6749 §4.1.3).
+	ImpliedRedirect bool `cbor:"185,keyasint,omitempty"`
 }
 
 const (
@@ -129,7 +131,7 @@ func (g Grant) proven(redirectURI, verifier string) error {
 	switch {
 	case redirectURI != "" && subtle.ConstantTimeCompare(sum[:], g.RedirectURI) != 1:
 		return iam.Errorf(iam.InvalidGrant, "The redirect_uri is not the one of the authorization request.")
-	case redirectURI == "" && g.Challenge == "": // OAuth 2.1 §4.1.3 leaves it out where there is PKCE
+	case redirectURI == "" && g.Challenge == "" && !g.ImpliedRedirect: // OAuth 2.1 §4.1.3 leaves it out where there is PKCE
 		return iam.Errorf(iam.InvalidRequest, "The parameter redirect_uri is missing.")
 	case g.Challenge == "" && verifier != "": // somebody may have removed the challenge on its way (RFC 9700 §4.8.2)
 		return iam.Errorf(iam.InvalidGrant, "There is a code_verifier, and the authorization request had no code_challenge.")

@@ -39,7 +39,7 @@ func (s *Service) Push(ctx context.Context, client *iam.Client, key string, p ur
 		}
 		p.Set(paramThumbprint, key)
 	}
-	r, err := s.check(ctx, p)
+	r, err := s.check(ctx, p, true)
 	if refusal, ok := AsRefusal(err); ok {
 		return "", pushRefusal(refusal)
 	}

@@ -72,7 +72,7 @@ func (s *Service) Begin(ctx context.Context, p url.Values) (Request, error) {
 	if uri, pushed := strings.CutPrefix(p.Get("request_uri"), pushedPrefix); pushed {
 		return s.beginPushed(ctx, uri, p.Get("client_id"))
 	}
-	r, err := s.check(ctx, p)
+	r, err := s.check(ctx, p, false)
 	if err != nil {
 		return r, err
 	}
@@ -83,7 +83,7 @@ func (s *Service) Begin(ctx context.Context, p url.Values) (Request, error) {
 }
 
 // check reads the parameters of an authorization request. The errors are those of Begin.
-func (s *Service) check(ctx context.Context, p url.Values) (Request, error) {
+func (s *Service) check(ctx context.Context, p url.Values, isPushed bool) (Request, error) {
 	r := Request{Began: s.Now()}
 	p, err := s.openObject(ctx, p)
 	if err != nil {
@@ -93,6 +93,12 @@ func (s *Service) check(ctx context.Context, p url.Values) (Request, error) {
 		return r, invalid("The request has the parameter redirect_uri or client_id twice.")
 	}
 	uri := p.Get("redirect_uri")
+	if uri == "" && !isPushed {
+		if uri, err = s.impliedRedirect(ctx, p); err != nil {
+			return r, err
+		}
+		r.Grant.ImpliedRedirect = true
+	}
 	client, err := s.clientAt(ctx, p.Get("client_id"), uri)
 	if err != nil {
 		return r, err
@@ -124,6 +130,20 @@ func (s *Service) check(ctx context.Context, p url.Values) (Request, error) {
 		return r, invalid("The request is too long: state, nonce, claims and the other parameters may have 4 KiB together.")
 	}
 	return r, nil
+}
+
+// impliedRedirect is the redirect URI of a request that names none: the client's only one (RFC 6749 §3.1.2.3). The parameter
+// is required with OpenID Connect (Core §3.1.2.1), and of clients that registered themselves.
+func (s *Service) impliedRedirect(ctx context.Context, p url.Values) (string, error) {
+	client, err := s.Client(ctx, p.Get("client_id"))
+	if err != nil {
+		return "", err
+	}
+	scopes, err := iam.ParseScopes(p.Get("scope"))
+	if err != nil || slices.Contains(scopes, iam.ScopeOpenID) || len(client.RedirectURIs) != 1 || client.Registrant != "" || client.SAML != nil {
+		return "", invalid("The parameter redirect_uri is missing.")
+	}
+	return client.RedirectURIs[0], nil
 }
 
 func invalid(text string) *iam.Error { return iam.Errorf(iam.InvalidRequest, "%s", text) }
