@@ -1,6 +1,7 @@
 package hosted
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"net/http"
@@ -107,7 +108,7 @@ func (s *Site) lead(ctx context.Context, q *Request, reply *Reply, p signin.Prog
 	return reply, nil
 }
 
-// answer sends the browser back to the application.
+// answer sends the browser to an application or a provider. Without a name, the page shows the host.
 func (s *Site) answer(ctx context.Context, q *Request, reply *Reply, app string, a *signin.Answer) (*Reply, error) {
 	if err := s.SignIn.Sign(ctx, a); err != nil {
 		return nil, err
@@ -122,7 +123,7 @@ func (s *Site) answer(ctx context.Context, q *Request, reply *Reply, app string,
 		form.Hidden = append(form.Hidden, pages.Field{Name: p[0], Value: p[1]})
 	}
 	reply.Policy = strings.Replace(policy, "script-src 'self'", "script-src 'self' 'nonce-"+nonce+"'", 1)
-	return s.show(q, reply, http.StatusOK, pages.FormPost{Form: form, App: app, Nonce: nonce})
+	return s.show(q, reply, http.StatusOK, pages.FormPost{Form: form, App: cmp.Or(app, hostOf(a.RedirectURI)), Nonce: nonce})
 }
 
 // Consent asks the person whether an application may have what it wants.

@@ -47,5 +47,5 @@ func (s *Site) fetchCookies(ctx context.Context, q *Request, sealed string) (*Re
 		return redirect(address), nil
 	}
 	again := &signin.Answer{RedirectURI: s.SignIn.Issuer() + q.Path, FormPost: true, Parameters: [][2]string{{fieldAnswer, sealed}}}
-	return s.answer(ctx, q, new(Reply), hostOf(again.RedirectURI), again)
+	return s.answer(ctx, q, new(Reply), "", again)
 }
