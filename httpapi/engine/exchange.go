@@ -268,9 +268,6 @@ func (x *Exchange) ownHeaders() {
 	h := &x.HTTP.Response.Header
 	var text [64]byte // on the stack
 	h.SetCanonical(requestIDKey, append(text[:0], x.id...))
-	if x.HTTP.IsTLS() {
-		h.Set(fasthttp.HeaderStrictTransportSecurity, "max-age=31536000; includeSubDomains")
-	}
 }
 
 // noStore keeps an answer out of every cache.
