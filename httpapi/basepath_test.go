@@ -66,6 +66,11 @@ func TestUnderAPath(t *testing.T) {
 			if b.Open(issuer + "/ui/keystone.css"); strings.Contains(b.Page, `url("/`) {
 				t.Error("the style sheet leaves the path")
 			}
+			for path, want := range map[string]int{"/metrics": 200, "/auth/metrics": 404, "/auth/metrics/": 404, "/auth//metrics": 404} {
+				if a := s.do(s.public, call{method: "GET", path: path}); a.status != want {
+					t.Errorf("%s: %d, want %d", path, a.status, want)
+				}
+			}
 			for htu, want := range map[string]int{"/auth/oauth2/token": 200, "/oauth2/token": 400} {
 				bound := postForm("/oauth2/token", "grant_type=client_credentials").with("demo", s.client.ClientSecret)
 				if a := s.do(s.public, bound.sending("DPoP", newSigner(t).proof("POST", htu, ""))); a.status != want {

@@ -5,8 +5,9 @@
 
 http:
   routers:
+    # Metrics are for monitors inside. If you remove the path of the public URL here, put it before /metrics.
     keystone:
-      rule: Host(`auth.example.com`) && !PathPrefix(`/metrics`) # metrics are for monitors inside
+      rule: Host(`auth.example.com`) && !PathPrefix(`/metrics`)
       service: keystone
       tls: {}
     # forwardAuth takes one address. This router spreads its requests over the nodes, at an entry point on loopback:

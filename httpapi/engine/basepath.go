@@ -30,8 +30,12 @@ func (s *Server) underPublicPath(h fasthttp.RequestHandler) fasthttp.RequestHand
 	}
 }
 
-// routePath removes the public path. For well-known documents it may also come last (RFC 8414 §3.1, RFC 9728 §3.1).
+// routePath removes the public path. For well-known documents it may also come last (RFC 8414 §3.1, RFC 9728 §3.1). Metrics are not
+// served under it, so a proxy that hides /metrics hides them whatever the path is.
 func routePath(path, base string) string {
+	if rest, found := strings.CutPrefix(path, base); found && strings.TrimSuffix(rest, "/") == "/metrics" {
+		return path
+	}
 	if strings.HasPrefix(path+"/", base+"/") {
 		return "/" + strings.TrimPrefix(path[len(base):], "/")
 	}

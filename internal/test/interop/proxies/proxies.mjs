@@ -20,7 +20,7 @@ const configure = {
   nginx(sample, { folder, port, tls, base }) {
     let servers = edit(sample, ['listen 443 ssl', `listen 127.0.0.1:${port}${tls ? ' ssl' : ''}`])
     servers = servers.replaceAll(/\/etc\/nginx\/tls\/\S+\.pem/g, certificate).replaceAll(/\/etc\/nginx\/tls\/\S+\.key/g, key)
-    if (base) servers = edit(servers, ['location / {\n        proxy_pass', `location ${base}/ {\n        proxy_pass`], ['^/metrics', `^${base}/metrics`])
+    if (base) servers = edit(servers, ['location / {\n        proxy_pass', `location ${base}/ {\n        proxy_pass`])
     const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${folder};`).join('\n')
     const text = `daemon off;\nmaster_process off;\npid ${folder}/pid;\nerror_log stderr;\nevents {}\nhttp {\naccess_log off;\nroot ${folder};\n${temporary}\n${servers}}\n`
     return [text, (file) => ['-c', file]]
