@@ -194,7 +194,7 @@ func TestUnreadableRequests(t *testing.T) {
 	const head = "POST /api/v1/auth/token HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n"
 	f("not HTTP", "hello world\r\n\r\n", 400, "invalid_request")
 	f("a broken length", head+"Content-Length: many\r\n\r\n", 400, "invalid_request")
-	f("large headers", "GET / HTTP/1.1\r\nHost: x\r\nX-Large: "+large[:20<<10]+"\r\n\r\n", 400, "invalid_request")
+	f("large headers", "GET / HTTP/1.1\r\nHost: x\r\nX-Large: "+large[:40<<10]+"\r\n\r\n", 400, "invalid_request")
 	f("a large body", head+fmt.Sprintf("Content-Length: %d\r\n\r\n%s", len(large), large), 413, "payload_too_large")
 	f("a large body in chunks", head+fmt.Sprintf("Transfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n0\r\n\r\n", len(large), large), 413, "payload_too_large")
 	f("a path that is none", "GET * HTTP/1.1\r\nHost: x\r\n\r\n", 400, "invalid_request")

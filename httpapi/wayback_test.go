@@ -205,8 +205,9 @@ func TestCookiesAreExplained(t *testing.T) {
 	}{
 		"none come back":       {"/login", "Referer", ownSite + "/login", 422, "needs cookies"},
 		"a first visit":        {"/login", "Referer", "https://shop.example/login", 200, `id="login-submit"`},
-		"too many":             {"/oauth2/authorize?client_id=shop", "Cookie", "a=" + strings.Repeat("x", 17<<10), 431, "Delete the cookies"},
-		"too many for the API": {v1 + "/users/me", "Cookie", "a=" + strings.Repeat("x", 17<<10), 400, `"invalid_request"`},
+		"many":                 {"/login", "Cookie", "a=" + strings.Repeat("x", 31<<10), 200, `id="login-submit"`},
+		"too many":             {"/oauth2/authorize?client_id=shop", "Cookie", "a=" + strings.Repeat("x", 33<<10), 431, "Delete the cookies"},
+		"too many for the API": {v1 + "/users/me", "Cookie", "a=" + strings.Repeat("x", 33<<10), 400, `"invalid_request"`},
 	} {
 		conn := s.dial()
 		go fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: keystone.test\r\n%s: %s\r\n\r\n", c.path, c.header, c.value) // fails when the server has seen enough

@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Connections bounds how many connections the API holds. Each costs some 32 KiB even when nothing is said on it.
+// Connections bounds how many connections the API holds. Each costs some 48 KiB even when nothing is said on it.
 type Connections struct {
 	Most    int // in all; 0: any number
 	PerPeer int // from one address, or one network of IPv6, trusted proxies excepted; 0: any number

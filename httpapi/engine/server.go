@@ -127,7 +127,7 @@ func New(c Config, routes []Route) *Server {
 }
 
 // strictTransport makes a browser that was here over TLS come back over TLS alone, for a year, whatever a link or a
-// network in between says (RFC 6797).
+// network in between says (RFC 6797). It has no includeSubDomains, which would cut off other hosts of a site that have no TLS.
 var strictTransport = []byte("max-age=31536000")
 
 // secured adds what answers over TLS have more than others.
@@ -198,8 +198,9 @@ func (s *Server) listener(h fasthttp.RequestHandler) *fasthttp.Server {
 	}
 }
 
-// maxHeader bounds the request line and the headers together.
-const maxHeader = 16 << 10
+// maxHeader bounds the request line and the headers together. Browsers send the cookies of a whole domain, and each connection has a
+// buffer of this size.
+const maxHeader = 32 << 10
 
 // How long a client may take to read an answer, and to begin its next request.
 const (
@@ -254,7 +255,7 @@ func (s *Server) unreadable(ctx *fasthttp.RequestCtx, err error) {
 		secured(s.serve(&unreadable, showTooManyCookies))(ctx)
 		return
 	case errors.As(err, &tooSmall):
-		refusal = iam.Errorf(iam.InvalidRequest, "The headers are larger than the 16 KiB that are allowed.")
+		refusal = iam.Errorf(iam.InvalidRequest, "The headers are larger than the 32 KiB that are allowed.")
 	case errors.As(err, &network) && network.Timeout():
 		// Mostly a connection that was opened in advance and never used: an answer to no request would
 		// be taken for the answer to the next one.

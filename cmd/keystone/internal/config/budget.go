@@ -26,7 +26,7 @@ const (
 )
 
 const (
-	connectionBytes = 32 << 10
+	connectionBytes = 48 << 10
 	leastConns      = 256
 	maxConns        = 65_536 // more than that no node has files for
 	maxTokenBytes   = 256 << 20

@@ -16,7 +16,7 @@ const nodes = dev.nodes.map((node) => new URL(node.http).host)
 const port = Number(execFileSync('freeport', { encoding: 'utf8' }))
 
 // The website says what its proxy has told it.
-const website = http.createServer((request, response) => {
+const website = http.createServer({ maxHeaderSize: 64 << 10 }, (request, response) => {
   const told = ['username', 'roles', 'claim-mail'].map((name) => request.headers[`x-auth-${name}`])
   response.setHeader('Content-Type', 'text/plain')
   response.end(`website ${request.url} ${told.join(' / ')}`)
@@ -105,8 +105,13 @@ const steps = {
     assert.equal((await metrics).status(), 404)
   },
 
-  async 'too many cookies are explained'({ page, context, issuer }) {
-    await context.addCookies([1, 2, 3, 4, 5].map((n) => ({ name: `other${n}`, value: 'c'.repeat(3500), url: `${new URL(issuer).origin}/` })))
+  async 'many cookies do no harm, and too many are explained'({ page, context, app, issuer }) {
+    const add = (names, site) => context.addCookies([...names].map((name) => ({ name, value: 'c'.repeat(3500), url: `${new URL(site).origin}/` })))
+    await Promise.all([add('abcde', issuer), add('abcde', app)])
+    await page.goto(app)
+    await signIn(page, 'alice')
+    await seesWebsite(page, '/')
+    await add('fghij', issuer)
     await page.goto(`${issuer}/login`)
     await page.getByRole('heading', { name: 'Too many cookies' }).waitFor()
   },
