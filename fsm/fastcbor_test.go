@@ -16,13 +16,23 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-// encodedTypes are all commands, which hold most rows, and the busiest of the other things that are encoded.
+// encodedTypes are all commands, all rows that a transaction takes or returns, and the busiest of the other things that are encoded.
 func encodedTypes() (all []reflect.Type) {
 	for _, kind := range slices.Sorted(maps.Keys(registry)) {
 		all = append(all, reflect.TypeOf(registry[kind]()).Elem())
 	}
-	for _, v := range []any{envelope{}, Result{}, Rotation{}, ImportOutcome{}, store.Outcome{}, store.Meta{}, iam.AuditEntry{}, iam.Imported{}, iam.Browser{}, iam.Revocation{}, iam.Activity{}, 0} {
+	for _, v := range []any{envelope{}, Result{}, Rotation{}, ImportOutcome{}, store.Meta{}, iam.Sweep{}, 0} {
 		all = append(all, reflect.TypeOf(v))
+	}
+	for method := range reflect.TypeFor[*store.Tx]().Methods() {
+		for _, of := range slices.AppendSeq(slices.Collect(method.Type.Ins()), method.Type.Outs()) {
+			if of.Kind() == reflect.Slice {
+				of = of.Elem()
+			}
+			if of.Kind() == reflect.Struct && of.NumField() > 0 && of.Field(0).Tag.Get("cbor") != "" && !slices.Contains(all, of) {
+				all = append(all, of)
+			}
+		}
 	}
 	return all
 }
