@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/sha256"
+	"reflect"
 	"slices"
 
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -53,10 +54,14 @@ func copyPreviousSecret(to, from *iam.Client) {
 
 // encoded returns the details of a row, without its other fields; nil if none is set.
 func (d details[R]) encoded(row *R) []byte {
-	var only, none R
+	var only R
 	for _, copyDetail := range d {
 		copyDetail(&only, row)
 	}
+	if reflect.ValueOf(&only).Elem().IsZero() { // as for most rows
+		return nil
+	}
+	var none R
 	if encoded := store.Encode(&only); !bytes.Equal(encoded, store.Encode(&none)) {
 		return encoded
 	}

@@ -25,7 +25,7 @@ const (
 )
 
 func partsOfUser(row ImportedUser) *columnGroups {
-	u, p := &row.User, &columnGroups{marks: make([]byte, 0, (userRest+1)*markBytes)}
+	u, p := &row.User, &columnGroups{marks: make([]byte, 0, (userRest+1)*markBytes), buf: make([]byte, 0, 256)}
 	p.add(u.Username)
 	p.add(u.Email)
 	p.add(u.FirstName, u.LastName, u.DisplayName, u.Bio)

@@ -27,9 +27,10 @@ type backlogLimits struct {
 	bytes  int    // of the backlog, beyond which entries move on into their indexes
 	chunks uint64 // in the file, beyond which they move on as well: the same keys may come again and again
 	step   int    // entries that one transaction moves on top of what it adds
+	pack   int    // entries of an index in a layer, from which on they are packed
 }
 
-var usualBacklog = backlogLimits{bytes: 20 << 20, chunks: 64 << 10, step: 4096}
+var usualBacklog = backlogLimits{bytes: 20 << 20, chunks: 64 << 10, step: 4096, pack: 256}
 
 // backlog is index entries that lie over the file and under the layers. It never changes. A nil one is empty.
 type backlog struct {
@@ -47,6 +48,14 @@ type backlog struct {
 // command version 4 cannot read. No reader notices a difference.
 func (tx *Tx) InBulk() { tx.layers[0].bulk = true }
 
+// expectMore ends a transaction of bulk: it prepares for the next ones.
+func (tx *Tx) expectMore(pack int) {
+	tx.layers[0].pack(pack)
+	if tx.names == nil && tx.Meta.Rows[users.bucket] <= filterUsers {
+		tx.names = newNameFilter(&tx.stack)
+	}
+}
+
 func (b *backlog) place(bucket string) int {
 	return slices.IndexFunc(b.runs, func(r *run) bool { return r.bucket == bucket })
 }
@@ -63,15 +72,10 @@ func (b *backlog) of(bucket string) *run {
 
 // get is as of a layer.
 func (b *backlog) get(bucket string, key []byte) (value []byte, found bool) {
-	r := b.of(bucket)
-	if r == nil {
-		return nil, false
+	if r := b.of(bucket); r != nil {
+		return r.get(key)
 	}
-	i, found := r.find(key)
-	if found {
-		_, value = r.entry(i)
-	}
-	return value, found
+	return nil, false
 }
 
 func (b *backlog) size() (bytes int) {
@@ -91,7 +95,7 @@ func (b *backlog) write(file *boltfile.Writer, l *layer, limits backlogLimits, d
 	var added []*run
 	for _, p := range l.parts {
 		if b.of(p.bucket) != nil || l.bulk && isIndex(p.bucket) {
-			added = append(added, runOf(p))
+			added = append(added, p.merged())
 		} else if err := p.writeTo(file); err != nil {
 			return nil, err
 		}

@@ -21,7 +21,7 @@ func TestBacklog(t *testing.T) {
 			for range 250 {
 				s := l.store
 				s.flushing.Lock()
-				s.backlogLimits = backlogLimits{bytes: 200 + 100*int(seed), chunks: 30, step: 10}
+				s.backlogLimits = backlogLimits{bytes: 200 + 100*int(seed), chunks: 30, step: 10, pack: 1 + int(seed)}
 				s.flushing.Unlock()
 				switch n := l.random.IntN(20); {
 				case n == 0:
@@ -120,6 +120,39 @@ func TestCopiesHaveTheBacklog(t *testing.T) {
 		t.Fatal(err)
 	}
 	finds("a store that was replaced", other)
+}
+
+// TestNewLayoutDropsTheBacklog: an index that is made anew gets no entries that waited for the old one, and the others lose none.
+func TestNewLayoutDropsTheBacklog(t *testing.T) {
+	s := open(t)
+	importUsers(t, s, 1, 300)
+	update(t, s, func(tx *Tx) {
+		tx.InBulk()
+		tx.fail(tx.bucket("users_by_group").put([]byte("of another form"), []byte("key")))
+		tx.Meta.Layout = 2
+	})
+	flush(t, s)
+	path := filepath.Join(t.TempDir(), "state.db")
+	leave(t, s, path)
+	migrated := openAt(t, path)
+	if stale, names := entries(t, migrated, "users_by_group"), entries(t, migrated, "users_by_username"); stale != 0 || names != 300 {
+		t.Errorf("%d entries of the old form, and %d names of 300", stale, names)
+	}
+}
+
+// TestPackedLayersAreFew: a lookup searches each run of a layer.
+func TestPackedLayersAreFew(t *testing.T) {
+	l := newLayer()
+	for n := range uint64(100) {
+		l.set("users_by_email", sequenceKey(n*37%100), []byte("id"))
+		l.pack(1)
+		if runs := len(l.part("users_by_email").packed); runs == 0 || runs > 7 {
+			t.Fatalf("%d transactions left %d runs", n+1, runs)
+		}
+	}
+	if got := len(l.part("users_by_email").merged().starts); got != 100 {
+		t.Errorf("%d entries of 100", got)
+	}
 }
 
 func FuzzParseRun(f *testing.F) {

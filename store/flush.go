@@ -228,6 +228,9 @@ func (s *Store) write(frozen *layer, drain bool) error {
 			next.frozen, next.backlog = nil, rest
 		}
 	})
+	if now := s.state.Load(); now.backlog == nil && !now.active.bulk {
+		s.names = nil
+	}
 	s.room.Broadcast()
 	broken := s.state.Load().broken()
 	s.writing.Unlock()

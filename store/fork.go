@@ -17,7 +17,7 @@ func (s *Store) Fork(fn func(*Store) error) error {
 	unlock := sync.OnceFunc(s.writing.Unlock)
 	defer unlock()
 	return s.read(func(now *state, file *boltfile.Tx) error {
-		fork := &Store{path: s.path}
+		fork := &Store{path: s.path, backlogLimits: usualBacklog}
 		fork.state.Store(&state{active: now.active.copy(), frozen: now.frozen, backlog: now.backlog, forked: file})
 		unlock()
 		return fn(fork)

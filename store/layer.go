@@ -53,6 +53,11 @@ type layer struct {
 type layerPart struct {
 	bucket string
 	*btree.BTreeG[entry]
+	packed []*run // older than the tree, the newest first; see pack
+}
+
+func newTree() *btree.BTreeG[entry] {
+	return btree.NewBTreeGOptions(before, btree.Options{NoLocks: true, Degree: 8}) // each transaction copies the nodes that it changes
 }
 
 func newLayer() *layer { return new(layer) }
@@ -75,10 +80,10 @@ func (l *layer) copy() *layer {
 }
 
 // part returns the changes of a bucket, or nil.
-func (l *layer) part(bucket string) *btree.BTreeG[entry] {
-	for _, p := range l.parts { // a dozen mostly
-		if p.bucket == bucket {
-			return p.BTreeG
+func (l *layer) part(bucket string) *layerPart {
+	for i := range l.parts { // a dozen mostly
+		if l.parts[i].bucket == bucket {
+			return &l.parts[i]
 		}
 	}
 	return nil
@@ -90,16 +95,23 @@ func (l *layer) get(bucket string, key []byte) (value []byte, found bool) {
 	if part == nil {
 		return nil, false
 	}
-	e, found := part.Get(entryAt(key))
-	return e.value(), found
+	if e, found := part.Get(entryAt(key)); found {
+		return e.value(), true
+	}
+	for _, r := range part.packed {
+		if value, found := r.get(key); found {
+			return value, true
+		}
+	}
+	return nil, false
 }
 
 // set keeps copies of both: what comes out of the file dies with its transaction.
 func (l *layer) set(bucket string, key, value []byte) {
 	part := l.part(bucket)
 	if part == nil {
-		part = btree.NewBTreeGOptions(before, btree.Options{NoLocks: true, Degree: 8}) // each transaction copies the nodes that it changes
-		l.parts = append(l.parts, layerPart{bucket, part})
+		l.parts = append(l.parts, layerPart{bucket: bucket, BTreeG: newTree()})
+		part = &l.parts[len(l.parts)-1]
 	}
 	e := entryAt(key)
 	e.data = append(append(make([]byte, 0, len(key)+len(value)), key...), value...)
@@ -109,7 +121,31 @@ func (l *layer) set(bucket string, key, value []byte) {
 	}
 }
 
-// writeTo puts the changes into the file, in the order of its pages.
+// pack turns the trees of indexes that have so many entries into runs. It is for bulk, of which each transaction would copy nearly the
+// whole tree. Runs of about one size are merged, so there are few.
+func (l *layer) pack(entries int) {
+	for i, p := range l.parts {
+		if p.Len() < entries || !isIndex(p.bucket) {
+			continue
+		}
+		newest, older := runOf(p), p.packed
+		for ; len(older) > 0 && 2*len(older[0].starts) < 3*len(newest.starts); older = older[1:] {
+			newest = older[0].with(newest)
+		}
+		l.parts[i] = layerPart{p.bucket, newTree(), append([]*run{newest}, older...)}
+	}
+}
+
+// merged returns all changes as one run.
+func (p layerPart) merged() *run {
+	all := runOf(p)
+	for _, older := range p.packed {
+		all = older.with(all)
+	}
+	return all
+}
+
+// writeTo puts changes that were never packed into the file, in the order of its pages.
 func (p layerPart) writeTo(file *boltfile.Writer) (err error) {
 	b := packedBucket(file, p.bucket)
 	p.Scan(func(e entry) bool {

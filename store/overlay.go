@@ -14,6 +14,7 @@ type stack struct {
 	file    *boltfile.Tx
 	layers  []*layer // the newest first, which is the one that is written to
 	backlog *backlog
+	names   *nameFilter
 
 	opened []opened
 }
@@ -65,6 +66,9 @@ type bucket struct {
 
 // get returns the value under the key, nil when there is none.
 func (b bucket) get(key []byte) []byte {
+	if b.names.rulesOut(b.name, key) {
+		return nil
+	}
 	for _, l := range b.layers {
 		if value, found := l.get(b.name, key); found {
 			return value
@@ -84,6 +88,7 @@ func (b bucket) put(key, value []byte) error {
 	case len(key) > bolt.MaxKeySize:
 		return bolterrors.ErrKeyTooLarge
 	}
+	b.names.add(b.name, key)
 	b.layers[0].set(b.name, key, value)
 	return nil
 }
@@ -106,6 +111,9 @@ func (b bucket) cursor() *cursor {
 	for _, l := range b.layers {
 		if part := l.part(b.name); part != nil {
 			c.heads = append(c.heads, head{source: &layerCursor{part.Iter()}})
+			for _, r := range part.packed {
+				c.heads = append(c.heads, head{source: &runCursor{run: r}})
+			}
 		}
 	}
 	if r := b.backlog.of(b.name); r != nil {

@@ -1,7 +1,12 @@
 package store
 
 import (
+	"bytes"
+	"errors"
+	"slices"
+
 	bolt "go.etcd.io/bbolt"
+	bolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/keystone-auth/keystone/internal/boltfile"
 )
@@ -30,7 +35,7 @@ func prepare(db *boltfile.File) error {
 		if err != nil {
 			return err
 		}
-		if _, err := tx.CreateBucketIfNotExists([]byte(backlogBucket)); err != nil {
+		if err := prepareBacklog(tx); err != nil {
 			return err
 		}
 		for _, t := range tables {
@@ -41,6 +46,27 @@ func prepare(db *boltfile.File) error {
 		meta.Format, meta.Layout = Format, layout
 		return b.Put(metaKey, Encode(meta))
 	})
+}
+
+// prepareBacklog leaves an empty backlog. The indexes that it had entries of are deleted, to be made anew from the rows: entries of
+// another layout must not lie over an index of this one.
+func prepareBacklog(tx *bolt.Tx) error {
+	if chunks := tx.Bucket([]byte(backlogBucket)); chunks != nil {
+		stale := []string{backlogBucket}
+		c := chunks.Cursor()
+		for key, chunk := c.First(); key != nil; key, chunk = c.Next() {
+			if name, _, _ := bytes.Cut(chunk, []byte{0}); !slices.Contains(stale, string(name)) && isIndex(string(name)) {
+				stale = append(stale, string(name))
+			}
+		}
+		for _, name := range stale {
+			if err := tx.DeleteBucket([]byte(name)); err != nil && !errors.Is(err, bolterrors.ErrBucketNotFound) {
+				return err
+			}
+		}
+	}
+	_, err := tx.CreateBucket([]byte(backlogBucket))
+	return err
 }
 
 // missing names a bucket that the file does not have; "": it has all.

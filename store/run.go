@@ -46,6 +46,15 @@ func (r *run) entry(i int) (key, value []byte) {
 	return recordAt(r.data[r.starts[i]:])
 }
 
+// get is as of a layer.
+func (r *run) get(key []byte) (value []byte, found bool) {
+	i, found := r.find(key)
+	if found {
+		_, value = r.entry(i)
+	}
+	return value, found
+}
+
 // find returns the first record that is not before the key.
 func (r *run) find(key []byte) (i int, exact bool) { return r.findIn(key, 0, len(r.starts)) }
 
@@ -83,8 +92,15 @@ func (r *run) addRange(other *run, from, to int) {
 	r.data = append(r.data, other.data[other.start(from):other.start(to)]...)
 }
 
+// runOf returns what the tree of a part holds.
 func runOf(p layerPart) *run {
 	r := &run{bucket: p.bucket, starts: make([]uint32, 0, p.Len())}
+	size := 0
+	p.Scan(func(e entry) bool {
+		size += recordHead + len(e.data)
+		return true
+	})
+	r.data = make([]byte, 0, size)
 	p.Scan(func(e entry) bool {
 		r.add(e.key(), e.value())
 		return true
@@ -94,6 +110,9 @@ func runOf(p layerPart) *run {
 
 // with returns the run with newer changes.
 func (r *run) with(newer *run) *run {
+	if len(newer.starts) == 0 {
+		return r
+	}
 	merged := &run{r.bucket, make([]byte, 0, len(r.data)+len(newer.data)), make([]uint32, 0, len(r.starts)+len(newer.starts))}
 	done := 0
 	for i := range newer.starts {

@@ -79,6 +79,7 @@ type Store struct {
 	flushing      sync.Mutex   // held while the file changes
 	calm          atomic.Int64 // rounds of the flusher since the last bulk
 	backlogLimits backlogLimits
+	names         *nameFilter // while rows come in bulk; used under writing
 	damage        atomic.Pointer[error]
 	onBroken      atomic.Pointer[func(error)]
 
@@ -292,8 +293,12 @@ func (s *Store) Update(fn func(*Tx) error) ([]Change, error) {
 	s.writing.Lock()
 	defer s.writing.Unlock()
 	tx, err := s.draft(func(tx *Tx) error {
+		tx.names = s.names
 		if err := fn(tx); err != nil {
 			return err
+		}
+		if tx.layers[0].bulk {
+			tx.expectMore(s.backlogLimits.pack)
 		}
 		tx.Meta.Hash = tx.hash
 		return tx.bucket(metaBucket).put(metaKey, Encode(tx.Meta))
@@ -302,6 +307,7 @@ func (s *Store) Update(fn func(*Tx) error) ([]Change, error) {
 		return nil, err
 	}
 	s.publish(func(next *state) { next.active = tx.layers[0] })
+	s.names = tx.names
 	s.users.note(tx.changes)
 	s.wake()
 	return tx.changes, nil
@@ -422,6 +428,7 @@ func (s *Store) Replace(path string) error {
 	db.OnDamage(s.reportBroken)
 	s.writing.Lock()
 	defer s.writing.Unlock()
+	s.names = nil
 	s.users.drop()
 	if err := s.startFromFile(); err != nil {
 		return errors.Join(err, db.Close())

@@ -292,8 +292,11 @@ func (x *userIndex) note(changes []Change) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for _, change := range changes {
+		if x.changed == nil {
+			return
+		}
 		u, ok := change.Row.(iam.User)
-		if !ok || x.changed == nil {
+		if !ok {
 			continue
 		}
 		now := searchedUser{id: u.ID}

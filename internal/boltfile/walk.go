@@ -10,6 +10,9 @@ import (
 // maxDepth is more than any tree has whose branches have two children.
 const maxDepth = 64
 
+// pagesAtOnce bounds one read of overflow pages, whose number comes from a header that may be damaged.
+const pagesAtOnce = 32
+
 // walker visits the pages of a tree and trusts none of them. It reads the file instead of its mapping, so a bad sector is an
 // error and the pages don't count as memory of the process.
 type walker struct {
@@ -42,17 +45,20 @@ func (w *walker) readPage(id uint64, depth int) (page, error) {
 		return nil, badPage{id, "is outside the tree"}
 	}
 	p, size := page(w.buffers[depth][:0]), int(w.pageSize)
-	for at := id; at == id || at < id+p.span(); at++ {
-		p = slices.Grow(p, size)[:len(p)+size]
-		part := p[len(p)-size:]
-		if _, err := w.file.ReadAt(part, int64(at*w.pageSize)); err != nil {
+	for at, count := id, uint64(1); count > 0; count = min(id+p.span()-at, pagesAtOnce) {
+		from, more := len(p), int(count)*size
+		p = slices.Grow(p, more)[:from+more]
+		if _, err := w.file.ReadAt(p[from:], int64(at*w.pageSize)); err != nil {
 			return nil, unreadable(at, err)
 		}
 		if p.id() != id || p.span() > w.pages-id {
 			return nil, badPage{id, "has a wrong header"}
 		}
-		if err := w.visit(at, checksum(part)); err != nil {
-			return nil, err
+		for part := range slices.Chunk(p[from:], size) {
+			if err := w.visit(at, checksum(part)); err != nil {
+				return nil, err
+			}
+			at++
 		}
 	}
 	w.buffers[depth] = p

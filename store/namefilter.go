@@ -1,0 +1,61 @@
+package store
+
+import (
+	"hash/crc32"
+	"slices"
+)
+
+// An import asks for each name and address whether somebody has it. Nearly always nobody does, and to find that out takes a search
+// in the layers, one in the backlog, and a page from the file. A Bloom filter answers with one word of memory.
+
+const (
+	filterWords = 1 << 19 // 4 MiB. Of the free names 0.5 % are looked up all the same with a million users, and 15 % with four million
+	// filterUsers is how many users there may be when a filter is begun. Their names are read while no command is applied.
+	filterUsers = 100_000
+)
+
+// filteredIndexes are those whose keys a nameFilter holds.
+var filteredIndexes = []string{"users_by_username", "users_by_email"}
+
+// nameFilter holds all keys that filteredIndexes have, and those that they had or nearly got since it was made. Only Update uses it.
+// A nil one knows nothing.
+type nameFilter [filterWords]uint64
+
+// newNameFilter reads the keys of a state that no Attempt can take back.
+func newNameFilter(s *stack) *nameFilter {
+	f := new(nameFilter)
+	for _, index := range filteredIndexes {
+		c := s.bucket(index).cursor()
+		for key, _ := c.First(); key != nil; key, _ = c.Next() {
+			f.add(index, key)
+		}
+	}
+	return f
+}
+
+func (f *nameFilter) covers(bucket string) bool {
+	return f != nil && slices.Contains(filteredIndexes, bucket)
+}
+
+// place returns the four bits that stand for a key, and their word.
+func (f *nameFilter) place(key []byte) (word *uint64, bits uint64) {
+	const goldenRatio = 0x9e3779b97f4a7c15 // spreads the checksum over the upper bits
+	h := uint64(crc32.Checksum(key, castagnoli)) * goldenRatio >> 21
+	return &f[h>>24%filterWords], 1<<(h&63) | 1<<(h>>6&63) | 1<<(h>>12&63) | 1<<(h>>18&63)
+}
+
+func (f *nameFilter) add(bucket string, key []byte) {
+	if f.covers(bucket) {
+		word, bits := f.place(key)
+		*word |= bits
+	}
+}
+
+// rulesOut tells whether the bucket cannot have the key.
+func (f *nameFilter) rulesOut(bucket string, key []byte) bool {
+	if !f.covers(bucket) {
+		return false
+	}
+	word, bits := f.place(key)
+	return *word&bits != bits
+}
