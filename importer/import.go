@@ -64,7 +64,7 @@ func (s *Source) Import(ctx context.Context, o Options) (*Report, error) {
 		return report, err
 	}
 	send.waits = o.Patience
-	read := &reader{source: s, sessions: o.Sessions, dryRun: o.DryRun, rows: o.Batch, patience: o.Patience, say: o.Say}
+	read := &reader{source: s, sessions: o.Sessions, dryRun: o.DryRun, divisible: o.OnConflict != api.ConflictFail, rows: o.Batch, patience: o.Patience, say: o.Say}
 	passed, err := read.passed(ctx, from)
 	if err != nil {
 		read.disconnect(ctx)

@@ -15,9 +15,6 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// maxBatch bounds the rows of one request in bytes: a node takes 250 KiB whatever is in them.
-const maxBatch = 240 << 10
-
 // longestID bounds what an id may be for the import to go on behind it.
 const longestID = 200
 
@@ -70,8 +67,9 @@ type reader struct {
 	patience time.Duration // how long the source may be away
 	say      func(string)
 
-	loose bool // a pooler allows no transactions: each page shows a moment of its own
-	keyed bool // batches say what the source calls their rows
+	loose     bool // a pooler allows no transactions: each page shows a moment of its own
+	divisible bool // a batch need not be kept as a whole
+	keyed     bool // batches say what the source calls their rows
 
 	conn  *pgx.Conn
 	names map[*tableSpec]map[string]string // of roles and scopes, by id
@@ -139,14 +137,14 @@ func (r *reader) table(ctx context.Context, t *table, after string, out chan<- *
 	if err != nil {
 		return err
 	}
+	b := r.batch(t)
 	for {
 		page, err := r.page(ctx, t, after)
 		if err != nil {
 			return err
 		}
-		b := r.batch(t)
-		for i, row := range page {
-			size := row.size()
+		for _, row := range page {
+			size := r.sizeOf(row)
 			if b.rows > 0 && b.size+size > maxBatch {
 				if err := hand(ctx, out, b.upTo(place)); err != nil {
 					return err
@@ -157,14 +155,18 @@ func (r *reader) table(ctx context.Context, t *table, after string, out chan<- *
 			if len(after) <= longestID && iam.CheckText("id", after, longestID) == nil {
 				place.id = after
 			}
-			b.add(row, size, twins)
-			if i == len(page)-1 {
+			if b.add(row, size, twins); b.rows == r.rows {
 				if err := hand(ctx, out, b.upTo(place)); err != nil {
 					return err
 				}
+				b = r.batch(t)
 			}
 		}
-		if len(page) < r.rows {
+		switch {
+		case len(page) == r.rows:
+		case b.rows > 0:
+			return hand(ctx, out, b.upTo(place))
+		default:
 			return nil
 		}
 	}

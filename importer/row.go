@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/netip"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -414,32 +413,6 @@ func ranges(text string) (all []string) {
 		all = append(all, one)
 	}
 	return all
-}
-
-// size is at least what the row takes in a request.
-func (r *row) size() int {
-	n := 500 // the names of its members
-	texts := slices.Concat(r.values, r.names, r.beside)
-	for _, one := range r.identities {
-		n += 60
-		texts = append(texts, one.Provider, one.Subject, one.Account)
-	}
-	for _, app := range r.apps {
-		n += 150
-		texts = append(texts, app.Secret, app.Encoding, app.Type, app.Algorithm, app.Name)
-	}
-	for _, text := range texts {
-		n += len(text) + 3
-		for i := range len(text) {
-			switch c := text[i]; {
-			case c < ' ' || c == '"' || c == '\\' || c == '<' || c == '>' || c == '&' || c == 0x7f:
-				n += 5 // as a \u001f
-			case c == 0xe2:
-				n += 3 // as a \u2028, which takes three bytes here
-			}
-		}
-	}
-	return n
 }
 
 // name is the id of the row for notes: short, whatever stands in the column.

@@ -2,6 +2,7 @@ package importer
 
 import (
 	"context"
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"strings"
@@ -254,6 +255,46 @@ func TestReading(t *testing.T) {
 		if diff := cmp.Diff(cursors(all[at+1:]), cursors(rest)); diff != "" {
 			t.Errorf("behind %s: %s", from, diff)
 		}
+	}
+}
+
+// TestBatchesFillLogEntries: where a node may divide a batch, it holds more users, across pages.
+func TestBatchesFillLogEntries(t *testing.T) {
+	url := testpostgres.Database(t)
+	if _, err := fill.Into(t.Context(), url, fill.Options{Users: 2000, Roles: 30, Seed: 1}); err != nil {
+		t.Fatal(err)
+	}
+	s, err := Open(t.Context(), url, Mapping{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	batchesOfUsers := func(divisible bool) (n int) {
+		out := make(chan *batch, 100)
+		if err := (&reader{source: s, rows: 1000, divisible: divisible, say: func(string) {}}).run(t.Context(), position{}, out); err != nil {
+			t.Fatal(err)
+		}
+		close(out)
+		all := 0
+		for b := range out {
+			users := b.request.Users
+			if len(users) == 0 {
+				continue
+			}
+			if want := "users " + users[len(users)-1].ID; b.request.Cursor != want {
+				t.Errorf("the cursor is %q, want %q", b.request.Cursor, want)
+			}
+			if text, err := json.Marshal(b.request); err != nil || !divisible && len(text) > 250<<10 {
+				t.Errorf("a batch that is kept as a whole has %d bytes, %v", len(text), err)
+			}
+			n, all = n+1, all+len(users)
+		}
+		if all != 2000 {
+			t.Errorf("%d users of 2000 were read", all)
+		}
+		return n
+	}
+	if whole, divisible := batchesOfUsers(false), batchesOfUsers(true); 3*divisible > 2*whole {
+		t.Errorf("%d batches that may be divided, and %d that may not", divisible, whole)
 	}
 }
 

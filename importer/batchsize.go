@@ -1,0 +1,58 @@
+package importer
+
+// maxBatch bounds the rows of one request in bytes: a node takes 250 KiB into one log entry, whatever is in them.
+const maxBatch = 240 << 10
+
+// sizeOf is what a row counts for maxBatch. A node divides a batch that does not fit into one log entry after all, unless it must be
+// kept as a whole.
+func (r *reader) sizeOf(one *row) int {
+	if r.divisible && one.table.tableSpec == usersShape {
+		return one.entrySize()
+	}
+	return one.size()
+}
+
+// size is at least what the row takes in a request.
+func (r *row) size() int {
+	const memberNames = 500
+	return memberNames + r.sumTexts(sizeInJSON)
+}
+
+// entrySize is about what a user takes in a log entry, which has numbers for names and escapes nothing.
+func (r *row) entrySize() int {
+	const added = 64 // by the node: mostly a digest of the password's hash
+	return added + r.sumTexts(func(text string) int { return len(text) + 2 })
+}
+
+func (r *row) sumTexts(size func(string) int) (n int) {
+	add := func(texts ...string) {
+		for _, text := range texts {
+			n += size(text)
+		}
+	}
+	add(r.values...)
+	add(r.names...)
+	add(r.beside...)
+	for _, one := range r.identities {
+		n += 60
+		add(one.Provider, one.Subject, one.Account)
+	}
+	for _, app := range r.apps {
+		n += 150
+		add(app.Secret, app.Encoding, app.Type, app.Algorithm, app.Name)
+	}
+	return n
+}
+
+func sizeInJSON(text string) int {
+	n := len(text) + 3
+	for i := range len(text) {
+		switch c := text[i]; {
+		case c < ' ' || c == '"' || c == '\\' || c == '<' || c == '>' || c == '&' || c == 0x7f:
+			n += 5 // as a \u001f
+		case c == 0xe2:
+			n += 3 // as a \u2028, which takes three bytes here
+		}
+	}
+	return n
+}
