@@ -340,70 +340,6 @@ func (f *fleet) place(i int) (secret, address string) {
 	return kept.Secret, fmt.Sprint("127.0.0.1:", kept.Nodes[i].Port)
 }
 
-// watchMemory looks at a process until it is asked how many megabytes it had at most above what it has now: as a whole,
-// and without the pages of files, which are the kernel's cache.
-func watchMemory(t testing.TB, pid int) (most func() (whole, own float64)) {
-	t.Helper()
-	idle, _ := residentOf(t, pid)
-	var whole, own float64
-	stop, stopped := make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(stopped)
-		for {
-			w, o := residentOf(t, pid)
-			whole, own = max(whole, w-idle), max(own, o)
-			select {
-			case <-stop:
-				return
-			case <-time.After(20 * time.Millisecond):
-			}
-		}
-	}()
-	return func() (float64, float64) {
-		close(stop)
-		<-stopped
-		return whole, own
-	}
-}
-
-// residentOf is how many megabytes of a process are in memory, and how many of those are no file's
-// (proc_pid_statm(5)).
-func residentOf(t testing.TB, pid int) (whole, own float64) {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
-	if err != nil {
-		t.Error(err)
-		return 0, 0
-	}
-	var size, resident, shared float64
-	if _, err := fmt.Sscan(string(text), &size, &resident, &shared); err != nil {
-		t.Error(err)
-	}
-	page := float64(os.Getpagesize()) / 1e6
-	return resident * page, (resident - shared) * page
-}
-
-// BenchmarkImport compares an import with COPY of the same users, and says what memory it takes: that of the node which
-// is asked, above what it took before.
-func BenchmarkImport(b *testing.B) {
-	users := migrated(b)
-	server := testpostgres.New(b)
-	database, _ := source(b, server, users)
-	for b.Loop() {
-		f := startFleet(b, shipped)
-		copied := timeOfCopy(b, database)
-		watch := watchMemory(b, f.pid(0))
-		var report importer.Report
-		f.must(&report, f.importWith(0, database)...)
-		most, own := watch()
-		b.ReportMetric(report.Seconds, "s/import")
-		b.ReportMetric(float64(report.Sum().Read)/report.Seconds, "rows/s")
-		b.ReportMetric(report.Seconds/copied, "x-COPY")
-		b.ReportMetric(most, "MB-above-idle")
-		b.ReportMetric(own, "MB-of-its-own")
-		f.stop()
-	}
-}
-
 func execute(t testing.TB, database, sql string) {
 	t.Helper()
 	conn, err := pgx.Connect(t.Context(), database)
@@ -414,29 +350,4 @@ func execute(t testing.TB, database, sql string) {
 	if _, err := conn.Exec(t.Context(), sql); err != nil {
 		t.Fatal(err)
 	}
-}
-
-// timeOfCopy is the median of three times that the database takes to give all users away.
-func timeOfCopy(t testing.TB, database string) (seconds float64) {
-	t.Helper()
-	conn, err := pgx.Connect(t.Context(), database)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = conn.Close(t.Context()) }()
-	null, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = null.Close() }()
-	var all []float64
-	for range 3 {
-		begun := time.Now()
-		if _, err := conn.PgConn().CopyTo(t.Context(), null, "COPY users TO STDOUT"); err != nil {
-			t.Fatal(err)
-		}
-		all = append(all, time.Since(begun).Seconds())
-	}
-	slices.Sort(all)
-	return all[1]
 }
