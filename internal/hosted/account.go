@@ -40,7 +40,7 @@ func (s *Site) account(ctx context.Context, q *Request, b *iam.Browser, faults [
 		Faults: faults, Person: person, Now: s.Now().Std(), Changed: pages.Change(q.Query.Get(fieldChanged)), Password: PathPassword, Profile: PathProfile, Activity: PathActivity, Data: PathData, EndBrowser: form, RemoveApp: form,
 		EndAll: pages.Form{Action: PathAccount, Hidden: []pages.Field{{Name: fieldEverywhere, Value: "1"}}},
 	}
-	if page.Unverified = user.Email != "" && !user.Verified; s.Login.Mailer.Configured() {
+	if page.Unverified = user.Email != "" && !user.Verified && !user.Fed; s.Login.Mailer.Configured() {
 		page.Verify = form
 	}
 	if !s.SignIn.OAuth.View.Settings().NoPersonalKeys {
@@ -74,8 +74,10 @@ func (s *Site) account(ctx context.Context, q *Request, b *iam.Browser, faults [
 	if page.Factors, err = s.factors(ctx, q, b, person.Email); err != nil {
 		return nil, err
 	}
-	if page.Identities, err = s.identities(ctx, b.UserID); err != nil {
-		return nil, err
+	if page.Fed, page.SitePassword = user.Fed, user.SitePassword; !user.Fed {
+		if page.Identities, err = s.identities(ctx, b.UserID); err != nil {
+			return nil, err
+		}
 	}
 	return s.show(q, new(Reply), statusOf(faults), page)
 }

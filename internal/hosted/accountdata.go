@@ -25,14 +25,14 @@ const maxEvents = 1000
 
 // Password lets somebody who is signed in choose another password. All other browsers and sessions end.
 func (s *Site) Password(ctx context.Context, q *Request, b *iam.Browser) (*Reply, error) {
-	person, err := s.person(b.UserID)
+	user, err := s.Login.Person(ctx, b.UserID.String())
 	if err != nil {
 		return nil, err
 	}
 	var faults []pages.Fault
 	if q.isPost() {
 		if faults = missing(q.Form, "current_password", "password"); faults == nil {
-			index, err := s.changePassword(ctx, q, b, person.Username)
+			index, err := s.changePassword(ctx, q, b, user.Username)
 			if err == nil {
 				return changed(pages.NewPassword, index), nil
 			}
@@ -42,7 +42,7 @@ func (s *Site) Password(ctx context.Context, q *Request, b *iam.Browser) (*Reply
 		}
 	}
 	return s.show(q, new(Reply), statusOf(faults), pages.ChangePassword{
-		Form: pages.Form{Action: PathPassword}, Username: person.Username, Rules: s.passwordRules(), Back: PathAccount, Faults: faults,
+		Form: pages.Form{Action: PathPassword}, Username: user.Username, Fed: user.Fed, Rules: s.passwordRules(), Back: PathAccount, Faults: faults,
 	})
 }
 

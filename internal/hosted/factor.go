@@ -115,7 +115,7 @@ func (s *Site) finish(ctx context.Context, q *Request, r signin.Request, there b
 	}
 	step := signin.SecondStep{
 		Code: q.Form.Get("code"), Passkey: q.Form.Get(fieldPasskey), Visit: s.cookie(q, cookieVisit), Remember: q.Form.Get(fieldRemember) != "",
-		Sent: q.codes().Kind, Name: q.Form.Get("name"),
+		Sent: q.codes().Kind, Name: q.Form.Get("name"), SetupCode: q.Form.Get(fieldSetupCode),
 	}
 	if id, err := iam.ParseID(q.Form.Get(fieldNewApp)); err == nil {
 		step.App = id

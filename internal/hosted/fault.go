@@ -1,6 +1,7 @@
 package hosted
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"time"
@@ -42,6 +43,7 @@ func faultsOf(err error, now iam.Time) []pages.Fault {
 		if errors.Is(err, login.ErrExpired) {
 			f.Code = pages.AccountExpired
 		}
+		f.Code = cmp.Or(siteFaults[iam.CauseOf(err)], f.Code)
 	case iam.PasswordExpired:
 		f.Code = pages.PasswordExpired
 	case iam.Conflict:
@@ -83,6 +85,9 @@ func fieldFaults(fields []iam.FieldError) (faults []pages.Fault) {
 			code = pages.Internal
 		}
 		name := f.Field
+		if name == fieldSetupCode { // which only the state machine can check
+			code = pages.WrongSetupCode
+		}
 		if name == "new_password" { // as the API calls it
 			name = "password"
 		}

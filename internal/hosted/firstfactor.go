@@ -11,7 +11,11 @@ import (
 
 // setUpFirst shows somebody who must have a second factor how to set one up: an authenticator app, or what they have chosen instead.
 func (s *Site) setUpFirst(ctx context.Context, q *Request, form pages.Form, name string, h *signin.Half, faults []pages.Fault) (*Reply, error) {
-	if f := q.codes(); f.Kind != 0 {
+	rules, err := s.siteRulesFor(h.User.ID)
+	if err != nil {
+		return nil, err
+	}
+	if f := q.codes(); f.Kind != 0 && !rules.needsSetupCode {
 		page, err := s.codesPage(ctx, q, form, h.User.ID, faults)
 		if err != nil {
 			return nil, err
@@ -28,17 +32,18 @@ func (s *Site) setUpFirst(ctx context.Context, q *Request, form pages.Form, name
 		return nil, err
 	}
 	page := pages.SetUpFactor{App: name, Must: true, URI: app.URI, Secret: app.Secret, QR: pages.QR(app.QR), UserAgent: q.From.UserAgent, Faults: faults}
-	if s.Settings().PasskeyDomain() != "" {
+	page.NeedsSetupCode, page.SetupCode = rules.needsSetupCode, q.Form.Get(fieldSetupCode)
+	if s.Settings().PasskeyDomain() != "" && !rules.needsSetupCode && !rules.passkeysAtCenter {
 		options, err := s.Login.Passkeys.CreationOptions(h.User, s.visit(q))
 		if err != nil {
 			return nil, err
 		}
 		page.Passkey = string(options)
 	}
-	if s.emailCodes() && h.User.Email != "" {
+	if s.emailCodes() && h.User.Email != "" && !rules.needsSetupCode {
 		page.ByEmail = addressOf(form, fieldBy, login.MethodEmail)
 	}
-	if s.smsCodes() {
+	if s.smsCodes() && !rules.needsSetupCode {
 		page.BySMS = addressOf(form, fieldBy, login.MethodSMS)
 	}
 	form.Hidden = append(form.Hidden, pages.Field{Name: fieldNewApp, Value: id.String()})

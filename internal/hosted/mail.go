@@ -62,7 +62,7 @@ func (s *Site) Reset(ctx context.Context, q *Request) (*Reply, error) {
 			}
 		}
 	}
-	return s.show(q, new(Reply), statusOf(faults), pages.Reset{Form: q.form(PathReset), Username: user.Username, Rules: s.passwordRules(), Faults: faults})
+	return s.show(q, new(Reply), statusOf(faults), pages.Reset{Form: q.form(PathReset), Username: user.Username, Fed: user.Fed, Rules: s.passwordRules(), Faults: faults})
 }
 
 // linkError says of a token that is not good that the link has expired.

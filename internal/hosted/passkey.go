@@ -51,8 +51,9 @@ func (s *Site) logInByPasskey(ctx context.Context, q *Request, r signin.Request,
 			return nil, err
 		}
 		var unknown mfa.UnknownPasskey
-		errors.As(err, &unknown)
-		q.unknown = string(unknown)
+		if rules, _ := s.siteRulesFor(iam.ID{}); rules.knowsAllPasskeys && errors.As(err, &unknown) {
+			q.unknown = string(unknown)
+		}
 		return s.askPassword(ctx, q, r, there, b, c, faults)
 	}
 	return s.signedIn(ctx, q, r, there, now, cookie)
@@ -82,6 +83,10 @@ func (s *Site) passkeys(ctx context.Context, q *Request, b *iam.Browser) (pages.
 		p.All = append(p.All, k)
 	}
 	if err != nil || p.NoDomain {
+		return p, err
+	}
+	rules, err := s.siteRulesFor(b.UserID)
+	if p.AtCenter = rules.passkeysAtCenter; err != nil || p.AtCenter {
 		return p, err
 	}
 	options, err := s.Login.PasskeyOptions(ctx, q.owner(b), s.visit(q))

@@ -26,6 +26,9 @@ func (s *Site) Problem(q *Request, status int, err error) *Reply {
 	if errors.Is(err, iam.ErrNoPublicURL) {
 		p.Reason = pages.NotSetUp
 	}
+	if reason, ofSite := siteFaults[iam.CauseOf(err)]; ofSite {
+		p.Reason, p.Code, p.Status = reason, string(iam.CauseOf(err)), http.StatusForbidden
+	}
 	switch iam.Code(p.Code) {
 	case reasonNoCookies:
 		p.Reason, p.Status = pages.NoCookies, http.StatusBadRequest

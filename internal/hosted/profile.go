@@ -19,9 +19,9 @@ func (s *Site) Profile(ctx context.Context, q *Request, b *iam.Browser) (*Reply,
 	}
 	p := pages.Profile{
 		Form: pages.Form{Action: PathProfile}, Back: PathAccount, MayChangeEmail: s.Login.Mailer.Configured(),
-		FirstName: user.FirstName, LastName: user.LastName, Phone: user.Phone, Email: user.Email,
+		FirstName: user.FirstName, LastName: user.LastName, Phone: user.Phone, Email: user.Email, Fed: user.Fed,
 	}
-	if !q.isPost() {
+	if !q.isPost() || user.Fed {
 		return s.show(q, new(Reply), statusOf(nil), p)
 	}
 	p.FirstName, p.LastName, p.Phone = q.Form.Get("first_name"), q.Form.Get("last_name"), typed.Phone(q.Form.Get("phone"))

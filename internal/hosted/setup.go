@@ -17,7 +17,7 @@ func (s *Site) Setup(ctx context.Context, q *Request) (*Reply, error) {
 		return nil, linkError(err)
 	}
 	reply := new(Reply)
-	page := pages.Setup{Form: q.form(PathSetup), Username: setup.User.Username, Invitation: setup.Invitation, Rules: s.passwordRules(), UserAgent: q.From.UserAgent}
+	page := pages.Setup{Form: q.form(PathSetup), Username: setup.User.Username, Invitation: setup.Invitation, Fed: setup.User.Fed, Rules: s.passwordRules(), UserAgent: q.From.UserAgent}
 	if q.isPost() {
 		if reply.Index, page.Faults, err = s.redeemSetup(ctx, q, setup); err != nil {
 			return nil, linkError(err)

@@ -47,7 +47,7 @@ func (s *Site) Step(ctx context.Context, q *Request) (*Reply, error) {
 		return nil, err
 	}
 	return s.show(q, new(Reply), statusOf(faults), pages.ReplacePassword{
-		Form: q.form(PathStep), App: app, Username: user.Username, Temporary: user.MustChangePassword, Rules: s.passwordRules(), Faults: faults,
+		Form: q.form(PathStep), App: app, Username: user.Username, Temporary: user.MustChangePassword, Fed: user.Fed, Rules: s.passwordRules(), Faults: faults,
 	})
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/go-webauthn/webauthn/webauthn"
 
 	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/secret"
 	"github.com/keystone-auth/keystone/internal/state"
@@ -169,6 +170,10 @@ func (p *Passkeys) creationOptions(user iam.User, bound string, selection protoc
 	domain := settings.PasskeyDomain()
 	if domain == "" {
 		return nil, errNoDomain()
+	}
+	// Before the browser is asked: the authenticator would have overwritten the center's passkey by the time that the new one is refused.
+	if err := p.State.Read(func(r *store.Reader) error { return access.MayAddPasskey(r, user) }); err != nil {
+		return nil, err
 	}
 	has, err := p.Of(user.ID)
 	if err != nil {

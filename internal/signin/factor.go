@@ -10,13 +10,14 @@ import (
 
 // SecondStep is what somebody enters after the password.
 type SecondStep struct {
-	Code     string
-	Passkey  string         // in place of the code: the AuthenticationResponseJSON
-	App      iam.ID         // the authenticator app that the code confirms, of somebody who sets up the first factor
-	Sent     iam.FactorKind // or how the code was sent that confirms codes by e-mail or SMS
-	Name     string         // or of the passkey that was made, with its RegistrationResponseJSON
-	Visit    string         // what the challenge of the passkey was bound to
-	Remember bool
+	Code      string
+	Passkey   string         // in place of the code: the AuthenticationResponseJSON
+	App       iam.ID         // the authenticator app that the code confirms, of somebody who sets up the first factor
+	Sent      iam.FactorKind // or how the code was sent that confirms codes by e-mail or SMS
+	Name      string         // or of the passkey that was made, with its RegistrationResponseJSON
+	Visit     string         // what the challenge of the passkey was bound to
+	Remember  bool
+	SetupCode string // as of login.Newcomer
 }
 
 // Half is somebody who is half signed in: the first proof was right, or they are signed in and prove a second factor now.
@@ -95,5 +96,6 @@ func (s *Service) addFirst(ctx context.Context, n login.Newcomer, step SecondSte
 	case step.Sent != 0:
 		return s.Login.AddFirstCodes(ctx, n, step.Sent, step.Code)
 	}
+	n.SetupCode = step.SetupCode
 	return s.Login.AddFirstApp(ctx, n, step.App, step.Code)
 }

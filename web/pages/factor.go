@@ -50,6 +50,9 @@ type SetUpFactor struct {
 	ByEmail, BySMS string // addresses; "" = not offered
 
 	Faults []Fault
+
+	NeedsSetupCode bool   // the form also sends setup_code, which an administrator of this site gives out
+	SetupCode      string // as it was entered
 }
 
 // QR is a QR code: a path of SVG in a square of that size.

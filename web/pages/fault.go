@@ -51,6 +51,14 @@ const (
 	Internal           Code = "internal"
 )
 
+// Reasons that only a site has.
+const (
+	Blocked         Code = "blocked"
+	FeedExpired     Code = "feed_expired"
+	ClockBehindFeed Code = "clock_behind_feed"
+	WrongSetupCode  Code = "wrong_setup_code"
+)
+
 // Reasons that concern one field.
 const (
 	Required     Code = "required"
@@ -214,7 +222,22 @@ func (t *texts) sentence(f Fault) string {
 	case BadRequest:
 		return s.BadRequest
 	}
-	return t.fieldSentence(f.Code)
+	return t.siteSentence(f.Code)
+}
+
+// siteSentence is sentence for the reasons that only a site has.
+func (t *texts) siteSentence(code Code) string {
+	switch code {
+	case Blocked:
+		return t.Site.Blocked
+	case FeedExpired:
+		return t.Site.FeedExpired
+	case ClockBehindFeed:
+		return t.Site.ClockBehind
+	case WrongSetupCode:
+		return t.Site.WrongSetupCode
+	}
+	return t.fieldSentence(code)
 }
 
 // fieldSentence is sentence for the reasons that concern one field.

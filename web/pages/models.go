@@ -128,6 +128,8 @@ type Reset struct {
 	Username string // for password managers; "" = unknown
 	Rules    PasswordRules
 	Faults   []Fault
+
+	Fed bool // the account comes from a center, so the password works only at this site
 }
 
 // VerifyEmail asks to confirm an e-mail address by a click, because mail scanners open links too.
@@ -187,6 +189,9 @@ type Account struct {
 
 	Changed Change // what the person just did; "" = nothing
 	Faults  []Fault
+
+	Fed          bool // the account comes from a center …
+	SitePassword bool // … and has a password of its own at this site
 }
 
 // Browser is one in which somebody is signed in.
@@ -216,6 +221,8 @@ type Passkeys struct {
 	UserAgent       string // of the browser, after which a new one is named
 	NoDomain        bool   // the address of this server is an IP address, for which browsers make no passkeys
 	Form            Form   // sends passkey=JSON and name, or remove-passkey=ID
+
+	AtCenter bool // this is a site, and new ones are made at its center
 }
 
 // Passkey is one that somebody has made.
@@ -269,6 +276,8 @@ type ChangePassword struct {
 	Rules    PasswordRules
 	Back     string // address of the account page
 	Faults   []Fault
+
+	Fed bool // the account comes from a center, so the password works only at this site
 }
 
 // Profile lets people change what is known about them.
@@ -279,6 +288,8 @@ type Profile struct {
 	MayChangeEmail             bool   // messages can be sent, with which a new address is confirmed
 	Back                       string // address of the account page
 	Faults                     []Fault
+
+	Fed bool // the account comes from a center, and is changed there
 }
 
 // Activity shows people what was done with their account, the latest first.

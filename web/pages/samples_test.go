@@ -75,6 +75,13 @@ var samples = []sample{
 		SetUpFactor{Form: sent, App: "Northwind Orders", Must: true, URI: "otpauth://totp/Keystone:ann?secret=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", Secret: "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", QR: QR{21, "M4 4h7v1h-7z"}, Cancel: "/account", Passkey: "{}", ByEmail: "/login/factor?by=email", BySMS: "/login/factor?by=sms"},
 		"qr secret code factor-submit factor-cancel",
 	},
+	{
+		"factor-setup-code",
+		SetUpFactor{Form: sent, Must: true, Secret: "GEZDGNBVGY3TQOJQ", QR: QR{21, "M4 4h7v1h-7z"}, NeedsSetupCode: true, Faults: []Fault{{Code: WrongSetupCode, Field: "setup_code"}}},
+		"qr code setup_code setup_code-fault factor-submit",
+	},
+	{"site-password", Reset{Form: sent, Fed: true}, "site-password reset-submit"},
+	{"site-profile", Profile{Back: "/account", FirstName: "Lena", Fed: true}, "fed profile-back"},
 	{"recovery-codes", RecoveryCodes{Codes: []string{"abcd-efgh-ijkl-mnop", "qrst-uvwx-yz23-4567"}, Next: "/account"}, "recovery-codes codes-copy codes-download factor-continue"},
 	{
 		"choose-account",

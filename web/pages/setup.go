@@ -9,6 +9,8 @@ type Setup struct {
 	Passkey    string // PublicKeyCredentialCreationOptionsJSON; "" = not offered
 	UserAgent  string // of the browser, after which a passkey is named
 	Faults     []Fault
+
+	Fed bool // the account comes from a center, so the password works only at this site
 }
 
 // ReplacePassword asks somebody who is signing in for a new password. It sends password, or Answer = Cancel.
@@ -18,6 +20,8 @@ type ReplacePassword struct {
 	Temporary     bool // else the old one has expired
 	Rules         PasswordRules
 	Faults        []Fault
+
+	Fed bool // the account comes from a center, so the password works only at this site
 }
 
 // Notice is the organization's text that somebody must accept to sign in. It sends Answer = Confirm or Cancel.

@@ -143,6 +143,10 @@ type texts struct {
 		ProviderFailed, ProviderOutsider, IdentityTaken, IdentityNeeded                                    string
 		WrongSentCode, MailboxReset, PhoneForm, PhoneCountry                                               string
 	}
+	Site struct {
+		Account, SitePassword, OnlyHere, Profile, Passkeys, SetupCode, SetupCodeHint string
+		WrongSetupCode, Blocked, FeedExpired, ClockBehind                            string
+	}
 	Holder struct {
 		PasswordOptional, PasswordNeeded string
 	}

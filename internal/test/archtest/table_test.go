@@ -231,7 +231,7 @@ var table = []rule{
 	},
 
 	{
-		name: "internal/hosted", packages: []string{"internal/typed", "internal/state", "internal/iam", "store", "fsm", "internal/login", "internal/mfa", "internal/oauth", "internal/signin", "internal/federation", "internal/saml", "internal/audit", "web", "web/pages"},
+		name: "internal/hosted", packages: []string{"internal/access", "internal/typed", "internal/state", "internal/iam", "store", "fsm", "internal/login", "internal/mfa", "internal/oauth", "internal/signin", "internal/federation", "internal/saml", "internal/audit", "web", "web/pages"},
 		why: "forms and cookies in, pages out, whatever serves HTTP",
 	},
 	{

@@ -24,15 +24,15 @@ func setUpApp(p *place, tokens api.TokenResponse) {
 	must(person.ConfirmTOTP(p.t.Context(), app.ID, api.ConfirmTOTPRequest{Code: must(totp.GenerateCode(app.Secret, time.Now()))(p.t)}))(p.t)
 }
 
-// addPasskey has a page at an origin make a passkey for somebody who is signed in.
-func addPasskey(p *place, tokens api.TokenResponse, origin string) error {
+// addPasskey has a page make a passkey for somebody who is signed in.
+func addPasskey(p *place, tokens api.TokenResponse, key *softkey.Key) error {
 	p.t.Helper()
 	person := p.node().Client().WithToken(tokens.AccessToken)
 	options, err := person.PasskeyOptions(p.t.Context())
 	if err != nil {
 		return err
 	}
-	key, r := &softkey.Key{Origin: origin, Verified: true}, api.NewPasskeyRequest{Name: "Phone"}
+	r := api.NewPasskeyRequest{Name: "Phone"}
 	if err := json.Unmarshal(must(key.Create(must(json.Marshal(options.PublicKey))(p.t)))(p.t), &r.Credential); err != nil {
 		p.t.Fatal(err)
 	}
@@ -164,9 +164,9 @@ func TestSecondFactorsAtASite(t *testing.T) {
 	f, ctx := startFleet(t, "mira", "noor", "pia"), t.Context()
 	s := f.startSite("ship7", 1)
 	atCenter := must(f.signIn("mira"))(t)
-	refused(t, addPasskey(f.place, atCenter, "https://ship7.auth.example.com"), "passkey")
-	refused(t, addPasskey(s, must(s.signIn("mira"))(t), "https://ship7.auth.example.com"), "at the center")
-	if err := addPasskey(f.place, atCenter, "https://www.auth.example.com"); err != nil {
+	refused(t, addPasskey(f.place, atCenter, &softkey.Key{Origin: "https://ship7.auth.example.com"}), "passkey")
+	refused(t, addPasskey(s, must(s.signIn("mira"))(t), &softkey.Key{Origin: "https://ship7.auth.example.com"}), "at the center")
+	if err := addPasskey(f.place, atCenter, &softkey.Key{Origin: "https://www.auth.example.com"}); err != nil {
 		t.Fatal(err)
 	}
 	weak := must(s.signIn("noor"))(t)
