@@ -110,19 +110,28 @@ func cutLine(text []byte) (line, rest []byte, _ plainness) {
 	return nil, nil, notPlain
 }
 
-// Printable counts the bytes from the blank to the tilde with which text begins. It takes eight at a time, because a token has hundreds.
+// Printable counts the bytes from the blank to the tilde with which text begins. It takes many at a time, because a token has hundreds.
 func Printable(text []byte) (n int) {
-	const each = 0x0101010101010101
-	for ; n+8 <= len(text); n += 8 {
-		// A byte below the blank gets its high bit by the subtraction, and DEL by the addition.
-		if w := binary.LittleEndian.Uint64(text[n:]); (w|(w-' '*each)|(w+each))&(0x80*each) != 0 {
+	for ; n+32 <= len(text); n += 32 {
+		if b := (*[32]byte)(text[n:]); unprintable(b[:8])|unprintable(b[8:16])|unprintable(b[16:24])|unprintable(b[24:]) != 0 {
 			break
 		}
+	}
+	for n+8 <= len(text) && unprintable(text[n:]) == 0 {
+		n += 8
 	}
 	for n < len(text) && text[n] >= ' ' && text[n] <= '~' {
 		n++
 	}
 	return n
+}
+
+// unprintable is not zero if one of the first eight bytes is not printable.
+func unprintable(text []byte) uint64 {
+	const each = 0x0101010101010101
+	w := binary.LittleEndian.Uint64(text)
+	// A byte below the blank gets its high bit by the subtraction, and DEL by the addition.
+	return (w | (w - ' '*each) | (w + each)) & (0x80 * each)
 }
 
 func (h *plainHead) readTarget(line []byte, routes []shortRoute) bool {

@@ -66,9 +66,9 @@ func FuzzPlainHead(f *testing.F) {
 }
 
 func TestPrintable(t *testing.T) {
-	for at := range 20 {
+	for at := range 84 {
 		for c := range 256 {
-			text, want := bytes.Repeat([]byte(" ~"), 10), 20
+			text, want := bytes.Repeat([]byte(" ~"), 42), 84
 			if text[at] = byte(c); c < ' ' || c > '~' {
 				want = at
 			}

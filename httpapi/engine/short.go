@@ -136,11 +136,11 @@ func (c *shortConn) decide(head *plainHead, p *Plain) (answered bool) {
 	}()
 	authorization := head.values[fieldAuthorization]
 	if token, ok := bytes.CutPrefix(authorization, []byte("Bearer ")); ok {
-		claims := s.View.VerifyKnown(token, p.Now)
+		claims, foreign := s.View.VerifyKnown(token, p.Now)
 		if claims == nil || claims.Binding != (iam.Binding{}) || claims.APIKey && rt.Path != VerifyPath {
 			return false
 		}
-		p.Caller = oauth.Caller{Claims: claims, Foreign: s.isForeign(claims.Audience)}
+		p.Caller = oauth.Caller{Claims: claims, Foreign: foreign}
 	} else if basic, ok := bytes.CutPrefix(authorization, []byte("Basic ")); ok && rt.Auth == ClientOrBearer {
 		if p.Caller.Client = c.recognize(basic, p.Now); p.Caller.Client == nil {
 			return false

@@ -52,17 +52,19 @@ func (v *View) IntrospectKnown(reader *iam.Client, dst, raw []byte, now iam.Time
 }
 
 // VerifyKnown is Verify for a caller that must not wait. It returns nil unless the node knows the token and it is alive. The claims may be
-// those of another token of the same kind: what is in a token.Serial must not be read from them.
-func (v *View) VerifyKnown(raw []byte, now iam.Time) *token.Claims {
+// those of another token of the same kind: what is in a token.Serial must not be read from them. A foreign token names audiences, and
+// Keystone is none of them.
+func (v *View) VerifyKnown(raw []byte, now iam.Time) (_ *token.Claims, foreign bool) {
 	if secret.LooksLikeAPIKey(raw) {
-		return v.recallKey(raw, now).claims()
+		k := v.recallKey(raw, now)
+		return k.claims(), k != nil && !k.about.common
 	}
 	var s sighting
 	m := v.memory.Load()
 	if _, found := m.recall(&s, raw, now); !found || s.isOver(m, now) {
-		return nil
+		return nil, false
 	}
-	return &s.details.claims
+	return &s.details.claims, !s.common
 }
 
 // concerns tells whether a client may know what a token says (RFC 7662 §2.2): it is trusted, or the token was
@@ -115,7 +117,14 @@ func (v *View) Seen(jti string) bool { return v.memory.Load().seen.Has(keyOf(jti
 func (v *View) alive(s *sighting, raw []byte, now iam.Time) bool {
 	m := v.memory.Load()
 	if outdated, found := m.recall(s, raw, now); !found {
-		s.remembered = v.learn(m, outdated, raw, now)
+		t := m.genuine(outdated, raw, now)
+		if t == nil {
+			return false
+		}
+		// Its signature is known by now, which may be all that was missing.
+		if outdated != nil || !m.recallKind(s, raw, now) {
+			s.remembered = v.learn(m, t, raw, now)
+		}
 	}
 	return s.remembered != nil && !s.isOver(m, now)
 }
@@ -150,13 +159,9 @@ func (v *View) refusal() error {
 	return iam.Errorf(iam.InvalidToken, "The access token is not valid: it is malformed, expired or revoked.")
 }
 
-// learn verifies the signature once, and finds out what the token is worth once and whenever that may have
-// changed. It remembers genuine tokens only: garbage must not push them out.
-func (v *View) learn(m *memory, known *remembered, raw []byte, now iam.Time) *remembered {
-	t := m.genuine(known, raw, now)
-	if t == nil {
-		return nil
-	}
+// learn finds out what a token is worth, once and whenever that may have changed. It takes genuine tokens only: garbage must not push
+// them out.
+func (v *View) learn(m *memory, t *remembered, raw []byte, now iam.Time) *remembered {
 	if t.settle(m); !t.service {
 		m.seen.Add(t.key)
 	}

@@ -118,8 +118,35 @@ func TestNewTokenOfAKnownKind(t *testing.T) {
 	kind, _, _ := token.Cut(nil, raw)
 	forged := append([]byte(nil), raw...)
 	forged[len(forged)-10] ^= 1
-	if f.active(string(kind)) || f.active(string(forged)) || f.view.VerifyKnown(forged, now) != nil {
+	if claims, _ := f.view.VerifyKnown(forged, now); claims != nil || f.active(string(kind)) || f.active(string(forged)) {
 		t.Error("a text without a good signature passes for a token of its kind")
+	}
+}
+
+// TestUnannouncedTokenOfAKnownKind: once its signature is verified, its kind answers for it, with its own ids and times.
+func TestUnannouncedTokenOfAKnownKind(t *testing.T) {
+	f := build(t)
+	var revoked string
+	tokens := []string{
+		f.issue(t, func(*token.Claims) {}),
+		f.issue(t, func(c *token.Claims) { c.ExpiresAt-- }),
+		f.issue(t, func(c *token.Claims) { revoked = c.ID }),
+		f.issue(t, func(c *token.Claims) { c.IssuedAt, c.ExpiresAt = c.IssuedAt-10, c.IssuedAt }),
+	}
+	f.Must(t, &fsm.RevokeToken{Jti: revoked})
+	var want []string
+	for _, raw := range tokens {
+		f.view.Reload(f.Store) // forgets signatures and kinds
+		want = append(want, string(f.view.Introspect(nil, []byte(raw), f.Now())))
+	}
+	f.view.Reload(f.Store)
+	for i, raw := range tokens {
+		if got := f.view.Introspect(nil, []byte(raw), f.Now()); string(got) != want[i] || view.IsInactive(got) != (i >= 2) {
+			t.Errorf("token %d:\ngot  %s\nwant %s", i, got, want[i])
+		}
+	}
+	if n := f.view.Stats().Remembered; n != 1 {
+		t.Errorf("%d tokens were assessed one by one, want only the first", n)
 	}
 }
 
