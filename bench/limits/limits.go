@@ -49,7 +49,12 @@ const (
 	Met    = "met"
 	Nearly = "missed within the spread" // by the median, and met by a round
 	Missed = "MISSED"                   // by every round
+
+	tooShort = "too short to judge"
 )
+
+// errTooShort comes with figures that are neither good nor bad.
+var errTooShort = errors.New(tooShort)
 
 func (r *Row) judge() string {
 	reaches := func(figure float64) bool { return figure == r.Target || figure > r.Target == r.AtLeast }
@@ -164,12 +169,14 @@ func Run(ctx context.Context, o Options) (rows []Row, err error) {
 		if errors.Is(err, errNoWrk) && len(o.Only) == 0 {
 			continue
 		}
-		if err != nil {
+		if err != nil && !errors.Is(err, errTooShort) {
 			return rows, fmt.Errorf("%s: %w", m.row.What, err)
 		}
 		row := m.row
 		row.Figure, row.Detail = bench.SpreadOf(figures), detail
-		row.Verdict = row.judge()
+		if row.Verdict = row.judge(); err != nil {
+			row.Verdict = tooShort
+		}
 		rows = append(rows, row)
 	}
 	if slices.ContainsFunc(rows, func(r Row) bool { return r.Verdict == Missed }) {

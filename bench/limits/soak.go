@@ -10,44 +10,65 @@ import (
 	"slices"
 	"time"
 
+	bolt "go.etcd.io/bbolt"
+
 	"github.com/keystone-auth/keystone/bench"
+	"github.com/keystone-auth/keystone/fsm"
 )
 
-// A soak has to reach the limits of what is kept on purpose in its first half: the log keeps 100,000 entries, outcomes are kept for ten
-// minutes, and the audit log gets a short limit. Only revocations go on, since they are kept for a day.
+// Under a steady load, all that a node keeps must level off, except revocations: they are kept for fsm.RevocationLifetime, whatever the
+// lifetime of the token, which is longer than a soak. So their size is judged, and the growth of all the rest.
 const (
 	usualSoak     = 20 * time.Minute
 	usualSoakRate = 6000
 	soakSamples   = 40
+	// logEntries is how many entries the log keeps, of which a soak makes one in soakRequestsPerEntry requests.
+	logEntries           = 100_000
+	soakRequestsPerEntry = 33
 )
 
-// soakSettings also make passwords cheap, or their hashes would be all of the load.
-var soakSettings = []string{"KEYSTONE_AUDIT_KEEP_COUNT=2000", "KEYSTONE_ARGON2_MEMORY_KIB=64", "KEYSTONE_ARGON2_PASSES=1"}
+// soakSettings make the limits that settings decide so low that the first half reaches them: those of the audit log, and of what a node
+// remembers of tokens. They also make passwords cheap, or their hashes would be all of the load.
+var soakSettings = []string{
+	"KEYSTONE_AUDIT_KEEP_COUNT=2000", "KEYSTONE_MEMORY_MIB=512", "KEYSTONE_ARGON2_MEMORY_KIB=64", "KEYSTONE_ARGON2_PASSES=1",
+}
 
-// soakSample is the largest of each figure among the nodes, at one moment.
+// soakSample is the largest of each figure among the nodes at one moment, and the state of the first node. Sizes are in MB.
 type soakSample struct{ memory, log, state, revocations float64 }
 
 // soak is run once for all of its rows.
-type soak struct{ samples []soakSample }
+type soak struct {
+	samples       []soakSample
+	perRevocation float64 // bytes of the state file, by the pages of their table and its index at the end
+	tooShort      bool    // what is kept on purpose has not reached its limits in the first half
+}
 
 func soakRows() []measurement {
 	s := new(soak)
-	row := func(name, what, against, unit string, target float64, figure func() (float64, string)) measurement {
-		return measurement{Row{Name: name, What: what, Against: against, Unit: unit, Target: target}, func(ctx context.Context, l *testbed) ([]float64, string, error) {
-			if s.samples == nil {
-				if err := s.run(ctx, l.options); err != nil {
-					return nil, "", err
-				}
-			}
-			value, detail := figure()
-			return []float64{value}, detail, nil
-		}}
+	level := func(name, what string, target float64, of func(soakSample) float64) measurement {
+		return s.row(Row{Name: name, What: what, Against: "the quarter before", Unit: "×", Target: target}, s.growth(of))
 	}
 	return []measurement{
-		row("soak-memory", "memory in the last quarter of a mixed soak", "the quarter before", "×", 1.1, s.growth(func(s soakSample) float64 { return s.memory })),
-		row("soak-log", "the log file in that quarter", "the quarter before", "×", 1.1, s.growth(func(s soakSample) float64 { return s.log })),
-		row("soak-state", "growth of the state in the second half, for each new revocation", "", "bytes", 500, s.bytesPerRevocation),
+		level("soak-memory", "memory in the last quarter of a mixed soak", 1.1, func(at soakSample) float64 { return at.memory }),
+		level("soak-log", "the log file in that quarter", 1.1, func(at soakSample) float64 { return at.log }),
+		level("soak-rest", "the state without revocations in that quarter", 1.05, s.withoutRevocations),
+		s.row(Row{Name: "soak-state", What: "growth of the whole state in the last 40 %, for each new revocation", Unit: "bytes", Target: 500}, s.bytesPerRevocation),
 	}
+}
+
+func (s *soak) row(r Row, figure func() (float64, string)) measurement {
+	return measurement{r, func(ctx context.Context, l *testbed) (_ []float64, _ string, err error) {
+		if s.samples == nil {
+			if err := s.run(ctx, l.options); err != nil {
+				return nil, "", err
+			}
+		}
+		if s.tooShort {
+			err = errTooShort
+		}
+		value, detail := figure()
+		return []float64{value}, detail, err
+	}}
 }
 
 // quarters are the medians of a figure.
@@ -69,10 +90,22 @@ func (s *soak) growth(of func(soakSample) float64) func() (float64, string) {
 	}
 }
 
+func (s *soak) withoutRevocations(at soakSample) float64 {
+	return at.state - at.revocations*s.perRevocation/1e6
+}
+
+// bytesPerRevocation begins a while after the middle, because the first outcomes expire only then.
 func (s *soak) bytesPerRevocation() (float64, string) {
-	_, detail := s.quarters(func(s soakSample) float64 { return s.state })
-	middle, last := s.samples[soakSamples/2], s.samples[soakSamples-1]
-	return 1e6 * (last.state - middle.state) / max(1, last.revocations-middle.revocations), fmt.Sprintf("%s, %.0f revocations", detail, last.revocations)
+	_, detail := s.quarters(func(at soakSample) float64 { return at.state })
+	first, last := s.samples[soakSamples*6/10], s.samples[soakSamples-1]
+	return 1e6 * (last.state - first.state) / max(1, last.revocations-first.revocations),
+		fmt.Sprintf("%s, %.0f revocations, whose own pages take %.0f bytes each", detail, last.revocations, s.perRevocation)
+}
+
+// soakFills tells whether the outcomes and the log reach their limits in the first half of a soak.
+func soakFills(duration time.Duration, rate float64) bool {
+	half := duration / 2
+	return half >= fsm.OutcomeLifetime && half.Seconds()*rate/soakRequestsPerEntry >= logEntries
 }
 
 func (s *soak) run(ctx context.Context, o Options) (err error) {
@@ -85,19 +118,30 @@ func (s *soak) run(ctx context.Context, o Options) (err error) {
 	if err := own.startCluster(ctx, "--no-demo"); err != nil {
 		return err
 	}
-	plan := own.plan()
+	if err := s.load(ctx, own); err != nil {
+		return err
+	}
+	own.stop()
+	s.perRevocation, err = revocationBytes(filepath.Join(own.folder, "cluster", own.nodes[0].Name, "state.db"))
+	return err
+}
+
+// load runs the mix and takes the samples.
+func (s *soak) load(ctx context.Context, l *testbed) error {
+	o, plan := l.options, l.plan()
 	plan.Warmup, plan.Duration, plan.Rate, plan.Users = 0, cmp.Or(o.Soak, usualSoak), float64(cmp.Or(o.SoakRate, usualSoakRate)), 2
 	plan.Mix = bench.Mix{bench.MixValid: 90, bench.MixRevoked: 5, bench.MixGarbage: 5}
+	s.tooShort = !soakFills(plan.Duration, plan.Rate)
 	o.Say(fmt.Sprintf("a soak of %v at %.0f requests a second", plan.Duration, plan.Rate))
 	var began time.Time
 	var failure error
-	report, err := bench.Run(ctx, own.cluster(len(own.nodes)), "mixed", plan, bench.Options{Progress: func(bench.Moment) {
+	report, err := bench.Run(ctx, l.cluster(len(l.nodes)), "mixed", plan, bench.Options{Progress: func(bench.Moment) {
 		if began.IsZero() {
 			began = time.Now().Add(-time.Second)
 		}
 		for failure == nil && len(s.samples) < soakSamples && time.Since(began) >= plan.Duration*time.Duration(len(s.samples))/soakSamples {
 			var sample soakSample
-			sample, failure = own.soakSample(ctx)
+			sample, failure = l.soakSample(ctx)
 			s.samples = append(s.samples, sample)
 		}
 	}})
@@ -130,4 +174,24 @@ func (l *testbed) soakSample(ctx context.Context) (s soakSample, err error) {
 	stats, err := l.admin.Stats(ctx)
 	s.state, s.revocations = float64(stats.StoreBytes)/1e6, float64(stats.Revocations)
 	return s, err
+}
+
+// revocationBytes is how much of the state file of a stopped node a revocation takes, with its share of the unused room in its pages.
+func revocationBytes(path string) (each float64, err error) {
+	db, err := bolt.Open(path, 0, &bolt.Options{ReadOnly: true, Timeout: endTimeout})
+	if err != nil {
+		return 0, err
+	}
+	err = db.View(func(tx *bolt.Tx) error {
+		table, index := tx.Bucket([]byte("revocations")), tx.Bucket([]byte("revocations_by_expiry"))
+		if table == nil || index == nil {
+			return errors.New("the state has no table of revocations")
+		}
+		all := table.Stats()
+		rows := all.KeyN
+		all.Add(index.Stats())
+		each = float64(all.LeafAlloc+all.BranchAlloc) / float64(max(1, rows))
+		return nil
+	})
+	return each, errors.Join(err, db.Close())
 }

@@ -152,6 +152,12 @@ func (l *testbed) start(ctx context.Context, args ...string) (string, error) {
 
 // close ends everything and removes the data.
 func (l *testbed) close() error {
+	l.stop()
+	return os.RemoveAll(l.folder)
+}
+
+// stop ends everything and leaves the data.
+func (l *testbed) stop() {
 	if l.lone != nil {
 		_ = l.lone.stop() // its data goes with the folder
 	}
@@ -164,7 +170,7 @@ func (l *testbed) close() error {
 		_ = cmd.Wait() // a child that is ended by a signal is no news
 		killer.Stop()
 	}
-	return os.RemoveAll(l.folder)
+	l.lone, l.admin, l.running = nil, nil, nil
 }
 
 // urls are those of the first so many nodes.
