@@ -32,8 +32,8 @@ type memory struct {
 	apiKeys  *knownKeys
 	rights   *rights
 
-	tokens    *xsync.Map[tokenKey, struct{}]
-	sessions  *xsync.Map[iam.ID, struct{}]
+	tokens    *revokedIDs
+	sessions  *revokedIDs
 	users     *xsync.Map[string, int64] // subject → Unix second up to which its tokens are dead that name no session …
 	ended     *xsync.Map[string, int64] // … and those that do, where its sessions were too many to be ended one by one
 	byClients *xsync.Map[string, cut]   // client_id → which of its tokens are dead
@@ -71,7 +71,7 @@ func newMemory(s *store.Store) *memory {
 		rights: newRights(s),
 		rows:   map[string]iam.Key{}, keys: new(token.KeySet),
 		clients: xsync.NewMap[string, *iam.Client](), registered: new(atomic.Int64),
-		tokens: xsync.NewMap[tokenKey, struct{}](), sessions: xsync.NewMap[iam.ID, struct{}](),
+		tokens: new(revokedIDs), sessions: new(revokedIDs),
 		users: xsync.NewMap[string, int64](), ended: xsync.NewMap[string, int64](), anyEnded: new(atomic.Bool), byClients: xsync.NewMap[string, cut](),
 	}
 }
@@ -128,10 +128,10 @@ func (m *memory) take(row any, deleted bool) (rebuild bool) {
 func (m *memory) revoke(r iam.Revocation, deleted bool) {
 	switch r.Kind {
 	case iam.RevokedToken:
-		put(m.tokens, keyOf(r.Subject), struct{}{}, deleted)
+		m.tokens.put(keyOf(r.Subject), deleted)
 	case iam.RevokedSession:
 		if id, err := iam.ParseID(r.Subject); err == nil {
-			put(m.sessions, id, struct{}{}, deleted)
+			m.sessions.put(id, deleted)
 		}
 	case iam.RevokedUser:
 		put(m.users, r.Subject, r.Before.Unix(), deleted)
@@ -158,7 +158,7 @@ func (m *memory) dead(t *remembered) bool {
 	if t.revoked {
 		return true
 	}
-	if _, revoked := m.tokens.Load(t.key); revoked {
+	if m.tokens.has(t.key) {
 		return true
 	}
 	if t.derived && m.deadSource(t) {
@@ -170,7 +170,7 @@ func (m *memory) dead(t *remembered) bool {
 	if !t.session.IsZero() {
 		// Whoever takes everything from a user ends the sessions one by one: nothing but the
 		// session counts, or the first login after that would be dead within its second.
-		if _, revoked := m.sessions.Load(t.session); revoked {
+		if m.sessions.has(t.session) {
 			return true
 		}
 		if !m.anyEnded.Load() {
@@ -186,8 +186,7 @@ func (m *memory) dead(t *remembered) bool {
 // deadSource tells whether a token was taken back for which this one was issued.
 func (m *memory) deadSource(t *remembered) bool {
 	return slices.ContainsFunc(t.details.claims.Sources, func(s token.Source) bool {
-		_, revoked := m.tokens.Load(keyOf(s.ID))
-		return revoked
+		return m.tokens.has(keyOf(s.ID))
 	})
 }
 

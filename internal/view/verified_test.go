@@ -8,8 +8,10 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/token"
 	"github.com/keystone-auth/keystone/internal/view"
+	"github.com/keystone-auth/keystone/store"
 )
 
 // TestMoreTokensThanRoom asks about more tokens than a view remembers: each is answered all the same.
@@ -133,4 +135,30 @@ func TestTokenBytesCoverTheHeap(t *testing.T) {
 	if used > counted {
 		t.Error("the cache takes more than it counts")
 	}
+}
+
+// TestRevocationsComeAndGo: among many, each is kept for as long as its row is, and no longer.
+func TestRevocationsComeAndGo(t *testing.T) {
+	f := build(t)
+	var rows []iam.Revocation
+	byID := f.issue(t, func(c *token.Claims) { rows = append(rows, iam.Revocation{Kind: iam.RevokedToken, Subject: c.ID}) })
+	bySession := f.issue(t, func(c *token.Claims) {
+		rows = append(rows, iam.Revocation{Kind: iam.RevokedSession, Subject: c.SessionID.String()})
+	})
+	for i := range 2000 {
+		rows = append(rows, iam.Revocation{Kind: rows[i%2].Kind, Subject: iam.NewID().String()})
+	}
+	commit := func(rows []iam.Revocation, deleted bool, left int) {
+		t.Helper()
+		for _, row := range rows {
+			f.view.Commit([]store.Change{{Row: row, Deleted: deleted}})
+		}
+		if n := f.view.Stats().Revocations; n != left || f.active(byID) != (left == 0) || f.active(bySession) != (left == 0) {
+			t.Errorf("%d revocations, want %d; active: %v and %v", n, left, f.active(byID), f.active(bySession))
+		}
+	}
+	commit(rows, false, len(rows))
+	commit(rows[2:], true, 2)
+	commit(rows, true, 0)
+	commit(rows[:2], false, 2)
 }

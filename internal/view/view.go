@@ -145,7 +145,7 @@ func (v *View) Stats() Stats {
 	return Stats{
 		Remembered:  int(m.verified.count.Load() + m.recent.count.Load()),
 		Bytes:       m.verified.bytes.Load() + m.recent.bytes.Load(),
-		Revocations: m.tokens.Size() + m.sessions.Size() + m.users.Size() + m.ended.Size() + m.byClients.Size(),
+		Revocations: m.tokens.size() + m.sessions.size() + m.users.Size() + m.ended.Size() + m.byClients.Size(),
 		Clients:     m.clients.Size(),
 		Registered:  int(m.registered.Load()),
 	}
