@@ -102,8 +102,8 @@ func (s *Service) recordKeyUses(ctx context.Context) error {
 		if cmd.Uses == nil {
 			return nil
 		}
-		if _, err := s.State.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, cmd); err != nil {
-			return err
+		if _, err := s.State.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, cmd); err != nil || len(cmd.Uses) < fsm.MaxUses {
+			return err // what was used meanwhile waits for the next time
 		}
 	}
 }

@@ -24,8 +24,8 @@ type uses struct {
 	grow   sync.Mutex // held by whoever replaces a map
 
 	record  sync.Mutex // held by whoever records
-	pending *fsm.RecordUse
-	request iam.ID // of pending
+	pending []fsm.Use  // collected, and not known to be recorded
+	request iam.ID     // of the command with the first of them; zero: none was sent
 }
 
 // use is the counter of one client.
@@ -70,27 +70,24 @@ func (u *uses) counter(client iam.ID) *use {
 	return grown[client]
 }
 
-// collect takes up to most counts out.
-func (u *uses) collect(most int) (counts []fsm.Use) {
+// collect takes the counts out.
+func (u *uses) collect() (counts []fsm.Use) {
 	u.grow.Lock()
 	defer u.grow.Unlock()
 	for i := range u.shards {
 		if counters := u.shards[i].Load(); counters != nil {
 			left := maps.Clone(*counters)
-			counts = drain(counts, left, most)
+			counts = drain(counts, left)
 			u.shards[i].Store(&left)
 		}
 	}
 	return counts
 }
 
-// drain appends the counts of these counters, up to most in all. Those that counted nothing since the last
+// drain appends the counts of these counters. Those that counted nothing since the last
 // time are given up, or they would outlive their clients.
-func drain(counts []fsm.Use, counters map[iam.ID]*use, most int) []fsm.Use {
+func drain(counts []fsm.Use, counters map[iam.ID]*use) []fsm.Use {
 	for client, counter := range counters {
-		if len(counts) == most {
-			break
-		}
 		if n := counter.requests.Swap(0); n > 0 {
 			counts = append(counts, fsm.Use{ID: client, Requests: n, Last: iam.Time(counter.last.Load())})
 		} else if counter.requests.CompareAndSwap(0, retired) {
@@ -121,19 +118,28 @@ func (s *Service) RecordUses(ctx context.Context) error {
 	u := &s.uses
 	u.record.Lock()
 	defer u.record.Unlock()
-	for {
-		if u.pending == nil {
-			counts := u.collect(fsm.MaxUses)
-			if counts == nil {
-				return s.recordKeyUses(ctx)
-			}
-			u.pending, u.request = &fsm.RecordUse{Uses: counts}, iam.NewID()
+	if err := s.proposePendingUses(ctx); err != nil {
+		return err
+	}
+	u.pending = u.collect() // only once: a busy node has counted more by the time that these are recorded
+	if err := s.proposePendingUses(ctx); err != nil {
+		return err
+	}
+	return s.recordKeyUses(ctx)
+}
+
+func (s *Service) proposePendingUses(ctx context.Context) error {
+	for u := &s.uses; len(u.pending) > 0; {
+		if u.request.IsZero() {
+			u.request = iam.NewID()
 		}
-		if _, err := s.State.Propose(ctx, fsm.Origin{RequestID: u.request, Actor: iam.ActorSystem}, u.pending); err != nil {
+		n := min(len(u.pending), fsm.MaxUses)
+		if _, err := s.State.Propose(ctx, fsm.Origin{RequestID: u.request, Actor: iam.ActorSystem}, &fsm.RecordUse{Uses: u.pending[:n]}); err != nil {
 			return err
 		}
-		u.pending = nil
+		u.pending, u.request = u.pending[n:], iam.ID{}
 	}
+	return nil
 }
 
 // UsedSecret counts a request that came with the credentials of a client.

@@ -20,10 +20,14 @@ type flaky struct {
 	fsm.Proposer
 	before, after error
 	proposals     int
+	meanwhile     func() // nil: nothing happens while a command is on its way
 }
 
 func (f *flaky) Propose(ctx context.Context, o fsm.Origin, cmd fsm.Command) (fsm.Result, error) {
 	f.proposals++
+	if f.meanwhile != nil {
+		f.meanwhile()
+	}
 	if f.before != nil {
 		return fsm.Result{}, f.before
 	}
@@ -98,6 +102,25 @@ func TestUsesAreCountedOnce(t *testing.T) {
 	record(7, false) // the token request, and that with the token
 	if h.view.Stats().Remembered == 0 {
 		t.Error("recording made the node forget which tokens it has verified")
+	}
+}
+
+// TestRecordingUsesEndsUnderLoad: requests that come meanwhile wait for the next time, or a busy node would write without a pause.
+func TestRecordingUsesEndsUnderLoad(t *testing.T) {
+	h := build(t)
+	shop, log := h.total(t), &flaky{Proposer: h}
+	h.oauth.State.Proposer = log
+	log.meanwhile = func() {
+		if log.proposals < 100 {
+			h.oauth.UsedSecret(&shop, h.Now())
+		}
+	}
+	log.meanwhile()
+	for round := 1; round <= 2; round++ {
+		err := h.oauth.RecordUses(t.Context())
+		if counted := h.total(t).TotalRequests; err != nil || log.proposals != round || counted != int64(round) {
+			t.Fatalf("after round %d, %d commands have counted %d requests: %v", round, log.proposals, counted, err)
+		}
 	}
 }
 
