@@ -150,6 +150,26 @@ func TestUnannouncedTokenOfAKnownKind(t *testing.T) {
 	}
 }
 
+// TestBusyTokenStaysWhole: tokens that are asked about once do not push it out. Only a whole token has claims that all callers share.
+func TestBusyTokenStaysWhole(t *testing.T) {
+	f := build(t).cramped(t)
+	verify := func(raw string) *token.Claims {
+		claims, err := f.view.Verify([]byte(raw), f.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return claims
+	}
+	busy := f.issue(t, func(*token.Claims) {})
+	whole := verify(busy)
+	for i := range 2000 {
+		if verify(busy) != whole {
+			t.Fatalf("it was pushed out after %d others", i)
+		}
+		verify(f.issue(t, func(*token.Claims) {}))
+	}
+}
+
 // TestKindEndsWithItsKey: a key that has stopped verifying takes no new token, though the kind is known.
 func TestKindEndsWithItsKey(t *testing.T) {
 	f := build(t)

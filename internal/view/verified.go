@@ -99,8 +99,8 @@ func listsSize(issued, now []string) int {
 	return listSize(issued) + listSize(now)
 }
 
-// verified is a cache of tokens in sets, as processors cache memory: a token's hash says in which set it may
-// be, and a new one takes the place of one that is spent, or else of any. A look-up waits for memory
+// verified is a cache of tokens in sets, as processors cache memory: a token's hash says in which set it may be, and a new one
+// takes the place of one that is spent, or else of one that nobody has asked about lately. A look-up waits for memory
 // twice, for the set and for the token. A general cache with a queue of what was used last waited five times, which
 // was a tenth of an introspection.
 type verified struct {
@@ -121,7 +121,13 @@ type set struct {
 	tokens [ways]atomic.Pointer[remembered]
 }
 
-func tagOf(hash uint64) uint32 { return uint32(hash >> 32) }
+// asked is the bit of a tag that a look-up sets, and that the search for a place clears (the CLOCK algorithm).
+const asked = 1
+
+func tagOf(hash uint64) uint32 { return uint32(hash>>32) &^ asked }
+
+// spare tells whether the token in a place was asked about since the last call.
+func (s *set) spare(place int) bool { return s.tags[place].And(^uint32(asked))&asked != 0 }
 
 // hashed returns the part of a token that is hashed: the end of the signature, which is different in every genuine
 // token.
@@ -139,10 +145,14 @@ func (v *verified) set(hash uint64) *set { return &v.sets[hash&uint64(len(v.sets
 func (v *verified) get(hash uint64, text []byte, shared bool) *remembered {
 	s := v.set(hash)
 	for i := range s.tags {
-		if s.tags[i].Load() != tagOf(hash) {
+		tag := s.tags[i].Load()
+		if tag&^asked != tagOf(hash) {
 			continue
 		}
 		if t := s.tokens[i].Load(); t != nil && t.shared == shared && t.text[:t.raw] == string(text) {
+			if tag&asked == 0 { // mostly it is set, and processors can share the tags
+				s.tags[i].Or(asked)
+			}
 			return t
 		}
 	}
@@ -162,7 +172,7 @@ func (v *verified) add(t *remembered, m *memory, now iam.Time) {
 	place := -1
 	for i := range s.tokens {
 		old := s.tokens[i].Load()
-		if old != nil && s.tags[i].Load() == tagOf(hash) && old.text[:old.raw] == text {
+		if old != nil && s.tags[i].Load()&^asked == tagOf(hash) && old.text[:old.raw] == text {
 			place = i // what was known of the same token
 			break
 		}
@@ -172,6 +182,9 @@ func (v *verified) add(t *remembered, m *memory, now iam.Time) {
 	}
 	if place < 0 {
 		place = int(v.turn.Add(1) % ways)
+		for tried := 0; tried < ways && s.spare(place); tried++ {
+			place = (place + 1) % ways
+		}
 	}
 	s.tags[place].Store(tagOf(hash))
 	v.replace(&s.tokens[place], t)
@@ -196,15 +209,17 @@ func (v *verified) tally(t *remembered, sign int64) {
 }
 
 // shrink forgets tokens, one set after another, until the rest takes no more memory than it may. At most it goes round
-// once.
+// twice, and spares none the second time.
 func (v *verified) shrink() {
-	for range v.sets {
+	for step := range 2 * len(v.sets) {
 		if v.bytes.Load() <= v.most {
 			return
 		}
 		s := &v.sets[v.hand.Add(1)&uint32(len(v.sets)-1)]
 		for i := range s.tokens {
-			v.replace(&s.tokens[i], nil)
+			if step >= len(v.sets) || !s.spare(i) {
+				v.replace(&s.tokens[i], nil)
+			}
 		}
 	}
 }

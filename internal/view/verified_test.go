@@ -157,6 +157,7 @@ func TestRevocationsComeAndGo(t *testing.T) {
 			t.Errorf("%d revocations, want %d; active: %v and %v", n, left, f.active(byID), f.active(bySession))
 		}
 	}
+	commit(nil, false, 0) // a token that is dead at first sight stays so
 	commit(rows, false, len(rows))
 	commit(rows[2:], true, 2)
 	commit(rows, true, 0)
