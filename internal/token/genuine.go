@@ -6,6 +6,8 @@ import (
 	"crypto/sha256"
 	"hash"
 	"sync"
+
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // Digest is the SHA-256 of a whole token. It is no secret: the token cannot be found from it.
@@ -75,6 +77,12 @@ func (s *KeySet) Vouch(d Digest) {
 	if s.genuine != nil {
 		s.genuine.Add(s.genuine.entry(d))
 	}
+}
+
+// Genuine verifies the signature of a token, remembers it as Verify does, and reads none of its claims.
+func (s *KeySet) Genuine(token string, now iam.Time) bool {
+	p, ok := split(token)
+	return ok && s.verifier(p, now) != nil
 }
 
 // KnownGenuine tells whether exactly this text is remembered as a token with a good signature. It verifies nothing.

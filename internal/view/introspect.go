@@ -116,15 +116,17 @@ func (v *View) Seen(jti string) bool { return v.memory.Load().seen.Has(keyOf(jti
 // alive tells whether a token is genuine, alive and not revoked, and puts what is known of it into s.
 func (v *View) alive(s *sighting, raw []byte, now iam.Time) bool {
 	m := v.memory.Load()
-	if outdated, found := m.recall(s, raw, now); !found {
-		t := m.genuine(outdated, raw, now)
-		if t == nil {
-			return false
+	outdated, found := m.recall(s, raw, now)
+	if !found && outdated == nil && len(raw) <= token.MaxBytes {
+		if kind, _ := m.kindOf(raw); m.current(kind) { // then only the signature is new
+			if !m.keys.Genuine(string(raw), now) {
+				return false
+			}
+			found = m.recallKind(s, raw, now)
 		}
-		// Its signature is known by now, which may be all that was missing.
-		if outdated != nil || !m.recallKind(s, raw, now) {
-			s.remembered = v.learn(m, t, raw, now)
-		}
+	}
+	if !found {
+		s.remembered = v.learn(m, outdated, raw, now)
 	}
 	return s.remembered != nil && !s.isOver(m, now)
 }
@@ -159,9 +161,13 @@ func (v *View) refusal() error {
 	return iam.Errorf(iam.InvalidToken, "The access token is not valid: it is malformed, expired or revoked.")
 }
 
-// learn finds out what a token is worth, once and whenever that may have changed. It takes genuine tokens only: garbage must not push
-// them out.
-func (v *View) learn(m *memory, t *remembered, raw []byte, now iam.Time) *remembered {
+// learn verifies the signature once, and finds out what the token is worth once and whenever that may have
+// changed. It remembers genuine tokens only: garbage must not push them out.
+func (v *View) learn(m *memory, known *remembered, raw []byte, now iam.Time) *remembered {
+	t := m.genuine(known, raw, now)
+	if t == nil {
+		return nil
+	}
 	if t.settle(m); !t.service {
 		m.seen.Add(t.key)
 	}

@@ -55,16 +55,21 @@ func (m *memory) spent(t *remembered, now iam.Time) bool {
 	return !m.current(t) || t.expires <= now.Unix()
 }
 
+// kindOf returns the kind that a text would be of if its signature were good, and nil if no such kind is known.
+func (m *memory) kindOf(raw []byte) (*remembered, token.Serial) {
+	var room [kindRoom]byte
+	text, serial, ok := token.Cut(room[:0], raw)
+	if !ok {
+		return nil, serial
+	}
+	return m.verified.get(maphash.Bytes(seed, text), text, true), serial
+}
+
 func (m *memory) recallKind(s *sighting, raw []byte, now iam.Time) bool {
 	if !m.keys.KnownGenuine(raw) {
 		return false
 	}
-	var room [kindRoom]byte
-	text, serial, ok := token.Cut(room[:0], raw)
-	if !ok {
-		return false
-	}
-	t := m.verified.get(maphash.Bytes(seed, text), text, true)
+	t, serial := m.kindOf(raw)
 	if !m.current(t) || !serial.Begun(now) {
 		return false
 	}
