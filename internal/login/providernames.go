@@ -47,7 +47,7 @@ func namesMark(provider iam.ID, p iam.Profile) iam.ID {
 // isNamedBy tells whether an account has its names from that provider. One from before there were marks has if it was created together
 // with its link, and never changed.
 func isNamedBy(r *store.Reader, u iam.User, provider iam.ID) bool {
-	if u.DirectoryName != "" || access.OwnerOf(r, u).IsDirectory() {
+	if u.Fed || u.DirectoryName != "" || access.OwnerOf(r, u).IsDirectory() {
 		return false
 	}
 	if !u.NamesMark.IsZero() {
