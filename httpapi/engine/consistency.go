@@ -16,6 +16,7 @@ import (
 const (
 	HeaderConsistency = "Keystone-Consistency"
 	HeaderStaleness   = "Keystone-Staleness-Ms"
+	HeaderFeedAge     = "Keystone-Feed-Age" // at a site: how many seconds ago the center made the feed that is applied
 	latest            = time.Hour // more nobody may ask for: tokens live no longer, mostly
 )
 
@@ -48,10 +49,18 @@ func (x *Exchange) settle() error {
 	if reading.Day != 0 { // by this node's own clock, which may have been set wrong, expired tokens could be good again
 		x.Now = iam.Time(0).Add(reading.Day)
 	}
+	if term := x.server.View.FeedTerm(); term != nil {
+		x.HTTP.Response.Header.SetBytesV(HeaderFeedAge, appendFeedAge(nil, term, x.Now))
+	}
 	if reading.Staleness > 0 {
 		x.HTTP.Response.Header.Set(HeaderStaleness, strconv.FormatInt(int64((reading.Staleness+time.Millisecond-1)/time.Millisecond), 10))
 	}
 	return nil
+}
+
+// appendFeedAge appends the value of HeaderFeedAge.
+func appendFeedAge(b []byte, term *iam.FeedTerm, now iam.Time) []byte {
+	return strconv.AppendInt(b, int64(max(0, now.Sub(term.AsOf))/time.Second), 10)
 }
 
 // consistency is what the caller asks for. Less than the usual is for those alone who ask about others

@@ -13,7 +13,7 @@ import (
 // for how many seconds a browser may remember that.
 const (
 	corsRequestHeaders = "Authorization, Content-Type, DPoP, Idempotency-Key, If-Match, Keystone-Consistency, X-Request-ID"
-	corsAnswerHeaders  = "ETag, Keystone-Index, Keystone-Staleness-Ms, Retry-After, WWW-Authenticate, X-Request-ID, X-RateLimit-Limit, X-RateLimit-Remaining, X-RateLimit-Reset"
+	corsAnswerHeaders  = "ETag, Keystone-Feed-Age, Keystone-Index, Keystone-Staleness-Ms, Retry-After, WWW-Authenticate, X-Request-ID, X-RateLimit-Limit, X-RateLimit-Remaining, X-RateLimit-Reset"
 	corsMaxAge         = "600"
 )
 

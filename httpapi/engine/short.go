@@ -100,6 +100,9 @@ func (c *shortConn) answer(head *plainHead, body []byte) (answered bool, err err
 	} else {
 		s.OAuth.Used(p.Caller.Claims, p.Now)
 	}
+	if term := s.View.FeedTerm(); term != nil {
+		p.Headers = append(appendFeedAge(append(p.Headers, HeaderFeedAge+": "...), term, p.Now), "\r\n"...)
+	}
 	p.render(head, c.secure, reading.Index, start)
 	head.route.metrics.observe(fasthttp.StatusOK, time.Since(start))
 	return true, c.send(p.wire, start)
