@@ -50,7 +50,7 @@ func TestCORSAnswers(t *testing.T) {
 		}
 		for header, want := range map[string]string{
 			"Access-Control-Allow-Origin": origin, "Access-Control-Allow-Credentials": "true",
-			"Access-Control-Expose-Headers": "ETag, Keystone-Index, Keystone-Staleness-Ms, Retry-After, WWW-Authenticate, X-Request-ID, X-RateLimit-Limit, X-RateLimit-Remaining, X-RateLimit-Reset",
+			"Access-Control-Expose-Headers": "ETag, Keystone-Feed-Age, Keystone-Index, Keystone-Staleness-Ms, Retry-After, WWW-Authenticate, X-Request-ID, X-RateLimit-Limit, X-RateLimit-Remaining, X-RateLimit-Reset",
 		} {
 			if got := a.header[header]; len(got) != 1 || got[0] != want {
 				t.Errorf("%s: %s is %q, want %q", name, header, got, want)

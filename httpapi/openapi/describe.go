@@ -136,6 +136,7 @@ var sharedHeaders = map[string]engine.Object{
 	"X-Request-ID":          {{"description", "Finds the request in the server's log."}, {"schema", engine.Object{{"type", "string"}}}, {"example", engine.SampleID}},
 	"Keystone-Index":        {{"description", "The log index that the answer reflects at least. The one to a change reflects the change."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 1042}},
 	engine.HeaderStaleness:  {{"description", "The answer is so many milliseconds late at most. Absent: it is not."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}}}, {"example", 120}},
+	engine.HeaderFeedAge:    {{"description", "Only at a site: the center made the feed that is applied so many seconds ago."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 3600}},
 	"X-RateLimit-Limit":     {{"description", "How many requests are admitted in the window, where the call has a limit."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 100}},
 	"X-RateLimit-Remaining": {{"description", "How many are left."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 99}},
 	"X-RateLimit-Reset":     {{"description", "When the next one is free again, in seconds since 1970."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", engine.SampleTime.Unix()}},

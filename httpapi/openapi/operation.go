@@ -262,7 +262,7 @@ func headerNames(rt *engine.Route, about engine.Doc) []string {
 		names = append(names, "ETag")
 	}
 	if !rt.NoLease && !rt.BeforeReady {
-		names = append(names, engine.HeaderStaleness)
+		names = append(names, engine.HeaderStaleness, engine.HeaderFeedAge)
 	}
 	return append(names, about.Headers...)
 }
