@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Connections bounds how many connections the API holds. Each costs some 32 KiB even when nothing is said on it.
+// Connections bounds how many connections the API holds. Each costs some 48 KiB even when nothing is said on it.
 type Connections struct {
 	Most    int // in all; 0: any number
 	PerPeer int // from one address, or one network of IPv6, trusted proxies excepted; 0: any number
@@ -43,7 +43,7 @@ func (g *gate) Accept() (net.Conn, error) {
 		peer := g.peer(c)
 		reason := g.enter(peer)
 		if reason == "" {
-			return &heldConn{Conn: c, leave: func() { g.leave(peer) }}, nil
+			return &heldConn{Conn: direct(c), leave: func() { g.leave(peer) }}, nil
 		}
 		g.refuse(c, peer, reason)
 	}
