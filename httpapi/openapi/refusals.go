@@ -97,7 +97,7 @@ func (d *collector) refusalResponse(name string) engine.Object {
 			text, status = r.text, s
 		}
 	}
-	headers := []string{"X-Request-ID", "Keystone-Index", "X-RateLimit-Limit", "X-RateLimit-Remaining", "X-RateLimit-Reset"}
+	headers := []string{"X-Request-ID", "Keystone-Index", engine.HeaderFeedAge, "X-RateLimit-Limit", "X-RateLimit-Remaining", "X-RateLimit-Reset"}
 	switch status {
 	case fasthttp.StatusUnauthorized, fasthttp.StatusForbidden:
 		headers = append(headers, "WWW-Authenticate")
