@@ -163,7 +163,7 @@ func TestLocalNamesGiveWay(t *testing.T) {
 	m.hasNames(iam.FedKindGroup, "Deck* deck-local")
 	m.hasNames(iam.FedKindClient, "app* "+long+"* app-local "+long[:43]+"-local2")
 	m.hasNames(iam.FedKindUser, "ann bob-local2 BOB* bob-local")
-	if u := m.userOf(bob); u.Email != "bob+000000000002@example.org" || u.Verified || m.hasTicket(bob) {
+	if u := m.userOf(bob); u.Email != "bob+00000002@example.org" || u.Verified || m.hasTicket(bob) {
 		t.Errorf("the local account keeps something of the address: %+v", u)
 	}
 	if got := m.dump().Settings.DefaultRole; got != "crew-local" {

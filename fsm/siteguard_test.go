@@ -94,7 +94,7 @@ func TestImportPassesOverFedRows(t *testing.T) {
 	before, app := m.fedPart(), tool(1, "wiki", "hash")
 	app.Client.ID = wiki
 	rows := ImportBatch{
-		Deleted: []ImportedKey{{iam.ImportUser, cem}, {iam.ImportScope, id('p', 7)}},
+		Deleted: []ImportedKey{{iam.ImportScope, id('p', 7)}},
 		Scopes:  []iam.Scope{{ID: id('p', 8), Name: "read:cargo", Description: "x"}},
 		Roles:   []ImportedRole{{Role: iam.Role{ID: id('r', 8), Name: "crew"}}},
 		Groups:  []ImportedGroup{{Group: iam.Group{ID: id('g', 8), Name: "Deck", Description: "x"}}},
@@ -103,8 +103,11 @@ func TestImportPassesOverFedRows(t *testing.T) {
 	}
 	tried, err := DryRun(m.store, m.now, source.command(rows))
 	line, out := source.bring(rows)
-	if err != nil || tried.Refused != 7 || !strings.HasPrefix(line, "+1 ~0 =0 -0 !7;") || strings.Count(line, "the center of this site") != len(out.Notes) {
+	if err != nil || tried.Refused != 6 || !strings.HasPrefix(line, "+1 ~0 =0 -0 !6;") || strings.Count(line, "the center of this site") != len(out.Notes) {
 		t.Errorf("%s; the dry run refuses %d: %v", line, tried.Refused, err)
+	}
+	if line, _ = source.bring(ImportBatch{Deleted: []ImportedKey{{iam.ImportUser, cem}}}); !strings.Contains(line, "the center of this site") {
+		t.Errorf("deleting a fed account: %s", line)
 	}
 	if !slices.Equal(before, m.fedPart()) || !m.userOf(id('u', 5)).Has(crew) {
 		t.Error("a fed row has changed, or the local one lacks its role")
