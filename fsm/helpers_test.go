@@ -385,7 +385,9 @@ func sameResponses(a, b []any) string {
 	if len(a) == 0 && len(b) == 0 {
 		return ""
 	}
-	return cmp.Diff(a, b, cmp.Comparer(func(a, b []byte) bool { return bytes.Equal(a, b) }))
+	causes := cmp.FilterPath(func(p cmp.Path) bool { return p.Last().Type() == reflect.TypeFor[error]() },
+		cmp.Comparer(func(a, b error) bool { return fmt.Sprint(a) == fmt.Sprint(b) }))
+	return cmp.Diff(a, b, causes, cmp.Comparer(func(a, b []byte) bool { return bytes.Equal(a, b) }))
 }
 
 func isUnavailable(response any) bool {
