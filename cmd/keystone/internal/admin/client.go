@@ -76,6 +76,9 @@ func clientState(c api.Client) string {
 	if !c.FirstParty {
 		state += ", third-party"
 	}
+	if c.Fed {
+		state += ", fed"
+	}
 	return state
 }
 
@@ -302,7 +305,9 @@ func clientRotateCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if length > 0 {
+		if length > 0 && made.Fed { // it came without one
+			fmt.Fprintf(cmd.ErrOrStderr(), "If it had a secret at this site, that works for another %s.\n", grace)
+		} else if length > 0 {
 			fmt.Fprintf(cmd.ErrOrStderr(), "The old secret works for another %s.\n", grace)
 		}
 		return showClient(cmd, made)

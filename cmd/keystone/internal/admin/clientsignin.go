@@ -15,6 +15,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/internal/certfile"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/textfile"
@@ -235,7 +236,7 @@ func explainConnection(cmd *cobra.Command, made connected, unknown error) {
 func sameNode(cmd *cobra.Command, line string) string {
 	for _, name := range []string{"config", "data", "url", "token-file", "ca"} {
 		if f := cmd.Flags().Lookup(name); f != nil && f.Changed {
-			line += " --" + name + " " + f.Value.String()
+			line += " --" + name + " " + cli.ShellWord(f.Value.String())
 		}
 	}
 	return line

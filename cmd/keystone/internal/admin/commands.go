@@ -23,6 +23,7 @@ func Commands() []*cobra.Command {
 		scopeCommand(),
 		sessionCommand(),
 		settingsCommand(),
+		siteCommand(),
 		userCommand(),
 		webhookCommand(),
 	}

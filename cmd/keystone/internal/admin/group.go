@@ -46,13 +46,22 @@ func listGroups(ctx context.Context, cmd *cobra.Command, c *client.Client, q cli
 	for _, g := range all.Groups {
 		rows = append(rows, table.Row{g.Name, g.MemberCount, strings.Join(g.Roles, " "), strings.Join(g.Parents, "\n"), g.Provider})
 	}
-	return cli.Present(cmd, all, table.Row{"name", "members", "roles", "inside", "provider"}, rows)
+	header := withFedColumn(table.Row{"name", "members", "roles", "inside", "provider"}, rows, all.Groups, func(g api.Group) bool { return g.Fed })
+	return cli.Present(cmd, all, header, rows)
 }
 
 func printGroup(cmd *cobra.Command, g api.Group) error {
-	return describe(cmd, g, table.Row{"name", g.Name}, table.Row{"id", g.ID}, table.Row{"description", g.Description},
-		table.Row{"roles", strings.Join(g.Roles, " ")}, table.Row{"inside", strings.Join(g.Parents, "\n")},
-		table.Row{"provider", g.Provider}, table.Row{"external id", g.ExternalID}, table.Row{"members", g.MemberCount})
+	rows := []table.Row{
+		{"name", g.Name},
+		{"id", g.ID},
+		{"description", g.Description},
+		{"roles", strings.Join(g.Roles, " ")},
+		{"inside", strings.Join(g.Parents, "\n")},
+		{"provider", g.Provider},
+		{"external id", g.ExternalID},
+		{"members", g.MemberCount},
+	}
+	return describe(cmd, g, append(rows, fedRows(g.Fed)...)...)
 }
 
 func groupFlags(f *pflag.FlagSet) {

@@ -35,7 +35,8 @@ func listRoles(ctx context.Context, cmd *cobra.Command, c *client.Client, q clie
 	for _, r := range all.Roles {
 		rows = append(rows, table.Row{r.Name, r.UserCount, strings.Join(r.Scopes, " "), r.Description})
 	}
-	return cli.Present(cmd, all, table.Row{"name", "users", "scopes", "description"}, rows)
+	header := withFedColumn(table.Row{"name", "users", "scopes", "description"}, rows, all.Roles, func(r api.Role) bool { return r.Fed })
+	return cli.Present(cmd, all, header, rows)
 }
 
 func showRole(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) error {
@@ -47,8 +48,15 @@ func showRole(ctx context.Context, cmd *cobra.Command, c *client.Client, name st
 }
 
 func printRole(cmd *cobra.Command, r api.Role) error {
-	return describe(cmd, r, table.Row{"name", r.Name}, table.Row{"id", r.ID}, table.Row{"description", r.Description},
-		table.Row{"scopes", strings.Join(r.Scopes, " ")}, table.Row{"second factor", needed(r.SecondFactor)}, table.Row{"users", r.UserCount})
+	rows := []table.Row{
+		{"name", r.Name},
+		{"id", r.ID},
+		{"description", r.Description},
+		{"scopes", strings.Join(r.Scopes, " ")},
+		{"second factor", needed(r.SecondFactor)},
+		{"users", r.UserCount},
+	}
+	return describe(cmd, r, append(rows, fedRows(r.Fed)...)...)
 }
 
 func needed(needed bool) string {

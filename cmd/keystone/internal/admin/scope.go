@@ -34,7 +34,8 @@ func listScopes(ctx context.Context, cmd *cobra.Command, c *client.Client, q cli
 	for _, s := range all.Scopes {
 		rows = append(rows, table.Row{s.Name, s.Resource, s.Action, s.Description})
 	}
-	return cli.Present(cmd, all, table.Row{"name", "resource", "action", "description"}, rows)
+	header := withFedColumn(table.Row{"name", "resource", "action", "description"}, rows, all.Scopes, func(s api.Scope) bool { return s.Fed })
+	return cli.Present(cmd, all, header, rows)
 }
 
 func showScope(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) error {
@@ -46,8 +47,8 @@ func showScope(ctx context.Context, cmd *cobra.Command, c *client.Client, name s
 }
 
 func printScope(cmd *cobra.Command, s api.Scope) error {
-	return describe(cmd, s, table.Row{"name", s.Name}, table.Row{"id", s.ID}, table.Row{"resource", s.Resource},
-		table.Row{"action", s.Action}, table.Row{"description", s.Description})
+	rows := []table.Row{{"name", s.Name}, {"id", s.ID}, {"resource", s.Resource}, {"action", s.Action}, {"description", s.Description}}
+	return describe(cmd, s, append(rows, fedRows(s.Fed)...)...)
 }
 
 func scopeFlags(f *pflag.FlagSet) {

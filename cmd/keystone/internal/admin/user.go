@@ -126,6 +126,11 @@ func userState(u api.User) string {
 	if !u.IsActive {
 		words[0] = "disabled"
 	}
+	if u.Blocked && words[0] == "active" {
+		words[0] = "blocked"
+	} else if u.Blocked {
+		words = append(words, "blocked")
+	}
 	if u.MustChangePassword {
 		words = append(words, "temporary password")
 	}
@@ -138,7 +143,7 @@ func userState(u api.User) string {
 	if u.IsSuperuser {
 		words = append(words, "superuser")
 	}
-	return strings.Join(words, ", ")
+	return strings.Join(append(words, siteWords(u)...), ", ")
 }
 
 // showUser prints one user.
@@ -330,7 +335,11 @@ func userLockDownCommand() *cobra.Command {
 		if err != nil {
 			return fmt.Errorf("the user was not locked down: %w", err)
 		}
-		return cli.Present(cmd, done, table.Row{"", ref}, []table.Row{{"state", "disabled"}, {"sessions ended", done.SessionsTerminated}})
+		state := "disabled"
+		if u, err := c.User(ctx, ref); err == nil && u.Fed { // a site cannot disable what its center has sent
+			state = "blocked"
+		}
+		return cli.Present(cmd, done, table.Row{"", ref}, []table.Row{{"state", state}, {"sessions ended", done.SessionsTerminated}})
 	})
 }
 

@@ -11,10 +11,13 @@ import (
 	"golang.org/x/term"
 )
 
+// YesUsage describes --yes.
+const YesUsage = "do not ask for confirmation; required in scripts"
+
 // Asking has a command ask before it does what cannot be undone: what says what that is, of the arguments and flags, and
 // nothing where there is nothing to ask. The time to think is not that of the request.
 func Asking(cmd *cobra.Command, what func(cmd *cobra.Command, args []string) string) *cobra.Command {
-	cmd.Flags().Bool("yes", false, "do not ask for confirmation; required in scripts")
+	cmd.Flags().Bool("yes", false, YesUsage)
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
 		if question := what(cmd, args); question != "" {
 			return Confirm(cmd, question)
@@ -29,7 +32,7 @@ func AskOnlyAtTerminal(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().Lookup("yes").Usage = "do not ask for confirmation at a terminal"
 	ask := cmd.PreRunE
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
-		if !readsFromTerminal(cmd) {
+		if !CanAsk(cmd) {
 			return nil
 		}
 		return ask(cmd, args)
@@ -37,7 +40,8 @@ func AskOnlyAtTerminal(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-func readsFromTerminal(cmd *cobra.Command) bool {
+// CanAsk tells whether a person is there to answer.
+func CanAsk(cmd *cobra.Command) bool {
 	in, isFile := cmd.InOrStdin().(*os.File)
 	return isFile && term.IsTerminal(int(in.Fd()))
 }
@@ -48,7 +52,7 @@ func Confirm(cmd *cobra.Command, what string) error {
 	if yes, _ := cmd.Flags().GetBool("yes"); yes {
 		return nil
 	}
-	if !readsFromTerminal(cmd) {
+	if !CanAsk(cmd) {
 		return errors.New(what + ": add --yes to confirm, nothing was done")
 	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "%s. Go on? [y/N] ", strings.ToUpper(what[:1])+what[1:])

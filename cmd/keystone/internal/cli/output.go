@@ -55,11 +55,20 @@ func Present(cmd *cobra.Command, answer any, header table.Row, rows []table.Row)
 	if asJSON, _ := cmd.Flags().GetBool("json"); asJSON {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(answer)
 	}
+	Table(cmd.OutOrStdout(), header, rows)
+	return nil
+}
+
+// UTC is a time as tables show it.
+func UTC(t time.Time) string { return t.UTC().Format(time.DateTime + " UTC") }
+
+// Table prints rows for people.
+func Table(w io.Writer, header table.Row, rows []table.Row) {
 	for _, row := range rows {
 		for i, cell := range row {
 			switch cell := cell.(type) {
 			case time.Time:
-				row[i] = cell.UTC().Format(time.DateTime + " UTC")
+				row[i] = UTC(cell)
 			case string: // before the columns are measured
 				row[i] = Visible(cell)
 			}
@@ -67,9 +76,8 @@ func Present(cmd *cobra.Command, answer any, header table.Row, rows []table.Row)
 	}
 	t := table.NewWriter()
 	t.SetStyle(table.StyleLight)
-	t.SetOutputMirror(cmd.OutOrStdout())
+	t.SetOutputMirror(w)
 	t.AppendHeader(header)
 	t.AppendRows(rows)
 	t.Render()
-	return nil
 }

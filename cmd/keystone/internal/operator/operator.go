@@ -79,7 +79,7 @@ func Run(cmd *cobra.Command, use func(ctx context.Context, c *client.Client) err
 	}
 	err := reach(cmd, func(ctx context.Context, c *client.Client) error { return use(ctx, c.WithRetries().WithReceipt(&done)) })
 	if err == nil && done.Index > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "In force on all nodes (%s confirmed) after %.1f ms, at log index %d.\n", done.Nodes, done.WaitedMs, done.Index)
+		printReceipt(cmd.ErrOrStderr(), done)
 	}
 	return err
 }

@@ -1,0 +1,207 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+func siteCommand() *cobra.Command {
+	cmd := cli.Group("site", "Manage sites, which sign people in without a link to their center", siteImportCommand())
+	cmd.Long = `A site is a cluster of its own that follows a feed of its center, over a link or from files. To enroll one:
+
+  at the site:    keystone site request -o ship7.request
+  at the center:  keystone site add ship7 ship7.request --group Crew --client wiki -o ship7.feed
+  at the site:    keystone site join ship7.feed`
+	addSection := func(id, title string, commands ...*cobra.Command) {
+		cmd.AddGroup(&cobra.Group{ID: id, Title: title})
+		for _, c := range commands {
+			c.GroupID = id
+			cmd.AddCommand(c)
+		}
+	}
+	addSection("site", "At a site:", siteRequestCommand(), siteJoinCommand(), siteStatusCommand(), siteReportCommand(), siteLinkCommand(),
+		siteBlockCommand(), siteUnblockCommand(), siteBlocksCommand(), siteSetupCodeCommand())
+	addSection("center", "At the center:", siteAddCommand(), siteListCommand(), siteShowCommand(), siteUpdateCommand(), sitePreviewCommand(),
+		siteFeedCommand(), siteAuditCommand(), siteResumeCommand(), siteRetireCommand(), siteExposedCommand(), siteRotateKeyCommand())
+	return cmd
+}
+
+// siteRole is what a cluster is toward others. A command names the set of those at which it runs.
+type siteRole int
+
+const (
+	rolePlain     siteRole = 1 << iota // neither a site nor a center
+	roleRequested                      // it has made a request, and has not joined
+	roleSite
+	roleCenter
+
+	anyRole   = rolePlain | roleRequested | roleSite | roleCenter
+	notAtSite = anyRole &^ roleSite
+)
+
+// siteCall is one run of a command about sites.
+type siteCall struct {
+	*client.Client
+	cmd    *cobra.Command
+	args   []string
+	role   siteRole // anyRole if the caller may not read it, and only the node can refuse the command
+	status api.SiteStatus
+}
+
+// feedPatience is longer than a node works on a request about everybody of a site.
+const feedPatience = 11 * time.Minute
+
+// renewed gives the next request its own time, whatever earlier ones and a person's answer have taken.
+func (s siteCall) renewed() (context.Context, context.CancelFunc) {
+	return context.WithTimeout(s.cmd.Context(), feedPatience)
+}
+
+// siteSubcommand completes a command whose Use names its arguments.
+func siteSubcommand(cmd *cobra.Command, at siteRole, run func(context.Context, siteCall) error) *cobra.Command {
+	wanted := strings.Fields(cmd.Use)[1:]
+	switch {
+	case len(wanted) == 0:
+		cmd.Args, cmd.ValidArgsFunction = cobra.NoArgs, cobra.NoFileCompletions
+	case cmd.Args == nil:
+		cmd.Args = func(cmd *cobra.Command, args []string) error {
+			if len(args) != len(wanted) || args[0] == "" {
+				return fmt.Errorf("%s needs %s", cmd.CommandPath(), strings.Join(wanted, " and "))
+			}
+			return nil
+		}
+	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
+			s := siteCall{Client: c, cmd: cmd, args: args}
+			if err := s.readRole(ctx); err != nil {
+				return err
+			}
+			if s.role&at == 0 {
+				return s.wrongCluster(at)
+			}
+			ctx, cancel := s.renewed()
+			defer cancel()
+			return run(ctx, s)
+		})
+	}
+	return cli.JSONFlag(operator.Command(cmd))
+}
+
+// aboutSite is a command of a center whose argument names a site.
+func aboutSite(cmd *cobra.Command, run func(context.Context, siteCall) error) *cobra.Command {
+	cmd.ValidArgsFunction = completeSiteName
+	return siteSubcommand(cmd, roleCenter, run)
+}
+
+func (s *siteCall) readRole(ctx context.Context) (err error) {
+	var sites api.Sites
+	if s.status, err = s.SiteStatus(ctx); err == nil {
+		sites, err = s.Sites(ctx, "")
+	}
+	switch {
+	case client.CodeOf(err) == string(iam.InsufficientScope):
+		s.role, err = anyRole, nil
+	case client.CodeOf(err) == string(iam.NotFound):
+		err = errors.New("this node knows nothing of sites: upgrade it")
+	case s.status.CenterFingerprint != "":
+		s.role = roleSite
+	case len(sites.Sites) > 0:
+		s.role = roleCenter
+	case s.status.State == api.FeedRequested:
+		s.role = roleRequested
+	default:
+		s.role = rolePlain
+	}
+	return err
+}
+
+// wrongCluster says what the cluster is, and where the command belongs.
+func (s siteCall) wrongCluster(at siteRole) error {
+	command := s.cmd.CommandPath()
+	switch {
+	case s.role == roleSite:
+		return fmt.Errorf("this cluster is the site %s: run %s at its center, %s", printable(s.status.Name), command, printable(s.status.CenterURL))
+	case s.role == roleCenter:
+		return fmt.Errorf("this cluster is a center: run %s at the site", command)
+	case at == roleCenter:
+		return errors.New("this cluster has no sites: add one with keystone site add")
+	case s.role == roleRequested:
+		return errors.New("this cluster has not joined a center yet: have the center add its request, and run keystone site join with the feed")
+	case at&roleCenter != 0:
+		return errors.New("this cluster is neither a site nor a center: see keystone site --help")
+	}
+	return errors.New("this cluster is no site: to enroll it, begin with keystone site request")
+}
+
+// say writes a line for people, which scripts do not get.
+func (s siteCall) say(format string, args ...any) {
+	fmt.Fprintf(s.cmd.ErrOrStderr(), format+"\n", args...)
+}
+
+// suggest says what to do next, with the command that does it at this cluster.
+func (s siteCall) suggest(what, command string) { s.say("\n%s\n  %s", what, sameNode(s.cmd, command)) }
+
+// showForReview prints what somebody is to confirm. Standard output is for the result.
+func (s siteCall) showForReview(rows []table.Row) {
+	cli.Table(s.cmd.ErrOrStderr(), table.Row{"field", "value"}, rows)
+}
+
+// eachPart asks for part after part of a list until it ends.
+func (s siteCall) eachPart(part func(ctx context.Context, cursor string) (next *string, err error)) error {
+	return walk(client.ListQuery{}, func(q client.ListQuery) (*string, error) {
+		ctx, cancel := s.renewed()
+		defer cancel()
+		return part(ctx, q.Cursor)
+	})
+}
+
+// completionPatience is how long a shell waits for the names of sites.
+const completionPatience = 3 * time.Second
+
+func completeSiteName(cmd *cobra.Command, args []string, begun string) (names []string, _ cobra.ShellCompDirective) {
+	if file, _ := cmd.Flags().GetString("token-file"); len(args) > 0 || file == "-" {
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+	_ = operator.Run(cmd, func(ctx context.Context, c *client.Client) error { // without a node there is nothing to offer
+		ctx, cancel := context.WithTimeout(ctx, completionPatience)
+		defer cancel()
+		return walk(client.ListQuery{}, func(q client.ListQuery) (*string, error) {
+			page, err := c.Sites(ctx, q.Cursor)
+			for _, site := range page.Sites {
+				if strings.HasPrefix(site.Name, begun) {
+					names = append(names, site.Name)
+				}
+			}
+			return page.NextCursor, err
+		})
+	})
+	return names, cobra.ShellCompDirectiveNoFileComp
+}
+
+// shownTime is a time that may be missing, in a table or a sentence.
+func shownTime(t *time.Time) string {
+	if t == nil {
+		return "-"
+	}
+	return cli.UTC(*t)
+}
+
+// countedPeople is a number of people in a sentence.
+func countedPeople(n int) string {
+	if n == 1 {
+		return "1 person"
+	}
+	return fmt.Sprintf("%d people", n)
+}

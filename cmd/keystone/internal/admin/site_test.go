@@ -1,0 +1,38 @@
+package admin
+
+import "testing"
+
+// TestSafeName: a node that is asked for a file does not choose where it goes.
+func TestSafeName(t *testing.T) {
+	for suggested, want := range map[string]string{
+		"ship7-20300101T000000Z.feed": "ship7-20300101T000000Z.feed",
+		"../../ship7.feed":            "ship7.feed",
+		`C:\Users\ship7.feed`:         "ship7.feed",
+		"keystone.yaml":               "site.feed",
+		".hidden.feed":                "site.feed",
+		"-o.feed":                     "site.feed",
+		"a\nb.feed":                   "site.feed",
+		"..":                          "site.feed",
+		"":                            "site.feed",
+	} {
+		if got := feedFile.safeName(suggested); got != want {
+			t.Errorf("%q becomes %q, want %q", suggested, got, want)
+		}
+	}
+}
+
+// FuzzFeedAge: what is read is within the limits, and is read again as it is shown.
+func FuzzFeedAge(f *testing.F) {
+	for _, text := range []string{"14d", "36h", "90m", "365d", "366d", "59m", "-1d", "1.5d", "d", "65535d", "14"} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		seconds, err := parseFeedAge(text)
+		if err != nil || text == "" {
+			return
+		}
+		if again, err := parseFeedAge(shownFeedAge(seconds)); err != nil || again != seconds || seconds < 3600 || seconds > 365*86400 {
+			t.Errorf("%q is %d seconds, and then %d, %v", text, seconds, again, err)
+		}
+	})
+}

@@ -1,0 +1,168 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+)
+
+func siteListCommand() *cobra.Command {
+	return siteSubcommand(&cobra.Command{
+		Use: "list", Short: "List the sites of this center", Example: "  keystone site list",
+	}, notAtSite, func(_ context.Context, s siteCall) error {
+		all := api.Sites{Sites: []api.Site{}}
+		if err := s.eachPart(func(ctx context.Context, cursor string) (*string, error) {
+			page, err := s.Sites(ctx, cursor)
+			all.Sites, all.Page, all.Fingerprint = append(all.Sites, page.Sites...), page.Page, page.Fingerprint
+			return page.NextCursor, err
+		}); err != nil {
+			return err
+		}
+		rows := make([]table.Row, 0, len(all.Sites))
+		for _, site := range all.Sites {
+			rows = append(rows, table.Row{
+				site.Name, site.State, site.People, shownTime(site.LastContact), shownTime(site.FeedAsOf), shownTime(site.Deadline), site.PendingRevocations, site.BlockCount,
+			})
+		}
+		if len(rows) == 0 {
+			defer s.say("This cluster has no sites: add one with keystone site add.")
+		} else {
+			defer s.say("The center's fingerprint is %s.", all.Fingerprint)
+		}
+		return cli.Present(s.cmd, all, table.Row{"name", "state", "people", "last contact", "feed as of", "deadline", "pending", "blocks"}, rows)
+	})
+}
+
+func siteShowCommand() *cobra.Command {
+	return aboutSite(&cobra.Command{
+		Use: "show NAME", Short: "Show a site, with the people whom it has blocked", Example: "  keystone site show ship7",
+	}, func(ctx context.Context, s siteCall) error {
+		site, err := s.Site(ctx, s.args[0])
+		if err != nil {
+			return err
+		}
+		return s.printSite(site)
+	})
+}
+
+func (s siteCall) printSite(site api.Site) error {
+	rows := []table.Row{
+		{"name", site.Name},
+		{"id", site.ID},
+		{"address", printable(site.URL)},
+		{"state", site.State},
+		{"site's fingerprint", site.Fingerprint},
+		{"groups", strings.Join(site.Groups, "\n")},
+		{"roles", wrapped(site.Roles)},
+		{"applications", strings.Join(site.Clients, "\n")},
+		{"all roles", yes(site.AllRoles)},
+		{"password hashes", yes(!site.NoPasswords)},
+		{"max age", shownFeedAge(site.MaxAge)},
+		{"people in the newest feed", site.People},
+		{"deadline", shownTime(site.Deadline)},
+		{"pending revocations", site.PendingRevocations},
+		{"last contact", shownTime(site.LastContact)},
+		{"its feed is as of", shownTime(site.FeedAsOf)},
+		{"its feed is valid until", shownTime(site.FeedValidUntil)},
+		{"version", Dash(printable(site.Version))},
+		{"blocks", reportedBlocks(site)},
+		{"added", site.CreatedAt},
+	}
+	if site.AuditGaps+site.AuditForks > 0 {
+		rows = append(rows, table.Row{"audit log", fmt.Sprintf("gaps: %d, forks: %d", site.AuditGaps, site.AuditForks)})
+	}
+	if site.RetiredAt != nil {
+		rows = append(rows, table.Row{"retired", *site.RetiredAt})
+	}
+	if site.State == api.SitePaused {
+		defer s.suggest("Its feeds are paused, because this center was restored. If the site was not retired after the backup:", "keystone site resume "+site.Name)
+	}
+	return describe(s.cmd, site, rows...)
+}
+
+func reportedBlocks(site api.Site) string {
+	lines := []string{fmt.Sprint(site.BlockCount)}
+	for _, b := range site.Blocks {
+		lines = append(lines, printable(fmt.Sprintf("%s, %s: %s", cmp.Or(b.Username, b.UserID), cli.UTC(b.BlockedAt), blockReason(b))))
+	}
+	return strings.Join(lines, "\n")
+}
+
+func siteAuditCommand() *cobra.Command {
+	cmd := aboutSite(&cobra.Command{
+		Use: "audit NAME", Short: "List the audit events that a site has reported, newest first",
+		Long: `Lists the audit events that a site has reported, newest first. Nobody but the site vouches for them.
+A gap says that events before this one are missing, and a fork that it contradicts them, as after a restore.`,
+		Example: "  keystone site audit ship7\n  keystone site audit ship7 --limit 1000 --json",
+	}, listSiteEvents)
+	cmd.Flags().String("limit", "50", "maximum number of events")
+	return cmd
+}
+
+func listSiteEvents(_ context.Context, s siteCall) error {
+	limit, _ := s.cmd.Flags().GetString("limit")
+	most, err := cli.WholeNumber("limit", limit, 1, 100_000)
+	if err != nil {
+		return err
+	}
+	events := []api.SiteEvent{}
+	if err := s.eachPart(func(ctx context.Context, cursor string) (*string, error) {
+		part, err := s.SiteEvents(ctx, s.args[0], cursor)
+		if events = append(events, part.Events...); len(events) >= most {
+			events = events[:most]
+			return nil, err
+		}
+		return part.NextCursor, err
+	}); err != nil {
+		return err
+	}
+	rows := make([]table.Row, 0, len(events))
+	for _, e := range events {
+		result := e.Result
+		if e.Reason != "" {
+			result += " (" + e.Reason + ")"
+		}
+		row := table.Row{e.Sequence, e.Time}
+		for _, text := range []string{e.Type, cmp.Or(e.ActorName, e.Actor), cmp.Or(e.TargetName, e.Target), result, e.IPAddress, e.ClientID, e.Break} {
+			row = append(row, Dash(printable(text))) // a stolen site could else draw rows of its own
+		}
+		rows = append(rows, row)
+	}
+	return cli.Present(s.cmd, map[string]any{"events": events}, table.Row{"sequence", "time", "type", "actor", "target", "result", "from", "application", "break"}, rows)
+}
+
+func siteResumeCommand() *cobra.Command {
+	return aboutSite(&cobra.Command{
+		Use: "resume NAME", Short: "Let the feeds of a site go on after the center was restored",
+		Long: `A restore pauses all feeds, because it can bring back retired sites and disabled people. Retire and disable those again first,
+then resume each of the other sites.`,
+		Example: "  keystone site resume ship7",
+	}, func(ctx context.Context, s siteCall) error {
+		site, err := s.ResumeSite(ctx, s.args[0])
+		if err != nil {
+			return err
+		}
+		return s.printSite(site)
+	})
+}
+
+func siteRotateKeyCommand() *cobra.Command {
+	return siteSubcommand(&cobra.Command{
+		Use: "rotate-key", Short: "Replace the key that signs feeds",
+		Long:    "Replaces the key that signs feeds. Sites take the new one with their next feed, because the old one endorses it.",
+		Example: "  keystone site rotate-key",
+	}, roleCenter, func(ctx context.Context, s siteCall) error {
+		key, err := s.RotateFeedKey(ctx)
+		if err != nil {
+			return err
+		}
+		return describe(s.cmd, key, table.Row{"center's fingerprint", key.Fingerprint})
+	})
+}

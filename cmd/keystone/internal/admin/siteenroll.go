@@ -1,0 +1,222 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/site"
+	"github.com/keystone-auth/keystone/internal/textfile"
+)
+
+func siteRequestCommand() *cobra.Command {
+	return outputFlag(siteSubcommand(&cobra.Command{
+		Use: "request", Short: "Write the request with which this cluster becomes a site",
+		Long: `Writes and prints the request that a center needs to add this cluster as a site. It is a line of text without a secret, and the same each time.
+The cluster needs its own KEYSTONE_PUBLIC_URL, and before it joins, an administrator of its own.`,
+		Example: "  keystone site request -o ship7.request",
+	}, anyRole&^roleCenter, requestEnrollment), requestFile)
+}
+
+func requestEnrollment(ctx context.Context, s siteCall) error {
+	out, err := prepareOutput(s.cmd, requestFile)
+	if err != nil {
+		return err
+	}
+	request, err := s.RequestEnrollment(ctx)
+	if err != nil {
+		return err
+	}
+	group, _, _ := strings.Cut(request.Fingerprint, "-") // so that the requests of several sites can share a folder
+	path, err := out.write("site-"+group+".request", []byte(request.Request+"\n"))
+	if err != nil {
+		return err
+	}
+	if asJSON, _ := s.cmd.Flags().GetBool("json"); !asJSON && out.pipe == nil {
+		fmt.Fprintln(s.cmd.OutOrStdout(), request.Request) // for whoever would rather paste it
+	}
+	defer s.say("\nTell the center's administrator the fingerprint, by another way than the file. Next, at the center:\n"+
+		"  keystone site add NAME %s --group GROUP --client CLIENT_ID", wordAtOtherEnd(path))
+	return describe(s.cmd, struct {
+		api.SiteEnrollment
+		File string `json:"file"`
+	}{request, path}, table.Row{"request", path}, table.Row{"site's fingerprint", request.Fingerprint})
+}
+
+func siteAddCommand() *cobra.Command {
+	cmd := outputFlag(siteSubcommand(&cobra.Command{
+		Use: "add NAME REQUEST-FILE", Short: "Add a site, and write its first feed",
+		Long: `Shows who and what will travel to the site, and asks. Then it adds the site, and writes the feed with which the site joins.
+Whoever is in one of the groups or has one of the roles travels, unless they administer Keystone.`,
+		Example: `  keystone site add ship7 ship7.request --group Crew --client wiki --dry-run
+  keystone site add ship7 ship7.request --group Crew --client wiki -o ship7.feed
+  keystone site add shop12 shop12.request --role cashier --max-age 3d --no-passwords --yes`,
+	}, notAtSite, addSite), feedFile)
+	f := cmd.Flags()
+	selectionFlags(f)
+	f.String("fingerprint", "", "refuse the request unless it has this fingerprint, which the site has shown")
+	f.Bool("dry-run", false, "only show who and what would travel")
+	f.Bool("yes", false, cli.YesUsage)
+	return cmd
+}
+
+// maxRequestFile leaves room for the email in which a request came.
+const maxRequestFile = 1 << 20
+
+// readRequest returns the request in a file, with as much of what follows as a node takes.
+func readRequest(cmd *cobra.Command, path string) (string, error) {
+	const longest = 4 << 10
+	content, err := readCarried(cmd, path, maxRequestFile)
+	if err != nil {
+		return "", err
+	}
+	text := string(textfile.Decode(content))
+	start := strings.Index(text, requestFile.begins)
+	if start < 0 {
+		return "", fmt.Errorf("%s holds no request: keystone site request writes one at the site", path)
+	}
+	return strings.ToValidUTF8(text[start:min(len(text), start+longest)], string(utf8.RuneError)), nil
+}
+
+func addSite(ctx context.Context, s siteCall) error {
+	f := s.cmd.Flags()
+	spec, _, err := selectionChange(f)
+	if err != nil {
+		return err
+	}
+	if len(spec.Groups.Value)+len(spec.Roles.Value) == 0 {
+		return errors.New("say who signs in at the site, with --group or --role")
+	}
+	spec.Name = api.To(s.args[0])
+	if spec.Request, err = readRequest(s.cmd, s.args[1]); err != nil {
+		return err
+	}
+	preview, err := s.PreviewSite(ctx, api.SitePreviewRequest{SiteSpec: spec})
+	if err != nil {
+		return fmt.Errorf("the site was not added: %w", err)
+	}
+	if told, _ := f.GetString("fingerprint"); f.Changed("fingerprint") && !site.SameFingerprint(told, preview.Fingerprint) {
+		return errors.New("the request has another fingerprint, so the site was not added: ask its administrator again, and distrust the file if the fingerprint is right")
+	}
+	if dryRun, _ := f.GetBool("dry-run"); dryRun {
+		return describe(s.cmd, preview, previewRows(preview)...)
+	}
+	out, err := prepareOutput(s.cmd, feedFile)
+	if err != nil {
+		return err
+	}
+	s.showForReview(previewRows(preview))
+	question := fmt.Sprintf("whoever has the keys with this fingerprint gets the accounts of %s, and of all who are selected later", countedPeople(preview.People.Count))
+	if err := cli.Confirm(s.cmd, question); err != nil {
+		return err
+	}
+	return addConfirmedSite(s, spec, out)
+}
+
+func addConfirmedSite(s siteCall, spec api.SiteSpec, out siteOutput) error {
+	ctx, cancel := s.renewed()
+	defer cancel()
+	added, err := s.AddSite(ctx, spec)
+	if err != nil {
+		return err
+	}
+	ctx, cancel = s.renewed()
+	defer cancel()
+	feed, err := out.keep(s.SiteFeed(ctx, added.ID))
+	if err != nil {
+		s.suggest("The site was added. To write its first feed:", "keystone site feed "+added.Name)
+		return err
+	}
+	defer s.say("\nTell the site's administrator the center's fingerprint, by another way than the file. Next, at the site:\n"+
+		"  keystone site join %s --fingerprint %s", wordAtOtherEnd(feed.File), feed.Fingerprint)
+	return describe(s.cmd, struct {
+		Site api.Site    `json:"site"`
+		Feed writtenFile `json:"feed"`
+	}{added, feed}, append([]table.Row{{"added", added.Name}}, feed.feedRows()...)...)
+}
+
+func siteJoinCommand() *cobra.Command {
+	cmd := siteSubcommand(&cobra.Command{
+		Use: "join FILE", Short: "Join a center with its first feed",
+		Long: `Shows which center has signed the feed, and asks. From then on that center decides who can sign in here, and the site asks it
+for new feeds, unless you say --offline. Joining turns registration off.`,
+		Example: `  keystone site join ship7.feed
+  keystone site join ship7.feed --offline --fingerprint 5b1e-07c4-9a2d-e3f0-48b6-c17a-2d95-80ef`,
+	}, roleRequested|roleSite, joinCenter)
+	cmd.Flags().String("fingerprint", "", "the center's fingerprint, as its administrator has told it; required in scripts")
+	cmd.Flags().Bool("offline", false, "never connect to the center: feeds come as files")
+	return cmd
+}
+
+func joinCenter(ctx context.Context, s siteCall) (err error) {
+	var r api.FeedRequest
+	r.Fingerprint, _ = s.cmd.Flags().GetString("fingerprint")
+	r.Offline, _ = s.cmd.Flags().GetBool("offline")
+	if r.Content, err = readCarried(s.cmd, s.args[0], api.MaxSiteFileBytes); err != nil {
+		return err
+	}
+	if r.Fingerprint == "" {
+		if r.Fingerprint, err = confirmCenter(ctx, s, r.Content); err != nil {
+			return err
+		}
+	}
+	ctx, cancel := s.renewed()
+	defer cancel()
+	done, err := s.ImportFeed(ctx, r)
+	if err != nil {
+		return err
+	}
+	if err := describe(s.cmd, done, importedRows(done)...); err != nil {
+		return err
+	}
+	if done.Trusted {
+		s.say("\nThis site had joined that center before. Its link stays as it was.")
+	} else {
+		s.say("\nThis cluster is the site %s now.", printable(done.Name))
+	}
+	if s.role == roleRequested {
+		s.say("Registration is off, so that strangers cannot use the center's applications here.")
+	}
+	if status, err := s.SiteStatus(ctx); err == nil { // it has joined, whatever becomes of the advice
+		s.suggestAfterJoining(status)
+	}
+	return nil
+}
+
+// confirmCenter shows who has signed a feed, and returns the fingerprint once a person has vouched for it.
+func confirmCenter(ctx context.Context, s siteCall, feed []byte) (string, error) {
+	seen, err := s.ImportFeed(ctx, api.FeedRequest{Content: feed, DryRun: true})
+	if err != nil {
+		return "", err
+	}
+	s.showForReview(feedRows(seen))
+	if !cli.CanAsk(s.cmd) {
+		return "", errors.New("there is no terminal to ask at: add --fingerprint with what the center's administrator has told you, nothing was done")
+	}
+	s.say("Compare the fingerprint with what the center's administrator has told you.")
+	question := "whoever has the key with this fingerprint decides who can sign in here"
+	if s.role == roleSite && !seen.Trusted {
+		question += ", in place of the present center"
+	}
+	return seen.Fingerprint, cli.Confirm(s.cmd, question)
+}
+
+func (s siteCall) suggestAfterJoining(status api.SiteStatus) {
+	if !status.SharesPasskeys {
+		s.say("Passkeys of the center do not work here, because this site does not have its passkey domain.")
+	}
+	s.suggestSecrets(status)
+	s.suggest("Whoever needs a second factor and has none that works here sets one up with a code:", "keystone site setup-code USER")
+	if status.Link == "" {
+		s.suggest("Feeds come as files. Import the next one before "+shownTime(status.ValidUntil)+":", "keystone site import FILE")
+	} else {
+		s.suggest("The site asks "+printable(status.Link)+" for new feeds. To see whether that works:", "keystone site status")
+	}
+}

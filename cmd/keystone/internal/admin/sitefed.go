@@ -1,0 +1,44 @@
+package admin
+
+import (
+	"slices"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+
+	"github.com/keystone-auth/keystone/api"
+)
+
+// This file has what other commands show at a site. Elsewhere their output stays as it is.
+
+// fedRows is the line of something that comes from the center.
+func fedRows(fed bool) []table.Row {
+	if !fed {
+		return nil
+	}
+	return []table.Row{{"fed", "yes: change it at the center"}}
+}
+
+// withFedColumn adds a column to the rows of a list, if any of its items is fed.
+func withFedColumn[T any](header table.Row, rows []table.Row, items []T, isFed func(T) bool) table.Row {
+	if !slices.ContainsFunc(items, isFed) {
+		return header
+	}
+	for i, item := range items {
+		rows[i] = append(rows[i], yes(isFed(item)))
+	}
+	return append(header, "fed")
+}
+
+// siteWords are the parts of a user's state that only a site has.
+func siteWords(u api.User) (words []string) {
+	if u.Fed {
+		words = append(words, "fed")
+	}
+	if u.SitePassword {
+		words = append(words, "site password")
+	}
+	if u.NeedsSetupCode {
+		words = append(words, "needs a setup code")
+	}
+	return words
+}

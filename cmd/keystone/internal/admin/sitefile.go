@@ -1,0 +1,260 @@
+package admin
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/textfile"
+)
+
+// carriedKind is a kind of file that people carry between a site and its center.
+type carriedKind struct {
+	name   string
+	begins string
+	binary bool
+}
+
+var (
+	requestFile = carriedKind{"request", "keystone-site-request.", false}
+	feedFile    = carriedKind{"feed", "keystone-feed ", true}
+	reportFile  = carriedKind{"report", "keystone-report ", true}
+)
+
+func outputFlag(cmd *cobra.Command, kind carriedKind) *cobra.Command {
+	cmd.Flags().StringP("output", "o", "", "file or folder for the "+kind.name+", or - for standard output (default: a new file in this folder)")
+	return cmd
+}
+
+// siteOutput is where a file goes.
+type siteOutput struct {
+	kind   carriedKind
+	folder string
+	path   string    // empty: a name in folder is still to be chosen
+	pipe   io.Writer // in place of a file
+}
+
+// prepareOutput reads -o, and makes sure that the file can be written before anything is changed.
+func prepareOutput(cmd *cobra.Command, kind carriedKind) (siteOutput, error) {
+	given, _ := cmd.Flags().GetString("output")
+	if given == "-" {
+		if kind.binary && cli.IsTerminal(cmd.OutOrStdout()) {
+			return siteOutput{}, fmt.Errorf("a %s is binary, and standard output is a terminal: name a file with -o", kind.name)
+		}
+		out := siteOutput{kind: kind, pipe: cli.Data(cmd.OutOrStdout())}
+		cmd.SetOut(cmd.ErrOrStderr())
+		return out, nil
+	}
+	out := siteOutput{kind: kind, folder: cmp.Or(given, ".")}
+	if info, err := os.Stat(out.folder); err != nil || !info.IsDir() {
+		out.folder, out.path = filepath.Dir(given), given
+		if err := kind.mayReplace(given); err != nil {
+			return out, err
+		}
+	}
+	probe, err := os.CreateTemp(out.folder, ".probe-*")
+	if err != nil {
+		return out, fmt.Errorf("the %s cannot be written into the folder %s: %w", kind.name, out.folder, errors.Unwrap(err))
+	}
+	return out, errors.Join(probe.Close(), os.Remove(probe.Name()))
+}
+
+// mayReplace lets a file take the place of an earlier one of its kind, and of nothing else.
+func (k carriedKind) mayReplace(path string) error {
+	info, err := os.Lstat(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return fmt.Errorf("the %s cannot be written: %w", k.name, err)
+	case !info.Mode().IsRegular():
+		return fmt.Errorf("%s is not a plain file: name another with -o, or - for standard output", path)
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return fmt.Errorf("the %s cannot be written: %w", k.name, err)
+	}
+	defer file.Close()
+	start, err := io.ReadAll(io.LimitReader(file, int64(len(k.begins))))
+	if err != nil || !strings.HasPrefix(k.begins, string(start)) {
+		return fmt.Errorf("%s exists and is not a %s: name another file with -o", path, k.name)
+	}
+	return nil
+}
+
+var plainFileName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,150}$`)
+
+// safeName keeps the name that a node suggests from choosing the folder or the kind of a file.
+func (k carriedKind) safeName(suggested string) string {
+	name := suggested[strings.LastIndexAny(suggested, `/\`)+1:]
+	if !plainFileName.MatchString(name) || filepath.Ext(name) != "."+k.name {
+		return "site." + k.name
+	}
+	return name
+}
+
+// write returns the path of the file, or - for standard output.
+func (o siteOutput) write(suggested string, content []byte) (path string, err error) {
+	if o.pipe != nil {
+		_, err = o.pipe.Write(content)
+		return "-", err
+	}
+	path = cmp.Or(o.path, filepath.Join(o.folder, o.kind.safeName(suggested)))
+	if err := o.kind.mayReplace(path); err != nil {
+		return "", err
+	}
+	_ = os.Chmod(path, 0o600) // the new file inherits the mode of one that it replaces
+	if err := node.WriteFile(path, content); err != nil {
+		return "", fmt.Errorf("the %s cannot be written: %w", o.kind.name, err)
+	}
+	return path, nil
+}
+
+// writtenFile is an api.SiteFile whose content is in a file.
+type writtenFile struct {
+	File        string    `json:"file"`
+	AsOf        time.Time `json:"as_of"`
+	ValidUntil  time.Time `json:"valid_until,omitzero"`
+	People      int       `json:"people,omitzero"`
+	Fingerprint string    `json:"fingerprint,omitzero"`
+	AuditEvents int       `json:"audit_events,omitzero"`
+}
+
+func (o siteOutput) keep(f api.SiteFile, err error) (writtenFile, error) {
+	if err != nil {
+		return writtenFile{}, err
+	}
+	path, err := o.write(f.FileName, f.Content)
+	return writtenFile{path, f.AsOf, f.ValidUntil, f.People, f.Fingerprint, f.AuditEvents}, err
+}
+
+// wordAtOtherEnd is the file in a command for the cluster that it is carried to.
+func wordAtOtherEnd(path string) string {
+	if path == "-" {
+		return "FILE"
+	}
+	return cli.ShellWord(filepath.Base(path))
+}
+
+func (f writtenFile) feedRows() []table.Row {
+	return []table.Row{{"feed", f.File}, {"people", f.People}, {"as of", f.AsOf}, {"valid until", f.ValidUntil}, {"center's fingerprint", f.Fingerprint}}
+}
+
+// readCarried reads a file, or standard input for -.
+func readCarried(cmd *cobra.Command, path string, limit int) (content []byte, err error) {
+	if path != "-" {
+		return textfile.ReadFilledBytes(path, limit)
+	}
+	if tokenFile, _ := cmd.Flags().GetString("token-file"); tokenFile == "-" {
+		return nil, errors.New("standard input cannot hold both the file and the token: name a file for one of them")
+	}
+	content, err = textfile.ReadLimited(cmd.InOrStdin(), "standard input", limit)
+	if err == nil && len(content) == 0 {
+		err = errors.New("standard input is empty")
+	}
+	return content, err
+}
+
+func siteFeedCommand() *cobra.Command {
+	return outputFlag(aboutSite(&cobra.Command{
+		Use: "feed NAME", Short: "Write a feed file to carry to a site",
+		Long:    "Writes everything that travels to a site into one file, which only that site can read. Each feed is whole, so earlier ones may be lost.",
+		Example: "  keystone site feed ship7 -o /media/stick",
+	}, func(ctx context.Context, s siteCall) error {
+		out, err := prepareOutput(s.cmd, feedFile)
+		if err != nil {
+			return err
+		}
+		written, err := out.keep(s.SiteFeed(ctx, s.args[0]))
+		if err != nil {
+			return err
+		}
+		defer s.say("\nNext, at the site:\n  keystone site import %s", wordAtOtherEnd(written.File))
+		return describe(s.cmd, written, written.feedRows()...)
+	}), feedFile)
+}
+
+func siteReportCommand() *cobra.Command {
+	return outputFlag(siteSubcommand(&cobra.Command{
+		Use: "report", Short: "Write a report file to carry to the center",
+		Long:    "Writes which feed this site has, its blocks and its new audit events into one file, which only the center can read.",
+		Example: "  keystone site report -o /media/stick",
+	}, roleSite, func(ctx context.Context, s siteCall) error {
+		out, err := prepareOutput(s.cmd, reportFile)
+		if err != nil {
+			return err
+		}
+		written, err := out.keep(s.SiteReport(ctx))
+		if err != nil {
+			return err
+		}
+		defer s.say("\nNext, at the center:\n  keystone site import %s", wordAtOtherEnd(written.File))
+		return describe(s.cmd, written, table.Row{"report", written.File}, table.Row{"as of", written.AsOf}, table.Row{"audit events", written.AuditEvents})
+	}), reportFile)
+}
+
+func siteImportCommand() *cobra.Command {
+	return siteSubcommand(&cobra.Command{
+		Use: "import FILE", Short: "Import a feed at a site, or a report at the center",
+		Long:    "Imports a feed at a site, or a report at the center; - is standard input. A damaged, older, expired or foreign file changes nothing.",
+		Example: "  keystone site import ship7.feed\n  keystone site import ship7.report",
+	}, roleSite|roleCenter, func(ctx context.Context, s siteCall) error {
+		content, err := readCarried(s.cmd, s.args[0], api.MaxSiteFileBytes)
+		if err != nil {
+			return err
+		}
+		// The end decides, so that a file for the other one is refused in words that say where it belongs.
+		if s.role == roleCenter || s.role == anyRole && bytes.HasPrefix(content, []byte(reportFile.begins)) {
+			site, err := s.ImportSiteReport(ctx, content)
+			if err != nil {
+				return err
+			}
+			return s.printSite(site)
+		}
+		done, err := s.ImportFeed(ctx, api.FeedRequest{Content: content})
+		if err != nil {
+			return err
+		}
+		if done.Repeated {
+			s.say("This site has that feed already. Nothing was changed.")
+		}
+		if err := describe(s.cmd, done, importedRows(done)...); err != nil {
+			return err
+		}
+		if status, err := s.SiteStatus(ctx); err == nil { // the feed is in, whatever becomes of the advice
+			s.suggestSecrets(status)
+		}
+		return nil
+	})
+}
+
+// feedRows describe a feed. Until its fingerprint is compared anybody may have written it, so no text may add a line.
+func feedRows(f api.FeedImport) []table.Row {
+	return []table.Row{
+		{"site", printable(f.Name)},
+		{"center", printable(f.CenterURL)},
+		{"center's fingerprint", f.Fingerprint},
+		{"people", f.People},
+		{"as of", f.AsOf},
+		{"valid until", f.ValidUntil},
+	}
+}
+
+func importedRows(f api.FeedImport) []table.Row {
+	return append(feedRows(f), table.Row{"changes", fmt.Sprintf("%d added, %d changed, %d removed", f.Added, f.Changed, f.Removed)})
+}

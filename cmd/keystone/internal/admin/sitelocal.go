@@ -1,0 +1,187 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+)
+
+func siteStatusCommand() *cobra.Command {
+	return siteSubcommand(&cobra.Command{
+		Use: "status", Short: "Show how this site stands with its center", Example: "  keystone site status",
+	}, anyRole, func(ctx context.Context, s siteCall) error {
+		status, err := s.SiteStatus(ctx)
+		if err != nil {
+			return err
+		}
+		return s.printStatus(status)
+	})
+}
+
+// feedAdvice says what the states of a site mean that somebody has to act on.
+var feedAdvice = map[string]string{
+	api.FeedNone:        "This cluster is no site. To enroll it, begin with keystone site request.",
+	api.FeedRequested:   "This cluster has not joined a center yet. Have the center add its request, and run keystone site join with the feed.",
+	api.FeedApplying:    "The first feed is being applied.",
+	api.FeedEnding:      "Half of the feed's time is over. Restore the link, or import a new feed with keystone site import.",
+	api.FeedExpired:     "The feed has expired, so only local accounts can sign in. Restore the link, or import a new feed with keystone site import.",
+	api.FeedClockBehind: "The clock is behind the date of the feed, so only local accounts can sign in. Set the clock.",
+	api.FeedRetired:     "The center has retired this site, so only local accounts can sign in.",
+}
+
+func (s siteCall) printStatus(status api.SiteStatus) error {
+	rows := []table.Row{{"state", status.State}}
+	if status.Fingerprint != "" {
+		rows = append(rows, table.Row{"site's fingerprint", status.Fingerprint})
+	}
+	if status.CenterFingerprint != "" {
+		rows = append(rows,
+			table.Row{"name", status.Name}, table.Row{"center", status.CenterURL}, table.Row{"center's fingerprint", status.CenterFingerprint},
+			table.Row{"link", shownLink(status)}, table.Row{"feed as of", shownTime(status.AsOf)}, table.Row{"valid until", shownTime(status.ValidUntil)},
+			table.Row{"fed people", status.People}, table.Row{"local people", status.LocalPeople}, table.Row{"blocks", status.BlockCount},
+			table.Row{"passkeys of the center", yes(status.SharesPasskeys)})
+	}
+	if err := describe(s.cmd, status, rows...); err != nil {
+		return err
+	}
+	if s.role == roleCenter {
+		s.say("This cluster is a center: keystone site list shows its sites.")
+	} else if advice := feedAdvice[status.State]; advice != "" {
+		s.say("%s", advice)
+	}
+	if status.Restored {
+		s.say("This site was restored from a backup. Import the newest feed, and block again whoever was blocked after the backup.")
+	}
+	s.suggestSecrets(status)
+	return nil
+}
+
+func shownLink(status api.SiteStatus) string {
+	if status.LinkProblem != "" {
+		return status.Link + "\ndown: " + status.LinkProblem
+	}
+	return cmp.Or(status.Link, "none: feeds come as files")
+}
+
+func (s siteCall) suggestSecrets(status api.SiteStatus) {
+	if len(status.ClientsWithoutSecret) > 0 {
+		s.say("\nSecrets never travel. Make one for each of these applications, and enter it there:")
+	}
+	for _, id := range status.ClientsWithoutSecret {
+		s.say("  %s", sameNode(s.cmd, "keystone client rotate-secret "+cli.ShellWord(printable(id))))
+	}
+}
+
+func siteLinkCommand() *cobra.Command {
+	off := false
+	cmd := siteSubcommand(&cobra.Command{
+		Use: "link [URL]", Short: "Set where this site asks for feeds, or that they come as files",
+		Example:           "  keystone site link https://auth.example.com\n  keystone site link --off",
+		ValidArgsFunction: cobra.NoFileCompletions,
+		Args: func(_ *cobra.Command, args []string) error {
+			if off && len(args) == 0 || !off && len(args) == 1 && strings.TrimSpace(args[0]) != "" {
+				return nil
+			}
+			return errors.New("keystone site link needs either the URL of the center or --off")
+		},
+	}, roleSite, func(ctx context.Context, s siteCall) error {
+		status, err := s.SetSiteLink(ctx, strings.Join(s.args, ""))
+		if err != nil {
+			return err
+		}
+		if !off {
+			defer s.suggest("To see in a moment whether the link works:", "keystone site status")
+		}
+		return s.printStatus(status)
+	})
+	cmd.Flags().BoolVar(&off, "off", false, "never connect to the center: feeds come as files")
+	return cmd
+}
+
+// aboutUserAtSite is a command of a site whose argument names a user.
+func aboutUserAtSite(cmd *cobra.Command, run func(context.Context, siteCall) error) *cobra.Command {
+	cmd.Long += " The user is named by id, username or email address."
+	cmd.Args, cmd.ValidArgsFunction = oneUser, cobra.NoFileCompletions
+	return siteSubcommand(cmd, roleSite, run)
+}
+
+func siteBlockCommand() *cobra.Command {
+	reason := ""
+	cmd := aboutUserAtSite(&cobra.Command{
+		Use: "block USER", Short: "Keep somebody out of this site at once",
+		Long:    "Ends all sessions of a person here, and keeps them out. No feed lifts the block, and the center sees it in the next report.",
+		Example: `  keystone site block ada --reason "lost her phone"`,
+	}, func(ctx context.Context, s siteCall) error {
+		done, err := s.BlockUser(ctx, s.args[0], reason)
+		if err != nil {
+			return err
+		}
+		return describe(s.cmd, done, table.Row{"blocked", s.args[0]}, table.Row{"sessions ended", done.SessionsTerminated})
+	})
+	cmd.Flags().StringVar(&reason, "reason", "", "why, in at most 200 bytes; the center sees it")
+	return cmd
+}
+
+func siteUnblockCommand() *cobra.Command {
+	return aboutUserAtSite(&cobra.Command{
+		Use: "unblock USER", Short: "Lift a block",
+		Long:    "Lifts a block. Somebody whom the center has disabled stays out.",
+		Example: "  keystone site unblock ada",
+	}, func(ctx context.Context, s siteCall) error {
+		done, err := s.UnblockUser(ctx, s.args[0])
+		if err != nil {
+			return err
+		}
+		return describe(s.cmd, done, table.Row{"unblocked", s.args[0]})
+	})
+}
+
+func siteBlocksCommand() *cobra.Command {
+	return siteSubcommand(&cobra.Command{
+		Use: "blocks", Short: "List the people whom this site has blocked, newest first", Example: "  keystone site blocks",
+	}, roleSite, func(_ context.Context, s siteCall) error {
+		all := api.SiteBlocks{Blocks: []api.SiteBlock{}}
+		if err := s.eachPart(func(ctx context.Context, cursor string) (*string, error) {
+			part, err := s.SiteBlocks(ctx, cursor)
+			all.Blocks = append(all.Blocks, part.Blocks...)
+			return part.NextCursor, err
+		}); err != nil {
+			return err
+		}
+		slices.SortStableFunc(all.Blocks, func(a, b api.SiteBlock) int { return b.BlockedAt.Compare(a.BlockedAt) })
+		rows := make([]table.Row, 0, len(all.Blocks))
+		for _, b := range all.Blocks {
+			rows = append(rows, table.Row{Dash(b.Username), b.BlockedAt, blockReason(b), b.UserID})
+		}
+		return cli.Present(s.cmd, all, table.Row{"username", "since", "reason", "id"}, rows)
+	})
+}
+
+func blockReason(b api.SiteBlock) string {
+	if b.Review {
+		return "to review: a restored center has given this person something back"
+	}
+	return Dash(b.Reason)
+}
+
+func siteSetupCodeCommand() *cobra.Command {
+	return aboutUserAtSite(&cobra.Command{
+		Use: "setup-code USER", Short: "Create a code with which a fed user sets up a first second factor here",
+		Long:    "Creates a code that the person enters after the password, to set up an authenticator app for this site. It works once, and replaces the one before.",
+		Example: "  keystone site setup-code ada",
+	}, func(ctx context.Context, s siteCall) error {
+		code, err := s.CreateSetupCode(ctx, s.args[0])
+		if err != nil {
+			return err
+		}
+		return describe(s.cmd, code, table.Row{"user", code.Username}, table.Row{"code, shown only once", code.Code}, table.Row{"works until", code.ExpiresAt})
+	})
+}

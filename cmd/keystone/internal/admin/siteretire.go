@@ -1,0 +1,193 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"slices"
+	"syscall"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/textfile"
+)
+
+func siteRetireCommand() *cobra.Command {
+	cmd := aboutSite(&cobra.Command{
+		Use: "retire NAME", Short: "End the feeds of a site for good, and list whose passwords it has seen",
+		Long: `Ends the feeds of a site for good, and refuses its reports. A site that still has its link removes everything that it was fed.
+Any other signs people in until its feed expires. If it was stolen, reset the passwords that this command lists.`,
+		Example: "  keystone site retire ship7\n  keystone site retire ship7 --yes",
+	}, retireSite)
+	cmd.Flags().Bool("yes", false, cli.YesUsage)
+	return cmd
+}
+
+func retireSite(ctx context.Context, s siteCall) error {
+	site, err := s.Site(ctx, s.args[0])
+	if err != nil {
+		return err
+	}
+	if err := cli.Confirm(s.cmd, "the site "+site.Name+" gets no more feeds, and can only be set up again with an empty data folder"); err != nil {
+		return err
+	}
+	ctx, cancel := s.renewed()
+	defer cancel()
+	if site, err = s.RetireSite(ctx, site.ID); err != nil {
+		return err
+	}
+	s.say("The site %s is retired.", site.Name)
+	if site.Deadline != nil {
+		s.say("Without a link, it signs people in until %s.", shownTime(site.Deadline))
+	}
+	exposed, err := s.ExposedPeople(ctx, site.ID, "")
+	if err != nil {
+		return fmt.Errorf("the site is retired, but the people to reset cannot be listed: %w", err)
+	}
+	header, rows := exposedTable(exposed.People, false)
+	if err := cli.Present(s.cmd, map[string]any{"site": site, "exposed": exposed}, header, rows); err != nil {
+		return err
+	}
+	if exposed.NextCursor != nil {
+		s.suggest(fmt.Sprintf("These are the first %d. To list all:", len(rows)), "keystone site exposed "+site.Name)
+	}
+	if len(rows) == 0 {
+		s.say("It was sent no password hash of anybody who has an account.")
+	} else {
+		s.suggest("If the site was stolen, end these passwords and get a reset link for each person:", "keystone site exposed "+site.Name+" --reset")
+	}
+	return nil
+}
+
+func siteExposedCommand() *cobra.Command {
+	cmd := aboutSite(&cobra.Command{
+		Use: "exposed NAME", Short: "List whose password hashes a site was ever sent, or reset them",
+		Long: `Lists everybody whose password hash a site was ever sent. For a retired site, --reset ends those passwords and the sessions, and
+prints a link for each person to choose a new one. The links are shown only once. A second run goes on where the first has stopped.`,
+		Example: "  keystone site exposed ship7\n  keystone site exposed ship7 --reset --csv > links.csv",
+	}, func(ctx context.Context, s siteCall) error {
+		site, err := s.Site(ctx, s.args[0])
+		if err != nil {
+			return err
+		}
+		if reset, _ := s.cmd.Flags().GetBool("reset"); reset {
+			return resetExposed(s, site)
+		}
+		list := newExposedList(s.cmd, false)
+		if err := s.eachPart(func(ctx context.Context, cursor string) (*string, error) {
+			part, err := s.ExposedPeople(ctx, site.ID, cursor)
+			return part.NextCursor, cmp.Or(err, list.add(part.People))
+		}); err != nil {
+			return err
+		}
+		return list.print()
+	})
+	f := cmd.Flags()
+	f.Bool("reset", false, "end these passwords and sessions, and print reset links")
+	f.Bool("csv", false, "print CSV, for spreadsheets")
+	f.Bool("yes", false, "do not ask before --reset; required in scripts")
+	cmd.MarkFlagsMutuallyExclusive("csv", "json")
+	return cmd
+}
+
+func resetExposed(s siteCall, site api.Site) error {
+	if site.State != api.SiteRetired {
+		return fmt.Errorf("the site would be sent the new passwords too: first run keystone site retire %s", site.Name)
+	}
+	if err := cli.Confirm(s.cmd, "everybody whose password the site "+site.Name+" may know is signed out, and needs a link to choose a new one"); err != nil {
+		return err
+	}
+	// An answer that is on its way has links that nobody else will see, so Ctrl-C waits for it. A second one does not.
+	interrupted, stop := signal.NotifyContext(s.cmd.Context(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	context.AfterFunc(interrupted, stop)
+	list := newExposedList(s.cmd, true)
+	err := list.add(nil) // an output that cannot be written is found out before a password ends
+	if err == nil {
+		err = s.eachPart(func(ctx context.Context, cursor string) (*string, error) {
+			if interrupted.Err() != nil {
+				return nil, errors.New("interrupted")
+			}
+			part, err := s.ResetExposed(ctx, site.ID, cursor)
+			return part.NextCursor, cmp.Or(err, list.add(part.People))
+		})
+	}
+	if err = cmp.Or(err, list.print()); err != nil {
+		return fmt.Errorf("the reset has stopped; run the command again for the others: %w", err)
+	}
+	links, problems := 0, 0
+	for _, p := range list.people {
+		if p.ResetURL != "" {
+			links++
+		} else if p.Problem != "" {
+			problems++
+		}
+	}
+	s.say("New reset links: %d. Whoever has a link can take its account: pass each one on privately. keystone user reset-link makes another.", links)
+	if problems > 0 {
+		return fmt.Errorf("%s got no link: see the problems in the list", countedPeople(problems))
+	}
+	return nil
+}
+
+// exposedList collects people. CSV goes out as it comes.
+type exposedList struct {
+	cmd       *cobra.Command
+	withLinks bool
+	people    []api.ExposedPerson
+	sheet     io.Writer // nil: no CSV is wanted
+	begun     bool
+}
+
+func newExposedList(cmd *cobra.Command, withLinks bool) *exposedList {
+	l := &exposedList{cmd: cmd, withLinks: withLinks, people: []api.ExposedPerson{}}
+	if asCSV, _ := cmd.Flags().GetBool("csv"); asCSV {
+		l.sheet = cli.Data(cmd.OutOrStdout())
+	}
+	return l
+}
+
+func (l *exposedList) add(part []api.ExposedPerson) error {
+	if l.people = append(l.people, part...); l.sheet == nil {
+		return nil
+	}
+	header, rows := exposedTable(part, l.withLinks)
+	if !l.begun {
+		header[0] = fmt.Sprint("\ufeff", header[0]) // without a byte order mark Excel garbles names
+		rows, l.begun = slices.Insert(rows, 0, header), true
+	}
+	records := make([][]string, len(rows))
+	for i, row := range rows {
+		for _, cell := range row {
+			records[i] = append(records[i], textfile.SpreadsheetText(fmt.Sprint(cell)))
+		}
+	}
+	return csv.NewWriter(l.sheet).WriteAll(records)
+}
+
+func (l *exposedList) print() error {
+	if l.sheet != nil {
+		return nil
+	}
+	header, rows := exposedTable(l.people, l.withLinks)
+	return cli.Present(l.cmd, api.ExposedPeople{People: l.people}, header, rows)
+}
+
+func exposedTable(all []api.ExposedPerson, withLinks bool) (header table.Row, rows []table.Row) {
+	header = table.Row{"username", "email", "second factor", "needs reset"}
+	if withLinks {
+		header = append(header, "link", "problem")
+	}
+	for _, p := range all {
+		rows = append(rows, table.Row{p.Username, p.Email, yes(p.HasSecondFactor), yes(p.NeedsReset), p.ResetURL, p.Problem}[:len(header)])
+	}
+	return header, rows
+}
