@@ -62,6 +62,9 @@ func TestScript(t *testing.T) {
 			"forgebeginning": forgeBeginning,
 			"faillogin":      failLogin,
 
+			"capture": capture,
+			"mailed":  mailedByWindows,
+
 			"emptydatabase": func(ts *testscript.TestScript, _ bool, args []string) { emptyDatabase(ts, t, args) },
 			"sql":           runSQL,
 			"waitsql":       waitSQL,

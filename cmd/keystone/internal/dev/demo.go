@@ -3,6 +3,7 @@ package dev
 import (
 	"context"
 	"fmt"
+	"net"
 	"net/http"
 	"slices"
 	"time"
@@ -16,41 +17,56 @@ import (
 
 // devDemo is the demo application.
 type devDemo struct {
-	Port       int    `json:"-"`
 	Secret     string `json:"client_secret"`
 	Registered string `json:"registered_url"` // the address that Keystone knows
+
+	clientID, name, url string
+	listeners           []net.Listener // nil: there is no demo application
 }
 
-const demoClientID = "demo-app"
-
-func (a devDemo) url() string { return LocalURL(a.Port) }
-
-// claimDemoPort takes the port of the demo application: the one that somebody wants, or the first that is free.
-func (d *Cluster) claimDemoPort(o devOptions) (err error) {
+// claimDemoPorts takes the port of the demo application: the one that somebody wants, or the first that is free. That of a site
+// takes the next free one.
+func (d *Cluster) claimDemoPorts(o devOptions) error {
+	const tries = 20
 	if o.noDemo {
 		return nil
 	}
 	last := o.demoPort
 	if !o.demoPortSet {
-		last += 20
+		last += tries
 	}
-	for port := o.demoPort; port <= last; port++ {
-		ours := slices.ContainsFunc(d.Nodes, func(n devNode) bool { return n.Port == port || n.ClusterPort == port })
-		if ours {
+	port := d.listenForDemo(&d.Demo, o.demoPort, last)
+	if port == 0 {
+		return fmt.Errorf("port %d, which is for the demo application, is in use: choose another one with --demo-port, or leave it out with --no-demo", o.demoPort)
+	}
+	d.Demo.clientID, d.Demo.name, d.Demo.url = "demo-app", "Demo application", LocalURL(port)
+	if d.site == nil {
+		return nil
+	}
+	app, next := &d.site.Demo, d.listenForDemo(&d.site.Demo, port+1, port+tries)
+	if next == 0 {
+		return fmt.Errorf("the ports after %d, of which the site's demo application needs one, are in use: choose others with --demo-port, or leave it out with --no-demo", port)
+	}
+	app.clientID, app.name, app.url = "site-demo-app", "Demo application at the site", d.site.urlOf(next)
+	return nil
+}
+
+// listenForDemo returns the first port of a range that it could take, or 0.
+func (d *Cluster) listenForDemo(app *devDemo, first, last int) int {
+	for port := first; port <= last; port++ {
+		if slices.ContainsFunc(d.allNodes(), func(n devNode) bool { return n.Port == port || n.ClusterPort == port }) {
 			continue
 		}
-		if d.demo, err = listenLocal(port); err == nil {
-			d.Demo.Port = port
-			return nil
+		if app.listeners, _ = listenLocal(port); app.listeners != nil {
+			return port
 		}
 	}
-	return fmt.Errorf("port %d, which is for the demo application, is in use: choose another one with --demo-port, or leave it out with --no-demo", o.demoPort)
+	return 0
 }
 
 // publish tells a cluster that was started with another port before where it is now.
-func (d *Cluster) publish(ctx context.Context, operator *client.Client) error {
-	url := d.publicURL()
-	if d.PublicURL == url {
+func (d *Cluster) publish(ctx context.Context, operator *client.Client, known *string, url string) error {
+	if *known == url {
 		return nil
 	}
 	err := again(ctx, func() error {
@@ -60,18 +76,18 @@ func (d *Cluster) publish(ctx context.Context, operator *client.Client) error {
 	if err != nil {
 		return err
 	}
-	d.PublicURL = url
+	*known = url
 	return d.save()
 }
 
 // registerDemo makes the demo application known to Keystone, at the address that it has this time.
-func (d *Cluster) registerDemo(ctx context.Context, operator *client.Client) error {
-	url := d.Demo.url()
-	if d.demo == nil || d.Demo.Registered == url {
+func (d *Cluster) registerDemo(ctx context.Context, operator *client.Client, app *devDemo) error {
+	url := app.url
+	if app.listeners == nil || app.Registered == url {
 		return nil
 	}
-	if d.Demo.Secret == "" { // kept before it is used, so that a start that was cut short can be finished
-		d.Demo.Secret = secret.NewClientSecret()
+	if app.Secret == "" { // kept before it is used, so that a start that was cut short can be finished
+		app.Secret = secret.NewClientSecret()
 		if err := d.save(); err != nil {
 			return err
 		}
@@ -80,14 +96,14 @@ func (d *Cluster) registerDemo(ctx context.Context, operator *client.Client) err
 	callbacks, home, told := []string{url + "/callback"}, []string{url + "/"}, url+"/backchannel-logout"
 	err := again(ctx, func() error {
 		_, err := operator.CreateClient(ctx, api.CreateClientRequest{
-			ClientID: demoClientID, Name: "Demo application", ClientSecret: d.Demo.Secret,
+			ClientID: app.clientID, Name: app.name, ClientSecret: app.Secret,
 			SignIn: api.SignIn{FirstParty: &own, RedirectURIs: callbacks, PostLogoutRedirectURIs: home, BackchannelLogoutURI: told},
 		})
 		return err
 	})
 	if client.CodeOf(err) == string(iam.Conflict) {
 		err = again(ctx, func() error {
-			_, err := operator.PatchClient(ctx, demoClientID, api.PatchClientRequest{
+			_, err := operator.PatchClient(ctx, app.clientID, api.PatchClientRequest{
 				RedirectURIs: api.To(callbacks), PostLogoutRedirectURIs: api.To(home), BackchannelLogoutURI: api.To(told),
 			})
 			return err
@@ -96,23 +112,23 @@ func (d *Cluster) registerDemo(ctx context.Context, operator *client.Client) err
 	if err != nil {
 		return err
 	}
-	d.Demo.Registered = url
+	app.Registered = url
 	return d.save()
 }
 
-// serveDemo starts the demo application, until close. It finds Keystone by its public address, as every application does.
-func (d *Cluster) serveDemo(ctx context.Context) error {
-	if d.demo == nil {
+// serve starts the demo application, until close. It finds Keystone by its public address, as every application does.
+func (a *devDemo) serve(ctx context.Context, issuer string) error {
+	if a.listeners == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	app, err := demo.New(ctx, demo.Config{Issuer: d.publicURL(), ClientID: demoClientID, ClientSecret: d.Demo.Secret, URL: d.Demo.url()})
+	app, err := demo.New(ctx, demo.Config{Issuer: issuer, ClientID: a.clientID, ClientSecret: a.Secret, URL: a.url})
 	if err != nil {
 		return err
 	}
 	server := &http.Server{Handler: app.Handler(), ReadHeaderTimeout: 10 * time.Second}
-	for _, l := range d.demo {
+	for _, l := range a.listeners {
 		go func() { _ = server.Serve(l) }()
 	}
 	return nil

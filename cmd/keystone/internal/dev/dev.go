@@ -25,6 +25,7 @@ type devOptions struct {
 	nodes, port, demoPort          int
 	nodesSet, portSet, demoPortSet bool
 	noDemo                         bool
+	site, siteSet                  bool
 	data                           string
 	json                           bool
 	noRateLimit                    bool
@@ -46,14 +47,19 @@ Ctrl-C stops everything. The next start continues with the same data. To begin a
 In the same working directory, other commands find the cluster by themselves: keystone cluster status.
 Elsewhere, name the data folder with --data.
 
+With --site it also starts a site of one node, and enrolls it with a few people and a demo application of its own.
+keystone dev link cuts and restores the link between the two.
+
 This is for trying things and for tests: the passwords are in dev.json in the data folder.`,
 		Example: `  keystone dev
   keystone dev --data ./my-cluster --port 9000
+  keystone dev --site
   keystone dev --nodes 5 --no-demo --json
   KEYSTONE_PUBLIC_URL=http://127.0.0.1:8000 keystone dev   # for clients that cannot use the name localhost`,
-		Args: cobra.NoArgs,
+		Args: cli.KnownCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			o.nodesSet, o.portSet, o.demoPortSet = cmd.Flags().Changed("nodes"), cmd.Flags().Changed("port"), cmd.Flags().Changed("demo-port")
+			o.siteSet = cmd.Flags().Changed("site")
 			if err := o.read(nodes, port, demoPort); err != nil {
 				return err
 			}
@@ -65,9 +71,11 @@ This is for trying things and for tests: the passwords are in dev.json in the da
 	f.StringVar(&port, "port", "8000", "HTTP port of the cluster; each node also has one of its own, after this one")
 	f.StringVar(&demoPort, "demo-port", "8090", "HTTP port of the demo application; if it is in use, the next free one is taken unless you set this")
 	f.BoolVar(&o.noDemo, "no-demo", false, "leave the demo application out")
+	f.BoolVar(&o.site, "site", false, "also run a site that follows this cluster; later starts remember it, unless you say --site=false")
 	f.StringVar(&o.data, "data", DefaultData, "folder for the data of all nodes")
 	f.BoolVar(&o.json, "json", false, "print one line of JSON once the nodes serve, and everything else on standard error")
 	f.BoolVar(&o.noRateLimit, "no-rate-limit", false, "disable all rate limits")
+	cmd.AddCommand(linkCommand())
 	return cmd
 }
 
@@ -124,11 +132,11 @@ func (f *fleet) run(ctx context.Context, out io.Writer, terminal bool) error {
 		if err := f.dev.setUp(ctx); err != nil {
 			return err
 		}
-		if err := f.dev.serveDemo(ctx); err != nil {
+		if err := f.dev.Demo.serve(ctx, f.dev.publicURL()); err != nil {
 			fmt.Fprintf(f.progress, "keystone: there is no demo application, because it cannot reach Keystone at %s: %v\n", f.dev.publicURL(), err)
-			f.dev.demo = nil
+			f.dev.Demo.listeners = nil
 		}
-		return nil
+		return f.dev.setUpSite(ctx, f.progress)
 	})
 	if errors.Is(err, errInterrupted) {
 		return nil

@@ -46,8 +46,9 @@ type exit struct {
 }
 
 func (f *fleet) startAll() error {
-	f.running, f.logFrom = make([]*exec.Cmd, len(f.dev.Nodes)), make([]int64, len(f.dev.Nodes))
-	for i := range f.dev.Nodes {
+	count := len(f.dev.allNodes())
+	f.running, f.logFrom = make([]*exec.Cmd, count), make([]int64, count)
+	for i := range count {
 		if err := f.start(i); err != nil {
 			return err
 		}
@@ -58,12 +59,12 @@ func (f *fleet) startAll() error {
 // start starts the process of a node, with its log appended to the file in its folder. The secret
 // lies in that folder too: arguments and environment are for everybody's eyes.
 func (f *fleet) start(i int) error {
-	n := f.dev.Nodes[i]
+	n := f.dev.allNodes()[i]
 	folder := f.dev.Folder(n)
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return fmt.Errorf("the folder of %s cannot be made: %w: start with another --data", n.Name, err)
 	}
-	if err := node.WriteFile(node.SecretFile(folder), []byte(f.dev.Secret+"\n")); err != nil {
+	if err := node.WriteFile(node.SecretFile(folder), []byte(f.dev.secretOf(n)+"\n")); err != nil {
 		return fmt.Errorf("write the cluster secret of %s: %w", n.Name, err)
 	}
 	program, err := os.Executable()
@@ -80,6 +81,9 @@ func (f *fleet) start(i int) error {
 	}
 	cmd := exec.Command(program, f.arguments(n)...)
 	cmd.Env = append(nodeEnvironment(os.Environ()), PublicURLVariable+"="+f.dev.publicURL()) // the last one counts
+	if n.Name == siteNodeName {
+		cmd.Env = f.dev.site.environment(cmd.Env)
+	}
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = dieWithParent()
 	if err := cmd.Start(); err != nil {
@@ -95,9 +99,9 @@ func (f *fleet) arguments(n devNode) []string {
 	for i, peer := range f.dev.Nodes {
 		initial[i] = peer.Name + "=" + peer.clusterAddress()
 	}
-	args := []string{
-		"serve", "--name", n.Name, "--data", f.dev.Folder(n), "--http", n.address(),
-		"--cluster", n.clusterAddress(), "--initial", strings.Join(initial, ","),
+	args := []string{"serve", "--name", n.Name, "--data", f.dev.Folder(n), "--http", n.address()}
+	if n.Name != siteNodeName {
+		args = append(args, "--cluster", n.clusterAddress(), "--initial", strings.Join(initial, ","))
 	}
 	if f.options.noRateLimit {
 		args = append(args, "--no-rate-limit")
@@ -150,7 +154,7 @@ func nodeEnvironment(environ []string) []string {
 }
 
 func (f *fleet) log(i int) string {
-	return filepath.Join(f.dev.Folder(f.dev.Nodes[i]), node.LogName)
+	return filepath.Join(f.dev.Folder(f.dev.allNodes()[i]), node.LogName)
 }
 
 // whileStarting runs work, and ends it when a node ends or somebody does not want to wait.
@@ -171,7 +175,7 @@ func (f *fleet) whileStarting(ctx context.Context, work func(context.Context) er
 			if !said {
 				reason = "see the end of " + f.log(e.index)
 			}
-			return fmt.Errorf("%s did not start: %s", f.dev.Nodes[e.index].Name, reason)
+			return fmt.Errorf("%s did not start: %s", f.dev.allNodes()[e.index].Name, reason)
 		case s := <-f.signals:
 			if s != syscall.SIGHUP {
 				return errInterrupted
@@ -198,7 +202,7 @@ func (f *fleet) ended(e exit) {
 	}
 	f.running[e.index] = nil
 	fmt.Fprintf(f.progress, "%s (pid %d) is down: %s; kill -HUP %d starts it again\n",
-		f.dev.Nodes[e.index].Name, e.cmd.Process.Pid, f.how(e), os.Getpid())
+		f.dev.allNodes()[e.index].Name, e.cmd.Process.Pid, f.how(e), os.Getpid())
 }
 
 // how is the way in which a node ended, in its own words if it had the time for some.
@@ -226,7 +230,7 @@ func (f *fleet) revive() {
 			settled = nil
 		}
 	}
-	for i, n := range f.dev.Nodes {
+	for i, n := range f.dev.allNodes() {
 		if f.running[i] != nil {
 			continue
 		}
@@ -253,7 +257,7 @@ func (f *fleet) stop() error {
 			f.running[e.index] = nil
 			left--
 			if e.unclean(killed) {
-				unclean = append(unclean, fmt.Sprintf("%s (%s)", f.dev.Nodes[e.index].Name, f.how(e)))
+				unclean = append(unclean, fmt.Sprintf("%s (%s)", f.dev.allNodes()[e.index].Name, f.how(e)))
 			}
 		case s := <-f.signals:
 			if s != syscall.SIGHUP { // which asks for nodes, or comes from a terminal that is gone

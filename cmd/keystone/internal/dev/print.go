@@ -15,6 +15,7 @@ type Report struct {
 	Nodes  []devReportNode `json:"nodes"`
 	Admin  devReportAdmin  `json:"admin"`
 	Client devClient       `json:"client"`
+	Site   *devReportSite  `json:"site,omitempty"`
 }
 
 type devReportNode struct {
@@ -40,8 +41,8 @@ func (f *fleet) print(out io.Writer) error {
 	}
 	var b strings.Builder
 	b.WriteString("\nKeystone is running. Open in your browser:\n\n")
-	if d.demo != nil {
-		fmt.Fprintf(&b, "  %s   a demo application: click \"Sign in with Keystone\"\n", d.Demo.url())
+	if d.Demo.listeners != nil {
+		fmt.Fprintf(&b, "  %s   a demo application: click \"Sign in with Keystone\"\n", d.Demo.url)
 	}
 	fmt.Fprintf(&b, "  %s/console   the console for administrators\n", d.publicURL())
 	fmt.Fprintf(&b, "\n  username   %s\n  password   %s\n", d.Admin.Username, d.Admin.Password)
@@ -54,7 +55,7 @@ func (f *fleet) print(out io.Writer) error {
 	for i, n := range d.Nodes {
 		fmt.Fprintf(&b, "  kill -9 %-7d   # %s, %s\n", f.running[i].Process.Pid, n.Name, n.url())
 	}
-	b.WriteString(d.lines())
+	b.WriteString(d.lines() + f.siteLines())
 	fmt.Fprintf(&b, "\nCtrl-C stops everything. The data stays in %s.\n", d.Path)
 	_, err := io.WriteString(out, b.String())
 	return err
@@ -62,9 +63,9 @@ func (f *fleet) print(out io.Writer) error {
 
 func (f *fleet) printJSON(out io.Writer) error {
 	d := f.dev
-	r := Report{URL: d.publicURL(), Admin: devReportAdmin{d.Admin.Username, d.Admin.Password}, Client: d.Client}
-	if d.demo != nil {
-		r.Demo = d.Demo.url()
+	r := Report{URL: d.publicURL(), Admin: devReportAdmin{d.Admin.Username, d.Admin.Password}, Client: d.Client, Site: f.siteReport()}
+	if d.Demo.listeners != nil {
+		r.Demo = d.Demo.url
 	}
 	for i, n := range d.Nodes {
 		r.Nodes = append(r.Nodes, devReportNode{n.Name, n.url(), f.running[i].Process.Pid})

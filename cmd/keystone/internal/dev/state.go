@@ -36,11 +36,12 @@ type Cluster struct {
 	Admin     devAdmin  `json:"admin"`
 	Client    devClient `json:"client"`
 	Demo      devDemo   `json:"demo"`
+	Site      *devSite  `json:"site,omitempty"`
 
 	Path  string
 	lock  *os.File
 	front []net.Listener // on Port
-	demo  []net.Listener // on Demo.Port; nil: there is no demo application
+	site  *devSite       // Site, if it runs this time
 }
 
 type devNode struct {
@@ -123,8 +124,11 @@ func devFolder(path string) (string, error) {
 }
 
 func (d *Cluster) close() {
-	for _, l := range slices.Concat(d.front, d.demo) {
+	for _, l := range slices.Concat(d.front, d.Demo.listeners) {
 		l.Close()
+	}
+	if d.site != nil {
+		d.site.close()
 	}
 	d.lock.Close()
 }
@@ -162,10 +166,13 @@ func (d *Cluster) prepare(o devOptions) error {
 	if d.front, err = listenLocal(d.Port); err != nil {
 		return fmt.Errorf("port %d is in use: choose another one with --port, such as --port %d", d.Port, otherPort(d.Port))
 	}
+	if err := d.prepareSite(o, known); err != nil {
+		return err
+	}
 	if err := d.claimPorts(known); err != nil {
 		return err
 	}
-	if err := d.claimDemoPort(o); err != nil {
+	if err := d.claimDemoPorts(o); err != nil {
 		return err
 	}
 	return d.save()
@@ -234,7 +241,7 @@ func otherPort(port int) int {
 func (d *Cluster) pickPort() int {
 	for {
 		port := 20_000 + rand.IntN(10_000) //nolint:gosec // any port is as good as another
-		ours := d.isClusterPort(port) || slices.ContainsFunc(d.Nodes, func(n devNode) bool { return n.Port == port })
+		ours := d.isClusterPort(port) || slices.ContainsFunc(d.allNodes(), func(n devNode) bool { return n.Port == port })
 		if !ours && freeForCluster(devNode{ClusterPort: port}.clusterAddress()) {
 			return port
 		}
@@ -271,15 +278,15 @@ func freeForCluster(address string) bool {
 
 // waitServing returns when every node is ready for traffic.
 func waitServing(ctx context.Context, d *Cluster) error {
-	return eachNode(ctx, d, func(ctx context.Context, c *client.Client) bool {
+	return eachNode(ctx, d, d.allNodes(), func(ctx context.Context, c *client.Client) bool {
 		ready, _ := c.Ready(ctx)
 		return ready
 	})
 }
 
 // eachNode asks every node until it says what is hoped for.
-func eachNode(ctx context.Context, d *Cluster, hope func(context.Context, *client.Client) bool) error {
-	for _, n := range d.Nodes {
+func eachNode(ctx context.Context, d *Cluster, nodes []devNode, hope func(context.Context, *client.Client) bool) error {
+	for _, n := range nodes {
 		c, err := client.New(n.url())
 		if err != nil {
 			return err
@@ -303,23 +310,23 @@ func (d *Cluster) setUp(ctx context.Context) error {
 		return err
 	}
 	defer operator.Close()
-	if err := d.makeAdmin(ctx, operator); err != nil {
+	if err := d.makeAdmin(ctx, operator, &d.Admin); err != nil {
 		return fmt.Errorf("the administrator was not made: %w", err)
 	}
 	if err := d.makeClient(ctx, operator); err != nil {
 		return fmt.Errorf("the demo client was not made: %w", err)
 	}
-	if err := d.publish(ctx, operator); err != nil {
+	if err := d.publish(ctx, operator, &d.PublicURL, d.publicURL()); err != nil {
 		return fmt.Errorf("the cluster was not told that its address is %s now: %w", d.publicURL(), err)
 	}
-	if err := d.registerDemo(ctx, operator); err != nil {
+	if err := d.registerDemo(ctx, operator, &d.Demo); err != nil {
 		return fmt.Errorf("the demo application was not registered: %w", err)
 	}
 	made, err := operator.Health(ctx)
 	if err != nil {
 		return err
 	}
-	return eachNode(ctx, d, func(ctx context.Context, c *client.Client) bool {
+	return eachNode(ctx, d, d.Nodes, func(ctx context.Context, c *client.Client) bool {
 		h, err := c.Health(ctx) // by now each node has to know what was made through one of them
 		return err == nil && h.AppliedIndex >= made.AppliedIndex
 	})
@@ -327,26 +334,26 @@ func (d *Cluster) setUp(ctx context.Context) error {
 
 // makeAdmin makes the administrator with a password that is remembered first, so that a start that
 // was cut short can be finished.
-func (d *Cluster) makeAdmin(ctx context.Context, operator *client.Client) error {
-	if d.Admin.Made {
+func (d *Cluster) makeAdmin(ctx context.Context, operator *client.Client, admin *devAdmin) error {
+	if admin.Made {
 		return nil
 	}
-	if d.Admin.Password == "" {
-		d.Admin = devAdmin{Username: "admin", Password: secret.GeneratePassword()}
+	if admin.Password == "" {
+		*admin = devAdmin{Username: "admin", Password: secret.GeneratePassword()}
 		if err := d.save(); err != nil {
 			return err
 		}
 	}
 	err := again(ctx, func() error {
 		_, err := operator.CreateUser(ctx, api.CreateUserRequest{
-			Username: d.Admin.Username, Password: d.Admin.Password, Email: "admin@example.org", IsVerified: true, Roles: []string{iam.RoleAdmin},
+			Username: admin.Username, Password: admin.Password, Email: "admin@example.org", IsVerified: true, Roles: []string{iam.RoleAdmin},
 		})
 		return err
 	})
 	if err != nil && client.CodeOf(err) != string(iam.Conflict) {
 		return err
 	}
-	d.Admin.Made = true
+	admin.Made = true
 	return d.save()
 }
 

@@ -1,0 +1,119 @@
+package dev
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+// cutFile exists in the data folder while the link is cut. Unlike a signal, a file works on every system, and outlasts a restart.
+const cutFile = "link-cut"
+
+// cutCheck is how often a connection that carries nothing looks whether the link was cut.
+const cutCheck = 100 * time.Millisecond
+
+// siteLink is the relay through which the site reaches its center.
+type siteLink struct {
+	listener net.Listener
+	center   string // host:port
+	marker   string
+}
+
+func listenForLink(folder string, port, centerPort int) (*siteLink, error) {
+	listener, err := net.Listen("tcp", devNode{Port: port}.address())
+	return &siteLink{listener, devNode{Port: centerPort}.address(), filepath.Join(folder, cutFile)}, err
+}
+
+func (l *siteLink) address() string { return l.listener.Addr().String() }
+
+func (l *siteLink) url() string { return "http://" + l.address() }
+
+func (l *siteLink) isCut() bool {
+	_, err := os.Stat(l.marker)
+	return err == nil
+}
+
+// serve passes connections on until the listener is closed.
+func (l *siteLink) serve() {
+	for {
+		site, err := l.listener.Accept()
+		if err != nil {
+			return
+		}
+		go l.relay(site)
+	}
+}
+
+func (l *siteLink) relay(site net.Conn) {
+	defer site.Close()
+	if l.isCut() {
+		return
+	}
+	center, err := net.Dial("tcp", l.center)
+	if err != nil {
+		return
+	}
+	go l.pass(center, site)
+	l.pass(site, center)
+}
+
+// pass copies one direction, and then ends both. It asks between each read and its write, so nothing gets through once the link is cut.
+func (l *siteLink) pass(to, from net.Conn) {
+	defer to.Close()
+	defer from.Close()
+	buffer := make([]byte, 32<<10)
+	for {
+		_ = from.SetReadDeadline(time.Now().Add(cutCheck)) // it fails on a closed connection, and so does the read
+		n, err := from.Read(buffer)
+		if l.isCut() || err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
+			return
+		}
+		if _, err := to.Write(buffer[:n]); err != nil {
+			return
+		}
+	}
+}
+
+func linkCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "link cut|restore", Short: "Cut or restore the link between keystone dev and its site",
+		Long:      "Cuts or restores the link of keystone dev --site. While it is cut, a relay drops every connection between the two, also after a restart.",
+		Example:   "  keystone dev link cut\n  keystone dev link restore --data ./my-cluster",
+		ValidArgs: []string{"cut", "restore"},
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) != 1 || args[0] != "cut" && args[0] != "restore" {
+				return errors.New("say cut or restore")
+			}
+			return nil
+		},
+	}
+	data := cmd.Flags().String("data", DefaultData, "folder for the data of all nodes")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		d := &Cluster{Path: *data}
+		if err := d.Read(); errors.Is(err, fs.ErrNotExist) || err == nil && d.Site == nil {
+			return fmt.Errorf("%s has no site: start keystone dev --site, or name its folder with --data", *data)
+		} else if err != nil {
+			return err
+		}
+		marker := filepath.Join(*data, cutFile)
+		if args[0] == "cut" {
+			if err := os.WriteFile(marker, nil, 0o600); err != nil {
+				return fmt.Errorf("the link was not cut: %w", err)
+			}
+			fmt.Fprintln(cmd.OutOrStdout(), "The link is cut. The site goes on with the feed that it has.")
+			return nil
+		}
+		if err := os.Remove(marker); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("the link was not restored: %w", err)
+		}
+		fmt.Fprintln(cmd.OutOrStdout(), "The link is restored. The site tries it again within 20 seconds.")
+		return nil
+	}
+	return cmd
+}
