@@ -57,6 +57,9 @@ type User struct {
 	FedFactor    bool `cbor:"191,keyasint,omitempty"` // the person has or needs a second factor at the center
 	SitePassword bool `cbor:"192,keyasint,omitempty"` // the password was set at the site, and replaces the fed one there
 	Blocked      bool `cbor:"193,keyasint,omitempty"` // there is a Block, which then need not be looked for at each sign-in
+	// NamesMark is a digest of the provider that created the account and of the names that it gave last. Names that no longer fit it
+	// were changed here, and stay.
+	NamesMark ID `cbor:"185,keyasint,omitzero"`
 }
 
 // MaxPreviousHashes bounds the hashes of earlier passwords in a user's row.
