@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 	"time"
 
@@ -58,6 +59,8 @@ type siteCall struct {
 	args   []string
 	role   siteRole // anyRole if the caller may not read it, and only the node can refuse the command
 	status api.SiteStatus
+
+	interrupted <-chan struct{} // ends a list between two parts; nil: Ctrl-C ends the program
 }
 
 // feedPatience is longer than a node works on a request about everybody of a site.
@@ -158,12 +161,27 @@ func (s siteCall) showForReview(rows []table.Row) {
 	cli.Table(s.cmd.ErrOrStderr(), table.Row{"field", "value"}, rows)
 }
 
-// eachPart asks for part after part of a list until it ends.
+// eachPart asks for part after part of a list until it ends. A large site has more parts than the rate limit allows in a minute.
 func (s siteCall) eachPart(part func(ctx context.Context, cursor string) (next *string, err error)) error {
 	return walk(client.ListQuery{}, func(q client.ListQuery) (*string, error) {
+		select {
+		case <-s.interrupted:
+			return nil, errors.New("interrupted")
+		default:
+		}
 		ctx, cancel := s.renewed()
 		defer cancel()
-		return part(ctx, q.Cursor)
+		next, err := part(ctx, q.Cursor)
+		var refusal *client.Error
+		if !errors.As(err, &refusal) || refusal.Status != http.StatusTooManyRequests || refusal.RetryAfter <= 0 || refusal.RetryAfter > time.Minute {
+			return next, err
+		}
+		s.say("Waiting %s for the node's rate limit.", refusal.RetryAfter)
+		select {
+		case <-time.After(refusal.RetryAfter):
+		case <-s.interrupted:
+		}
+		return &q.Cursor, nil
 	})
 }
 

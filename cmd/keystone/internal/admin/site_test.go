@@ -1,6 +1,38 @@
 package admin
 
-import "testing"
+import (
+	"context"
+	"io"
+	"net/http"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/client"
+)
+
+// TestEachPart: a part that the rate limit has refused is asked for again, and Ctrl-C waits for the part that is on its way.
+func TestEachPart(t *testing.T) {
+	interrupted := make(chan struct{})
+	s := siteCall{cmd: new(cobra.Command), interrupted: interrupted}
+	s.cmd.SetContext(t.Context())
+	s.cmd.SetErr(io.Discard)
+	var asked []string
+	err := s.eachPart(func(ctx context.Context, cursor string) (*string, error) {
+		switch asked = append(asked, cursor); len(asked) {
+		case 2:
+			return nil, &client.Error{Status: http.StatusTooManyRequests, RetryAfter: time.Millisecond}
+		case 4:
+			close(interrupted)
+		}
+		return new(cursor + "x"), ctx.Err()
+	})
+	if want := []string{"", "x", "x", "xx"}; err == nil || err.Error() != "interrupted" || !slices.Equal(asked, want) {
+		t.Errorf("it asked for %q and ended with %v, want %q", asked, err, want)
+	}
+}
 
 // TestSafeName: a node that is asked for a file does not choose where it goes.
 func TestSafeName(t *testing.T) {

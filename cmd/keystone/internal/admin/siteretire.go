@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/csv"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -109,13 +108,11 @@ func resetExposed(s siteCall, site api.Site) error {
 	interrupted, stop := signal.NotifyContext(s.cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(interrupted, stop)
+	s.interrupted = interrupted.Done()
 	list := newExposedList(s.cmd, true)
 	err := list.add(nil) // an output that cannot be written is found out before a password ends
 	if err == nil {
 		err = s.eachPart(func(ctx context.Context, cursor string) (*string, error) {
-			if interrupted.Err() != nil {
-				return nil, errors.New("interrupted")
-			}
 			part, err := s.ResetExposed(ctx, site.ID, cursor)
 			return part.NextCursor, cmp.Or(err, list.add(part.People))
 		})
