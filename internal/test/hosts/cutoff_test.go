@@ -221,6 +221,7 @@ func TestCutOffSite(t *testing.T) {
 		return enterPassword(v.browser(ashore).Open("https://"+centerName+"/account"), name)
 	}
 	usePasskey(atCenter("kim"), "passkey-add", phone.Create).Shows(`id="recovery-codes"`)
+	seedAshore := setUpApp(atCenter("tom").Follow("factor-add"))
 	v.enroll()
 	v.serveWiki()
 	status := func() api.SiteStatus { return answer[api.SiteStatus](v, aboard, "keystone site status") }
@@ -241,7 +242,8 @@ func TestCutOffSite(t *testing.T) {
 
 	v.link("down")
 	v.shell(ashore, "keystone user delete lee")
-	seed := setUpApp(enterPassword(v.browser(aboard).Open("https://"+shipName+"/account"), "tom").Follow("factor-add"))
+	code := answer[api.SetupCode](v, aboard, "keystone site setup-code tom")
+	seed := setUpApp(enterPassword(v.openWiki(), "tom"), "setup_code", code.Code)
 	v.stop(aboard)
 	v.start(aboard)
 	before.Submit(`id="refresh"`).Shows("new tokens")
@@ -249,7 +251,9 @@ func TestCutOffSite(t *testing.T) {
 	phone.Origin = "https://" + shipName
 	inWiki(usePasskey(v.openWiki(), "login-passkey", phone.Get), "kim", "swk")
 	b := enterPassword(v.openWiki(), "tom")
-	inWiki(b.Submit(`id="factor-submit"`, "code", appCode(b, seed, time.Now().Add(30*time.Second))), "tom", "otp") // the code before it is used up
+	later := time.Now().Add(30 * time.Second) // the code of now may be used up
+	b.Submit(`id="factor-submit"`, "code", appCode(b, seedAshore, later)).Shows(`id="factor-submit"`)
+	inWiki(b.Submit(`id="factor-submit"`, "code", appCode(b, seed, later)), "tom", "otp")
 	reaches("the site does not notice that it is cut off", func(s api.SiteStatus) bool { return s.LinkProblem != "" })
 	if now := status(); now.People != 4 || now.State != api.FeedValid {
 		t.Errorf("without a link the site shows %+v", now)
