@@ -1,4 +1,4 @@
-// Three nodes of `keystone serve` as an operator starts them: with the default limits, without mail, and with nothing in them.
+// Nodes of `keystone serve` as an operator starts them: with the default limits, without mail, and with nothing in them.
 
 import { execFileSync, spawn } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -7,14 +7,12 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { create, freePorts, logIn, password } from "./cluster.js";
 
-const names = ["a", "b", "c"];
-
 // serve returns the cluster with one administrator, and a port that is free for an application.
-export async function serve(program) {
+export async function serve(program, { names = ["a", "b", "c"], settings } = {}) {
 	const data = await mkdtemp(join(tmpdir(), "keystone-serve-"));
 	const port = await freePorts(2 * names.length + 1);
 	const url = `http://localhost:${port}`;
-	const env = { PATH: process.env.PATH, KEYSTONE_PUBLIC_URL: url, KEYSTONE_SECRET: execFileSync(program, ["secret", "new"], { encoding: "utf8" }).trim() };
+	const env = { ...settings, PATH: process.env.PATH, KEYSTONE_PUBLIC_URL: url, KEYSTONE_SECRET: execFileSync(program, ["secret", "new"], { encoding: "utf8" }).trim() };
 	const peer = (i) => `127.0.0.1:${port + names.length + i}`;
 	const initial = names.map((name, i) => `${name}=${peer(i)}`).join();
 	const nodes = names.map((name, i) => {
