@@ -1,4 +1,4 @@
-import { Activity, Archive, Boxes, ChartColumn, Gauge, Import, KeyRound, Layers, LogIn, type LucideIcon, Network, ScrollText, Settings as Gear, ShieldCheck, User as Person, Users as People, Webhook } from "lucide-react";
+import { Activity, Archive, Boxes, ChartColumn, Gauge, Import, KeyRound, Layers, LogIn, type LucideIcon, MapPin, Network, ScrollText, Settings as Gear, ShieldCheck, User as Person, Users as People, Webhook } from "lucide-react";
 import type { ComponentType } from "react";
 import { Analytics } from "./analytics/analytics";
 import { Audit } from "./audit/audit";
@@ -6,16 +6,19 @@ import { Backups } from "./backups/backups";
 import { Clients } from "./clients/clients";
 import { ClusterScreen } from "./cluster/cluster";
 import { Groups } from "./groups/groups";
-import { Imports } from "./imports/imports";
 import { Keys } from "./keys/keys";
 import { Overview } from "./overview/overview";
-import { Providers } from "./providers/providers";
 import { Roles } from "./roles/roles";
 import { Scopes } from "./scopes/scopes";
 import { Sessions } from "./sessions/sessions";
 import { Settings } from "./settings/settings";
+import { lazyScreen } from "./ui/lazy";
 import { Users } from "./users/users";
-import { Webhooks } from "./webhooks/webhooks";
+
+const Imports = lazyScreen(async () => (await import("./imports/imports")).Imports);
+const Providers = lazyScreen(async () => (await import("./providers/providers")).Providers);
+const Sites = lazyScreen(async () => (await import("./sites/sites")).Sites);
+const Webhooks = lazyScreen(async () => (await import("./webhooks/webhooks")).Webhooks);
 
 export interface Screen {
 	path: string;
@@ -41,6 +44,7 @@ export const screens: Screen[] = [
 	{ path: "/scopes", title: "Scopes", icon: Layers, group: "Applications", scope: "read:scopes", component: Scopes, also: "permissions rights" },
 	{ path: "/webhooks", title: "Webhooks", icon: Webhook, group: "Applications", scope: "read:cluster", component: Webhooks, also: "shared signals ssf events streams notifications siem deliveries" },
 	{ path: "/cluster", title: "Cluster", icon: Network, group: "System", scope: "read:cluster", component: ClusterScreen, also: "nodes raft leader servers health" },
+	{ path: "/sites", title: "Sites", icon: MapPin, group: "System", scope: "read:cluster", component: Sites, also: "center feed report offline edge ship shop plant enroll join blocks" },
 	{ path: "/keys", title: "Signing keys", icon: KeyRound, group: "System", scope: "read:keys", component: Keys, also: "jwks certificates rotation tokens signature" },
 	{ path: "/backups", title: "Backups", icon: Archive, group: "System", scope: "admin:backup", component: Backups, also: "restore export download" },
 	{ path: "/imports", title: "Imports", icon: Import, group: "System", scope: "read:import", component: Imports, also: "migration upload file csv excel ldif htpasswd keycloak auth0 postgresql" },

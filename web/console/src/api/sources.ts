@@ -31,14 +31,21 @@ export const groupSource: Source = {
 	},
 };
 
-export const userSource: Source = {
+const peopleSource = (withFed: boolean): Source => ({
 	name: "people",
+	key: withFed ? undefined : "local people",
 	scope: "read:users",
 	async find(search) {
 		const { users, total } = await must(call.GET("/api/v1/admin/users", { params: { query: { search, sort: "username,asc", per_page: 30 } } }));
-		return { options: users.map((user) => ({ value: user.username, label: user.full_name ? `${user.full_name} (${user.username})` : undefined })), total };
+		const options = users.filter((user) => withFed || !user.fed).map((user) => ({ value: user.username, label: user.full_name ? `${user.full_name} (${user.username})` : undefined }));
+		return { options, total: total - users.length + options.length };
 	},
-};
+});
+
+export const userSource = peopleSource(true);
+
+// localUserSource leaves out those whom a site cannot change.
+export const localUserSource = peopleSource(false);
 
 export const clientSource: Source = {
 	name: "applications",

@@ -7,9 +7,9 @@ import { Sentence } from "./latest";
 import { told } from "./words";
 
 // The reason of these events lists what was given and taken.
-const listed = /(roles|groups|parents|scopes|claims)_changed$/;
+const listed = /(roles|groups|parents|scopes|claims|selection)_changed$/;
 
-// History is what a user, client or group did last, and what was done to them.
+// History is what a user, client, group or site did last, and what was done to them.
 export function History({ id }: { id: string }) {
 	const query = api.useQuery("get", "/api/v1/admin/audit", { params: { query: { search: id, view: "brief", per_page: 25 } } });
 	return (

@@ -1,5 +1,8 @@
+import { useQuery } from "@tanstack/react-query";
 import { CirclePause, CirclePlay, KeyRound, ShieldAlert, Trash2 } from "lucide-react";
 import { call, must } from "../api/client";
+import { useMay } from "../api/may";
+import { onlyLocal } from "../sites/origin";
 import { type Action, Actions } from "../ui/actions";
 import { eachRow, listed } from "../ui/bulk";
 import { Secret } from "../ui/copy";
@@ -15,17 +18,17 @@ const deleteClient = (client: Client) => must(call.DELETE("/api/v1/admin/clients
 const hour = 3600;
 const graces = [0, hour, 24 * hour, 7 * 24 * hour].map((seconds): [string, string] => [String(seconds), seconds > 0 ? `After ${duration(seconds)}` : "At once"]);
 
-const newSecret = (client: Client): Action => ({
+const newSecret = (client: Client, first: boolean): Action => ({
 	label: "New secret",
 	icon: KeyRound,
-	question: `Create a new secret for ${client.name}?`,
-	fields: <Select label="The old one stops working" name="grace_seconds" options={graces} defaultValue={24 * hour} hint="Leave time to change the application's settings." autoFocus />,
+	question: first ? `Create the first secret of ${client.name} at this site?` : `Create a new secret for ${client.name}?`,
+	fields: !first && <Select label="The old one stops working" name="grace_seconds" options={graces} defaultValue={24 * hour} hint="Leave time to change the application's settings." autoFocus />,
 	run: async (entered) => {
 		const grace = entered.number("grace_seconds");
 		const { client_secret: secret = "" } = await must(call.POST("/api/v1/admin/clients/{id}/rotate-secret", { ...pathOf(client), body: { grace_seconds: grace } }));
 		return (
 			<Note tone="good">
-				<p>The new secret is shown only now. {grace > 0 ? `The old one works for another ${duration(grace)}.` : "The old one no longer works."}</p>
+				<p>The new secret is shown only now. {first ? "It works only at this site." : grace > 0 ? `The old one works for another ${duration(grace)}.` : "The old one no longer works."}</p>
 				<Secret text={secret} label="Client secret" />
 			</Note>
 		);
@@ -33,8 +36,10 @@ const newSecret = (client: Client): Action => ({
 });
 
 export function ClientActions({ client, close }: { client: Client; close: () => void }) {
-	const actions: (Action | false)[] = [
-		client.client_type === "confidential" && !client.saml && newSecret(client),
+	const may = useMay();
+	const site = useQuery({ queryKey: ["awaiting secrets"], queryFn: () => must(call.GET("/api/v1/admin/center")), enabled: Boolean(client.fed) && may("read:cluster"), gcTime: 0 });
+	const first = site.data?.clients_without_secret.includes(client.client_id) ?? false;
+	const changes: (Action | false)[] = [
 		!client.is_active && {
 			label: "Enable",
 			icon: CirclePlay,
@@ -72,17 +77,18 @@ export function ClientActions({ client, close }: { client: Client; close: () => 
 			},
 		},
 	];
-	return <Actions actions={actions} />;
+	return <Actions actions={[client.client_type === "confidential" && !client.saml && newSecret(client, first), ...(client.fed ? [] : changes)]} />;
 }
 
 // bulkActions are for the clients that are selected in the list. As on a client's page, only disabled ones can be deleted.
-export function bulkActions(clients: Client[]): (Action | false)[] {
+export function bulkActions(selected: Client[]): (Action | false)[] {
+	const clients = onlyLocal(selected);
 	const nameOf = (client: Client) => client.name;
 	const names = listed(clients.map(nameOf));
 	return [
 		clients.some((client) => !client.is_active) && { label: "Enable", icon: CirclePlay, question: `Enable ${names}?`, run: () => eachRow(clients, nameOf, "Enabled", (client) => setActive(client, true)) },
 		clients.some((client) => client.is_active)
 			? { label: "Disable", icon: CirclePause, danger: true, question: `Disable ${names}?`, run: () => eachRow(clients, nameOf, "Disabled", (client) => setActive(client, false)) }
-			: { label: "Delete", icon: Trash2, danger: true, question: `Delete ${names} for good?`, run: () => eachRow(clients, nameOf, "Deleted", deleteClient) },
+			: clients.length > 0 && { label: "Delete", icon: Trash2, danger: true, question: `Delete ${names} for good?`, run: () => eachRow(clients, nameOf, "Deleted", deleteClient) },
 	];
 }

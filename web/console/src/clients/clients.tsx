@@ -1,6 +1,7 @@
 import { Plus } from "lucide-react";
 import { api, type Schemas } from "../api/client";
 import { useMay } from "../api/may";
+import { MarkedName } from "../sites/origin";
 import { useAddress } from "../ui/address";
 import { List } from "../ui/list";
 import { Badge, Empty } from "../ui/state";
@@ -70,7 +71,7 @@ function ClientList({ close }: { close: () => void }) {
 						cell: (client) => (
 							<span className="named">
 								<span>
-									<strong>{client.name}</strong>
+									<MarkedName name={client.name} of={client} />
 									<span className="narrow">{client.client_id}</span>
 								</span>
 							</span>

@@ -5,6 +5,7 @@ import { useMay } from "../api/may";
 import { APIKeys } from "../apikeys/apikeys";
 import { History } from "../audit/history";
 import { LookForm } from "../settings/look";
+import { FedNote, Origin } from "../sites/origin";
 import type { Editable } from "../ui/edit";
 import { Card, Page, Tabs } from "../ui/page";
 import { Facts } from "../ui/sheet";
@@ -30,7 +31,7 @@ export function ClientPage({ id, close }: { id: string; close: () => void }) {
 	const client = query.data?.row;
 	const about = client && (
 		<>
-			{kindOf(client).title} · {client.is_active ? "Active" : <Badge tone="bad">Disabled</Badge>}
+			{kindOf(client).title} · {client.is_active ? "Active" : <Badge tone="bad">Disabled</Badge>} <Origin of={client} />
 		</>
 	);
 	return (
@@ -40,12 +41,13 @@ export function ClientPage({ id, close }: { id: string; close: () => void }) {
 					const client: Editable<Client> = {
 						row,
 						version,
-						allowed: may("write:clients"),
+						allowed: may("write:clients") && !row.fed,
 						latest: () => readClient(id),
 						save: (body, version) => must(call.PATCH("/api/v1/admin/clients/{id}", { params: { path: { id }, header: { "If-Match": version } }, body })),
 					};
 					return (
 						<>
+							{row.fed && <FedNote what="application" path={`/clients?open=${encodeURIComponent(id)}`}>Its secret and branding belong to this site.</FedNote>}
 							{may("admin:clients") && <ClientActions client={row} close={close} />}
 							<Tabs
 								tabs={[
@@ -58,7 +60,7 @@ export function ClientPage({ id, close }: { id: string; close: () => void }) {
 									!row.saml && ["security", "Security", <Security key="security" client={client} />],
 									["passkeys", "Passkeys", <Suspense key="passkeys"><ClientPasskeys client={client} /></Suspense>],
 									row.grant_types.includes("client_credentials") && ["api-keys", "API keys", <APIKeys key="api-keys" id={id} service />],
-									row.redirect_uris.length > 0 && client.allowed && ["look", "Branding", <ClientLook key="look" client={row} />],
+									row.redirect_uris.length > 0 && may("write:clients") && ["look", "Branding", <ClientLook key="look" client={row} />],
 									may("read:audit") && ["history", "History", <History key="history" id={id} />],
 								]}
 							/>

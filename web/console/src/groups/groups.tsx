@@ -2,6 +2,7 @@ import { Plus, Trash2 } from "lucide-react";
 import { api, call, must, type Schemas } from "../api/client";
 import { useMay } from "../api/may";
 import { groupSource, roleSource } from "../api/sources";
+import { MarkedName, onlyLocal } from "../sites/origin";
 import type { Action } from "../ui/actions";
 import { useAddress } from "../ui/address";
 import { eachRow, listed } from "../ui/bulk";
@@ -54,14 +55,14 @@ function GroupList({ close }: { close: () => void }) {
 				rows={(page) => page.groups}
 				id={(group) => group.id}
 				columns={[
-					{ name: "Name", sort: "name", cell: (group) => <strong>{group.name}</strong> },
+					{ name: "Name", sort: "name", cell: (group) => <MarkedName name={group.name} of={group} /> },
 					{ name: "Description", wide: true, cell: (group) => group.description },
 					{ name: "Inside", wide: true, cell: (group) => <Badges names={group.parents} /> },
 					{ name: "Roles", wide: true, cell: (group) => <Badges names={group.roles} /> },
 					{ name: "Members", cell: membersOf },
 				]}
 				action={create}
-				bulk={may("admin:roles") && { name: (group) => group.name, actions: (groups) => [deleteGroups(groups)] }}
+				bulk={may("admin:roles") && { name: (group) => group.name, actions: (groups) => [onlyLocal(groups).length > 0 && deleteGroups(onlyLocal(groups))] }}
 				empty={
 					<Empty title="There are no groups yet">
 						<p>A group is a team or a department. Give it roles, or limit an application to it.</p>

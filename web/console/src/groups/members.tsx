@@ -3,7 +3,8 @@ import { useState } from "react";
 import { Link } from "wouter";
 import { api, call, must } from "../api/client";
 import { useMay } from "../api/may";
-import { userSource } from "../api/sources";
+import { localUserSource } from "../api/sources";
+import { Origin } from "../sites/origin";
 import { type Action, Actions } from "../ui/actions";
 import { listed } from "../ui/bulk";
 import { useTyped } from "../ui/later";
@@ -33,7 +34,7 @@ export function Members({ group }: { group: Group }) {
 		label: "Add people",
 		icon: UserPlus,
 		question: `They get the roles and applications of ${group.name}.`,
-		fields: <Picker legend="People" name="add" source={userSource} />,
+		fields: <Picker legend="People" name="add" source={localUserSource} />,
 		run: (entered) => changeMembers(group.id, { add: entered.all("add") }),
 	};
 	const remove: Action = {
@@ -59,14 +60,16 @@ export function Members({ group }: { group: Group }) {
 											<input
 												type="checkbox"
 												aria-label={`Select ${nameOf(user)}`}
-												disabled={!isDirect(user)}
+												disabled={!isDirect(user) || user.fed}
 												checked={marked.includes(user)}
 												onChange={({ target }) => choose(target.checked ? [...chosen, user.id] : chosen.filter((id) => id !== user.id))}
 											/>
 										)}
 										<Link href={`/users?open=${user.id}&tab=access`}>{nameOf(user)}</Link>
 									</span>
-									<span className="quiet">{isDirect(user) ? user.username : "through a group inside"}</span>
+									<span className="quiet">
+										{isDirect(user) ? user.username : "through a group inside"} <Origin of={user} />
+									</span>
 								</li>
 							))}
 							{total > users.length && <li>{count.format(total - users.length)} more. Search to find them.</li>}

@@ -5,6 +5,7 @@ import { api, call, must, versioned } from "../api/client";
 import { useMay } from "../api/may";
 import { roleSource } from "../api/sources";
 import { History } from "../audit/history";
+import { FedNote, Origin } from "../sites/origin";
 import { Actions } from "../ui/actions";
 import { type Editable, EditCard } from "../ui/edit";
 import { type Entered, Field } from "../ui/form";
@@ -23,13 +24,14 @@ export function GroupPage({ id, close }: { id: string; close: () => void }) {
 	const group = query.data?.row;
 	const about = group && [group.description, `Direct members: ${membersOf(group)}`, group.parents.length > 0 && `Inside ${group.parents.join(", ")}`].filter(Boolean).join(" · ");
 	return (
-		<Page list="Groups" title={group?.name ?? "Group"} about={about}>
+		<Page list="Groups" title={group?.name ?? "Group"} about={group && <>{about} <Origin of={group} /></>}>
+			{group?.fed && <FedNote what="group" path={`/groups?search=${encodeURIComponent(group.name)}`}>Local people can be put into it here.</FedNote>}
 			<Loaded query={query} size="30rem">
 				{({ row, version }) => {
 					const group: Editable<Group> = {
 						row,
 						version,
-						allowed: may("write:roles"),
+						allowed: may("write:roles") && !row.fed,
 						latest: () => readGroup(row.id),
 						save: (body, version) => must(call.PATCH("/api/v1/admin/groups/{id}", { params: { path: { id: row.id }, header: { "If-Match": version } }, body })),
 					};
@@ -37,7 +39,7 @@ export function GroupPage({ id, close }: { id: string; close: () => void }) {
 						<Tabs
 							tabs={[
 								may("read:users") && ["members", "Members", <Members key="members" group={row} />],
-								["roles", "Roles and nesting", <Rights key="roles" group={{ ...group, allowed: may("admin:roles") && may("admin:users") }} />],
+								["roles", "Roles and nesting", <Rights key="roles" group={{ ...group, allowed: may("admin:roles") && may("admin:users") && !row.fed }} />],
 								["settings", "Settings", <Settings key="settings" group={group} close={close} />],
 								may("read:audit") && ["history", "History", <History key="history" id={row.id} />],
 							]}
@@ -110,7 +112,7 @@ function Settings({ group, close }: { group: Editable<Group>; close: () => void 
 					</>
 				)}
 			</EditCard>
-			{may("admin:roles") && (
+			{may("admin:roles") && !group.row.fed && (
 				<Card title="Delete this group">
 					<p>The members keep their accounts, and lose what the group gave them. No application may name it, and no group may be inside it.</p>
 					<Actions actions={[{ label: "Delete", icon: Trash2, danger: true, question: `Delete ${group.row.name} for good?`, run: remove }]} />

@@ -4,14 +4,15 @@ import { useState } from "react";
 import { Link } from "wouter";
 import { api, call, must, type Schemas, versioned } from "../api/client";
 import { useMay } from "../api/may";
+import { FedNote, MarkedName, onlyLocal } from "../sites/origin";
 import { type Action, Actions } from "../ui/actions";
 import { useAddress } from "../ui/address";
 import { eachRow, listed } from "../ui/bulk";
 import { EditForm, type Versioned } from "../ui/edit";
 import { Check, type Entered, Field, Form } from "../ui/form";
 import { List } from "../ui/list";
-import { Sheet } from "../ui/sheet";
-import { Badge, Empty, Loaded } from "../ui/state";
+import { Facts, Sheet } from "../ui/sheet";
+import { Badge, Badges, Empty, Loaded, Receipt } from "../ui/state";
 import { count, counted } from "../ui/time";
 import { Permissions, useScopes } from "./permissions";
 
@@ -51,7 +52,7 @@ export function Roles() {
 						cell: (role) => (
 							<span className="named">
 								<span>
-									<strong>{role.name}</strong>
+									<MarkedName name={role.name} of={role} />
 									<span className="narrow">{role.description}</span>
 								</span>
 							</span>
@@ -73,7 +74,7 @@ export function Roles() {
 					{ name: "People", cell: (role) => count.format(role.user_count) },
 				]}
 				action={create}
-				bulk={may("admin:roles") && { name: (role) => role.name, actions: (roles) => [deleteRoles(roles)] }}
+				bulk={may("admin:roles") && { name: (role) => role.name, actions: (roles) => [onlyLocal(roles).length > 0 && deleteRoles(onlyLocal(roles))] }}
 				empty={<Empty title="There are no roles yet">{create}</Empty>}
 			/>
 			{open === "new" && may("write:roles") && (
@@ -101,14 +102,14 @@ function RoleSheet({ id, close }: { id: string; close: () => void }) {
 	const query = useQuery({ queryKey: ["role", id], queryFn: () => readRole(id) });
 	const role = query.data?.row;
 	return (
-		<Sheet title={role?.name ?? "Role"} close={close} footer={role && may("admin:roles") && <RoleActions role={role} close={close} />}>
+		<Sheet title={role?.name ?? "Role"} close={close} footer={role && !role.fed && may("admin:roles") && <RoleActions role={role} close={close} />}>
 			<Loaded query={query} size="20rem">
 				{(start) => (
 					<>
 						<p>
 							{start.row.user_count === 0 ? "Nobody has this role yet. Give it to a user or a group on their page." : <Link href={`/users?role=${encodeURIComponent(start.row.name)}`}>{people(start.row.user_count)} with this role</Link>}
 						</p>
-						<EditRole start={start} close={close} />
+						{start.row.fed ? <FedRole role={start.row} /> : <EditRole start={start} close={close} />}
 					</>
 				)}
 			</Loaded>
@@ -128,18 +129,33 @@ const read = (entered: Entered) => ({
 	scopes: entered.all("scopes"),
 });
 
+function FedRole({ role }: { role: Role }) {
+	return (
+		<>
+			<FedNote what="role" path={`/roles?search=${encodeURIComponent(role.name)}`} />
+			<Facts
+				facts={[
+					["Description", role.description],
+					["Second factor", role.second_factor && "Required"],
+					["Scopes", <Badges key="scopes" names={role.scopes} empty="none" />],
+				]}
+			/>
+		</>
+	);
+}
+
 function EditRole({ start, close }: { start: Versioned<Role>; close: () => void }) {
 	const [first] = useState(start); // what comes later is not what the form shows
 	const { id } = first.row;
-	return (
-		<EditForm
-			start={first}
-			latest={() => readRole(id)}
-			cancel={close}
-			done={close}
-			read={read}
-			save={(body, version) => must(call.PATCH("/api/v1/admin/roles/{id}", { params: { path: { id }, header: { "If-Match": version } }, body }))}
-		>
+	const [pending, setPending] = useState<Schemas["Effective"]>();
+	const save = async (body: Partial<Role>, version?: string) => {
+		const { effective } = await must(call.PATCH("/api/v1/admin/roles/{id}", { params: { path: { id }, header: { "If-Match": version } }, body }));
+		return effective?.pending_sites ? setPending(effective) : close();
+	};
+	return pending ? (
+		<Receipt effective={pending}>Saved.</Receipt>
+	) : (
+		<EditForm start={first} latest={() => readRole(id)} cancel={close} read={read} save={save}>
 			<RoleFields role={first.row} />
 		</EditForm>
 	);

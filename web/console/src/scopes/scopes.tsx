@@ -2,6 +2,7 @@ import { Plus, Trash2 } from "lucide-react";
 import { Link } from "wouter";
 import { api, call, must, type Schemas } from "../api/client";
 import { useMay } from "../api/may";
+import { FedNote, MarkedName, onlyLocal } from "../sites/origin";
 import { type Action, Actions } from "../ui/actions";
 import { useAddress } from "../ui/address";
 import { eachRow, listed } from "../ui/bulk";
@@ -38,11 +39,11 @@ export function Scopes() {
 				rows={(page) => page.scopes}
 				id={(scope) => scope.id}
 				columns={[
-					{ name: "Name", sort: "name", cell: (scope) => <strong>{scope.name}</strong> },
+					{ name: "Name", sort: "name", cell: (scope) => <MarkedName name={scope.name} of={scope} /> },
 					{ name: "Description", cell: (scope) => scope.description },
 				]}
 				action={create}
-				bulk={may("admin:scopes") && { name: (scope) => scope.name, actions: (scopes) => [deleteScopes(scopes)] }}
+				bulk={may("admin:scopes") && { name: (scope) => scope.name, actions: (scopes) => [onlyLocal(scopes).length > 0 && deleteScopes(onlyLocal(scopes))] }}
 				empty={<Empty title="There are no scopes yet">{create}</Empty>}
 			/>
 			{open === "new" && may("write:scopes") && (
@@ -99,6 +100,7 @@ function ScopeSheet({ id, close }: { id: string; close: () => void }) {
 			close={close}
 			footer={
 				scope &&
+				!scope.fed &&
 				may("admin:scopes") && (
 					<Actions
 						actions={[
@@ -121,8 +123,9 @@ function ScopeSheet({ id, close }: { id: string; close: () => void }) {
 			<Loaded query={query}>
 				{(scope) => (
 					<>
+						{scope.fed && <FedNote what="scope" path={`/scopes?search=${encodeURIComponent(scope.name)}`} />}
 						<Holders scope={scope.name} />
-						{may("write:scopes") ? <ScopeForm scope={scope} close={close} /> : <p>{scope.description}</p>}
+						{may("write:scopes") && !scope.fed ? <ScopeForm scope={scope} close={close} /> : <p>{scope.description}</p>}
 					</>
 				)}
 			</Loaded>

@@ -2,6 +2,7 @@ import { Undo2 } from "lucide-react";
 import { Link } from "wouter";
 import { api, call, must, type Schemas } from "../api/client";
 import { useMay } from "../api/may";
+import { FedNote, useSite } from "../sites/origin";
 import { Actions } from "../ui/actions";
 import { useAddress } from "../ui/address";
 import { Field, Form, Lines, Select } from "../ui/form";
@@ -95,6 +96,7 @@ function AllSettings({ settings }: { settings: Setting[] }) {
 function SettingSheet({ setting, changeable, close }: { setting: Setting; changeable: boolean; close: () => void }) {
 	const { name, value, default: usual, configured } = setting;
 	const options = optionsOf(setting);
+	const fed = useSite() && groups.some(([title, names]) => title === "Passwords" && name in names);
 	const change = (to: string | null) => must(call.PATCH("/api/v1/admin/settings", { body: { settings: { [name]: to } } }));
 	return (
 		<Sheet
@@ -102,6 +104,7 @@ function SettingSheet({ setting, changeable, close }: { setting: Setting; change
 			close={close}
 			footer={
 				changeable &&
+				!fed &&
 				value !== usual && (
 					<Actions
 						actions={[
@@ -121,7 +124,8 @@ function SettingSheet({ setting, changeable, close }: { setting: Setting; change
 			}
 		>
 			<p>{helpOf(setting)}</p>
-			{changeable ? (
+			{fed && <FedNote what="rule" path={`/settings?open=${name}`} />}
+			{changeable && !fed ? (
 				<Form submit="Save" cancel={close} done={close} send={(entered) => change(entered.text(name))}>
 					{options ? (
 						<Select label="Value" name={name} options={options} defaultValue={value} />
@@ -137,7 +141,7 @@ function SettingSheet({ setting, changeable, close }: { setting: Setting; change
 			{configured !== undefined && configured !== value && (
 				<Note>The configuration of a node says {configured || "nothing"}. That counted only when the cluster was started for the first time.</Note>
 			)}
-			<p className="hint">On the command line: keystone settings set {name}=VALUE</p>
+			{!fed && <p className="hint">On the command line: keystone settings set {name}=VALUE</p>}
 		</Sheet>
 	);
 }

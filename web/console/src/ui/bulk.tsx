@@ -7,6 +7,17 @@ const named = 5;
 // listed names the first few, and counts the rest.
 export const listed = (names: string[]) => new Intl.ListFormat("en").format(names.length > named + 1 ? [...names.slice(0, named), `${names.length - named} more`] : names);
 
+type PendingSites = Schemas["PendingSites"] | undefined;
+
+// allPending joins what two answers say: each row can be at other sites.
+function allPending(a: PendingSites, b: PendingSites): PendingSites {
+	if (!a || !b) {
+		return a ?? b;
+	}
+	const first = [...new Map([...a.first, ...b.first].map((site) => [site.name, site])).values()].toSorted((x, y) => Date.parse(y.deadline) - Date.parse(x.deadline));
+	return { first, count: Math.max(a.count, b.count, first.length), deadline: first[0]?.deadline ?? b.deadline };
+}
+
 // eachRow does the same to several rows, one after the other. A refusal doesn't stop the rest: the result names each one with its cause.
 export async function eachRow<T>(rows: T[], name: (row: T) => string, done: string, change: (row: T) => Promise<object | undefined>): Promise<ReactNode> {
 	const changed: string[] = [];
@@ -15,7 +26,7 @@ export async function eachRow<T>(rows: T[], name: (row: T) => string, done: stri
 	for (const row of rows) {
 		try {
 			const answer: { effective?: Schemas["Effective"] } | undefined = await patiently(() => change(row));
-			effective = answer?.effective ?? effective;
+			effective = answer?.effective ? { ...answer.effective, pending_sites: allPending(effective?.pending_sites, answer.effective.pending_sites) } : effective;
 			changed.push(name(row));
 		} catch (error) {
 			const problem = refusal(error);

@@ -1,8 +1,12 @@
 // download has the browser save a file, with today's date in its name.
 export function download(file: Blob, name: string, extension: string): void {
+	saveAs(file, `${name}-${new Date().toISOString().slice(0, 10)}.${extension}`);
+}
+
+export function saveAs(file: Blob, name: string): void {
 	const link = document.createElement("a");
 	link.href = URL.createObjectURL(file);
-	link.download = `${name}-${new Date().toISOString().slice(0, 10)}.${extension}`;
+	link.download = name;
 	link.click();
 	setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }

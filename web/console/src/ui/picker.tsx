@@ -15,6 +15,7 @@ export interface Option {
 // Source is something of which there can be too many to show them all. The server searches.
 export interface Source {
 	name: string; // in the plural
+	key?: string; // tells it from another source of that name
 	scope: string; // that is needed to search
 	find: (search?: string) => Promise<{ options: Option[]; total: number }>;
 }
@@ -24,7 +25,7 @@ const few = 8;
 function useFound(source: Source, text: string) {
 	const may = useMay();
 	const search = useTyped(text);
-	return useQuery({ queryKey: ["find", source.name, search], queryFn: () => source.find(search || undefined), enabled: may(source.scope), placeholderData: (before) => before, staleTime: 10_000 });
+	return useQuery({ queryKey: ["find", source.key ?? source.name, search], queryFn: () => source.find(search || undefined), enabled: may(source.scope), placeholderData: (before) => before, staleTime: 10_000 });
 }
 
 interface PickerProps {

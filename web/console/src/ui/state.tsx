@@ -1,6 +1,7 @@
 import { CircleCheck, Info, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { refusal, type Schemas } from "../api/client";
+import { counted, exactly } from "./time";
 
 export type Tone = "good" | "warn" | "bad" | "plain";
 
@@ -72,8 +73,10 @@ export function Loaded<T>({ query, size = "8rem", children }: { query: Asked<T>;
 	if (query.isError) {
 		return <Trouble error={query.error} again={() => query.refetch()} />;
 	}
-	return <div className="skeleton" style={{ blockSize: size }} aria-busy="true" aria-label="Loading" role="status" />;
+	return <Skeleton size={size} />;
 }
+
+export const Skeleton = ({ size }: { size: string }) => <div className="skeleton" style={{ blockSize: size }} aria-busy="true" aria-label="Loading" role="status" />;
 
 export function Empty({ title, children }: { title: string; children?: ReactNode }) {
 	return (
@@ -89,13 +92,24 @@ export function Empty({ title, children }: { title: string; children?: ReactNode
 // Receipt says where it is so what was just done.
 export function Receipt({ effective, children }: { effective?: Schemas["Effective"]; children?: ReactNode }) {
 	return (
-		<Note tone="good">
+		<Note tone={effective?.pending_sites ? "warn" : "good"}>
 			{children}
 			{effective && (
 				<>
 					{children && " "}In force on {effective.nodes} nodes after {effective.waited_ms.toLocaleString("en", { maximumFractionDigits: 1 })} ms.
+					<Pending sites={effective.pending_sites} />
 				</>
 			)}
 		</Note>
 	);
+}
+
+// Pending names the sites at which a revocation does not hold yet.
+export function Pending({ sites }: { sites?: Schemas["PendingSites"] }) {
+	if (!sites) {
+		return null;
+	}
+	const names = sites.first.slice(0, 5).map(({ name }) => name);
+	const more = sites.count > names.length ? ` and ${sites.count - names.length} more` : "";
+	return ` Pending at ${counted(sites.count, "site")}: ${names.join(", ")}${more}. It holds there with the next feed, and at the latest on ${exactly(sites.deadline)}.`;
 }

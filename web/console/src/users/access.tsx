@@ -21,7 +21,7 @@ export function UserAccess({ user }: { user: Editable<User> }) {
 	const read = (entered: Entered) => ({ groups: entered.all("groups"), roles: entered.all("roles"), ...(superuser && { is_superuser: entered.checked("is_superuser") }) });
 	return (
 		<div className="split">
-			<EditCard title="Groups and roles" of={{ ...user, allowed: may("admin:users") }} read={read}>
+			<EditCard title="Groups and roles" of={{ ...user, allowed: may("admin:users") && !row.fed }} read={read}>
 				{(user) => (
 					<>
 						<Picker legend="Groups" name="groups" source={groupSource} chosen={user.groups} />

@@ -2,11 +2,13 @@ import { LockKeyholeOpen, LogOut, ShieldAlert, ShieldMinus, ShieldPlus, Trash2, 
 import { call, must } from "../api/client";
 import { groupSource, roleSource } from "../api/sources";
 import { changeMembers } from "../groups/members";
+import { onlyLocal, useSite } from "../sites/origin";
 import { type Action, Actions } from "../ui/actions";
 import { eachRow, listed } from "../ui/bulk";
 import { Picker } from "../ui/picker";
 import { Note, Receipt } from "../ui/state";
 import { counted } from "../ui/time";
+import { blockAction, liftAction } from "./block";
 import { inviteAction, isNewcomer } from "./links";
 import { readUser } from "./page";
 import { type User, isLocked, nameOf } from "./users";
@@ -19,6 +21,8 @@ const sessionsEnded = (n: number) => (n === 0 ? "No session was open." : `${coun
 
 export function UserActions({ user, close }: { user: User; close: () => void }) {
 	const name = nameOf(user);
+	const local = !user.fed;
+	const atSite = Boolean(useSite()) || !local;
 	const actions: (Action | false)[] = [
 		isLocked(user) && {
 			label: "Unlock",
@@ -28,7 +32,7 @@ export function UserActions({ user, close }: { user: User; close: () => void }) 
 				return <Note tone="good">{name} can sign in again.</Note>;
 			},
 		},
-		!user.is_active && {
+		local && !user.is_active && {
 			label: "Enable",
 			icon: UserCheck,
 			question: `Let ${name} sign in again?`,
@@ -46,13 +50,14 @@ export function UserActions({ user, close }: { user: User; close: () => void }) 
 				return <Receipt effective={ended.effective}>{sessionsEnded(ended.sessions_terminated)}</Receipt>;
 			},
 		},
-		user.is_active && {
+		user.blocked ? liftAction(user) : atSite && blockAction(user),
+		local && user.is_active && {
 			label: "Disable",
 			icon: UserX,
 			question: `Disable ${name}? They can't sign in or use any application until you enable them again.`,
 			run: async () => <Receipt effective={(await setActive(user, false)).effective}>{name} is disabled.</Receipt>,
 		},
-		user.is_active && {
+		local && user.is_active && {
 			label: "Lock down",
 			icon: ShieldAlert,
 			danger: true,
@@ -62,7 +67,7 @@ export function UserActions({ user, close }: { user: User; close: () => void }) 
 				return <Receipt effective={ended.effective}>{name} is locked out. {sessionsEnded(ended.sessions_terminated)}</Receipt>;
 			},
 		},
-		!user.is_active && {
+		local && !user.is_active && {
 			label: "Delete",
 			icon: Trash2,
 			danger: true,
@@ -83,14 +88,23 @@ async function changeRoles({ id }: User, change: (roles: string[]) => string[]) 
 	return must(call.PATCH("/api/v1/admin/users/{id}", { params: { path: { id }, header: { "If-Match": version } }, body: { roles: change(row.roles) } }));
 }
 
-// bulkActions are for the users that are selected in the list. As on a user's page, only disabled ones can be deleted.
+// bulkActions are for the users that are selected in the list. Those that change an account leave fed ones out.
 export function bulkActions(users: User[]): (Action | false)[] {
+	const local = onlyLocal(users);
+	return [
+		users.some(isNewcomer) && inviteAction(users.filter(isNewcomer)),
+		{ label: "End sessions", icon: LogOut, question: `Sign ${listed(users.map(nameOf))} out everywhere?`, run: () => eachRow(users, nameOf, "Signed out", endSessions) },
+		...(local.length > 0 ? bulkChanges(local) : []),
+	];
+}
+
+// As on a user's page, only disabled ones can be deleted.
+function bulkChanges(users: User[]): (Action | false)[] {
 	const names = listed(users.map(nameOf));
 	const role = <Picker legend="Role" name="role" source={roleSource} single />;
 	const group = <Picker legend="Group" name="group" source={groupSource} single />;
 	const ids = users.map(({ id }) => id);
 	return [
-		users.some(isNewcomer) && inviteAction(users.filter(isNewcomer)),
 		{ label: "Add to a group", icon: UserPlus, question: `Put ${names} into a group.`, fields: group, run: (entered) => changeMembers(entered.text("group"), { add: ids }) },
 		{ label: "Remove from a group", icon: UserMinus, question: `Take ${names} out of a group.`, fields: group, run: (entered) => changeMembers(entered.text("group"), { remove: ids }) },
 		{
@@ -107,7 +121,6 @@ export function bulkActions(users: User[]): (Action | false)[] {
 			fields: role,
 			run: (entered) => eachRow(users, nameOf, "Role removed", (user) => changeRoles(user, (roles) => roles.filter((name) => name !== entered.text("role")))),
 		},
-		{ label: "End sessions", icon: LogOut, question: `Sign ${names} out everywhere?`, run: () => eachRow(users, nameOf, "Signed out", endSessions) },
 		users.some((user) => !user.is_active) && { label: "Enable", icon: UserCheck, question: `Let ${names} sign in again?`, run: () => eachRow(users, nameOf, "Enabled", (user) => setActive(user, true)) },
 		users.some((user) => user.is_active)
 			? { label: "Disable", icon: UserX, danger: true, question: `Disable ${names}?`, run: () => eachRow(users, nameOf, "Disabled", (user) => setActive(user, false)) }

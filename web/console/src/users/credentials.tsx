@@ -7,8 +7,9 @@ import { Secret } from "../ui/copy";
 import { type Editable, EditCard } from "../ui/edit";
 import { Check, type Entered, Field, Select } from "../ui/form";
 import { Card } from "../ui/page";
-import { Loaded, Note, Receipt } from "../ui/state";
+import { Loaded, Note, Pending, Receipt } from "../ui/state";
 import { Time, exactly, localTime } from "../ui/time";
+import { setupCodeAction } from "./block";
 import { linkAction } from "./links";
 import { type User, nameOf } from "./users";
 
@@ -27,6 +28,8 @@ const readRules = (entered: Entered) => ({
 	owner: entered.text("owner"),
 });
 
+const readSiteRules = (entered: Entered) => ({ must_change_password: entered.checked("must_change_password") });
+
 // Credentials are what somebody proves who they are with.
 export function Credentials({ user }: { user: Editable<User> }) {
 	const may = useMay();
@@ -38,15 +41,17 @@ export function Credentials({ user }: { user: Editable<User> }) {
 				<Factors user={row} />
 				<APIKeys id={row.id} />
 			</div>
-			<EditCard title="Rules" of={{ ...user, allowed: may("admin:users") }} read={readRules}>
-				{(user) => (
-					<>
-						<Expiry at={user.expires_at} />
-						{!user.no_password && <Temporary checked={user.must_change_password} />}
-						<Field label="Who checks the password" name="owner" defaultValue={user.owner} hint="local, or ldap:NAME of a directory. A change removes the password and ends all sessions." />
-					</>
-				)}
-			</EditCard>
+			{!(row.fed && row.no_password) && (
+				<EditCard title="Rules" of={{ ...user, allowed: may("admin:users") }} read={row.fed ? readSiteRules : readRules}>
+					{(user) => (
+						<>
+							{!user.fed && <Expiry at={user.expires_at} />}
+							{!user.no_password && <Temporary checked={user.must_change_password} />}
+							{!user.fed && <Field label="Who checks the password" name="owner" defaultValue={user.owner} hint="local, or ldap:NAME of a directory. A change removes the password and ends all sessions." />}
+						</>
+					)}
+				</EditCard>
+			)}
 		</div>
 	);
 }
@@ -71,6 +76,7 @@ function Password({ user }: { user: User }) {
 				<Note tone="good">
 					<p>
 						The new password of {name} is shown only now. In force on {effective?.nodes} nodes.
+						<Pending sites={effective?.pending_sites} />
 					</p>
 					<Secret text={made} label="Password" />
 				</Note>
@@ -92,10 +98,11 @@ function Password({ user }: { user: User }) {
 	return (
 		<Card title="Password">
 			<p>
-				{directory ? `The directory ${directory} checks the password.` : `${name} has ${user.no_password ? "no" : "a"} password.`}{" "}
+				{directory ? `The directory ${directory} checks the password.` : `${name} has ${user.no_password ? "no" : user.site_password ? "a site" : "a"} password.`}{" "}
+				{user.fed && `${user.site_password ? "It" : "One that is set here is a site password: it"} works only at this site, until the password changes at the center. `}
 				{linked ? `A link is waiting to be used until ${exactly(linked)}.` : !directory && "With a link, they choose one themselves."}
 			</p>
-			{!directory && may("admin:users") && <Actions actions={[linkAction(user), Boolean(linked) && withdraw, reset]} />}
+			{!directory && may("admin:users") && <Actions actions={[!user.blocked && linkAction(user), Boolean(linked) && withdraw, reset]} />}
 		</Card>
 	);
 }
@@ -111,7 +118,7 @@ function Factors({ user }: { user: User }) {
 		label: "Remove all",
 		icon: Smartphone,
 		danger: true,
-		question: `Remove all second factors of ${name}, who has lost them? All sessions end, and the password is enough to sign in.`,
+		question: `Remove all second factors of ${name}, who has lost them? All sessions end, and ${user.fed ? "they may need a setup code" : "the password is enough"} to sign in.`,
 		run: async () => {
 			const { effective } = await must(call.DELETE("/api/v1/admin/users/{id}/factors", path));
 			return <Receipt effective={effective}>{name} no longer has a second factor.</Receipt>;
@@ -147,7 +154,8 @@ function Factors({ user }: { user: User }) {
 						) : (
 							<p className="quiet">None.</p>
 						)}
-						{may("admin:users") && <Actions actions={[factors.length > 1 && removeOne(factors), factors.length > 0 && removeAll]} />}
+						{user.needs_setup_code && <Note tone="warn">{name} needs a second factor, and can set one up at this site only with a setup code.</Note>}
+						{may("admin:users") && <Actions actions={[user.needs_setup_code && user.is_active && !user.blocked && setupCodeAction(user), factors.length > 1 && removeOne(factors), factors.length > 0 && removeAll]} />}
 					</>
 				)}
 			</Loaded>

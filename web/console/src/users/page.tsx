@@ -2,6 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { call, must, versioned } from "../api/client";
 import { useMay } from "../api/may";
 import { History } from "../audit/history";
+import { FedNote, Origin } from "../sites/origin";
 import type { Editable } from "../ui/edit";
 import { Face } from "../ui/face";
 import { Page, Tabs } from "../ui/page";
@@ -27,12 +28,13 @@ export function UserPage({ id, close }: { id: string; close: () => void }) {
 					const editable: Editable<User> = {
 						row: user,
 						version,
-						allowed: may("write:users"),
+						allowed: may("write:users") && !user.fed,
 						latest: () => readUser(user.id),
 						save: (body, version) => must(call.PATCH("/api/v1/admin/users/{id}", { params: { path: { id: user.id }, header: { "If-Match": version } }, body })),
 					};
 					return (
 						<>
+							{user.fed && <FedNote what="account" path={`/users?open=${user.id}`}>Blocks, sessions, a site password and second factors belong to this site.</FedNote>}
 							{may("admin:users") && <UserActions user={user} close={close} />}
 							<Tabs
 								tabs={[
@@ -55,7 +57,7 @@ function About({ user }: { user: User }) {
 	return (
 		<>
 			{user.email || user.username} · <State user={user} /> · {user.last_login ? "signed in " : "has never signed in"}
-			{user.last_login && <Time at={user.last_login} />}
+			{user.last_login && <Time at={user.last_login} />} <Origin of={user} />
 		</>
 	);
 }

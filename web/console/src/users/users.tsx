@@ -3,6 +3,7 @@ import { Link } from "wouter";
 import { api, type Schemas } from "../api/client";
 import { useMay } from "../api/may";
 import { groupSource, roleSource } from "../api/sources";
+import { MarkedName } from "../sites/origin";
 import { useAddress } from "../ui/address";
 import { Face } from "../ui/face";
 import { type Column, List } from "../ui/list";
@@ -32,7 +33,7 @@ const columns: Column<User>[] = [
 			<span className="named">
 				<Face name={nameOf(user)} />
 				<span>
-					<strong>{nameOf(user)}</strong>
+					<MarkedName name={nameOf(user)} of={user} />
 					<span className="narrow">{user.email || user.username}</span>
 				</span>
 			</span>
@@ -123,6 +124,9 @@ function UserList({ close }: { close: () => void }) {
 export const isLocked = (user: User) => Boolean(user.locked_until && Date.parse(user.locked_until) > Date.now());
 
 export function State({ user }: { user: User }) {
+	if (user.blocked) {
+		return <Badge tone="bad">Blocked</Badge>;
+	}
 	if (!user.is_active) {
 		return <Badge tone="bad">Disabled</Badge>;
 	}

@@ -1,0 +1,147 @@
+import { Plus, RefreshCw, Upload } from "lucide-react";
+import { Link } from "wouter";
+import { api, call, must } from "../api/client";
+import { useMay } from "../api/may";
+import { type Action, Actions } from "../ui/actions";
+import { useAddress } from "../ui/address";
+import { type Column, List } from "../ui/list";
+import { Card } from "../ui/page";
+import { Badge, Empty, Loaded, Note } from "../ui/state";
+import { Time, count, counted } from "../ui/time";
+import { type Site, SiteState } from "./attention";
+import { FileField, contentOf } from "./files";
+import { Fingerprint } from "./parts";
+
+const amount = (n: number) => (n > 0 ? <Badge tone="warn">{count.format(n)}</Badge> : <span className="quiet">none</span>);
+
+const columns: Column<Site>[] = [
+	{
+		name: "Name",
+		sort: "name",
+		cell: (site) => (
+			<span className="named">
+				<span>
+					<strong>{site.name}</strong>
+					<span className="narrow">
+						{count.format(site.pending_revocations)} pending, {counted(site.block_count, "block")}
+					</span>
+				</span>
+			</span>
+		),
+	},
+	{ name: "Last contact", sort: "last_contact", wide: true, cell: (site) => <Time at={site.last_contact} /> },
+	{ name: "Confirmed feed", wide: true, cell: (site) => <Time at={site.feed_as_of} empty="none" /> },
+	{ name: "Deadline", sort: "deadline", wide: true, cell: (site) => <Time at={site.deadline} empty="none" /> },
+	{ name: "Pending revocations", wide: true, cell: (site) => amount(site.pending_revocations) },
+	{ name: "Blocks", wide: true, cell: (site) => amount(site.block_count) },
+	{ name: "State", cell: (site) => <SiteState site={site} /> },
+];
+
+export const importReport: Action = {
+	label: "Import a report",
+	icon: Upload,
+	question: "A report confirms a feed, and brings the blocks and the audit log of a site. It changes no account.",
+	fields: <FileField label="Report file" />,
+	run: async (entered) => {
+		const site = await must(call.POST("/api/v1/admin/site-reports", { body: { content: await contentOf(entered) } }));
+		return (
+			<Note tone="good">
+				The report of <Link href={`/sites?open=${site.id}`}>{site.name}</Link> is imported: {counted(site.block_count, "block")}, {counted(site.pending_revocations, "pending revocation")}.
+			</Note>
+		);
+	},
+};
+
+const rotateKey: Action = {
+	label: "Replace the key",
+	icon: RefreshCw,
+	question: "Sign feeds with a new key? The old one vouches for it, so sites take it with their next feed.",
+	run: async () => {
+		const { fingerprint } = await must(call.POST("/api/v1/admin/site-key/rotate"));
+		return <Note tone="good">The key is replaced. The new fingerprint is {fingerprint}.</Note>;
+	},
+};
+
+const add = (
+	<Link className="button primary" href="/sites?open=new">
+		<Plus aria-hidden />
+		Add a site
+	</Link>
+);
+
+// Center lists the sites of a cluster that is no site itself.
+export function Center({ requested }: { requested: boolean }) {
+	const address = useAddress();
+	const manages = useMay()("admin:cluster");
+	const query = api.useQuery(
+		"get",
+		"/api/v1/admin/sites",
+		{ params: { query: { search: address.get("search") || undefined, sort: (address.get("sort") || "name,asc") as "name,asc", page: Number(address.get("page")) || 1, per_page: 20 } } },
+		{ placeholderData: (before) => before, refetchInterval: 15_000 },
+	);
+	return (
+		<Loaded query={query} size="30rem">
+			{({ fingerprint }) =>
+				fingerprint ? (
+					<>
+						<List
+							title="Sites"
+							search="Name or address"
+							query={query}
+							rows={(page) => page.sites}
+							id={(site) => site.id}
+							columns={columns}
+							action={manages && add}
+							empty={<Empty title="There are no sites yet" />}
+						/>
+						<div className="columns">
+							{manages && (
+								<Card title="Reports">
+									<p>A site with a link reports by itself. Bring the reports of the others as files.</p>
+									<Actions actions={[importReport]} />
+								</Card>
+							)}
+							<Card title="Key that signs feeds">
+								<Fingerprint of="center" text={fingerprint} />
+								{manages && <Actions actions={[rotateKey]} />}
+							</Card>
+						</div>
+					</>
+				) : (
+					<Introduction manages={manages} requested={requested} />
+				)
+			}
+		</Loaded>
+	);
+}
+
+function Introduction({ manages, requested }: { manages: boolean; requested: boolean }) {
+	return (
+		<>
+			<header className="title">
+				<h1>Sites</h1>
+			</header>
+			{requested && manages && (
+				<Note>
+					This cluster has asked to become a site. <Link href="/sites?open=join">Join with the center's first feed</Link>
+				</Note>
+			)}
+			<div className="card">
+				<Empty title="There are no sites yet">
+					<p className="measure">
+						A site is a cluster on a ship, in a shop or in a plant, where people sign in for days without a link. It gets chosen people and applications from a center,
+						in a signed feed that comes over the network or as a file.
+					</p>
+					{manages && (
+						<div className="buttons">
+							{add}
+							<Link className="button" href="/sites?open=join">
+								Make this cluster a site
+							</Link>
+						</div>
+					)}
+				</Empty>
+			</div>
+		</>
+	);
+}

@@ -1,0 +1,55 @@
+import { useInfiniteQuery } from "@tanstack/react-query";
+import { call, must } from "../api/client";
+import { Sentence } from "../audit/latest";
+import { Card } from "../ui/page";
+import { Badge, Loaded } from "../ui/state";
+import { Time } from "../ui/time";
+import type { Site } from "./attention";
+import { ShowMore, byCursor } from "./parts";
+
+// SiteEvents is the audit log that a site has reported. It keeps the order of arrival, in which a gap or a fork has its place.
+export function SiteEvents({ site: { id, name } }: { site: Site }) {
+	const query = useInfiniteQuery({
+		queryKey: ["site events", id],
+		queryFn: ({ pageParam: cursor }) => must(call.GET("/api/v1/admin/sites/{id}/audit", { params: { path: { id }, query: { cursor } } })),
+		...byCursor,
+	});
+	return (
+		<Card title={`Audit log of ${name}`}>
+			<p>These entries come from its reports. Nobody but the site vouches for them. Its local accounts appear by their IDs.</p>
+			<Loaded query={query} size="10rem">
+				{({ pages }) => {
+					const events = pages.flatMap((page) => page.events);
+					return events.length > 0 ? (
+						<ul className="lines">
+							{events.map((event, i) => (
+								<li key={i}>
+									<div>
+										<Sentence event={event} /> {event.result === "refused" && <Badge tone="bad">Refused</Badge>} <span className="quiet">{[event.reason, event.ip_address && `from ${event.ip_address}`].filter(Boolean).join(" ")}</span>
+										{event.break && <Break kind={event.break} />}
+									</div>
+									<Time at={event.time} />
+								</li>
+							))}
+						</ul>
+					) : (
+						<p className="quiet">Nothing was reported.</p>
+					);
+				}}
+			</Loaded>
+			<ShowMore query={query} />
+		</Card>
+	);
+}
+
+function Break({ kind }: { kind: string }) {
+	return kind === "gap" ? (
+		<p>
+			<Badge tone="warn">Gap</Badge> Entries before this one are missing.
+		</p>
+	) : (
+		<p>
+			<Badge tone="bad">Fork</Badge> This entry contradicts those before it, as after a restore.
+		</p>
+	);
+}

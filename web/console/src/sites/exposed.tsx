@@ -1,0 +1,112 @@
+import { useInfiniteQuery } from "@tanstack/react-query";
+import { Download, KeyRound } from "lucide-react";
+import { Link } from "wouter";
+import { call, must, patiently, type Schemas } from "../api/client";
+import { useMay } from "../api/may";
+import { type Action, Actions } from "../ui/actions";
+import { download } from "../ui/file";
+import { Card } from "../ui/page";
+import { Badge, Loaded, Note, Trouble } from "../ui/state";
+import { LinkTable } from "../users/links";
+import type { Site } from "./attention";
+import { csvOf } from "./files";
+import { ShowMore, byCursor, people } from "./parts";
+
+type Person = Schemas["ExposedPerson"];
+
+// Exposed lists whose password hashes a site was ever sent.
+export function Exposed({ site }: { site: Site }) {
+	const { id } = site;
+	const resets = useMay()("admin:users");
+	const retired = site.state === "retired";
+	const query = useInfiniteQuery({
+		queryKey: ["exposed people", id],
+		queryFn: ({ pageParam: cursor }) => must(call.GET("/api/v1/admin/sites/{id}/exposed", { params: { path: { id }, query: { cursor } } })),
+		...byCursor,
+	});
+	const listed = query.data?.pages.flatMap((page) => page.people) ?? [];
+	const due = query.hasNextPage || listed.some((person) => person.needs_reset);
+	return (
+		<Card title="Passwords that it was sent">
+			<p>Whoever takes the site can guess these passwords from their hashes, and try them here. {!retired && "If that happens, retire the site, and then reset them here."}</p>
+			{retired && resets && <Actions actions={[due && resetAll(site)]} />}
+			<Loaded query={query} size="6rem">
+				{() =>
+					listed.length > 0 ? (
+						<ul className="lines roomy">
+							{listed.map((person) => (
+								<li key={person.id}>
+									<span>
+										<Link href={`/users?open=${person.id}&tab=credentials`}>{person.username}</Link> <span className="quiet">{person.has_second_factor ? "has a second factor" : "has no second factor"}</span>
+									</span>
+									{retired && (person.needs_reset ? <Badge tone="warn">Needs a reset</Badge> : <Badge tone="good">Old password ended</Badge>)}
+								</li>
+							))}
+						</ul>
+					) : (
+						<p className="quiet">None.</p>
+					)
+				}
+			</Loaded>
+			<ShowMore query={query} />
+		</Card>
+	);
+}
+
+// resetAll still shows the links that it has after a failure: nobody can get them again.
+const resetAll = (site: Site): Action => ({
+	label: "Reset the passwords",
+	icon: KeyRound,
+	danger: true,
+	question: `End every password that ${site.name} may have seen, and sign these people out? You get a link for each, with which they choose a new one. Stay on this page until you have saved the links.`,
+	run: async () => {
+		const part = (cursor?: string) => must(call.POST("/api/v1/admin/sites/{id}/exposed/reset", { params: { path: { id: site.id } }, body: { cursor } }));
+		const touched: Person[] = [];
+		let failure: unknown;
+		try {
+			let cursor: string | undefined;
+			do {
+				const answer = await patiently(() => part(cursor));
+				touched.push(...answer.people.filter((person) => person.reset_url || person.problem));
+				cursor = answer.next_cursor ?? undefined;
+			} while (cursor);
+		} catch (error) {
+			failure = error;
+		}
+		return (
+			<div className="fields">
+				{failure !== undefined && <Trouble error={failure} />}
+				{touched.length > 0 ? <ResetLinks site={site} touched={touched} /> : failure === undefined && <Note>No password needed a reset.</Note>}
+			</div>
+		);
+	},
+});
+
+function ResetLinks({ site, touched }: { site: Site; touched: Person[] }) {
+	const links = touched.filter((person) => person.reset_url).map(({ username, reset_url: url }) => ({ username, url }));
+	const failed = touched.filter((person) => person.problem);
+	const rows = touched.map((person) => [person.username, person.email, person.reset_url ?? "", person.problem ?? ""]);
+	return (
+		<>
+			{failed.length > 0 && (
+				<Note tone="bad">
+					<p>No link for {people(failed.length)}:</p>
+					<ul>
+						{failed.map(({ id, username, problem, needs_reset: stillWorks }) => (
+							<li key={id}>
+								{username}: {problem} {stillWorks ? "The old password still works." : "The old password has ended."}
+							</li>
+						))}
+					</ul>
+				</Note>
+			)}
+			{links.length > 0 && <LinkTable links={links} />}
+			<div className="buttons">
+				<button type="button" className="primary" onClick={() => download(csvOf([["username", "email", "reset_url", "problem"], ...rows]), `${site.name}-reset-links`, "csv")}>
+					<Download aria-hidden />
+					Save as CSV
+				</button>
+			</div>
+		</>
+	);
+}

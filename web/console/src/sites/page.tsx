@@ -1,0 +1,168 @@
+import { useQuery } from "@tanstack/react-query";
+import { CirclePlay, Download, PowerOff } from "lucide-react";
+import { Link } from "wouter";
+import { call, must, versioned } from "../api/client";
+import { useMay } from "../api/may";
+import { History } from "../audit/history";
+import { type Action, Actions } from "../ui/actions";
+import { useAddress } from "../ui/address";
+import { Field } from "../ui/form";
+import { Card, Page, Tabs } from "../ui/page";
+import { Facts } from "../ui/sheet";
+import { Badges, Loaded, Note, Receipt } from "../ui/state";
+import { count, duration, exactly } from "../ui/time";
+import { type Site, concernsOf } from "./attention";
+import { importReport } from "./center";
+import { SiteEvents } from "./events";
+import { Exposed } from "./exposed";
+import { saveSiteFile } from "./files";
+import { BlockList, Fingerprint, dated, people } from "./parts";
+import { EditSite } from "./selection";
+
+const pathOf = (id: string) => ({ params: { path: { id } } });
+
+const states: Record<string, string> = { active: "Active", paused: "Paused", retired: "Retired" };
+
+// SitePage is one site, as its center knows it.
+export function SitePage({ id }: { id: string }) {
+	const query = useQuery({ queryKey: ["site", id], queryFn: () => versioned(call.GET("/api/v1/admin/sites/{id}", pathOf(id))), refetchInterval: 15_000 });
+	const may = useMay();
+	const site = query.data?.row;
+	return (
+		<Page list="Sites" title={site?.name ?? "Site"} about={site && `${site.url} · ${states[site.state] ?? site.state}`}>
+			<Loaded query={query} size="30rem">
+				{({ row, version }) => (
+					<>
+						<Concerns site={row} />
+						{may("admin:cluster") && <Actions actions={row.state === "retired" ? [] : [row.state === "paused" ? resume(row) : downloadFeed(row), Boolean(row.deadline) && importReport, retire(row)]} />}
+						<Tabs
+							tabs={[
+								["overview", "Overview", <Overview key="overview" site={row} />],
+								may("admin:cluster") && row.state !== "retired" && ["settings", "Settings", <EditSite key="settings" latest={{ row, version }} />],
+								may("read:users") && ["blocks", row.block_count > 0 ? `Blocks (${count.format(row.block_count)})` : "Blocks", <Blocks key="blocks" site={row} />],
+								may("read:audit") && ["audit", "Its audit log", <SiteEvents key="audit" site={row} />],
+								may("read:users") && ["passwords", "Passwords", <Exposed key="passwords" site={row} />],
+								may("read:audit") && ["history", "History", <History key="history" id={row.id} />],
+							]}
+						/>
+					</>
+				)}
+			</Loaded>
+		</Page>
+	);
+}
+
+function Concerns({ site }: { site: Site }) {
+	const address = useAddress();
+	const resets = useMay()("read:users");
+	if (site.retired_at) {
+		return (
+			<Note>
+				This site was retired on {exactly(site.retired_at)}. If it may be in the wrong hands,{" "}
+				{resets ? <Link href={address.link({ tab: "passwords" })}>reset the passwords that it was sent</Link> : "have the passwords reset that it was sent"}.
+			</Note>
+		);
+	}
+	return concernsOf(site).map(({ label, tone, advice }) => (
+		<Note key={label} tone={tone}>
+			<strong>{label}.</strong> {advice}
+		</Note>
+	));
+}
+
+const downloadFeed = (site: Site): Action => ({
+	label: site.deadline ? "Download a feed" : "Download the first feed",
+	icon: Download,
+	run: async () => {
+		const file = await must(call.POST("/api/v1/admin/sites/{id}/feed", pathOf(site.id)));
+		saveSiteFile(file);
+		return (
+			<Note tone="good">
+				<p>
+					Your browser saves {file.file_name}. It has {people(file.people ?? 0)}, is valid until {exactly(file.valid_until ?? "")}, and only {site.name} can read it.
+				</p>
+				{site.last_contact ? (
+					<p>Import it at the site under Sites, or with: keystone site import {file.file_name}</p>
+				) : (
+					<>
+						<p>The site joins with it under Sites, or with: keystone site join {file.file_name}</p>
+						<p>Tell its administrator this fingerprint, separately from the file.</p>
+						<Fingerprint of="center" text={file.fingerprint ?? ""} />
+					</>
+				)}
+			</Note>
+		);
+	},
+});
+
+const resume = (site: Site): Action => ({
+	label: "Resume",
+	icon: CirclePlay,
+	question: `Send feeds to ${site.name} again? Be sure that it was not retired since the backup, and that you have repeated what was revoked since then.`,
+	run: async () => <Receipt effective={(await must(call.POST("/api/v1/admin/sites/{id}/resume", pathOf(site.id)))).effective}>{site.name} gets feeds again.</Receipt>,
+});
+
+const retire = (site: Site): Action => ({
+	label: "Retire",
+	icon: PowerOff,
+	danger: true,
+	question: `Retire ${site.name} for good? It gets no more feeds. With a link it removes everything that it was fed. Without one, it admits people until its feed expires.`,
+	fields: <Field label={`Type ${site.name} to confirm`} name="confirmation" required autoFocus />,
+	run: async (entered) => {
+		if (entered.text("confirmation") !== site.name) {
+			throw { error_description: `That is not the name of this site. Type ${site.name} to retire it.` };
+		}
+		const { deadline } = await must(call.POST("/api/v1/admin/sites/{id}/retire", pathOf(site.id)));
+		const admitsUntil = deadline && Date.parse(deadline) > Date.now() && exactly(deadline);
+		return (
+			<Note tone={admitsUntil ? "warn" : "good"}>
+				{site.name} is retired. {admitsUntil && `Unless its link works, it admits fed people until ${admitsUntil} at the latest.`}
+			</Note>
+		);
+	},
+});
+
+function Overview({ site }: { site: Site }) {
+	return (
+		<div className="columns">
+			<Card title="Feed">
+				<Facts
+					facts={[
+						["Last contact", dated(site.last_contact) ?? "No report has arrived"],
+						["Confirmed feed", dated(site.feed_as_of)],
+						["It expires", dated(site.feed_valid_until)],
+						["Deadline", dated(site.deadline)],
+						["Pending revocations", site.pending_revocations > 0 ? count.format(site.pending_revocations) : "None"],
+						["People", site.deadline && count.format(site.people)],
+						["Version", site.version],
+					]}
+				/>
+				<p className="hint">What you revoke here holds at the site with its next feed, and at the latest at the deadline. It is pending until a report confirms it.</p>
+			</Card>
+			<Card title="What travels">
+				<Facts
+					facts={[
+						["Groups", <Badges key="groups" names={site.groups} empty="none" />],
+						["Roles", <Badges key="roles" names={site.roles} empty="none" />],
+						["Other roles", site.all_roles && "People keep all their roles and groups"],
+						["Applications", <Badges key="clients" names={site.clients} empty="none" />],
+						["Password hashes", site.no_passwords ? "No" : "Yes"],
+						["Maximum age", duration(site.max_age)],
+						["Fingerprint", site.fingerprint],
+						["Added", exactly(site.created_at)],
+					]}
+				/>
+			</Card>
+		</div>
+	);
+}
+
+function Blocks({ site: { blocks = [], block_count: total } }: { site: Site }) {
+	return (
+		<Card title="Blocks">
+			<p>A block keeps somebody out of that site only, and is lifted there. Open the person to decide whether to disable them everywhere.</p>
+			<BlockList blocks={blocks} />
+			{total > blocks.length && <p className="quiet">The site has {count.format(total - blocks.length)} more.</p>}
+		</Card>
+	);
+}

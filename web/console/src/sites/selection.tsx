@@ -1,0 +1,179 @@
+import { type ChangeEvent, useRef, useState } from "react";
+import { call, must, refusal, type Schemas, versioned } from "../api/client";
+import { clientSource, groupSource, roleSource } from "../api/sources";
+import { useAddress } from "../ui/address";
+import type { Versioned } from "../ui/edit";
+import { Check, type Entered, Field, Form, Lines, Select } from "../ui/form";
+import { Card, Page } from "../ui/page";
+import { Picker } from "../ui/picker";
+import { Note, Receipt } from "../ui/state";
+import type { Site } from "./attention";
+import { textOf } from "./files";
+import { Fingerprint, Outcome, people } from "./parts";
+import { type Preview, PreviewFacts } from "./preview";
+
+type Spec = Schemas["SiteSpec"];
+
+const hour = 3600;
+const day = 24 * hour;
+
+const readSpec = (entered: Entered): Spec => ({
+	name: entered.text("name"),
+	request: entered.text("request") || undefined,
+	url: entered.text("url") || undefined,
+	groups: entered.all("groups"),
+	roles: entered.all("roles"),
+	clients: entered.all("clients"),
+	max_age: Math.round(entered.number("max_age") * entered.number("unit")),
+	all_roles: entered.checked("all_roles"),
+	no_passwords: entered.checked("no_passwords"),
+});
+
+export function NewSite() {
+	const address = useAddress();
+	const add = async (spec: Spec) => {
+		const { id } = await must(call.POST("/api/v1/admin/sites", { body: spec }));
+		address.set({ open: id }, true);
+	};
+	return (
+		<Page list="Sites" title="Add a site" about="Nothing travels before you have seen who and what it is.">
+			<Selection save={add} />
+		</Page>
+	);
+}
+
+// EditSite changes the version of a site that it began with.
+export function EditSite({ latest }: { latest: Versioned<Site> }) {
+	const [start, setStart] = useState(latest);
+	const [saved, setSaved] = useState<{ effective?: Schemas["Effective"] }>();
+	const [overtaken, setOvertaken] = useState(false);
+	const begin = (from: Versioned<Site>) => {
+		setStart(from);
+		setOvertaken(false);
+	};
+	const save = async (spec: Spec) => {
+		try {
+			const next = await versioned(call.PATCH("/api/v1/admin/sites/{id}", { params: { path: { id: start.row.id }, header: { "If-Match": start.version } }, body: spec }));
+			begin(next);
+			setSaved(next.row);
+		} catch (error) {
+			if (refusal(error)?.error !== "precondition_failed") {
+				throw error;
+			}
+			setOvertaken(true);
+		}
+	};
+	return (
+		<div className="fields" onChange={() => setSaved(undefined)}>
+			{saved && (
+				<Outcome>
+					<Receipt effective={saved.effective}>Saved. The site follows with its next feed.</Receipt>
+				</Outcome>
+			)}
+			{overtaken && (
+				<Outcome>
+					<Note tone="warn">
+						<p>Somebody else has changed this site in the meantime. Your changes are not saved.</p>
+						<button type="button" onClick={() => begin(latest)}>
+							Start again from their version
+						</button>
+					</Note>
+				</Outcome>
+			)}
+			<Selection key={start.version} site={start.row} save={save} />
+		</div>
+	);
+}
+
+// Selection asks what travels to a site, and saves only what is shown in the preview.
+function Selection({ site, save }: { site?: Site; save: (spec: Spec) => Promise<void> }) {
+	const [shown, show] = useState<{ spec: Spec; preview: Preview }>();
+	const edits = useRef(0);
+	const edited = () => {
+		edits.current++;
+		show(undefined);
+	};
+	const ask = async (entered: Entered) => {
+		const [spec, before] = [readSpec(entered), edits.current];
+		show(undefined);
+		const preview = await must(call.POST("/api/v1/admin/site-preview", { body: { site: site?.id, ...spec } }));
+		if (edits.current === before) {
+			show({ spec, preview });
+		}
+	};
+	return (
+		<div className="columns">
+			<div className="fields" onChange={edited}>
+				<Card title="What travels">
+					<Form submit="Preview" send={ask}>
+						{!site && <RequestFields />}
+						<SelectionFields site={site} />
+					</Form>
+				</Card>
+			</div>
+			<Card title="Preview">
+				{shown ? (
+					<Outcome>
+						<PreviewFacts preview={shown.preview} />
+						<Form submit={site ? "Save" : "Add the site"} send={(entered) => save({ ...shown.spec, drop_people: entered.checked("drop_people") })}>
+							{!site && (
+								<>
+									<Fingerprint of="site" text={shown.preview.fingerprint} />
+									<Check label="The site shows the same fingerprint" name="compared" required hint="Ask its administrator, such as by phone." />
+								</>
+							)}
+							{shown.preview.needs_confirmation && (
+								<Check label={`Remove ${people(shown.preview.dropped.count)} from the site`} name="drop_people" required hint="They lose the passwords and second factors that they have set up there." />
+							)}
+						</Form>
+					</Outcome>
+				) : (
+					<p className="quiet">Choose Preview to see who and what would travel. You can {site ? "save" : "add the site"} then.</p>
+				)}
+			</Card>
+		</div>
+	);
+}
+
+function RequestFields() {
+	const load = async ({ target }: ChangeEvent<HTMLInputElement>) => {
+		const [file, field] = [target.files?.[0], target.form?.elements.namedItem("request")];
+		if (file && field instanceof HTMLTextAreaElement) {
+			field.value = (await textOf(file)).trim();
+		}
+	};
+	return (
+		<>
+			<Lines label="Request of the site" name="request" placeholder="keystone-site-request.…" hint="The site makes it in its console under Sites, or with: keystone site request" />
+			<Field label="Or choose its file" name="request_file" type="file" onChange={load} />
+		</>
+	);
+}
+
+function SelectionFields({ site }: { site?: Site }) {
+	const age = site?.max_age ?? 14 * day;
+	const unit = age % day === 0 ? day : hour;
+	return (
+		<>
+			<Field label="Name" name="name" defaultValue={site?.name} required maxLength={50} placeholder="ship7" hint="Lower-case letters, digits, dots, hyphens and underscores." />
+			<Field label="Address" name="url" type="url" defaultValue={site?.url} required={Boolean(site)} hint={`Where people sign in at the site.${site ? "" : " Empty: the one in the request."}`} />
+			<Picker legend="Groups" name="groups" source={groupSource} chosen={site?.groups} hint="Their members travel, unless they administer Keystone." />
+			<Picker legend="Roles" name="roles" source={roleSource} chosen={site?.roles} hint="Whoever has one of them travels too." />
+			<Picker legend="Applications" name="clients" source={clientSource} chosen={site?.clients} hint="They travel without their secrets. The site makes its own." />
+			<div className="pair">
+				<Field label="Maximum age" name="max_age" type="number" min={0} step="any" required defaultValue={age / unit} hint="How long the site works without a new feed, and so how long a revocation can take." />
+				<Select
+					label="Unit"
+					name="unit"
+					defaultValue={unit}
+					options={[
+						[String(day), "days"],
+						[String(hour), "hours"],
+					]}
+				/>
+			</div>
+			<Check label="Send no password hashes" name="no_passwords" defaultChecked={site?.no_passwords} hint="People sign in with a passkey, or with a password that only the site has." />
+			<Check label="People keep all their roles and groups" name="all_roles" defaultChecked={site?.all_roles} hint="Otherwise they keep those that are chosen here or that the applications need." />
+		</>
+	);
+}

@@ -1,0 +1,185 @@
+import { useInfiniteQuery } from "@tanstack/react-query";
+import { Download, Link2, Link2Off, Upload, UserCheck } from "lucide-react";
+import { Link } from "wouter";
+import { call, must, type Schemas } from "../api/client";
+import { useMay } from "../api/may";
+import { type Action, Actions } from "../ui/actions";
+import { Field, Select } from "../ui/form";
+import { Card } from "../ui/page";
+import { Facts } from "../ui/sheet";
+import { Loaded, Note, Receipt, type Tone } from "../ui/state";
+import { count, counted, exactly } from "../ui/time";
+import { liftBlock } from "../users/block";
+import { FileField, contentOf, saveSiteFile } from "./files";
+import type { Status } from "./origin";
+import { BlockList, ShowMore, byCursor, dated, people } from "./parts";
+
+const verdicts: Record<string, [tone: Tone, title: string, meaning: string]> = {
+	applying: ["plain", "The first feed is being applied.", "Fed people can sign in when that is done."],
+	valid: ["good", "The feed is valid.", "Fed people and applications are admitted until it expires."],
+	ending: ["warn", "More than half of the feed's time is over.", "Get a new feed before it expires, or fed people and applications will be refused."],
+	expired: ["bad", "The feed has expired.", "Fed people and applications are refused until a new one arrives. Local ones keep working."],
+	clock_behind: ["bad", "The clock of this site is behind the date of its feed.", "Fed people and applications are refused until you set it."],
+	retired: ["bad", "The center has retired this site.", "What was fed is removed. Local accounts keep working."],
+};
+
+// ThisSite is how this cluster stands with its center.
+export function ThisSite({ status }: { status: Status }) {
+	const may = useMay();
+	const [tone, title, meaning] = verdicts[status.state] ?? ["plain", status.state, ""];
+	const manages = may("admin:cluster") && status.state !== "retired";
+	return (
+		<>
+			<header className="title">
+				<h1>This site: {status.name}</h1>
+			</header>
+			<Note tone={tone}>
+				<strong>{title}</strong> {meaning}
+			</Note>
+			{status.restored && (
+				<Note tone="warn">
+					<strong>This site was restored from a backup.</strong> Get a new feed, and repeat the blocks that were made since the backup.
+				</Note>
+			)}
+			{status.clients_without_secret.length > 0 && <AwaitingSecrets clients={status.clients_without_secret} />}
+			<div className="columns">
+				<Card title="Feed">
+					<Facts
+						facts={[
+							["Made", dated(status.as_of)],
+							["Valid until", status.state !== "retired" && dated(status.valid_until)],
+							["People", `${count.format(status.people)} fed, ${count.format(status.local_people)} local`],
+							["Passkeys", status.shares_passkeys ? "Those of the center work here" : "Those of the center don't work here"],
+						]}
+					/>
+					{manages && <Actions actions={[importFeed, downloadReport]} />}
+				</Card>
+				<CenterLink status={status} manages={manages} />
+			</div>
+			{may("read:users") && <Blocks />}
+		</>
+	);
+}
+
+export function FeedOutcome({ feed }: { feed: Schemas["FeedImport"] }) {
+	return feed.repeated ? (
+		<Note>This site has that feed already. Nothing was changed.</Note>
+	) : (
+		<Note tone="good">
+			The feed is applied: {count.format(feed.added)} added, {count.format(feed.changed)} changed, {count.format(feed.removed)} removed. It has {people(feed.people)}, and is valid until {exactly(feed.valid_until)}.
+		</Note>
+	);
+}
+
+const importFeed: Action = {
+	label: "Import a feed",
+	icon: Upload,
+	question: "The center makes it on the page of this site, or with: keystone site feed",
+	fields: <FileField label="Feed file" hint="A damaged, older or foreign file changes nothing." />,
+	run: async (entered) => <FeedOutcome feed={await must(call.POST("/api/v1/admin/center/feed", { body: { content: await contentOf(entered) } }))} />,
+};
+
+const downloadReport: Action = {
+	label: "Download a report",
+	icon: Download,
+	run: async () => {
+		const file = await must(call.POST("/api/v1/admin/center/report"));
+		saveSiteFile(file);
+		return (
+			<Note tone="good">
+				<p>
+					Your browser saves {file.file_name}. It confirms the feed, and has the blocks and {counted(file.audit_events ?? 0, "audit entry", "audit entries")}. Only the center can read it.
+				</p>
+				<p>Import it at the center under Sites, or with: keystone site import {file.file_name}</p>
+			</Note>
+		);
+	},
+};
+
+const setLink = (link: string) => must(call.PUT("/api/v1/admin/center/link", { body: { link } }));
+
+function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
+	const change: Action = {
+		label: status.link ? "Change the link" : "Turn the link on",
+		icon: Link2,
+		question: "The site asks this address for feeds, and sends its reports there.",
+		fields: <Field label="Address of the center" name="link" type="url" required defaultValue={status.link || status.center_url} autoFocus />,
+		run: async (entered) => <Note tone="good">The site now asks {(await setLink(entered.text("link"))).link}.</Note>,
+	};
+	const turnOff: Action = {
+		label: "Turn the link off",
+		icon: Link2Off,
+		question: "Stop asking the center? What it revokes then holds here only when somebody brings a feed, or this one expires.",
+		run: async () => {
+			await setLink("");
+			return <Note tone="good">The link is off.</Note>;
+		},
+	};
+	return (
+		<Card title="Center">
+			{status.link_problem && (
+				<Note tone="warn">
+					<strong>The link is down, and the site keeps trying:</strong> {status.link_problem}
+				</Note>
+			)}
+			<Facts
+				facts={[
+					["Address", status.center_url],
+					["Link", status.link || "Off: feeds and reports travel as files"],
+					["Center's fingerprint", status.center_fingerprint],
+					["Site's fingerprint", status.fingerprint],
+				]}
+			/>
+			{manages && (
+				<>
+					<Actions actions={[change, status.link !== "" && turnOff]} />
+					<p className="hint">
+						If the center was set up anew, <Link href="/sites?open=join">join it again</Link>.
+					</p>
+				</>
+			)}
+		</Card>
+	);
+}
+
+function AwaitingSecrets({ clients }: { clients: string[] }) {
+	return (
+		<Card title="Applications that await a secret">
+			<p>Secrets never travel. Open each application, and create one that works at this site.</p>
+			<ul className="lines roomy">
+				{clients.map((id) => (
+					<li key={id}>
+						<Link href={`/clients?open=${encodeURIComponent(id)}`}>{id}</Link>
+					</li>
+				))}
+			</ul>
+		</Card>
+	);
+}
+
+function Blocks() {
+	const lifts = useMay()("admin:users");
+	const query = useInfiniteQuery({
+		queryKey: ["blocks"],
+		queryFn: ({ pageParam: cursor }) => must(call.GET("/api/v1/admin/blocks", { params: { query: { cursor } } })),
+		...byCursor,
+	});
+	const blocks = query.data?.pages.flatMap((page) => page.blocks) ?? [];
+	const lift: Action = { // here too, because a block outlasts the account and its page
+		label: "Lift a block",
+		icon: UserCheck,
+		question: "Let somebody into this site again?",
+		fields: <Select label="Person" name="user" options={blocks.map((block) => [block.user_id, block.username || block.user_id])} autoFocus />,
+		run: async (entered) => <Receipt effective={(await liftBlock(entered.text("user"))).effective}>The block is lifted.</Receipt>,
+	};
+	return (
+		<Card title="Blocks">
+			<p>Block somebody on their page to keep them out of this site at once. No feed lifts a block, and the center sees it in the next report.</p>
+			<Loaded query={query} size="2.5rem">
+				{() => <BlockList blocks={blocks} />}
+			</Loaded>
+			<ShowMore query={query} />
+			{lifts && <Actions actions={[blocks.length > 0 && lift]} />}
+		</Card>
+	);
+}

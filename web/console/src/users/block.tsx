@@ -1,0 +1,48 @@
+import { Ban, Ticket, UserCheck } from "lucide-react";
+import { call, must } from "../api/client";
+import type { Action } from "../ui/actions";
+import { Secret } from "../ui/copy";
+import { Field } from "../ui/form";
+import { Note, Receipt } from "../ui/state";
+import { exactly } from "../ui/time";
+import { type User, nameOf } from "./users";
+
+// These actions exist only at a site.
+
+export const liftBlock = (id: string) => must(call.DELETE("/api/v1/admin/users/{id}/block", { params: { path: { id } } }));
+
+export const liftAction = (user: User): Action => ({
+	label: "Lift block",
+	icon: UserCheck,
+	question: `Let ${nameOf(user)} into this site again?`,
+	run: async () => <Receipt effective={(await liftBlock(user.id)).effective}>The block is lifted.</Receipt>,
+});
+
+export const blockAction = (user: User): Action => ({
+	label: "Block",
+	icon: Ban,
+	danger: true,
+	question: `Sign ${nameOf(user)} out, and keep them out of this site? No feed lifts the block.`,
+	fields: <Field label="Reason" name="reason" maxLength={200} hint="Optional. The center sees it." autoFocus />,
+	run: async (entered) => {
+		const { effective } = await must(call.POST("/api/v1/admin/users/{id}/block", { params: { path: { id: user.id } }, body: { reason: entered.text("reason") } }));
+		return <Receipt effective={effective}>{nameOf(user)} is blocked at this site.</Receipt>;
+	},
+});
+
+export const setupCodeAction = (user: User): Action => ({
+	label: "Create a setup code",
+	icon: Ticket,
+	question: `Be sure that it is ${nameOf(user)} who asks. The code replaces an earlier one.`,
+	run: async () => {
+		const { code, expires_at: until } = await must(call.POST("/api/v1/admin/users/{id}/setup-code", { params: { path: { id: user.id } } }));
+		return (
+			<Note tone="good">
+				<p>
+					{nameOf(user)} enters this code after the password. It is shown only now, and works once until {exactly(until)}.
+				</p>
+				<Secret text={code} label="Setup code" />
+			</Note>
+		);
+	},
+});

@@ -1,0 +1,230 @@
+// The life of a site, in Chromium and by the two consoles alone: enrollment by files, a block, reports, revocations, the link, retirement.
+// Usage: node sites.js KEYSTONE
+
+import { readFile } from "node:fs/promises";
+import { conclude, confirm, examine, expect, launch, openConsole, openTab, phone, photograph, report, save, wide } from "./browser.js";
+import { create, logIn, password } from "./cluster.js";
+import { asClient, serve } from "./serve.js";
+
+const browser = await launch();
+const clusters = [];
+let center, site; // the clusters
+let atCenter, atSite; // their consoles
+let request, siteFingerprint, centerFingerprint, feed;
+
+async function look(name, page) {
+	for (const viewport of [phone, wide]) {
+		await page.setViewportSize(viewport);
+		await examine(page, name);
+	}
+}
+
+const button = (page, name) => page.getByRole("button", { name, exact: true });
+const card = (page, name) => page.getByRole("region", { name, exact: true });
+const go = (page, screen) => page.getByRole("navigation", { name: "Screens" }).getByRole("link", { name: screen, exact: true }).click();
+const offered = async (page) => (await page.locator("main > form .buttons button").allTextContents()).join(", ");
+const signsIn = async (cluster, username) => Boolean(await logIn(cluster, username, password));
+const fingerprintOf = (page, whom) => page.getByLabel(`Fingerprint of the ${whom}`, { exact: true }).textContent();
+
+async function open(page, screen, row) {
+	await go(page, screen);
+	await page.getByRole("table").getByRole("link", { name: row }).click();
+}
+
+// saved presses a button, and returns the file that the browser saves.
+async function saved(page, name) {
+	const [download] = await Promise.all([page.waitForEvent("download"), button(page, name).click()]);
+	return { name: download.suggestedFilename(), mimeType: "application/octet-stream", buffer: await readFile(await download.path()) };
+}
+
+const upload = (page, action, file) => confirm(page, action, (question) => question.getByLabel(/ file$/).setInputFiles(file));
+
+// refused does something that the server refuses, of which the browser's console complains.
+async function refused(page, text, act) {
+	page.quiet = true;
+	await act();
+	await page.getByText(text).waitFor();
+	page.quiet = false;
+}
+
+async function start(settings) {
+	clusters.push(await serve(process.argv[2], { names: ["a"], settings }));
+	return clusters.at(-1);
+}
+
+const steps = {
+	async "start two clusters"() {
+		center = await start();
+		site = await start({ KEYSTONE_OUTBOUND_ALLOW: new URL(center.url).host });
+		await create(center, "scopes", { name: "read:charts" });
+		await create(center, "roles", { name: "officer", scopes: ["read:charts"], second_factor: true });
+		await create(center, "groups", { name: "Crew" });
+		await create(center, "groups", { name: "Bridge", roles: ["officer"] });
+		await create(center, "clients", { client_id: "logbook", name: "Logbook", scopes: ["read:charts"], grant_types: ["client_credentials"] });
+		for (const [username, ...groups] of [["ada", "Crew"], ["bruno", "Crew"], ["clara", "Crew"], ["david", "Bridge"], ["elif"]]) {
+			await create(center, "users", { username, email: `${username}@example.com`, password, groups });
+		}
+		[atCenter, atSite] = await Promise.all(clusters.map((cluster) => openConsole(browser, cluster, { path: "/sites", colorScheme: cluster === site ? "dark" : "light" })));
+	},
+
+	async "the site makes its request"() {
+		await look("neither", atSite);
+		await atSite.getByRole("link", { name: "Make this cluster a site" }).click();
+		await button(atSite, "Create the request").click();
+		request = await saved(atSite, "Download the request");
+		siteFingerprint = await fingerprintOf(atSite, "site");
+	},
+
+	async "the center previews it, adds the site and makes the first feed"() {
+		await atCenter.getByRole("link", { name: "Add a site" }).click();
+		await atCenter.getByLabel("Or choose its file").setInputFiles({ ...request, buffer: Buffer.from(`\ufeff${request.buffer}`, "utf16le") });
+		await atCenter.getByLabel("Name", { exact: true }).fill("ship7");
+		for (const name of ["Crew", "Bridge", "Logbook"]) {
+			await atCenter.getByRole("checkbox", { name, exact: true }).check();
+		}
+		await atCenter.getByLabel("Maximum age").fill("7");
+		await button(atCenter, "Preview").click();
+		await card(atCenter, "Preview").getByText("ada, bruno, clara, david").waitFor();
+		expect("the site's fingerprint", await fingerprintOf(atCenter, "site"), siteFingerprint);
+		await look("add", atCenter);
+		await atCenter.getByLabel("The site shows the same fingerprint").check();
+		await button(atCenter, "Add the site").click();
+		feed = await saved(atCenter, "Download the first feed");
+		centerFingerprint = await fingerprintOf(atCenter, "center");
+		await card(atCenter, "What travels").getByText("7 days").waitFor();
+		await look("first feed", atCenter);
+	},
+
+	async "the site joins, with the right fingerprint only"() {
+		await atSite.getByLabel("Feed file").setInputFiles(feed);
+		await button(atSite, "Check the feed").click();
+		const fingerprint = atSite.getByRole("textbox", { name: "Fingerprint of the center" });
+		await fingerprint.fill(siteFingerprint);
+		await atSite.getByLabel("This site has no link").check();
+		await refused(atSite, "not signed by the key with that fingerprint", () => button(atSite, "Join").click());
+		await look("join", atSite);
+		await fingerprint.fill(centerFingerprint);
+		await button(atSite, "Join").click();
+		await atSite.getByRole("link", { name: "See what is left to do" }).click();
+		await atSite.getByText("4 fed, 1 local").waitFor();
+		await look("status", atSite);
+		expect("Ada and Elif sign in", `${await signsIn(site, "ada")} ${await signsIn(site, "elif")}`, "true false");
+	},
+
+	async "a fed application gets a secret, and what is fed is read-only"() {
+		await card(atSite, "Applications that await a secret").getByRole("link", { name: "logbook" }).click();
+		await atSite.getByText("This application comes from the center").waitFor();
+		expect("its actions", await offered(atSite), "New secret");
+		await confirm(atSite, "New secret", (question) => question.getByText("the first secret").waitFor());
+		const client_secret = await atSite.getByLabel("Client secret", { exact: true }).textContent();
+		expect("its token", (await asClient(`${site.url}/oauth2/token`, { client_id: "logbook", client_secret }, { grant_type: "client_credentials" })).status, 200);
+		await open(atSite, "Roles", "officer Fed");
+		await atSite.getByText("This role comes from the center").waitFor();
+		expect("its buttons", await atSite.getByRole("dialog").getByRole("button").count(), 1);
+		await button(atSite, "Close").click();
+		await open(atSite, "Groups", "Crew Fed");
+		await confirm(atSite, "Add people", async (question) => {
+			await question.getByRole("checkbox", { name: "root" }).check();
+			expect("who can be added", await question.getByRole("checkbox").count(), 1);
+		});
+		await atSite.getByText("1 person added").waitFor();
+	},
+
+	async "David gets a setup code and a site password, and Bruno is blocked"() {
+		await go(atSite, "Users");
+		await atSite.getByRole("link", { name: "root Local" }).waitFor();
+		await look("users", atSite);
+		await open(atSite, "Users", "david Fed");
+		await openTab(atSite, "Credentials");
+		await confirm(atSite, "Create a setup code");
+		await atSite.getByLabel("Setup code", { exact: true }).waitFor();
+		await confirm(atSite, "Set a password");
+		await atSite.getByText("david has a site password").waitFor();
+		await atSite.getByLabel("They must choose another password").uncheck();
+		await save(atSite);
+		await look("setup code", atSite);
+		await open(atSite, "Users", "bruno Fed");
+		await atSite.getByText("This account comes from the center").waitFor();
+		expect("his name is locked", await atSite.getByLabel("Username").isDisabled(), true);
+		expect("his actions", await offered(atSite), "End sessions, Block");
+		await confirm(atSite, "Block", (question) => question.getByLabel("Reason").fill("Left at Rotterdam"));
+		await button(atSite, "Lift block").waitFor();
+		expect("he signs in", await signsIn(site, "bruno"), false);
+	},
+
+	async "a report shows the block, and the center's revocation is pending"() {
+		await go(atSite, "Sites");
+		await card(atSite, "Blocks").getByText("Left at Rotterdam").waitFor();
+		await upload(atCenter, "Import a report", await saved(atSite, "Download a report"));
+		await atCenter.getByText("is imported: 1 block").waitFor();
+		await openTab(atCenter, "Its audit log");
+		await atCenter.getByText("blocked bruno").waitFor();
+		await look("its audit log", atCenter);
+		await openTab(atCenter, "Blocks (1)");
+		await atCenter.getByRole("link", { name: "bruno" }).click();
+		await confirm(atCenter, "Disable");
+		await atCenter.getByText(/Pending at 1 site: ship7\. It holds there with the next feed, and at the latest on \w+ \d/).waitFor();
+		await go(atCenter, "Sites");
+		await atCenter.getByRole("row", { name: /ship7.* in 7 days 1 1 Active/ }).waitFor();
+		await look("sites", atCenter);
+	},
+
+	async "a feed under a new key brings it there, and an older one is refused"() {
+		await confirm(atCenter, "Replace the key");
+		await atCenter.getByText("The key is replaced").waitFor();
+		await open(atCenter, "Sites", "ship7");
+		await upload(atSite, "Import a feed", await saved(atCenter, "Download a feed"));
+		await atSite.getByText("0 added, 1 changed, 0 removed").waitFor();
+		await refused(atSite, "older than", () => upload(atSite, "Import a feed", feed));
+		await button(atSite, "Cancel").click();
+		await confirm(atSite, "Lift a block");
+		await atSite.getByText("Nobody is blocked").waitFor();
+		expect("Bruno, whom the center has disabled, signs in", await signsIn(site, "bruno"), false);
+	},
+
+	async "a selection that drops most people takes a confirmation, and comes over the link"() {
+		await confirm(atSite, "Turn the link on", (question) => question.getByLabel("Address").fill(`${center.url}/wrong`));
+		await openTab(atCenter, "Settings");
+		await atCenter.getByRole("checkbox", { name: "Crew", exact: true }).uncheck();
+		await button(atCenter, "Preview").click();
+		await atCenter.getByLabel("Remove 3 people from the site").check();
+		await look("settings", atCenter);
+		await button(atCenter, "Save").click();
+		await atCenter.getByText("The site follows with its next feed").waitFor();
+		await atSite.getByText("answered with status 404").waitFor();
+		await confirm(atSite, "Change the link", (question) => question.getByLabel("Address").fill(center.url));
+		await atSite.getByText("1 fed, 1 local").waitFor();
+	},
+
+	async "the site is retired, and the passwords that it was sent are reset"() {
+		await confirm(atCenter, "Retire", (question) => question.getByLabel("Type ship7").fill("ship8"));
+		await atCenter.getByText("That is not the name of this site").waitFor();
+		await atCenter.getByLabel("Type ship7").fill("ship7");
+		await button(atCenter, "Retire").click();
+		await atCenter.getByRole("link", { name: "reset the passwords" }).click();
+		await confirm(atCenter, "Reset the passwords");
+		const rows = String((await saved(atCenter, "Save as CSV")).buffer).split("\r\n");
+		const linked = rows.filter((row) => row.includes(`"${center.url}/`)).map((row) => row.split('"')[1]);
+		expect("who has a link", linked.toSorted().join(), "ada,clara,david"); // Bruno is disabled
+		expect("Ada and Elif sign in", `${await signsIn(center, "ada")} ${await signsIn(center, "elif")}`, "false true");
+		await look("retired", atCenter);
+		await atSite.getByText("The center has retired this site").waitFor();
+	},
+};
+
+let step;
+try {
+	for (step of Object.keys(steps)) {
+		await steps[step]();
+		console.log(`ok: ${step}`);
+	}
+} catch (error) {
+	report(step, error.message);
+	for (const [i, context] of browser.contexts().entries()) {
+		await photograph(context.pages()[0], `failed ${i}`);
+	}
+} finally {
+	await browser.close();
+	await Promise.all(clusters.map((cluster) => cluster.stop()));
+}
+conclude();
