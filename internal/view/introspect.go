@@ -52,17 +52,19 @@ func (v *View) IntrospectKnown(reader *iam.Client, dst, raw []byte, now iam.Time
 }
 
 // VerifyKnown is Verify for a caller that must not wait. It returns nil unless the node knows the token and it is alive. The claims may be
-// those of another token of the same kind: what is in a token.Serial must not be read from them.
-func (v *View) VerifyKnown(raw []byte, now iam.Time) *token.Claims {
+// those of another token of the same kind: what is in a token.Serial must not be read from them. A foreign token names audiences, and
+// Keystone is none of them.
+func (v *View) VerifyKnown(raw []byte, now iam.Time) (_ *token.Claims, foreign bool) {
 	if secret.LooksLikeAPIKey(raw) {
-		return v.recallKey(raw, now).claims()
+		k := v.recallKey(raw, now)
+		return k.claims(), k != nil && !k.about.common
 	}
 	var s sighting
 	m := v.memory.Load()
 	if _, found := m.recall(&s, raw, now); !found || s.isOver(m, now) {
-		return nil
+		return nil, false
 	}
-	return &s.details.claims
+	return &s.details.claims, !s.common
 }
 
 // concerns tells whether a client may know what a token says (RFC 7662 §2.2): it is trusted, or the token was
@@ -114,7 +116,16 @@ func (v *View) Seen(jti string) bool { return v.memory.Load().seen.Has(keyOf(jti
 // alive tells whether a token is genuine, alive and not revoked, and puts what is known of it into s.
 func (v *View) alive(s *sighting, raw []byte, now iam.Time) bool {
 	m := v.memory.Load()
-	if outdated, found := m.recall(s, raw, now); !found {
+	outdated, found := m.recall(s, raw, now)
+	if !found && outdated == nil && len(raw) <= token.MaxBytes {
+		if kind, _ := m.kindOf(raw); m.current(kind) { // then only the signature is new
+			if !m.keys.Genuine(string(raw), now) {
+				return false
+			}
+			found = m.recallKind(s, raw, now)
+		}
+	}
+	if !found {
 		s.remembered = v.learn(m, outdated, raw, now)
 	}
 	return s.remembered != nil && !s.isOver(m, now)
