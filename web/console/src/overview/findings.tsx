@@ -8,6 +8,8 @@ type Finding = Schemas["Finding"];
 
 const setting = (name: string): [string, string] => ["Change the setting", `/settings?open=${name}`];
 const cluster: [string, string] = ["See the nodes", "/cluster"];
+const sites: [string, string] = ["See the sites", "/sites"];
+const thisSite: [string, string] = ["See this site", "/sites"];
 
 // places are where in the console a finding is dealt with. For the others there is a command, or the manual.
 const places: Record<string, [label: string, path: string]> = {
@@ -15,9 +17,15 @@ const places: Record<string, [label: string, path: string]> = {
 	backup_missing: ["Make a backup", "/backups"],
 	backup_not_scheduled: ["Schedule backups", "/settings?tab=backups"],
 	backup_old: ["Make a backup", "/backups"],
+	blocks_to_review: thisSite,
 	client_registration_open: setting("KEYSTONE_CLIENT_REGISTRATION"),
+	clients_without_secret: thisSite,
 	damaged_data: cluster,
 	disk_low: cluster,
+	feed_ending: thisSite,
+	feed_expired: thisSite,
+	inactivity_ignores_sites: setting("KEYSTONE_INACTIVE_DAYS"),
+	link_down: thisSite,
 	lockout_off: setting("MAX_LOGIN_ATTEMPTS"),
 	mixed_versions: cluster,
 	no_application: ["Add an application", "/clients?open=new"],
@@ -27,8 +35,14 @@ const places: Record<string, [label: string, path: string]> = {
 	node_trouble: cluster,
 	registration_grants_admin: setting("KEYSTONE_REGISTRATION"),
 	registration_open: setting("KEYSTONE_REGISTRATION"),
+	retired_sites_know_passwords: sites,
 	saml_certificate_expiring: ["Announce the next one", "/keys"],
 	settings_ignored: cluster,
+	site_logs_broken: sites,
+	site_restored: thisSite,
+	sites_ending: sites,
+	sites_expired: sites,
+	sites_paused: sites,
 	state_differs: cluster,
 	verification_without_mail: ["Connect a mail server", "/settings?tab=mail"],
 	webhook_failing: ["See the webhooks", "/webhooks"],
