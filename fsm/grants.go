@@ -22,7 +22,11 @@ func granted(tx *store.Tx, m Meta, kind, target string, changes []string) {
 	}
 	text := strings.Join(changes, " ")
 	if len(text) > maxGrants {
-		text = text[:strings.LastIndexByte(text[:maxGrants], ' ')] + " ..."
+		end := strings.LastIndexByte(text[:maxGrants], ' ')
+		if end < 0 { // a feed can bring one value that is so long
+			end = maxGrants
+		}
+		text = cut(text, end) + " ..."
 	}
 	tx.AppendAudit(iam.AuditEntry{
 		At: m.At, Type: kind, Target: target, Result: iam.AuditSuccess, Reason: text,
@@ -72,7 +76,11 @@ func grantedToUser(tx *store.Tx, m Meta, was, is iam.User) {
 		if m.Version >= 3 {
 			kind = map[bool]string{true: "user.enabled", false: "user.disabled"}[is.Active]
 		}
-		granted(tx, m, kind, id, marked("active", was.Active, is.Active))
+		activity := marked("active", was.Active, is.Active)
+		if is.Blocked && is.Active && !was.Active {
+			activity = append(activity, StillShutOut)
+		}
+		granted(tx, m, kind, id, activity)
 		if iam.Fold(was.Email) != iam.Fold(is.Email) { // whoever reads its mail can reset the password
 			granted(tx, m, "user.email_changed", id, []string{"email"})
 		}
