@@ -5,8 +5,6 @@ var moved = map[string]string{
 	"operator/index.html":     "index.html",
 	"operator/reference.html": "index.html",
 
-	"integrations/traefik.html": "guides/protect-a-website.html",
-
 	"decisions/0001-record-decisions.html":                        "architecture.html",
 	"decisions/0002-linters.html":                                 "design/build.html",
 	"decisions/0003-typed-routes-without-huma.html":               "design/api.html",
