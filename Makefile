@@ -114,7 +114,7 @@ bench-release: build ## Compare this build with the last release, which is built
 	rm -rf bin/last-release bin/last-release.tar
 	./bin/keystone bench limits --against bin/keystone-release --report bin/bench/release $(RELEASE_ARGS)
 
-bench-import: need-go need-postgres ## Measure the import of a CSV file, and of MIGRATION_USERS people against COPY
+bench-import: need-go need-postgres ## Measure the import of a CSV file, and of MIGRATION_USERS people against the last release and COPY
 	go test -tags $(TAGS) -count=1 -run '^$$' -bench '^BenchmarkImportFile$$' -benchtime 1x ./internal/test/crash
 	MIGRATION_USERS=$(MIGRATION_USERS) go test -tags $(TAGS) -count=1 -timeout 4h -run '^$$' -bench '^BenchmarkImport$$' -benchtime 1x ./internal/test/crash
 
