@@ -224,7 +224,7 @@ cluster of one node. Start it with keystone serve, then start the other nodes wi
 or the same --initial list as before. Restore on one node only.
 
 Use the same name, address and secret as for keystone serve. All tokens, sessions and mailed links from before the
-restore stop working, because some of them may have been revoked since the backup. Everybody has to log in again, with
+restore stop working, because some of them may have been revoked since the backup. Everybody has to sign in again, with
 the password they had at the time of the backup. The signing keys are replaced. With HS256 the shared secret stays the
 same, so services that verify tokens themselves accept old tokens until they expire.
 

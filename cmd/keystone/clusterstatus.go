@@ -49,7 +49,7 @@ func clusterRevokeAllCommand() *cobra.Command {
 		Use:     "revoke-all",
 		Aliases: []string{"invalidate-all"},
 		Short:   "Revoke every token and session in the cluster",
-		Long: `Revokes every token, session and e-mailed link on all nodes, and replaces the signing keys. Everybody has to log in
+		Long: `Revokes every token, session and emailed link on all nodes, and replaces the signing keys. Everybody has to sign in
 again. Use it if tokens or keys may have been stolen and you don't know which. Restoring a backup does the same by itself.`,
 		Example: `  keystone cluster revoke-all --reason "a node was stolen" --yes`,
 		Args:    cobra.NoArgs,

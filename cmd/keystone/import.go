@@ -56,7 +56,7 @@ Rows that cannot be imported are reported, and all others are imported.`,
 	f.BoolVar(&run.o.Sessions, "sessions", false, "import valid refresh tokens too, for a cluster that accepts tokens of the old system")
 	f.BoolVar(&run.o.RateLimits, "rate-limits", false, rateLimitsUsage)
 	f.BoolVar(&run.o.Restart, "restart", false, "start from the beginning, even if an earlier run was interrupted")
-	f.StringVar(&run.o.OnConflict, "on-conflict", api.ConflictSkip, "if a username, e-mail address or client_id is already taken: skip, rename or fail")
+	f.StringVar(&run.o.OnConflict, "on-conflict", api.ConflictSkip, "if a username, email address or client_id is already taken: skip, rename or fail")
 	f.StringVar(&run.o.Name, "name", "", "name of the import, under which the cluster stores its progress (default: derived from the database or the file name)")
 	f.StringVar(&batch, "batch", "1000", "rows in each request, 1 to 2000")
 	f.StringVar(&run.notes, "report", "", "file to which messages about single rows are appended, as JSON lines")
@@ -242,7 +242,7 @@ func importTestLoginCommand() *cobra.Command {
 	var username, passwordFile string
 	cmd := sourceFlags(operator.Command(&cobra.Command{
 		Use:   "test-login",
-		Short: "Log in as one user, to check that the imported password works",
+		Short: "Sign in as one user, to check that the imported password works",
 		Long: `Logs a user in like an application, and then ends the session. If you also name the database, the command prints the
 format of the password hash there. The first login replaces a hash from another system.`,
 		Example: `  keystone import test-login --username ada --password-file ./password

@@ -40,7 +40,7 @@ func rootCommand() *cobra.Command {
 		Long: `Keystone is an authentication server: it logs users in, and issues and checks tokens.
 All nodes of a cluster answer all requests. No other database or cache is needed.
 
-To try it:      keystone dev       three nodes on this machine, and an application to log in to
+To try it:      keystone dev       three nodes on this machine, and an application to sign in to
 To run a node:  keystone serve     a single node on 127.0.0.1:8000 by default
 For a cluster:  keystone init      starts one on this machine, and prints how others join`,
 		Args: cli.KnownCommand, RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },

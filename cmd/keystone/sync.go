@@ -85,7 +85,7 @@ func (r *syncRun) flags(cmd *cobra.Command) {
 	f.StringVar(&r.most, "most-deleted", "0", "stop if more rows of one table were deleted at once; 0 = 10 % of them but at least 3, and beyond 100 rows 5 %")
 	f.BoolVar(&r.s.Sessions, "sessions", false, "import valid refresh tokens too, for a cluster that accepts tokens of the old system")
 	f.BoolVar(&r.s.RateLimits, "rate-limits", false, rateLimitsUsage)
-	f.StringVar(&r.s.OnConflict, "on-conflict", api.ConflictSkip, "if a username, e-mail address or client_id is already taken: skip, rename or fail")
+	f.StringVar(&r.s.OnConflict, "on-conflict", api.ConflictSkip, "if a username, email address or client_id is already taken: skip, rename or fail")
 	f.StringVar(&r.s.Name, "name", "", "name of the import, as for keystone import (default: derived from the database)")
 	f.StringVar(&r.batch, "batch", "1000", "rows in each request, 1 to 2000")
 	f.StringVar(&r.notes, "report", "", "file to which messages about single rows are appended, as JSON lines")

@@ -27,7 +27,7 @@ export. It reports which fields differ, but never their values, and fails if the
 
 These are not differences:
   - roles and scopes with the same name but another ID
-  - usernames and e-mail addresses that differ in upper and lower case
+  - usernames and email addresses that differ in upper and lower case
   - a client without its own access_token_lifetime, and one with the cluster's default
   - address ranges in another order
   - a password hash in a format that Keystone cannot verify: the user has to reset the password (must reset)

@@ -79,8 +79,8 @@ func pageSettings() []Setting {
 			Want: "at most 100 characters, such as Northwind",
 		}, func(b *iam.Brand) *string { return &b.Name }, func(v string) error { return iam.CheckText("", v, 100) }),
 		branding(Setting{
-			Name: "KEYSTONE_BRAND_COLOR", Doc: "colour of buttons and links on Keystone's pages; adjusted if the contrast is too low",
-			Want: "a colour in the form #rrggbb, such as #284ea7",
+			Name: "KEYSTONE_BRAND_COLOR", Doc: "color of buttons and links on Keystone's pages; adjusted if the contrast is too low",
+			Want: "a color in the form #rrggbb, such as #284ea7",
 		}, func(b *iam.Brand) *string { return &b.Colour }, iam.CheckColour),
 		branding(Setting{
 			Name: "KEYSTONE_HELP_URL", Doc: "your page for people who need help, linked on Keystone's pages",

@@ -58,7 +58,7 @@ var table = append([]Setting{
 	}, func(s *iam.Settings) *int64 { return &s.ServiceSeconds }, 1, 1440, 60),
 	{
 		Name: "KEYSTONE_REGISTRATION", Default: string(iam.RegistrationOpen),
-		Doc:  "who can create an account: open = everybody; verified = everybody, who must confirm the e-mail address before the first login; off = only administrators",
+		Doc:  "who can create an account: open = everybody; verified = everybody, who must confirm the email address before the first sign-in; off = only administrators",
 		Want: "open, verified or off",
 		set: func(s *iam.Settings, v string) error {
 			s.Registration = iam.Registration(v)
@@ -77,7 +77,7 @@ var table = append([]Setting{
 	},
 	{
 		Name: "KEYSTONE_SECOND_FACTOR", Default: string(iam.PolicyOptional),
-		Doc:  "who needs a second factor to log in: optional = people who have set one up or whose role requires it; required = everybody",
+		Doc:  "who needs a second factor to sign in: optional = people who have set one up or whose role requires it; required = everybody",
 		Want: "optional or required",
 		set: func(s *iam.Settings, v string) error {
 			if s.SecondFactor = iam.SecondFactorPolicy(v); s.SecondFactor == iam.PolicyOptional {

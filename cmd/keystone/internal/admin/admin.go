@@ -34,7 +34,7 @@ Without --password-file, Keystone generates a password and prints it once.`,
 		Args: cobra.NoArgs,
 	})
 	cmd.Flags().StringVar(&username, "username", "", "username")
-	cmd.Flags().StringVar(&email, "email", "", "e-mail address, if the person has one")
+	cmd.Flags().StringVar(&email, "email", "", "email address, if the person has one")
 	cmd.Flags().StringVar(&passwordFile, "password-file", "", "file with the password, or - for standard input")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if username == "" {

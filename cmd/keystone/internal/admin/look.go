@@ -18,15 +18,15 @@ import (
 
 func lookCommand() *cobra.Command {
 	set := operator.Command(&cobra.Command{
-		Use: "set [CLIENT_ID]", Short: "Set the logo of the pages, or the logo and colour for one application",
-		Long: `Sets the logo of Keystone's pages. With a client_id, it replaces the logo and the colour that people see who
-come from this application. The colour for all others is the setting KEYSTONE_BRAND_COLOR.`,
+		Use: "set [CLIENT_ID]", Short: "Set the logo of the pages, or the logo and color for one application",
+		Long: `Sets the logo of Keystone's pages. With a client_id, it replaces the logo and the color that people see who
+come from this application. The color for all others is the setting KEYSTONE_BRAND_COLOR.`,
 		Example: `  keystone look set --logo logo.svg
   keystone look set shop --logo shop.png --color '#aa3300'`,
 		Args: cobra.MaximumNArgs(1),
 	})
 	set.Flags().String("logo", "", "PNG or SVG file of at most 64 KiB")
-	set.Flags().String("color", "", "colour of buttons and links as #rrggbb")
+	set.Flags().String("color", "", "color of buttons and links as #rrggbb")
 	set.RunE = func(cmd *cobra.Command, args []string) error {
 		var r api.LookRequest
 		r.Color, _ = cmd.Flags().GetString("color")
@@ -43,11 +43,11 @@ come from this application. The colour for all others is the setting KEYSTONE_BR
 		return changeLook(cmd, args, r)
 	}
 	reset := operator.Command(&cobra.Command{
-		Use: "reset [CLIENT_ID]", Short: "Remove the logo, or the logo and colour of one application",
+		Use: "reset [CLIENT_ID]", Short: "Remove the logo, or the logo and color of one application",
 		Example: "  keystone look reset shop", Args: cobra.MaximumNArgs(1),
 	})
 	reset.RunE = func(cmd *cobra.Command, args []string) error { return changeLook(cmd, args, api.LookRequest{}) }
-	return cli.Group("look", "Change the logo and colour of Keystone's pages", set, reset)
+	return cli.Group("look", "Change the logo and color of Keystone's pages", set, reset)
 }
 
 func changeLook(cmd *cobra.Command, args []string, r api.LookRequest) error {

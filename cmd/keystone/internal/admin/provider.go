@@ -109,7 +109,7 @@ func providerFlags(f *pflag.FlagSet) {
 	f.Bool("saml-encryption", false, "add a certificate for encryption to Keystone's metadata; the SAML identity provider must use AES-GCM")
 	f.Bool("sign-up", false, "create accounts for new people, even if registration is closed")
 	f.Bool("trust-mfa", false, "accept a second factor that people used at the provider")
-	f.Bool("trust-email", false, "treat the provider's e-mail addresses as verified, even if it does not mark them")
+	f.Bool("trust-email", false, "treat the provider's email addresses as verified, even if it does not mark them")
 	f.Bool("enabled", true, "people can sign in with it")
 }
 

@@ -69,7 +69,7 @@ func needed(needed bool) string {
 func roleFlags(f *pflag.FlagSet) {
 	f.String("description", "", "what the role is for")
 	f.StringSlice("scope", nil, "scope that it gets; can be repeated")
-	f.Bool("second-factor", false, "people with this role need a second factor to log in")
+	f.Bool("second-factor", false, "people with this role need a second factor to sign in")
 }
 
 func roleCreateCommand() *cobra.Command {

@@ -29,7 +29,7 @@ func userCommand() *cobra.Command {
 // aboutUser is a command about one user, who is named by id, username or e-mail address.
 func aboutUser(use, short, example string, run func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error) *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{Use: use + " USER", Short: short, Example: example, Args: oneUser}))
-	cmd.Long = short + ". The user is named by id, username or e-mail address."
+	cmd.Long = short + ". The user is named by id, username or email address."
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error { return run(ctx, cmd, c, args[0]) })
 	}
@@ -55,7 +55,7 @@ func userListCommand() *cobra.Command {
 		Args: cobra.NoArgs,
 	}))
 	f := cmd.Flags()
-	f.StringVar(&q.Search, "search", "", "part of a name or an e-mail address")
+	f.StringVar(&q.Search, "search", "", "part of a name or an email address")
 	f.StringVar(&q.Role, "role", "", "only those with this role")
 	f.StringVar(&q.Group, "group", "", "only members of this group, or of groups inside it")
 	f.StringVar(&state, "state", "", "only those that are active, disabled, locked, verified or unverified")
@@ -209,11 +209,11 @@ func userCreateCommand() *cobra.Command {
 	}))
 	f := cmd.Flags()
 	f.StringVar(&r.Username, "username", "", "username")
-	f.StringVar(&r.Email, "email", "", "e-mail address, if the person has one")
+	f.StringVar(&r.Email, "email", "", "email address, if the person has one")
 	profileFlags(cmd)
 	f.StringSliceVar(&r.Roles, "role", nil, "role; can be repeated (default: the role for new registrations)")
 	f.StringArrayVar(&r.Groups, "group", nil, "group to join; can be repeated")
-	f.BoolVar(&r.IsVerified, "verified", false, "the e-mail address is confirmed")
+	f.BoolVar(&r.IsVerified, "verified", false, "the email address is confirmed")
 	f.StringVar(&passwordFile, "password-file", "", "file with the password, or - for standard input")
 	f.BoolVar(&r.WithoutPassword, "invite", false, "set no password, and print a link with which the person chooses one")
 	f.BoolVar(&r.MustChangePassword, "temporary", false, "the person has to choose another password at the first sign-in")
@@ -280,9 +280,9 @@ func userUpdateCommand() *cobra.Command {
 	})
 	f := cmd.Flags()
 	f.String("username", "", "username")
-	f.String("email", "", "new e-mail address, which the person has to confirm again; empty to remove it")
+	f.String("email", "", "new email address, which the person has to confirm again; empty to remove it")
 	profileFlags(cmd)
-	f.Bool("verified", false, "whether the e-mail address is confirmed")
+	f.Bool("verified", false, "whether the email address is confirmed")
 	f.String("owner", "", "who has the password: local, or ldap:NAME of a provider; a change removes the password and ends all sessions")
 	f.StringArray("group", nil, "group to be a member of; can be repeated; replaces all groups")
 	f.Bool("superuser", false, "whether the person has every scope")

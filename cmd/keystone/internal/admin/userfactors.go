@@ -38,7 +38,7 @@ func userResetFactorsCommand() *cobra.Command {
 		}
 		return cli.Present(cmd, done, table.Row{"", ref}, []table.Row{{"sessions ended", done.SessionsTerminated}})
 	})
-	cmd.Long += "\nIt is for people who have lost their phone and their recovery codes. Make sure that it is them who ask. They get an e-mail about it."
+	cmd.Long += "\nIt is for people who have lost their phone and their recovery codes. Make sure that it is them who ask. They get an email about it."
 	return cmd
 }
 

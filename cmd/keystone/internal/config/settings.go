@@ -162,7 +162,7 @@ var Settings = []Setting{
 	shared("PASSWORD_PREVENT_REUSE_COUNT"),
 	shared("PASSWORD_MAX_AGE_DAYS"),
 	{
-		Env: "KEYSTONE_SMTP_HOST", Doc: "mail server that sends password resets and e-mail verifications (default: nothing is sent)",
+		Env: "KEYSTONE_SMTP_HOST", Doc: "mail server that sends password resets and email verifications (default: nothing is sent)",
 		Want: "a host name such as smtp.example.com",
 		Set:  text(func(c *Config) *string { return &c.Mail.SMTP.Host }, hostForm),
 	},
@@ -207,7 +207,7 @@ var Settings = []Setting{
 		Set:  linkTemplate(func(c *Config) *string { return &c.Node.Links.Reset }),
 	},
 	{
-		Env: "KEYSTONE_EMAIL_VERIFICATION_URL", Doc: "your own page for confirming an e-mail address, which posts the token to /api/v1/users/email-verification/confirm (default: Keystone's page, if KEYSTONE_PUBLIC_URL is set)",
+		Env: "KEYSTONE_EMAIL_VERIFICATION_URL", Doc: "your own page for confirming an email address, which posts the token to /api/v1/users/email-verification/confirm (default: Keystone's page, if KEYSTONE_PUBLIC_URL is set)",
 		Want: "a URL that contains {token}, such as https://app.example.com/verify?token={token}",
 		Set:  linkTemplate(func(c *Config) *string { return &c.Node.Links.Verify }),
 	},

@@ -78,7 +78,7 @@ func acmeAgree() Setting {
 
 func acmeEmail() Setting {
 	return Setting{
-		Env: "KEYSTONE_ACME_EMAIL", Doc: "e-mail address at which the certificate authority can report problems",
+		Env: "KEYSTONE_ACME_EMAIL", Doc: "email address at which the certificate authority can report problems",
 		Want: "an address such as ops@example.com",
 		Set:  text(func(c *Config) *string { return &c.Node.TLS.ACME.Email }, regexp.MustCompile(`^[^\s@]+@[^\s@]+$`)),
 	}

@@ -39,7 +39,7 @@ func Command() *cobra.Command {
 		Use:   "dev",
 		Short: "Run a whole cluster on this machine, to try things",
 		Long: `Starts three nodes on this machine, a load balancer in front of them, and a demo application that you
-can log in to. Prints their addresses and the administrator's password.
+can sign in to. Prints their addresses and the administrator's password.
 
 If you kill a node, the others carry on. To start it again, send SIGHUP to keystone dev (kill -HUP).
 Ctrl-C stops everything. The next start continues with the same data. To begin anew, delete the data folder.

@@ -36,8 +36,8 @@ func LoginCommand() *cobra.Command {
 	address, clientID := "", ""
 	cmd := &cobra.Command{
 		Use:   "login",
-		Short: "Log in to a cluster elsewhere, for commands with --url",
-		Long: `Log in to a cluster elsewhere. You confirm it in any browser. After that, commands with the same --url need no token.
+		Short: "Sign in to a cluster elsewhere, for commands with --url",
+		Long: `Sign in to a cluster elsewhere. You confirm it in any browser. After that, commands with the same --url need no token.
 The login is kept in your configuration folder until keystone logout.
 
 Before the first login, an operator creates the client on a node:
@@ -47,7 +47,7 @@ Before the first login, an operator creates the client on a node:
 		Args: cobra.NoArgs,
 	}
 	cmd.Flags().StringVar(&address, "url", "", "address of the cluster, such as https://auth.example.org")
-	cmd.Flags().StringVar(&clientID, "client-id", LoginClient, "client to log in with")
+	cmd.Flags().StringVar(&clientID, "client-id", LoginClient, "client to sign in with")
 	CAFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if address == "" {
