@@ -114,7 +114,7 @@ bench-release: build ## Compare this build with the last release, which is built
 	rm -rf bin/last-release bin/last-release.tar
 	./bin/keystone bench limits --against bin/keystone-release --report bin/bench/release $(RELEASE_ARGS)
 
-bench-import: need-go need-postgres ## Measure the import of a CSV file, and of MIGRATION_USERS people against COPY
+bench-import: need-go need-postgres ## Measure the import of a CSV file, and of MIGRATION_USERS people against the last release and COPY
 	go test -tags $(TAGS) -count=1 -run '^$$' -bench '^BenchmarkImportFile$$' -benchtime 1x ./internal/test/crash
 	MIGRATION_USERS=$(MIGRATION_USERS) go test -tags $(TAGS) -count=1 -timeout 4h -run '^$$' -bench '^BenchmarkImport$$' -benchtime 1x ./internal/test/crash
 
@@ -152,6 +152,7 @@ console: api-types ## Build the administration console, which is committed in we
 check-console: build need-browser ## Use the console with Chromium as administrators do; needs Node.js
 	node web/pages/check/console.js bin/keystone $(ARGS)
 	$(if $(ARGS),,node web/pages/check/firstweek.js bin/keystone)
+	$(if $(ARGS),,node web/pages/check/sites.js bin/keystone)
 
 screenshots: ## Make the pictures of the console for README and docs; needs Node.js
 	@$(MAKE) --no-print-directory check-console ARGS="--pictures docs/images"
