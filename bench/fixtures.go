@@ -226,8 +226,14 @@ func newPassword() string { return "Bench-7-" + rand.Text() }
 // person is a user that the bench made.
 type person struct{ username, password string }
 
-// people makes users.
-func (s *fixtures) people(ctx context.Context, count int) ([]person, error) {
+// people makes users, unless the site names some.
+func (s *fixtures) people(ctx context.Context, count int) (named []person, _ error) {
+	for _, name := range s.site.Usernames {
+		named = append(named, person{name, s.site.Password})
+	}
+	if named != nil {
+		return named, nil
+	}
 	if err := s.needAdmin(); err != nil {
 		return nil, err
 	}

@@ -58,9 +58,17 @@ func (s *fixtures) logins(people []person) []request {
 	requests := make([]request, len(people))
 	for i, p := range people {
 		form := url.Values{"grant_type": {"password"}, "username": {p.username}, "password": {p.password}}
-		requests[i] = request{method: "POST", path: s.paths.token, body: form.Encode()}
+		requests[i] = request{method: "POST", path: s.paths.token, body: form.Encode() + s.clientOfPeople()}
 	}
 	return requests
+}
+
+// clientOfPeople ends a form with the client that the site's own people sign in to.
+func (s *fixtures) clientOfPeople() string {
+	if s.site.Usernames == nil {
+		return ""
+	}
+	return "&client_id=" + url.QueryEscape(s.site.ClientID) + "&client_secret=" + url.QueryEscape(s.site.ClientSecret)
 }
 
 func prepareServiceToken(ctx context.Context, s *fixtures) (*load, error) {
@@ -108,7 +116,7 @@ type chain struct{ refresh string }
 // next exchanges the token for the following one, and keeps that. Where the answer was lost it asks again
 // with the old one, as a client would: the server knows a retry. It returns the new access token, or "".
 func (c *chain) next(s *fixtures, w *worker, operation int) string {
-	body, good := w.call(operation, &request{method: "POST", path: s.paths.refresh, body: "refresh_token=" + url.QueryEscape(c.refresh)}, ok)
+	body, good := w.call(operation, &request{method: "POST", path: s.paths.refresh, body: "refresh_token=" + url.QueryEscape(c.refresh) + s.clientOfPeople()}, ok)
 	var a api.TokenResponse
 	if good && json.Unmarshal(body, &a) == nil {
 		c.refresh = a.RefreshToken

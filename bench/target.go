@@ -19,6 +19,10 @@ type Target struct {
 	Nodes []string
 	// Sessions are refresh tokens that the scenario refresh uses in no order, in place of new ones. It replaces those that it spends.
 	Sessions []string
+	// Usernames are people who are there and have that Password. They sign in to the client of ClientID, in place of new users. The
+	// Sessions are then theirs.
+	Usernames []string
+	Password  string
 	// Roots may vouch for nodes at https addresses; nil: whom this machine trusts.
 	Roots *x509.CertPool
 	// Admin makes what a scenario needs, and removes it. Nil: the server is a foreign one, or nothing may

@@ -5,11 +5,14 @@ package fill
 
 import (
 	"context"
+	"crypto/rand"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -38,7 +41,11 @@ func Folder(ctx context.Context, folder string, users, sessions int) error {
 }
 
 // Amounts are how many rows With adds.
-type Amounts struct{ Users, Sessions, Revocations int }
+type Amounts struct {
+	Users, Sessions, Revocations int
+	// OwnHashes gives all users but the first a hash that no password fits, and that compresses no better than a real one.
+	OwnHashes bool
+}
 
 // With is Folder with revoked tokens too. It returns the refresh tokens of the sessions.
 func With(ctx context.Context, folder string, a Amounts) (refresh []string, err error) {
@@ -56,7 +63,7 @@ func With(ctx context.Context, folder string, a Amounts) (refresh []string, err 
 	if err != nil {
 		return nil, err
 	}
-	f := &filler{store: s, hash: hash, users: make([]iam.ID, a.Users)}
+	f := &filler{store: s, hash: hash, ownHashes: a.OwnHashes, users: make([]iam.ID, a.Users)}
 	err = errors.Join(f.fill(ctx, a), s.Close())
 	return f.refresh, err
 }
@@ -87,7 +94,8 @@ type filler struct {
 	role  iam.ID
 	scope []string
 
-	refresh []string
+	ownHashes bool
+	refresh   []string
 }
 
 func (f *filler) fill(ctx context.Context, a Amounts) error {
@@ -153,9 +161,23 @@ func (f *filler) addUser(tx *store.Tx, i int) {
 	if !f.role.IsZero() {
 		u.Roles = []iam.ID{f.role}
 	}
+	if f.ownHashes && i > 0 {
+		u.PasswordHash = randomHashLike(f.hash)
+	}
 	f.users[i] = u.ID
 	tx.PutUser(u)
 	record(tx, "user.created", u.ID)
+}
+
+// randomHashLike replaces the salt and the sum of a PHC string.
+func randomHashLike(hash string) string {
+	parts := strings.Split(hash, "$")
+	for i := len(parts) - 2; i < len(parts); i++ {
+		random := make([]byte, base64.RawStdEncoding.DecodedLen(len(parts[i])))
+		_, _ = rand.Read(random) // it never fails
+		parts[i] = base64.RawStdEncoding.EncodeToString(random)
+	}
+	return strings.Join(parts, "$")
 }
 
 func (f *filler) addSession(tx *store.Tx, i int) {

@@ -28,6 +28,8 @@ type Options struct {
 	Soak     time.Duration // how long the soak lasts; 0: 20 minutes
 	SoakRate int           // its requests a second; 0: 6,000
 
+	Sites SiteSizes
+
 	settings []string // of the nodes, as environment variables
 }
 
@@ -120,7 +122,7 @@ func measurements() []measurement {
 		most("groups-change", "change of a group of 100,000 members, until all nodes confirm it", "", "s", 1, onOwnCluster(changeOfGroup(100_000))),
 		ratio("wrk", "introspection of one token, counted by this bench", "counted by wrk", 0.80, crossCheck),
 		most("binary", "size of the program", "", "MB", 60, binarySize),
-	}, largeRows(), soakRows())
+	}, largeRows(), siteRows(), soakRows())
 }
 
 // ErrMissed says that a target was missed by more than the spread of its rounds.

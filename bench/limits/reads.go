@@ -52,11 +52,16 @@ func (l *testbed) compareSides(ctx context.Context, what, against *side) (ratios
 	if err != nil {
 		return nil, "", err
 	}
-	detail = fmt.Sprintf("%.0f and %.0f a second", a.Median, b.Median)
+	return ratios, describeSides(a, b, what, against), nil
+}
+
+// describeSides tells the rates a and b of two sides, and their processor time.
+func describeSides(a, b bench.Spread, what, against *side) string {
+	detail := fmt.Sprintf("%.0f and %.0f a second", a.Median, b.Median)
 	if own := bench.SpreadOf(what.micros).Median; own > 0 {
 		detail += fmt.Sprintf(", %.1f and %.1f µs of processor time each", own, bench.SpreadOf(against.micros).Median)
 	}
-	return ratios, detail, nil
+	return detail
 }
 
 // reading is a way to ask about tokens.

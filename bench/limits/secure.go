@@ -32,7 +32,8 @@ func openOwnTestbed(ctx context.Context, o Options, secure bool) (_ *testbed, er
 	}
 	certificate := filepath.Join(l.folder, "tls.pem")
 	if l.roots, err = writeCertificate(certificate); err == nil {
-		err = l.startSecureCluster(ctx, certificate)
+		o.Say("starting three nodes with TLS")
+		err = l.startSecureCluster(ctx, o.newSecureCluster(3, certificate))
 	}
 	if err == nil {
 		err = l.startBare(ctx, "https://", "--certificate", certificate)
@@ -65,20 +66,31 @@ func writeCertificate(path string) (*x509.CertPool, error) {
 	return roots, os.WriteFile(path, append(text, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...), 0o600)
 }
 
+// secureCluster is what it takes to start nodes with TLS, and to start them again.
+type secureCluster struct {
+	nodes, port int // each has two ports, from that one on
+	shared      secret.ClusterSecret
+	certificate string
+}
+
+func (o Options) newSecureCluster(nodes int, certificate string) secureCluster {
+	return secureCluster{nodes, freePorts(o.Port, 2*nodes), secret.NewClusterSecret(), certificate}
+}
+
+func (c secureCluster) address(i int) string { return fmt.Sprint("127.0.0.1:", c.port+i) }
+
 // startSecureCluster starts the nodes itself, because keystone dev has no TLS.
-func (l *testbed) startSecureCluster(ctx context.Context, certificate string) error {
-	const nodes = 3
-	l.options.Say("starting three nodes with TLS")
-	port, shared := freePorts(l.options.Port, 2*nodes), secret.NewClusterSecret()
-	address := func(i int) string { return fmt.Sprint("127.0.0.1:", port+i) }
+func (l *testbed) startSecureCluster(ctx context.Context, c secureCluster) error {
+	nodes, address := c.nodes, c.address
 	var initial []string
 	for i := range nodes {
 		initial = append(initial, fmt.Sprintf("n%d=%s", i+1, address(nodes+i)))
 	}
+	l.nodes = nil
 	for i := range nodes {
 		name := fmt.Sprint("n", i+1)
-		pid, err := l.serve(name, shared, "--http", address(i), "--cluster", address(nodes+i), "--initial", strings.Join(initial, ","),
-			"--tls-cert", certificate, "--tls-key", certificate)
+		pid, err := l.serve(name, c.shared, "--http", address(i), "--cluster", address(nodes+i), "--initial", strings.Join(initial, ","),
+			"--tls-cert", c.certificate, "--tls-key", c.certificate)
 		if err != nil {
 			return err
 		}
@@ -95,7 +107,7 @@ func (l *testbed) startSecureCluster(ctx context.Context, certificate string) er
 // serve starts a node, which logs into a file as those of keystone dev do.
 func (l *testbed) serve(name string, shared secret.ClusterSecret, args ...string) (pid int, err error) {
 	data := filepath.Join(l.folder, name)
-	if err := os.Mkdir(data, 0o700); err != nil {
+	if err := os.MkdirAll(data, 0o700); err != nil {
 		return 0, err
 	}
 	if err := node.WriteFile(node.SecretFile(data), []byte(shared.Reveal()+"\n")); err != nil {

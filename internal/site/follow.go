@@ -24,8 +24,8 @@ const (
 	lastRetry  = 20 * time.Second
 	// silence is how long the link may carry nothing before a request is given up, beyond the time for which a poll is held.
 	silence = 25 * time.Second
-	// reportEvery is how often a site with nothing new still reports.
-	reportEvery = 10 * time.Minute
+	// ReportEvery is how often a site with nothing new still reports.
+	ReportEvery = 10 * time.Minute
 	// maxAnswer bounds one answer of the center.
 	maxAnswer = 16 << 20
 )
@@ -98,7 +98,7 @@ func (l *link) round(ctx context.Context) (err error) {
 	if unreported != nil && !errors.As(unreported, new(centerRefusal)) {
 		return unreported
 	}
-	answer, err := l.send(waiting, makeSignedFrame(framePoll, l.keys.signer, store.Encode(l.nextPoll())), pollTime+silence)
+	answer, err := l.send(waiting, makeSignedFrame(framePoll, l.keys.signer, store.Encode(l.nextPoll())), PollTime+silence)
 	switch {
 	case waiting.Err() != nil:
 		pause(ctx, gatherTime)
@@ -218,7 +218,7 @@ func (l *link) report(ctx context.Context) error {
 			return err
 		}
 		// Every change of a block is an audit entry too.
-		if len(body.Entries) == 0 && body.Report.Applied == l.reported.Applied && time.Since(l.reportedAt) < reportEvery && l.center.LinkProblem == "" {
+		if len(body.Entries) == 0 && body.Report.Applied == l.reported.Applied && time.Since(l.reportedAt) < ReportEvery && l.center.LinkProblem == "" {
 			return nil
 		}
 		sealed, err := l.sealReport(l.center, l.keys, &body)

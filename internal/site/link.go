@@ -25,10 +25,10 @@ type poll struct {
 }
 
 const (
-	// pollTime is how long a poll is held. Proxies give up after a minute.
-	pollTime = 50 * time.Second
-	// renewAfter is the age at which a connected site gets a new date for the same content.
-	renewAfter = 10 * time.Minute
+	// PollTime is how long a poll is held. Proxies give up after a minute.
+	PollTime = 50 * time.Second
+	// RenewAfter is the age at which a connected site gets a new date for the same content.
+	RenewAfter = 10 * time.Minute
 	// gatherTime lets changes that belong together go into one feed.
 	gatherTime = 200 * time.Millisecond
 	// One answer has up to maxWanted chunks, and no further one after fetchBytes. An interruption costs no more than that.
@@ -45,7 +45,7 @@ var linkLimit = ratelimit.Limit{Name: "site link", Count: 600, Per: time.Minute}
 
 // ServeLink answers a request of a site. No answer means that there is nothing new.
 func (c *Center) ServeLink(ctx context.Context, data []byte) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, pollTime+linkWork)
+	ctx, cancel := context.WithTimeout(ctx, PollTime+linkWork)
 	defer cancel()
 	f, err := parseFrame(data)
 	if err != nil {
@@ -114,7 +114,7 @@ func (c *Center) awaitFeed(ctx context.Context, id iam.ID, p poll) ([]byte, erro
 
 // holdPoll ends the poll before it, which a site has given up when it sends another.
 func (c *Center) holdPoll(ctx context.Context, id iam.ID) (context.Context, context.CancelFunc) {
-	held, release := context.WithTimeout(ctx, pollTime)
+	held, release := context.WithTimeout(ctx, PollTime)
 	linked := c.linked.get(id)
 	c.linked.mu.Lock()
 	defer c.linked.mu.Unlock()
@@ -126,7 +126,7 @@ func (c *Center) holdPoll(ctx context.Context, id iam.ID) (context.Context, cont
 }
 
 func (s *snapshot) isNewsFor(p poll, now iam.Time) bool {
-	return !bytes.Equal(p.List, s.head.List) || p.Have.Epoch != s.head.Mark.Epoch || p.Have.Index < s.headChanged || now.Sub(p.Have.AsOf) >= renewAfter
+	return !bytes.Equal(p.List, s.head.List) || p.Have.Epoch != s.head.Mark.Epoch || p.Have.Index < s.headChanged || now.Sub(p.Have.AsOf) >= RenewAfter
 }
 
 // sendFeed answers with a feed without its chunks, from a strict read. A retired site gets an empty one.

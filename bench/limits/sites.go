@@ -1,0 +1,167 @@
+package limits
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/bench/fill"
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// SiteSizes make the rows about sites smaller than their titles say, for a test. A zero keeps the full size.
+type SiteSizes struct {
+	Users    int           // of the large feed
+	Idle     int           // sites at one center
+	PollWait time.Duration // after which an idle poll is not waited for any longer
+}
+
+func (s SiteSizes) users() int { return cmp.Or(s.Users, 100_000) }
+
+func (s SiteSizes) idle() int { return cmp.Or(s.Idle, 1000) }
+
+// The rows about sites.
+const (
+	siteIntrospect = "site-introspect"
+	siteRefresh    = "site-refresh"
+	siteLogin      = "site-login"
+	siteIdle       = "site-idle"
+	siteFeed       = "site-first-feed"
+	siteFeedMemory = "site-first-feed-memory"
+	siteChange     = "site-change"
+	siteDisable    = "site-disable"
+	siteCenter     = "site-center"
+)
+
+func siteRows() []measurement {
+	ratio := func(name, what, against string, target float64, t *siteTrial) measurement {
+		return t.row(Row{Name: name, What: what, Against: against, Unit: "×", Target: target, AtLeast: true})
+	}
+	most := func(name, what, unit string, target float64, t *siteTrial) measurement {
+		return t.row(Row{Name: name, What: what, Unit: unit, Target: target})
+	}
+	cutOff, large := &siteTrial{measure: measureCutOffSite}, &siteTrial{measure: measureLargeFeed}
+	return []measurement{
+		ratio(siteIntrospect, "introspection at a cut-off site", "a plain cluster", 0.95, cutOff),
+		ratio(siteRefresh, "refresh at a cut-off site", "a plain cluster", 0.95, cutOff),
+		ratio(siteLogin, "login at a cut-off site", "a plain cluster", 0.95, cutOff),
+		most(siteIdle, "a day on the idle link of a site", "MB", 5, &siteTrial{measure: measureIdleLink}),
+		most(siteFeed, "first feed of 100,000 users", "s", 60, large),
+		most(siteFeedMemory, "more memory of center or site during that", "MB", 200, large),
+		most(siteChange, "one changed user among them, on the link", "kB", 100, large),
+		most(siteDisable, "a disable among them, until it holds at the site", "s", 5, large),
+		ratio(siteCenter, "introspection at a center with 1,000 idle sites", "without sites", 0.9, &siteTrial{measure: measureBusyCenter}),
+	}
+}
+
+// siteTrial is one set-up, which is made and measured once for all of its rows.
+type siteTrial struct {
+	measure  func(ctx context.Context, f *fleet, rows map[string]outcome) error
+	outcomes map[string]outcome
+}
+
+func (t *siteTrial) row(r Row) measurement {
+	return measurement{r, func(ctx context.Context, l *testbed) (_ []float64, _ string, err error) {
+		if t.outcomes == nil {
+			t.outcomes = map[string]outcome{}
+			err = t.run(ctx, l)
+		}
+		return t.outcomes[r.Name].figures, t.outcomes[r.Name].detail, err
+	}}
+}
+
+func (t *siteTrial) run(ctx context.Context, l *testbed) (err error) {
+	f := &fleet{options: l.options, certificate: filepath.Join(l.folder, "sites.pem")}
+	if f.roots, err = writeCertificate(f.certificate); err != nil {
+		return err
+	}
+	err = t.measure(ctx, f, t.outcomes)
+	for _, c := range slices.Backward(f.clusters) {
+		err = errors.Join(err, c.close())
+	}
+	return err
+}
+
+// fleet is clusters with TLS that trust each other and have the same settings.
+type fleet struct {
+	options     Options
+	certificate string
+	roots       *x509.CertPool
+	clusters    []*testbed
+}
+
+// start starts a cluster that can be a center or a site, and fills it if it has one node.
+func (f *fleet) start(ctx context.Context, nodes int, filled fill.Amounts) (_ *testbed, err error) {
+	l, c := &testbed{options: f.options, roots: f.roots}, f.options.newSecureCluster(nodes, f.certificate)
+	l.options.settings = append(slices.Clone(f.options.settings),
+		"KEYSTONE_PUBLIC_URL=https://"+c.address(0), "KEYSTONE_OUTBOUND_ALLOW=127.0.0.1", "KEYSTONE_OUTBOUND_CA="+f.certificate,
+		"KEYSTONE_MAX_CONNECTIONS=10000", "KEYSTONE_MAX_CONNECTIONS_PER_ADDRESS=10000") // all sites have one address here
+	if l.folder, err = os.MkdirTemp("", "keystone-bench-"); err != nil {
+		return nil, err
+	}
+	f.clusters = append(f.clusters, l)
+	if err := l.startSecureCluster(ctx, c); err != nil {
+		return nil, err
+	}
+	_, err = l.admin.CreateUser(ctx, api.CreateUserRequest{Username: "keeper", Password: fill.Password, Roles: []string{iam.RoleAdmin}})
+	if err != nil || filled.Users == 0 {
+		return l, err
+	}
+	l.stop()
+	f.options.Say(fmt.Sprintf("making %d users", filled.Users))
+	if _, err := fill.With(ctx, filepath.Join(l.folder, l.nodes[0].Name), filled); err != nil {
+		return nil, err
+	}
+	return l, l.startSecureCluster(ctx, c)
+}
+
+// siteName is that of a center's only site.
+const siteName = "ship"
+
+// join makes a cluster the site of a center, without a link, and returns the size of its first feed. All users travel.
+func (l *testbed) join(ctx context.Context, center *testbed, clients ...string) (feedBytes int, err error) {
+	request, err := l.admin.RequestEnrollment(ctx)
+	if err != nil {
+		return 0, err
+	}
+	spec := api.SiteSpec{Name: api.To(siteName), Request: request.Request, Roles: api.To([]string{iam.RoleUser}), Clients: api.To(append([]string{}, clients...))}
+	if _, err := center.admin.AddSite(ctx, spec); err != nil {
+		return 0, err
+	}
+	file, err := center.admin.SiteFeed(ctx, siteName)
+	if err != nil {
+		return 0, err
+	}
+	_, err = l.admin.ImportFeed(ctx, api.FeedRequest{Content: file.Content, Fingerprint: file.Fingerprint, Offline: true})
+	return len(file.Content), err
+}
+
+// waitUntil asks every few milliseconds whether something holds.
+func waitUntil(ctx context.Context, what string, holds func() (bool, error)) error {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	for {
+		if done, err := holds(); done || err != nil {
+			return err
+		}
+		if err := sleep(ctx, 10*time.Millisecond); err != nil {
+			return fmt.Errorf("waiting until %s: %w", what, err)
+		}
+	}
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
