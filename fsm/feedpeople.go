@@ -12,9 +12,13 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 	tx, m := f.tx, f.m
 	old, exists := tx.User(memo.ID)
 	if exists && !old.Fed { // the same person, imported into both clusters
+		block, blocked := tx.Block(old.ID)
 		if administers(tx, old) || removeUser(tx, m, old) != nil {
 			memo.Digest = nil
 			return
+		}
+		if blocked {
+			tx.PutBlock(block)
 		}
 		old, exists = iam.User{}, false
 	}
@@ -50,7 +54,7 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 func (f feeding) userOf(id iam.ID, row iam.FedUser, old iam.User, newPassword bool) iam.User {
 	u := iam.User{
 		ID: id, Username: row.Username, Email: row.Email, Profile: row.Profile, Active: row.Active, Verified: row.Verified,
-		Roles: f.localRoles(row.Roles), Groups: iam.SortedIDs(row.Groups), ExpiresAt: row.ExpiresAt, CreatedAt: row.CreatedAt,
+		Roles: f.fedRoles(row.Roles), Groups: f.fedGroups(row.Groups), ExpiresAt: row.ExpiresAt, CreatedAt: row.CreatedAt,
 		Holder: iam.HolderVouched, Fed: true, FedFactor: row.NeedsFactor,
 	}.WithLocalPart(old)
 	settleUser(f.tx, f.m, old, &u)
@@ -60,9 +64,6 @@ func (f feeding) userOf(id iam.ID, row iam.FedUser, old iam.User, newPassword bo
 	}
 	if newPassword {
 		u.LockedUntil = 0
-	}
-	if old.ID.IsZero() {
-		_, u.Blocked = f.tx.Block(id)
 	}
 	u.UpdatedAt, u.Version = f.m.At, f.m.Index
 	return u
@@ -85,7 +86,7 @@ func (f feeding) freeNames(u iam.User) {
 		if _, alsoTaken := tx.UserByEmail(other.Email); alsoTaken {
 			other.Email = ""
 		}
-		withdrawMailbox(tx, f.m, other.ID, iam.ID{})
+		withdrawMailbox(tx, f.sparing(), other.ID, iam.ID{})
 		move(other, "email", "email")
 	}
 }
@@ -100,13 +101,19 @@ func (f feeding) withdrawFromUser(old, u iam.User, was, is iam.FedRow) {
 				tx.DeleteFactor(u.ID, factor.ID)
 			}
 		}
-		tx.DeleteTicket(iam.FactorCode, u.ID)
 		f.audit("factor.reset", u.ID.String())
 	}
+	if reset || demoted(m, old, u) {
+		tx.DeleteTicket(iam.FactorCode, u.ID)
+	}
+	if was.PasswordChangedAt != is.PasswordChangedAt {
+		f.audit("password.set", u.ID.String())
+	}
 	if reset || demoted(m, old, u) || was.Sessions != is.Sessions || was.PasswordChangedAt != is.PasswordChangedAt {
-		if endSessionsOf(tx, m, u.ID) > 0 {
+		if len(tx.SessionsOf(u.ID, 1)) > 0 {
 			f.audit("user.revoked", u.ID.String())
 		}
+		endSessionsOf(tx, f.sparing(), u.ID)
 		revokeIssued(tx, m, iam.RevokedUser, u.ID.String())
 	}
 	if iam.Fold(u.Email) != iam.Fold(old.Email) {
@@ -127,7 +134,7 @@ func (f feeding) putPasskeys(user iam.ID, passkeys []iam.FedPasskey, known []iam
 			continue
 		}
 		if other, taken := tx.FactorByCredential(p.Credential); taken {
-			withdrawFactor(tx, f.m, other, iam.ID{})
+			withdrawFactor(tx, f.sparing(), other, iam.ID{})
 		}
 		tx.PutFactor(iam.Factor{
 			User: user, ID: p.ID, Kind: iam.FactorPasskey, Name: p.Name, Credential: p.Credential, PublicKey: p.PublicKey,

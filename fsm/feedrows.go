@@ -14,6 +14,25 @@ type feeding struct {
 	m              Meta
 	restoredAt     iam.Time // see iam.FeedIntake
 	sharesPasskeys bool
+	begun          int // how many rows the transaction had changed before this step
+}
+
+func (f feeding) work() int { return f.tx.Changed() - f.begun }
+
+// hasRoomFor tells whether this step takes another change.
+func (f feeding) hasRoomFor(c iam.FeedChange) bool {
+	if c.Kind == iam.FedKindClient {
+		return f.work() < maxWorkBeforeClient
+	}
+	return f.work() < maxFeedWork
+}
+
+// sparing is the Meta for a change that signs out more than one person or client: once the step has done its share, their sessions end
+// without their rows being removed.
+func (f feeding) sparing() Meta {
+	m := f.m
+	m.later = f.work() >= maxFeedWork
+	return m
 }
 
 func (f feeding) applyChange(c iam.FeedChange) {
@@ -29,7 +48,7 @@ func (f feeding) applyChange(c iam.FeedChange) {
 	case iam.FedKindRole:
 		f.putRole(f.localRole(c.ID), *c.Role)
 	case iam.FedKindGroup:
-		f.putGroup(c.ID, *c.Group)
+		f.putGroup(*c.Group, &memo)
 	case iam.FedKindClient:
 		f.putClient(*c.Client, &memo)
 	case iam.FedKindUser:
@@ -52,7 +71,7 @@ func (f feeding) removeRow(kind iam.FedKind, id iam.ID) {
 			f.audit("client.deleted", id.String())
 		}
 	case iam.FedKindGroup:
-		if g, _ := tx.Group(id); g.Fed && (len(tx.MembersOf(id, iam.ID{}, 1)) > 0 || removeGroup(tx, m, id) != nil) {
+		if g, _ := tx.Group(id); g.Fed && (f.usesGroup(id) || dropGroup(tx, m, id) != nil) {
 			f.writeGroup(g, iam.Group{ID: id, Name: g.Name, Description: g.Description, CreatedAt: g.CreatedAt})
 		}
 	case iam.FedKindRole:
@@ -67,6 +86,13 @@ func (f feeding) removeRow(kind iam.FedKind, id iam.ID) {
 			}
 		}
 	}
+}
+
+// usesGroup tells whether the site needs a group that the feed no longer has. Fed groups that are still inside it are about to go too.
+func (f feeding) usesGroup(id iam.ID) bool {
+	isLocal := func(inner iam.ID) bool { g, _ := f.tx.Group(inner); return !g.Fed }
+	return len(f.tx.MembersOf(id, iam.ID{}, 1)) > 0 || checkNotInRules(f.tx, "group", id) != nil ||
+		slices.ContainsFunc(f.tx.GroupsInside(id, iam.MaxGroups), isLocal)
 }
 
 func (f feeding) audit(kind, target string) {
@@ -98,6 +124,9 @@ func freeName(name string, taken func(string) bool) string {
 
 // putScope leaves a scope alone that the site has itself under that name, which is all that tokens carry.
 func (f feeding) putScope(id iam.ID, row iam.FedScope) {
+	if earlier, _ := f.tx.ScopeByName(row.Name); earlier.Fed && earlier.ID != id { // the center has deleted it, and made it again
+		f.removeRow(iam.FedKindScope, earlier.ID)
+	}
 	old, exists := f.tx.Scope(id)
 	if other, taken := f.tx.ScopeByName(row.Name); taken && other.ID != id || exists && old.Name != row.Name {
 		return
@@ -136,12 +165,23 @@ func (f feeding) localRole(id iam.ID) iam.ID {
 	return id
 }
 
-func (f feeding) localRoles(ids []iam.ID) []iam.ID {
-	local := make([]iam.ID, len(ids))
-	for i, id := range ids {
-		local[i] = f.localRole(id)
+// fedRoles returns the ids that roles have here. It leaves out the site's own, such as admin, whose ids its reports tell the center.
+func (f feeding) fedRoles(ids []iam.ID) (fed []iam.ID) {
+	for _, id := range ids {
+		id = f.localRole(id)
+		if r, exists := f.tx.Role(id); r.Fed || !exists {
+			fed = append(fed, id)
+		}
 	}
-	return iam.SortedIDs(local)
+	return iam.SortedIDs(fed)
+}
+
+// fedGroups leaves out the site's own groups that give anything. One that was released gives nothing, and may be about to be fed again.
+func (f feeding) fedGroups(ids []iam.ID) []iam.ID {
+	return slices.DeleteFunc(iam.SortedIDs(ids), func(id iam.ID) bool {
+		g, _ := f.tx.Group(id)
+		return !g.Fed && len(g.Roles)+len(g.Parents) > 0
+	})
 }
 
 func (f feeding) putRole(id iam.ID, row iam.FedRole) {
@@ -190,8 +230,8 @@ func (f feeding) releaseRole(old iam.Role) {
 	f.writeRole(old, r)
 }
 
-func (f feeding) putGroup(id iam.ID, row iam.FedGroup) {
-	tx := f.tx
+func (f feeding) putGroup(row iam.FedGroup, memo *iam.FedRow) {
+	tx, id := f.tx, memo.ID
 	if other, taken := tx.GroupByName(row.Name); taken && other.ID != id {
 		moved := other
 		moved.Name = freeName(other.Name, func(name string) bool { _, taken := tx.GroupByName(name); return taken })
@@ -199,8 +239,12 @@ func (f feeding) putGroup(id iam.ID, row iam.FedGroup) {
 		f.displace(iam.FedKindGroup, other.ID, other.Fed, other.Name, moved.Name)
 	}
 	old, _ := tx.Group(id)
+	parents := f.fedGroups(row.Parents)
+	if lacks(parents, row.Parents) { // the parent may come later in this feed
+		memo.Digest = nil
+	}
 	f.writeGroup(old, iam.Group{
-		ID: id, Name: row.Name, Description: row.Description, Roles: f.localRoles(row.Roles), Parents: iam.SortedIDs(row.Parents),
+		ID: id, Name: row.Name, Description: row.Description, Roles: f.fedRoles(row.Roles), Parents: parents,
 		Fed: true, CreatedAt: f.since(old.CreatedAt),
 	})
 }
@@ -217,12 +261,15 @@ func (f feeding) writeGroup(old, g iam.Group) {
 	keepChangedAccess(tx, m, accessOfGroup(old), accessOfGroup(g))
 }
 
+// maxRestrictedAtSite leaves room for all restricted clients of the center and of the site. Further ones arrive disabled.
+const maxRestrictedAtSite = 2 * iam.MaxRestrictedClients
+
 func (f feeding) putClient(row iam.FedClient, memo *iam.FedRow) {
 	tx, m := f.tx, f.m
 	f.freeClientID(row.Client.ClientID, memo.ID)
 	old, exists := tx.Client(memo.ID)
 	if exists && (!old.Fed || old.ClientID != row.Client.ClientID || old.Type != row.Client.Type) {
-		removeClient(tx, m, old)
+		removeClient(tx, f.sparing(), old)
 		old, exists = iam.Client{}, false
 	}
 	was, _ := tx.FedRow(iam.FedKindClient, memo.ID)
@@ -230,6 +277,9 @@ func (f feeding) putClient(row iam.FedClient, memo *iam.FedRow) {
 	c := row.Client.WithLocalPart(old)
 	c.ID, c.Fed, c.Registrant, c.UpdatedAt, c.Version = memo.ID, true, "", m.At, m.Index
 	c.Scopes, c.AccessRules = f.scopeIDs(row.Scopes, iam.TravelsWithClient), c.WithReferences(f.localRole)
+	if c.Restricted() && !old.Restricted() && len(tx.ClientsNaming(iam.ID{}, maxRestrictedAtSite)) == maxRestrictedAtSite {
+		c.Active, c.AllowedRoles, c.AllowedGroups, memo.Digest = false, nil, nil, nil
+	}
 	if revived := f.restoredAt != 0 && c.Active && !old.Active; !exists || revived {
 		c.SecretDigest, c.PreviousDigest, c.PreviousUntil = iam.NoSecret, nil, 0
 	}
@@ -239,10 +289,10 @@ func (f feeding) putClient(row iam.FedClient, memo *iam.FedRow) {
 		f.audit("client.created", c.ClientID)
 		return
 	}
-	replaceClient(tx, m, old, &c)
+	replaceClient(tx, f.sparing(), old, &c)
 	grantedToClient(tx, m, old, c)
 	if was.Sessions != row.Sessions && c.SessionsFrom != m.Index {
-		_, _ = (&RevokeIssued{Client: c.ClientID}).apply(tx, m) // which refuses nothing
+		_, _ = (&RevokeIssued{Client: c.ClientID}).apply(tx, f.sparing()) // which refuses nothing
 		f.audit("client.revoked", c.ClientID)
 	} else if was.Tokens != row.Tokens {
 		revokeAccessTokens(tx, m, c)
@@ -256,8 +306,9 @@ func (f feeding) freeClientID(name string, owner iam.ID) {
 	if !taken || other.ID == owner {
 		return
 	}
+	free := freeName(name, func(name string) bool { _, taken := tx.ClientAlike(name); return taken }) // while name is still taken
 	removeClient(tx, f.m, other)
-	other.ClientID = freeName(name, func(name string) bool { _, taken := tx.ClientAlike(name); return taken })
+	other.ClientID = free
 	other.Generation, other.SessionsFrom, other.UpdatedAt, other.Version = f.m.Index, f.m.Index, f.m.At, f.m.Index
 	tx.PutClient(other)
 	f.displace(iam.FedKindClient, other.ID, other.Fed, name, other.ClientID)
