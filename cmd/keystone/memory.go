@@ -15,7 +15,7 @@ import (
 const (
 	// restCheck is how often the process looks whether it is at rest.
 	restCheck = 2 * time.Second
-	// pageCheck is how often it looks how much of its files it has in memory.
+	// pageCheck is how often it looks how much of its files it has in memory, and whether its heap has grown.
 	pageCheck = 100 * time.Millisecond
 	// restful is how much memory a process at rest may ask for between two looks. Raft and gossip ask for a
 	// third of that, one login asks for 64 MiB.
@@ -59,7 +59,14 @@ func (r *rest) due(asked, live uint64) bool {
 // is opened, and a page that was looked at once stays with the process.
 func giveBack(ctx context.Context, n *node.Node, log *slog.Logger) {
 	var r rest
-	percent := 100
+	percent, pacedFor := 100, uint64(0)
+	setPace := func(live uint64) {
+		pacedFor = live
+		if p := pace(live, r.busy); p != percent && os.Getenv("GOGC") == "" { // which the operator may have set
+			percent = p
+			debug.SetGCPercent(p)
+		}
+	}
 	figures := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}}
 	rests, pages := time.NewTicker(restCheck), time.NewTicker(pageCheck)
 	defer rests.Stop()
@@ -70,15 +77,16 @@ func giveBack(ctx context.Context, n *node.Node, log *slog.Logger) {
 			metrics.Read(figures)
 			live := figures[1].Value.Uint64()
 			due := r.due(figures[0].Value.Uint64(), live)
-			if p := pace(live, r.busy); p != percent && os.Getenv("GOGC") == "" { // which the operator may have set
-				percent = p
-				debug.SetGCPercent(p)
-			}
+			setPace(live)
 			if dropped := n.Store().DropUserIndex(searching); !due && !dropped {
 				continue
 			}
 			debug.FreeOSMemory()
 		case <-pages.C:
+			// A heap can grow tenfold between two looks, and would reach five times that at the pace of a small one.
+			if metrics.Read(figures); figures[1].Value.Uint64() > pacedFor+pacedFor/4 {
+				setPace(figures[1].Value.Uint64())
+			}
 			if mapped() <= maxMapped {
 				continue
 			}
