@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	crewSize        = 32 // or more, so that nobody has more sessions than they may
+	crewSize        = 16 // or more, so that nobody has more sessions than they may
 	crewClient      = "logbook"
 	tokensOfSession = 16
 )
