@@ -315,7 +315,7 @@ func finishFeed(tx *store.Tx, m Meta, center iam.Center) {
 		return
 	}
 	if n := center.Intake.Changes; n > 0 {
-		granted(tx, m, "site.feed_applied", center.Begun.Name, []string{strconv.Itoa(n), "changes"})
+		granted(tx, m, "site.feed_applied", center.Begun.Name, []string{"changes:", strconv.Itoa(n)})
 	}
 	term, _ := tx.FeedTerm()
 	term.AsOf, term.ValidUntil = center.Begun.Mark.AsOf, center.Begun.ValidUntil

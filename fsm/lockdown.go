@@ -68,8 +68,12 @@ func (c *LockDownClient) apply(tx *store.Tx, m Meta) (any, error) {
 	if !ok {
 		return nil, noClient()
 	}
-	n.Active, n.UpdatedAt, n.Version = false, m.At, m.Index
-	n.Hold = nextHold(m, n.Hold, iam.HoldLockedDown, false)
+	if n.UsesSiteSecret() { // only the center disables it
+		n.SecretDigest, n.SecretHash, n.PreviousDigest, n.PreviousHash, n.PreviousUntil = iam.NoSecret, "", nil, "", 0
+	} else {
+		n.Active, n.Hold = false, nextHold(m, n.Hold, iam.HoldLockedDown, false)
+	}
+	n.UpdatedAt, n.Version = m.At, m.Index
 	n.Generation, n.SessionsFrom = m.Index, m.Index
 	revokeIssued(tx, m, iam.RevokedClient, n.ClientID)
 	removeAPIKeys(tx, n.ID, nil)

@@ -52,7 +52,7 @@ func checkNotFed(before *store.Reader, c store.Change) error {
 		}
 	case iam.Client:
 		if old, _ := before.Client(row.ID); old.Fed && (c.Deleted || !sameRow(old, row.WithLocalPart(old))) {
-			return iam.Errorf(iam.Conflict, "This application comes from the center: change it there. This site can only replace its secret and revoke its tokens.")
+			return iam.Errorf(iam.Conflict, "This application comes from the center: change it there. If it has a secret, this site can replace that, or take it away by a lock-down.")
 		}
 	case iam.Role:
 		old, _ := before.Role(row.ID)

@@ -39,7 +39,7 @@ func TestFedRowsAreReadOnly(t *testing.T) {
 		&RequestEmail{User: cem, Email: "other@example.org", Digest: digest(1)},
 		&IssueEmailToken{Purpose: iam.VerifyEmail, User: dan, Email: "dan@example.org", Digest: digest(1)},
 		client(func(c *iam.Client) { c.Trusted = true }), client(func(c *iam.Client) { c.Active = false }), client(func(c *iam.Client) { c.Fed = false }),
-		&DeleteClient{ID: wiki}, &LockDownClient{ID: wiki},
+		&DeleteClient{ID: wiki},
 		&PutRole{Role: iam.Role{ID: crew, Name: "crew"}}, &DeleteRole{ID: idle},
 		&PutScope{Scope: iam.Scope{ID: cargo, Name: "read:cargo", Description: "x"}}, &DeleteScope{ID: unused},
 		changedGroup(m, deck, func(g *iam.Group) { g.Roles = []iam.ID{roleAdmin} }), &DeleteGroup{ID: deck},

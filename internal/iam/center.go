@@ -103,9 +103,12 @@ const MaxBlockReason = 200
 // NoSecret is the SecretDigest of a fed client until the site gives it one. No secret has it.
 var NoSecret = make([]byte, 32)
 
-// AwaitsSecret tells whether a fed client cannot authenticate yet. One that uses SAML never does.
+// UsesSiteSecret tells whether the client is fed, and authenticates with a secret that the site gives it.
+func (c Client) UsesSiteSecret() bool { return c.Fed && c.SAML == nil && c.AuthMethod() == AuthBasic }
+
+// AwaitsSecret tells whether a fed client cannot authenticate until the site gives it a secret.
 func (c Client) AwaitsSecret() bool {
-	return c.Fed && c.SAML == nil && c.AuthMethod() == AuthBasic && slices.Equal(c.SecretDigest, NoSecret)
+	return c.UsesSiteSecret() && slices.Equal(c.SecretDigest, NoSecret)
 }
 
 // WithLocalPart returns the client with those fields of another that each cluster has for itself. A site can change no others.

@@ -122,7 +122,15 @@ func TestApplicationsAtASite(t *testing.T) {
 	if s.active(tokens.AccessToken) {
 		t.Error("a token outlives the lock-down of its client")
 	}
-	must(through(s, atSite, "mira"))(t) // the site's secret outlasts feeds
+	tokens = must(through(s, atSite, "mira"))(t) // the site's secret outlasts feeds
+
+	must(s.admin().LockDownClient(ctx, "log"))(t)
+	f.carry(s)
+	refused(t, second(through(s, atSite, "mira")), "invalid_client")
+	if s.active(tokens.AccessToken) {
+		t.Error("a token outlives the lock-down of its client at the site")
+	}
+	must(through(s, must(s.admin().RotateSecret(ctx, "log", api.RotateSecretRequest{}))(t).ClientSecret, "mira"))(t)
 }
 
 func TestLocalDecisions(t *testing.T) {

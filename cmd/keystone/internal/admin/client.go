@@ -32,7 +32,11 @@ func clientLockDownCommand() *cobra.Command {
 		if err != nil {
 			return fmt.Errorf("the client was not locked down: %w", err)
 		}
-		return cli.Present(cmd, done, table.Row{"", id}, []table.Row{{"state", "disabled"}, {"sessions ended", done.SessionsTerminated}})
+		state := "disabled"
+		if now, err := c.ClientByID(ctx, id); err == nil && now.Fed {
+			state = "without a secret, until keystone client rotate-secret"
+		}
+		return cli.Present(cmd, done, table.Row{"", id}, []table.Row{{"state", state}, {"sessions ended", done.SessionsTerminated}})
 	})
 }
 

@@ -35,6 +35,17 @@ const newSecret = (client: Client, first: boolean): Action => ({
 	},
 });
 
+const lockDown = (client: Client): Action => ({
+	label: "Lock down",
+	icon: ShieldAlert,
+	danger: true,
+	question: `${client.fed ? "Take away the secret of" : "Disable"} ${client.name} and revoke all its tokens? Use this if its secret was leaked.`,
+	run: async () => {
+		const ended = await must(call.POST("/api/v1/admin/clients/{id}/lock-down", pathOf(client)));
+		return <Receipt effective={ended.effective}>{client.name} is locked out.</Receipt>;
+	},
+});
+
 export function ClientActions({ client, close }: { client: Client; close: () => void }) {
 	const may = useMay();
 	const site = useQuery({ queryKey: ["awaiting secrets"], queryFn: () => must(call.GET("/api/v1/admin/center")), enabled: Boolean(client.fed) && may("read:cluster"), gcTime: 0 });
@@ -55,16 +66,7 @@ export function ClientActions({ client, close }: { client: Client; close: () => 
 			question: `Disable ${client.name}? Nobody can use it until you enable it again.`,
 			run: async () => <Receipt effective={(await setActive(client, false)).effective}>{client.name} is disabled.</Receipt>,
 		},
-		client.is_active && {
-			label: "Lock down",
-			icon: ShieldAlert,
-			danger: true,
-			question: `Disable ${client.name} and revoke all its tokens? Use this if its secret was leaked.`,
-			run: async () => {
-				const ended = await must(call.POST("/api/v1/admin/clients/{id}/lock-down", pathOf(client)));
-				return <Receipt effective={ended.effective}>{client.name} is locked out.</Receipt>;
-			},
-		},
+		client.is_active && lockDown(client),
 		!client.is_active && {
 			label: "Delete",
 			icon: Trash2,
@@ -77,7 +79,8 @@ export function ClientActions({ client, close }: { client: Client; close: () => 
 			},
 		},
 	];
-	return <Actions actions={[client.client_type === "confidential" && !client.saml && newSecret(client, first), ...(client.fed ? [] : changes)]} />;
+	const hasSecret = client.client_type === "confidential" && !client.saml;
+	return <Actions actions={[hasSecret && newSecret(client, first), ...(client.fed ? [hasSecret && site.isFetched && !first && lockDown(client)] : changes)]} />;
 }
 
 // bulkActions are for the clients that are selected in the list. As on a client's page, only disabled ones can be deleted.
