@@ -41,6 +41,7 @@ func TestDeviceFlow(t *testing.T) {
 	s := newStack(t, withLimits(ratelimit.Defaults()), func(c *httpapi.Config) { c.OAuth.Limiter = c.Limiter })
 	s.device("tv")
 	s.device("radio")
+	s.makeClient(`{"client_id":"printer","name":"Printer","client_type":"confidential","grant_types":["` + iam.GrantDeviceCode + `"]}`)
 	d := s.startDevice("tv")
 	if d.Interval != 5 || d.ExpiresIn != 600 || d.VerificationURI != "http://keystone.test/device" || d.VerificationURIComplete != d.VerificationURI+"?user_code="+d.UserCode {
 		t.Errorf("the device is told %+v", d)
@@ -56,7 +57,8 @@ func TestDeviceFlow(t *testing.T) {
 		{"a client without the grant", postForm("/oauth2/device", "client_id=demo"), 400, []string{`"unauthorized_client"`}, nil},
 		{"an unknown client", postForm("/oauth2/device", "client_id=nobody"), 401, []string{`"invalid_client"`}, nil},
 		{"no client", postForm("/oauth2/device", ""), 400, []string{`"invalid_request"`}, nil},
-		{"a wrong secret", postForm("/oauth2/device", "").with("tv", "wrong"), 401, []string{`"invalid_client"`}, nil},
+		{"a built-in secret", postForm("/oauth2/device", "").with("radio", "built-in"), 200, []string{`"user_code"`}, nil},
+		{"a wrong secret", postForm("/oauth2/device", "").with("printer", "wrong"), 401, []string{`"invalid_client"`}, nil},
 	})
 	if a := s.answerDevice(b, typed, "allow"); a.status != 200 || !strings.Contains(a.body, `id="device-done"`) {
 		t.Fatalf("the person allowed it: %d %s", a.status, a.body)
