@@ -131,7 +131,6 @@ func (s *soak) load(ctx context.Context, l *testbed) error {
 	o, plan := l.options, l.plan()
 	plan.Warmup, plan.Duration, plan.Rate, plan.Users = 0, cmp.Or(o.Soak, usualSoak), float64(cmp.Or(o.SoakRate, usualSoakRate)), 2
 	plan.Mix = bench.Mix{bench.MixValid: 90, bench.MixRevoked: 5, bench.MixGarbage: 5}
-	s.tooShort = !soakFills(plan.Duration, plan.Rate)
 	o.Say(fmt.Sprintf("a soak of %v at %.0f requests a second", plan.Duration, plan.Rate))
 	var began time.Time
 	var failure error
@@ -148,11 +147,15 @@ func (s *soak) load(ctx context.Context, l *testbed) error {
 	if err = cmp.Or(err, failure); err != nil {
 		return err
 	}
+	var answered float64 // a second, which is less than planned on a busy machine
 	for _, op := range report.Rounds[0].Operations {
+		answered += op.PerSecond
 		if op.Wrong > 0 || op.Errors > op.Requests/100 { // an election in twenty minutes is no reason to throw them away
 			return fmt.Errorf("%d answers about %s were wrong, and %d requests failed: %v", op.Wrong, op.Name, op.Errors, op.Kinds)
 		}
 	}
+	o.Say(fmt.Sprintf("%.0f requests a second were answered", answered))
+	s.tooShort = !soakFills(plan.Duration, answered)
 	if len(s.samples) < soakSamples {
 		return errors.New("the soak was too short")
 	}
