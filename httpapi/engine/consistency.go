@@ -17,7 +17,7 @@ const (
 	HeaderConsistency = "Keystone-Consistency"
 	HeaderStaleness   = "Keystone-Staleness-Ms"
 	HeaderFeedAge     = "Keystone-Feed-Age" // at a site: how many seconds ago the center made the feed that is applied
-	latest            = time.Hour // more nobody may ask for: tokens live no longer, mostly
+	latest            = time.Hour           // more nobody may ask for: tokens live no longer, mostly
 )
 
 // settle waits until this node may answer from its own state. It comes before anything is read, the
