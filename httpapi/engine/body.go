@@ -106,6 +106,10 @@ func (x *Exchange) Body() ([]byte, error) {
 			if cap(text) <= keptBody {
 				x.sent = text
 			}
+			if x.Route.Held && x.counted <= firstBody { // thousands of them wait, and the limit of connections bounds them
+				x.room.used.Add(-int64(x.counted))
+				x.counted = 0
+			}
 			x.HTTP.Request.SetBodyRaw(text)
 			return text, nil
 		case err != nil:
