@@ -178,6 +178,8 @@ type ExposedPerson struct {
 // ExposedPeople is a part of those whose password hashes a site was ever sent, and who still have an account.
 type ExposedPeople struct {
 	People []ExposedPerson `json:"people"`
+	// RestoredAt is when this center was last restored, if it had the site by then. Whoever was first sent after the backup is missing.
+	RestoredAt time.Time `json:"restored_at,omitzero"`
 	// NextCursor continues the list where this part ends; null at its end.
 	NextCursor *string `json:"next_cursor"`
 }

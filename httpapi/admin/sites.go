@@ -224,6 +224,12 @@ func (a *API) exposedAfter(x *engine.Exchange, cursor string) (out api.ExposedPe
 		if out.People, retired = append([]api.ExposedPerson{}, people...), s.Retired(); more {
 			out.NextCursor = new(people[len(people)-1].ID)
 		}
+		source, _ := r.FeedSource()
+		for _, restore := range source.Restores {
+			if restore.At >= s.CreatedAt {
+				out.RestoredAt = restore.At.Std()
+			}
+		}
 	})
 	return out, retired, err
 }

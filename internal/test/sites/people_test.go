@@ -209,7 +209,12 @@ func TestRestores(t *testing.T) {
 	f.carry(s)
 	tokens := must(s.signIn("pia"))(t)
 
+	restoredAt := func() time.Time { return must(f.admin().ExposedPeople(t.Context(), "ship7", ""))(t).RestoredAt }
+	before := restoredAt()
 	f.restore(ofCenter)
+	if !before.IsZero() || restoredAt().IsZero() {
+		t.Error("the list of exposed people does not tell whether a restore may have shortened it")
+	}
 	refused(t, second(f.admin().SiteFeed(ctx, "ship7")), "keystone site resume ship7")
 	must(f.admin().ResumeSite(ctx, "ship7"))(t)
 	f.hire("newcomer")

@@ -169,6 +169,7 @@ func joinCenter(ctx context.Context, s siteCall) (err error) {
 	}
 	ctx, cancel := s.renewed()
 	defer cancel()
+	renames := s.localRenames(ctx)
 	done, err := s.ImportFeed(ctx, r)
 	if err != nil {
 		return err
@@ -185,6 +186,7 @@ func joinCenter(ctx context.Context, s siteCall) (err error) {
 		s.say("Registration is off, so that strangers cannot use the center's applications here.")
 	}
 	if status, err := s.SiteStatus(ctx); err == nil { // it has joined, whatever becomes of the advice
+		s.sayFeedEffects(ctx, status, renames)
 		s.suggestAfterJoining(status)
 	}
 	return nil

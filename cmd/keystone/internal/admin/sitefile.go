@@ -226,6 +226,7 @@ func siteImportCommand() *cobra.Command {
 			}
 			return s.printSite(site)
 		}
+		renames := s.localRenames(ctx)
 		done, err := s.ImportFeed(ctx, api.FeedRequest{Content: content})
 		if err != nil {
 			return err
@@ -237,6 +238,7 @@ func siteImportCommand() *cobra.Command {
 			return err
 		}
 		if status, err := s.SiteStatus(ctx); err == nil { // the feed is in, whatever becomes of the advice
+			s.sayFeedEffects(ctx, status, renames)
 			s.suggestSecrets(status)
 		}
 		return nil

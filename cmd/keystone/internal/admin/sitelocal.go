@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 )
 
@@ -73,10 +74,28 @@ func shownLink(status api.SiteStatus) string {
 
 func (s siteCall) suggestSecrets(status api.SiteStatus) {
 	if len(status.ClientsWithoutSecret) > 0 {
-		s.say("\nSecrets never travel. Make one for each of these applications, and enter it there:")
+		s.say("\nSecrets never travel. These applications have none here, because they are new or were locked down. To make one:")
 	}
 	for _, id := range status.ClientsWithoutSecret {
 		s.say("  %s", sameNode(s.cmd, "keystone client rotate-secret "+cli.ShellWord(printable(id))))
+	}
+}
+
+// localRenames are the newest audit events of local rows that gave way to fed ones. Without the right to read them there are none.
+func (s siteCall) localRenames(ctx context.Context) []api.AuditEvent {
+	page, _ := s.AuditEvents(ctx, client.AuditQuery{Type: "site.local_name_changed", PerPage: 100})
+	return page.Events
+}
+
+// sayFeedEffects says what a feed did besides its own changes. The renames are those from before it.
+func (s siteCall) sayFeedEffects(ctx context.Context, status api.SiteStatus, renames []api.AuditEvent) {
+	for _, e := range s.localRenames(ctx) {
+		if len(renames) == 0 || e.Sequence > renames[0].Sequence {
+			s.say("The center uses a name that was taken here, so the local one has changed: %s", printable(e.Reason))
+		}
+	}
+	if more := status.BlockCount - s.status.BlockCount; more > 0 {
+		s.suggest("The center was restored, which has undone revocations. Blocked for review: "+countedPeople(more)+".", "keystone site blocks")
 	}
 }
 
@@ -136,9 +155,16 @@ func siteUnblockCommand() *cobra.Command {
 		Long:    "Lifts a block. Somebody whom the center has disabled stays out.",
 		Example: "  keystone site unblock ada",
 	}, func(ctx context.Context, s siteCall) error {
+		was, unknown := s.User(ctx, s.args[0]) // a block outlasts its account
 		done, err := s.UnblockUser(ctx, s.args[0])
 		if err != nil {
 			return err
+		}
+		if unknown == nil && !was.Blocked {
+			defer s.say("%s was not blocked here.", printable(was.Username))
+		}
+		if unknown == nil && !was.IsActive {
+			defer s.say("The account is disabled, so the person stays out.")
 		}
 		return describe(s.cmd, done, table.Row{"unblocked", s.args[0]})
 	})
@@ -167,7 +193,7 @@ func siteBlocksCommand() *cobra.Command {
 
 func blockReason(b api.SiteBlock) string {
 	if b.Review {
-		return "to review: a restored center has given this person something back"
+		return "to review: a restore of the center has undone something that was revoked"
 	}
 	return Dash(b.Reason)
 }
@@ -182,6 +208,7 @@ func siteSetupCodeCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		defer s.say("They enter it on the sign-in page, after their password.")
 		return describe(s.cmd, code, table.Row{"user", code.Username}, table.Row{"code, shown only once", code.Code}, table.Row{"works until", code.ExpiresAt})
 	})
 }

@@ -55,6 +55,7 @@ func retireSite(ctx context.Context, s siteCall) error {
 	if err := cli.Present(s.cmd, map[string]any{"site": site, "exposed": exposed}, header, rows); err != nil {
 		return err
 	}
+	s.warnOfRestore(exposed)
 	if exposed.NextCursor != nil {
 		s.suggest(fmt.Sprintf("These are the first %d. To list all:", len(rows)), "keystone site exposed "+site.Name)
 	}
@@ -64,6 +65,13 @@ func retireSite(ctx context.Context, s siteCall) error {
 		s.suggest("If the site was stolen, end these passwords and get a reset link for each person:", "keystone site exposed "+site.Name+" --reset")
 	}
 	return nil
+}
+
+// warnOfRestore says that a list of exposed people may lack some.
+func (s siteCall) warnOfRestore(list api.ExposedPeople) {
+	if !list.RestoredAt.IsZero() {
+		s.say("This center was restored on %s. Whoever was first sent to the site after that backup is not listed: reset them yourself.", cli.UTC(list.RestoredAt))
+	}
 }
 
 func siteExposedCommand() *cobra.Command {
@@ -83,10 +91,11 @@ prints a link for each person to choose a new one. The links are shown only once
 		list := newExposedList(s.cmd, false)
 		if err := s.eachPart(func(ctx context.Context, cursor string) (*string, error) {
 			part, err := s.ExposedPeople(ctx, site.ID, cursor)
-			return part.NextCursor, cmp.Or(err, list.add(part.People))
+			return part.NextCursor, cmp.Or(err, list.add(part))
 		}); err != nil {
 			return err
 		}
+		defer s.warnOfRestore(list.all)
 		return list.print()
 	})
 	f := cmd.Flags()
@@ -110,27 +119,34 @@ func resetExposed(s siteCall, site api.Site) error {
 	context.AfterFunc(interrupted, stop)
 	s.interrupted = interrupted.Done()
 	list := newExposedList(s.cmd, true)
-	err := list.add(nil) // an output that cannot be written is found out before a password ends
+	err := list.add(api.ExposedPeople{}) // an output that cannot be written is found out before a password ends
 	if err == nil {
 		err = s.eachPart(func(ctx context.Context, cursor string) (*string, error) {
 			part, err := s.ResetExposed(ctx, site.ID, cursor)
-			return part.NextCursor, cmp.Or(err, list.add(part.People))
+			return part.NextCursor, cmp.Or(err, list.add(part))
 		})
 	}
 	if err = cmp.Or(err, list.print()); err != nil {
 		return fmt.Errorf("the reset has stopped; run the command again for the others: %w", err)
 	}
-	links, problems := 0, 0
-	for _, p := range list.people {
-		if p.ResetURL != "" {
+	links, unlinked, failed := 0, 0, 0
+	for _, p := range list.all.People {
+		switch {
+		case p.ResetURL != "":
 			links++
-		} else if p.Problem != "" {
-			problems++
+		case p.NeedsReset:
+			failed++
+		case p.Problem != "":
+			unlinked++
 		}
 	}
 	s.say("New reset links: %d. Whoever has a link can take its account: pass each one on privately. keystone user reset-link makes another.", links)
-	if problems > 0 {
-		return fmt.Errorf("%s got no link: see the problems in the list", countedPeople(problems))
+	if unlinked > 0 {
+		s.say("%s got no link, for the reason in the list. Their passwords have ended too.", countedPeople(unlinked))
+	}
+	s.warnOfRestore(list.all)
+	if failed > 0 {
+		return fmt.Errorf("%s can still use the old password: see the problems in the list", countedPeople(failed))
 	}
 	return nil
 }
@@ -139,24 +155,25 @@ func resetExposed(s siteCall, site api.Site) error {
 type exposedList struct {
 	cmd       *cobra.Command
 	withLinks bool
-	people    []api.ExposedPerson
+	all       api.ExposedPeople
 	sheet     io.Writer // nil: no CSV is wanted
 	begun     bool
 }
 
 func newExposedList(cmd *cobra.Command, withLinks bool) *exposedList {
-	l := &exposedList{cmd: cmd, withLinks: withLinks, people: []api.ExposedPerson{}}
+	l := &exposedList{cmd: cmd, withLinks: withLinks, all: api.ExposedPeople{People: []api.ExposedPerson{}}}
 	if asCSV, _ := cmd.Flags().GetBool("csv"); asCSV {
 		l.sheet = cli.Data(cmd.OutOrStdout())
 	}
 	return l
 }
 
-func (l *exposedList) add(part []api.ExposedPerson) error {
-	if l.people = append(l.people, part...); l.sheet == nil {
+func (l *exposedList) add(part api.ExposedPeople) error {
+	l.all.People, l.all.RestoredAt = append(l.all.People, part.People...), part.RestoredAt
+	if l.sheet == nil {
 		return nil
 	}
-	header, rows := exposedTable(part, l.withLinks)
+	header, rows := exposedTable(part.People, l.withLinks)
 	if !l.begun {
 		header[0] = fmt.Sprint("\ufeff", header[0]) // without a byte order mark Excel garbles names
 		rows, l.begun = slices.Insert(rows, 0, header), true
@@ -174,8 +191,8 @@ func (l *exposedList) print() error {
 	if l.sheet != nil {
 		return nil
 	}
-	header, rows := exposedTable(l.people, l.withLinks)
-	return cli.Present(l.cmd, api.ExposedPeople{People: l.people}, header, rows)
+	header, rows := exposedTable(l.all.People, l.withLinks)
+	return cli.Present(l.cmd, l.all, header, rows)
 }
 
 func exposedTable(all []api.ExposedPerson, withLinks bool) (header table.Row, rows []table.Row) {
