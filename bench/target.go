@@ -230,7 +230,7 @@ func (r *Report) judge() (notes []string) {
 	switch {
 	case mine > maxOwnCPU:
 		notes = append(notes, fmt.Sprintf("The bench itself was the bottleneck: it used %.0f %% of its machine's processors. Run it on a larger machine, or on several.", 100*mine))
-	case r.Machine.Local && whole > fullCPU:
+	case r.Machine.Local && whole > fullCPU && r.Plan.Rate == 0:
 		notes = append(notes, fmt.Sprintf("The bench shares a machine with a node, and the machine was full: %.0f %% of its work was the bench. With a machine of its own the node would do more.", 100*mine/whole))
 	case whole > fullCPU:
 		notes = append(notes, "The machine of the bench was full, with other work than the bench: the figures may be too low.")

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -11,19 +12,25 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 )
 
+// healthPause is the time between two questions of keystone health --wait.
+const healthPause = 250 * time.Millisecond
+
 func healthCommand() *cobra.Command {
 	var url string
+	var wait time.Duration
 	cmd := &cobra.Command{
 		Use:   "health",
 		Short: "Check whether a node is ready; the exit code is 0 if it is",
 		Example: `  keystone health
+  keystone health --wait 1m
   keystone health --url https://10.0.0.7:8000 --ca ca.pem`,
 		Args: cobra.NoArgs,
 	}
 	config.AddFlags(cmd.Flags(), "data")
 	cmd.Flags().StringVar(&url, "url", "", "URL of the node to ask; needs no token (default: the node on this machine)")
+	cmd.Flags().DurationVar(&wait, "wait", 0, "keep asking for this long, as after a restart")
 	operator.CAFlag(cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+	check := func() error {
 		ask := func(ctx context.Context, c *client.Client) error {
 			h, err := c.Health(ctx)
 			if err != nil {
@@ -42,6 +49,13 @@ func healthCommand() *cobra.Command {
 		ctx, cancel := context.WithTimeout(cmd.Context(), operator.AskTimeout)
 		defer cancel()
 		return ask(ctx, c)
+	}
+	cmd.RunE = func(*cobra.Command, []string) error {
+		for until := time.Now().Add(wait); ; time.Sleep(healthPause) {
+			if err := check(); err == nil || !time.Now().Before(until) || cmd.Context().Err() != nil {
+				return err
+			}
+		}
 	}
 	return cmd
 }

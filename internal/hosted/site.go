@@ -149,6 +149,9 @@ func with(path string, parameters ...string) string {
 func (s *Site) show(q *Request, r *Reply, status int, p pages.Page) (*Reply, error) {
 	language := s.language(q, r)
 	frame := pages.Frame{Language: language, Languages: s.Languages, Switch: q.form(q.Path), Navigation: navigationFor(p), Base: s.Settings().BasePath()}
+	if isShownOnce(p) {
+		frame.Languages = nil
+	}
 	s.offerWayBack(q, &frame)
 	if err := s.brand(q, &frame); err != nil {
 		return nil, err
@@ -162,6 +165,17 @@ func (s *Site) show(q *Request, r *Reply, status int, p pages.Page) (*Reply, err
 		r.Policy = policy
 	}
 	return r, nil
+}
+
+// isShownOnce tells whether a page is the result of a form, which asking again in another language would lose.
+func isShownOnce(p pages.Page) bool {
+	switch p := p.(type) {
+	case pages.Done, pages.DeviceDone, pages.RecoveryCodes:
+		return true
+	case pages.APIKeys:
+		return p.Secret != ""
+	}
+	return false
 }
 
 // language is the one that somebody chose on a page, or else what the application and the browser ask for.
