@@ -268,6 +268,7 @@ var apiDoc = map[string]string{
 	"ExportedApp.lost":                            "`lost` is set if the secret cannot be opened, because the cluster was restored under another cluster secret.",
 	"ExposedPeople":                               "ExposedPeople is a part of those whose password hashes a site was ever sent, and who still have an account.",
 	"ExposedPeople.next_cursor":                   "`next_cursor` continues the list where this part ends; null at its end.",
+	"ExposedPeople.restored_at":                   "`restored_at` is when this center was last restored, if it had the site by then. Whoever was first sent after the backup is missing.",
 	"ExposedPerson":                               "ExposedPerson is somebody whose password hash a site was sent.",
 	"ExposedPerson.has_second_factor":             "`has_second_factor` says that the password alone does not open the account here.",
 	"ExposedPerson.needs_reset":                   "`needs_reset` says that the password here may still be one that the site has seen.",
