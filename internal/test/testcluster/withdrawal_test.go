@@ -174,15 +174,18 @@ var withdrawals = slices.Concat(accountWithdrawals, []withdrawal{
 // commandsWithoutWithdrawal lists the commands that have no row, under the reason.
 var commandsWithoutWithdrawal = map[string]string{
 	"they give access": `CreateUser CreateClient StartSession RedeemLegacy StartBrowser ProveBrowser OpenConsole PutConsent LinkIdentity
-		StartDevice AnswerDevice RememberDevice IssueEmailToken RequestEmail IssueCode IssueSetupLink CreateAPIKey UseProxySession`,
+		StartDevice AnswerDevice RememberDevice IssueEmailToken RequestEmail IssueCode IssueSetupLink CreateAPIKey UseProxySession IssueFactorCode`,
 	"they concern nobody's access": `Initialize Activate Expire RecordAudit TrimAudit SignAudit RecordUse RecordKeyUse ForgetImport ResealKeys PutDataKey
-		PutACME DeleteACME TakeLock ReleaseLock SettleNotices RenameFactor PutLook PutStream MoveStream DeleteStream`,
+		PutACME DeleteACME TakeLock ReleaseLock SettleNotices RenameFactor PutLook PutStream MoveStream DeleteStream
+		PutFeedSource RecordFeed RecordSiteReport PutCenter StageFeed`,
 	"they change what is checked at each use, and end no session": `SetSettings ChangeSettings PutRole DeleteRole PutScope DeleteScope
 		RotateSecret AddKey WithdrawKey PutSAMLKey`,
 	"it needs a stranger's account: see checkMailboxProofs":          "ConfirmEmail",
 	"it needs days to pass: see leader.TestDisablesInactiveAccounts": "DisableInactive",
 	"they remove what is refused already: see fsm/review_test.go":    "ReviewSessions SignOutExpired",
 	"it needs thousands of sessions: see fsm.TestProviderSignOut":    "ContinueSignOut",
+
+	"they act at a site: see fsm.TestWithdrawalsArrive, fsm.TestBlocks and internal/test/sites": "PutSite RetireSite BeginFeed AdvanceFeed BlockUser",
 }
 
 // TestTakingAccessAway crosses every way of taking access away with everything that a user can have outstanding.
