@@ -84,7 +84,7 @@ func (d detour) logIn() *testbrowser.Browser { return logInAs(d.Browser, "alice"
 
 func (d detour) resetPassword(meanwhile func(*testbrowser.Browser) *testbrowser.Browser) {
 	meanwhile(d.Follow("login-forgot").Submit(`name="email"`, "email", "bob@example.com"))
-	d.Open(ownSite+"/reset-password?token="+d.mails.tokenTo(d.t, "bob@example.com", resetSubject, 1)).Shows(`class="languages"`)
+	d.Open(ownSite + "/reset-password?token=" + d.mails.tokenTo(d.t, "bob@example.com", resetSubject, 1)).Shows(`class="languages"`)
 	if strings.Contains(d.Submit(`name="password"`, "password", password+"2").Page, `class="languages"`) {
 		d.t.Error("the result offers other languages, and would ask for them with the spent link")
 	}

@@ -90,8 +90,14 @@ func (s siteCall) localRenames(ctx context.Context) []api.AuditEvent {
 // sayFeedEffects says what a feed did besides its own changes. The renames are those from before it.
 func (s siteCall) sayFeedEffects(ctx context.Context, status api.SiteStatus, renames []api.AuditEvent) {
 	for _, e := range s.localRenames(ctx) {
-		if len(renames) == 0 || e.Sequence > renames[0].Sequence {
-			s.say("The center uses a name that was taken here, so the local one has changed: %s", printable(e.Reason))
+		if len(renames) > 0 && e.Sequence <= renames[0].Sequence {
+			break
+		}
+		was, is, _ := strings.Cut(strings.TrimPrefix(e.Reason, "-"), " +")
+		if was == is { // of a person, the audit log has only the name of the field
+			s.say("The local account %s has a new %s, because the center uses its old one.", printable(e.TargetName), printable(was))
+		} else {
+			s.say("The center uses the name %s, so the local one is %s now.", printable(was), printable(is))
 		}
 	}
 	if more := status.BlockCount - s.status.BlockCount; more > 0 {
