@@ -80,7 +80,7 @@ var samples = []sample{
 		SetUpFactor{Form: sent, Must: true, Secret: "GEZDGNBVGY3TQOJQ", QR: QR{21, "M4 4h7v1h-7z"}, NeedsSetupCode: true, Faults: []Fault{{Code: WrongSetupCode, Field: "setup_code"}}},
 		"qr code setup_code setup_code-fault factor-submit",
 	},
-	{"site-password", Reset{Form: sent, Fed: true}, "site-password reset-submit"},
+	{"site-password", Reset{Form: sent, Username: "lena.fischer", Fed: true}, "site-password reset-submit"},
 	{"site-profile", Profile{Back: "/account", FirstName: "Lena", Fed: true}, "fed profile-back"},
 	{"recovery-codes", RecoveryCodes{Codes: []string{"abcd-efgh-ijkl-mnop", "qrst-uvwx-yz23-4567"}, Next: "/account"}, "recovery-codes codes-copy codes-download factor-continue"},
 	{
