@@ -54,6 +54,9 @@ type ClientDetails struct {
 	Protocol  string `json:"protocol,omitempty"`  // ldap or radius, for an application that gets no tokens
 	Passwords string `json:"passwords,omitempty"` // which ones such an application accepts
 
+	Linux     bool   `json:"linux,omitempty"`      // the client is a group of Linux hosts
+	SudoGroup string `json:"sudo_group,omitempty"` // whose members may use sudo there; the client is refused if it does not exist
+
 	RADIUS *RADIUSOptions `json:"radius,omitempty"` // the settings of a RADIUS client; its shared secret is never exported or imported
 
 	Workload *Workload `json:"workload,omitempty"` // that authenticates as the client; its bearer token is never exported or imported

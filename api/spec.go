@@ -54,6 +54,10 @@ type ClientOptions struct {
 	Passwords Patch[string] `json:"passwords,omitzero"`
 	// The VLANs, attributes and other settings of a RADIUS client. A change replaces the whole object.
 	RADIUS Patch[*RADIUSOptions] `json:"radius,omitzero"`
+	// Whether the client is a group of Linux hosts. Its protocol is then `ldap`. It can't be changed.
+	Linux Patch[bool] `json:"linux,omitzero"`
+	// The group whose members may use sudo on these Linux hosts, if they may sign in there. Empty: nobody.
+	SudoGroup Patch[string] `json:"sudo_group,omitzero"`
 
 	// The pod or CI job whose platform token replaces the client's secret. A change replaces the whole object. Null: there is none.
 	Workload Patch[*Workload] `json:"workload,omitzero"`

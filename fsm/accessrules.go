@@ -37,6 +37,9 @@ func checkNotInRules(tx *store.Tx, kind string, id iam.ID) error {
 		if slices.Contains(c.TokenRoles, id) || slices.Contains(c.ServiceRoles, id) || slices.ContainsFunc(c.RoleNames, func(n iam.RoleName) bool { return n.Role == id }) {
 			return iam.Errorf(iam.Conflict, "The client %s names this role in its token_roles, service_roles or role_names: change the client first.", c.ClientID)
 		}
+		if c.SudoGroup == id {
+			return iam.Errorf(iam.Conflict, "This group may use sudo on the Linux hosts of the client %s: change the client's sudo_group first.", c.ClientID)
+		}
 		if slices.Contains(c.RADIUSSettings().Groups(), id) {
 			return iam.Errorf(iam.Conflict, "The client %s gives this group a VLAN or a RADIUS attribute: change the client first.", c.ClientID)
 		}
@@ -223,6 +226,7 @@ func grantedAccess(tx *store.Tx, m Meta, was, is iam.Client) {
 	granted(tx, m, "client.insecure_redirects_changed", is.ClientID, marked("allow_insecure_redirects", was.InsecureRedirects, is.InsecureRedirects))
 	granted(tx, m, "client.passwords_changed", is.ClientID, difference(strings.Fields(was.Passwords), strings.Fields(is.Passwords), func(mode string) string { return mode }))
 	granted(tx, m, "client.radius_changed", is.ClientID, difference(radiusSettings(tx, was), radiusSettings(tx, is), func(one string) string { return one }))
+	granted(tx, m, "client.sudo_group_changed", is.ClientID, difference(was.SudoGroups(), is.SudoGroups(), groupName(tx)))
 	granted(tx, m, "client.workload_changed", is.ClientID, difference(was.Workload.Identity(), is.Workload.Identity(), func(part string) string { return part }))
 	granted(tx, m, "client.open_paths_changed", is.ClientID, difference(was.OpenPaths, is.OpenPaths, func(path string) string { return path }))
 	granted(tx, m, "client.cache_lease_changed", is.ClientID, marked("cache_lease", was.CacheLease, is.CacheLease))

@@ -115,7 +115,7 @@ func (c *UpdateClient) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, err
 	}
 	n := c.Client
-	n.ClientID, n.Type, n.Protocol = old.ClientID, old.Type, old.Protocol
+	n.ClientID, n.Type, n.Protocol, n.Linux = old.ClientID, old.Type, old.Protocol, old.Linux
 	n.SecretDigest, n.SecretHash = old.SecretDigest, old.SecretHash
 	n.SealedSecret, n.PreviousSealed = old.SealedSecret, old.PreviousSealed
 	n.PreviousDigest, n.PreviousHash, n.PreviousUntil = old.PreviousDigest, old.PreviousHash, old.PreviousUntil

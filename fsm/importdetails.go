@@ -59,6 +59,7 @@ var (
 		func(to, from *iam.Client) { to.Workload = from.Workload },
 		func(to, from *iam.Client) { to.Protocol, to.Passwords = from.Protocol, from.Passwords },
 		func(to, from *iam.Client) { to.RADIUS = from.RADIUS },
+		func(to, from *iam.Client) { to.Linux, to.SudoGroup = from.Linux, from.SudoGroup },
 	}
 )
 

@@ -99,6 +99,6 @@ func clientAllowsLess(old, c iam.Client) bool {
 	stricterProof := (old.WithoutPKCE && !c.WithoutPKCE) || (c.Pushed && !old.Pushed) || (c.BoundTokens && !old.BoundTokens) || (c.CertBound && !old.CertBound)
 	return endsLogins(old, c) || iam.AdmitsFewer(&old, &c) || stricterProof || lacks(c.Addresses(), old.Addresses()) ||
 		lacks(c.OpenPaths, old.OpenPaths) || lacks(c.Asks, old.Asks) || !sameRow(old.AccessRules.Claims, c.AccessRules.Claims) ||
-		!sameRow(old.RADIUSSettings(), c.RADIUSSettings()) ||
+		!sameRow(old.RADIUSSettings(), c.RADIUSSettings()) || lacks(c.SudoGroups(), old.SudoGroups()) ||
 		shorter(old.AccessLifetime, c.AccessLifetime) || shorter(old.RefreshLifetime, c.RefreshLifetime)
 }

@@ -178,6 +178,8 @@ func sampleRows(r *rand.Rand, n int) []any {
 				Attributes:            []iam.RADIUSAttribute{{Group: inner, VLAN: 20}, {Attribute: "9.1", Text: "shell:priv-lvl=1"}, {Attribute: "6", Integer: new(int64(6))}},
 				AuthenticatorOptional: true, DisconnectPort: 1700, NoDisconnect: true, Certificates: []string{strings.Repeat("ab", 32)},
 			}
+		} else {
+			c.Linux, c.SudoGroup = true, inner
 		}
 	}
 	rows := []any{

@@ -44,7 +44,7 @@ func clientDetails(c *iam.Client) api.ClientDetails {
 	d := api.ClientDetails{TokenFormat: c.TokenFormat, TokenAlgorithm: c.TokenAlgorithm, Registrant: string(c.Registrant), RegistrationDigest: c.ManageDigest}
 	d.Hold, d.PasskeyOrigins, d.AllowInsecureRedirects = string(c.Hold), c.PasskeyOrigins, c.InsecureRedirects
 	d.OpenPaths, d.CacheLease = c.OpenPaths, c.CacheLease
-	d.Protocol, d.Passwords = c.Protocol, c.Passwords
+	d.Protocol, d.Passwords, d.Linux = c.Protocol, c.Passwords, c.Linux
 	if w := c.Workload; w != nil {
 		d.Workload = &api.Workload{Issuer: w.Issuer, Subject: w.Subject, JWKS: w.Keys, JWKSURI: w.KeysURI, CA: w.Authority}
 		if len(w.Conditions) > 0 {

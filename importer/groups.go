@@ -62,6 +62,7 @@ func (s *side) addAccessRules(d *api.ClientDetails, rules iam.AccessRules) {
 		d.RoleNames[s.roleName(n.Role)] = api.RoleName{Name: n.Name, Client: n.Client}
 	}
 	d.RADIUS = resource.DescribeRADIUS(rules.RADIUS, s.groupName)
+	d.SudoGroup = s.groupName(rules.SudoGroup)
 	d.Claims = map[string]api.Claim{}
 	for _, c := range rules.Claims {
 		claim := api.Claim{From: c.From, Value: c.Value, Type: c.Type, Nested: c.Nested}

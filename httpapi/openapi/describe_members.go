@@ -113,6 +113,7 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"TokenExplanation.remedy": "Get a new token.", "TokenExplanation.notes": []string{}, "genuine": true, "TokenExplanation.claims": leftOut{}, "TokenExplanation.answer": leftOut{},
 	"AuditEvent.site": leftOut{}, "site_break": leftOut{},
 	"protocol": leftOut{}, "ClientOptions.passwords": leftOut{}, "ClientDetails.passwords": leftOut{}, "ClientOptions.radius": leftOut{}, "ClientDetails.radius": leftOut{}, "DevicePassword.password": "ks-abcd-efgh-jkmn-pqrs-tuvw",
+	"linux": leftOut{}, "sudo_group": leftOut{},
 	"RoleName.name": "admin", "RoleName.client": "shop", "refresh_expires_in": 1800,
 	"namespace": "android_app", "relation": []string{"delegate_permission/common.get_login_creds"}, "AppleWebCredentials.apps": []string{"ABCDE12345.com.example.app"},
 	"effective_groups": []string{}, "effective_roles": []string{"user"}, "decision": "admitted",

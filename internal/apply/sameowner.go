@@ -76,6 +76,9 @@ func gainsClient(r *store.Reader, file *api.Configuration, id iam.ID) bool {
 		if allowed && !slices.Contains(slices.Concat(client.AllowedRoles, client.AllowedGroups), id) {
 			return true
 		}
+		if name := spec.SudoGroup.Value; name != "" && is(known.Group)(name) && client.SudoGroup != id {
+			return true
+		}
 		if o := spec.RADIUS.Value; o != nil && slices.ContainsFunc(o.Attributes, func(a api.RADIUSAttribute) bool {
 			given := iam.RADIUSAttribute{Group: id, VLAN: a.VLAN, Attribute: a.Attribute, Text: a.Text, Integer: a.Integer}
 			isStored := func(old iam.RADIUSAttribute) bool { return old.Group == id && old.String() == given.String() }

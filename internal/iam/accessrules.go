@@ -26,6 +26,9 @@ type AccessRules struct {
 
 	// RADIUS is among the rules because its attributes name groups. It is shared, and must not be changed in place.
 	RADIUS *RADIUSOptions `cbor:"530,keyasint,omitempty"`
+
+	// The members of SudoGroup, and of the groups inside it, may use sudo on the hosts of a Linux client. Zero: nobody.
+	SudoGroup ID `cbor:"631,keyasint,omitzero"`
 }
 
 // Claim says how one claim of an application gets its value: from the cases that fit, then from the source, and else Value.
@@ -88,12 +91,12 @@ func (a AccessRules) Restricted() bool { return len(a.AllowedRoles)+len(a.Allowe
 
 // HasAccessRules tells whether any rule is set.
 func (a AccessRules) HasAccessRules() bool {
-	return a.Restricted() || a.SecondFactor || len(a.Claims) > 0 || a.hasRoleRules() || a.RADIUS != nil
+	return a.Restricted() || a.SecondFactor || len(a.Claims) > 0 || a.hasRoleRules() || a.RADIUS != nil || !a.SudoGroup.IsZero()
 }
 
 // References returns the roles and the groups that the rules name, each sorted.
 func (a AccessRules) References() (roles, groups []ID) {
-	roles, groups = slices.Concat(a.AllowedRoles, a.TokenRoles, a.ServiceRoles), slices.Concat(a.AllowedGroups, a.RADIUSSettings().Groups())
+	roles, groups = slices.Concat(a.AllowedRoles, a.TokenRoles, a.ServiceRoles), slices.Concat(a.AllowedGroups, a.RADIUSSettings().Groups(), a.SudoGroups())
 	for _, named := range a.RoleNames {
 		roles = append(roles, named.Role)
 	}
@@ -123,6 +126,9 @@ func (a AccessRules) WithReferences(replace func(ID) ID) AccessRules {
 		a.RoleNames[i].Role = replace(named.Role)
 	}
 	a.RoleNames, a.RADIUS = SortedRoleNames(a.RoleNames), a.RADIUS.withGroups(replace)
+	if !a.SudoGroup.IsZero() {
+		a.SudoGroup = replace(a.SudoGroup)
+	}
 	for i := range a.Claims {
 		cases := slices.Clone(a.Claims[i].When)
 		for j, c := range cases {

@@ -87,6 +87,9 @@ type Client struct {
 	SealedSecret   []byte `cbor:"531,keyasint,omitempty"`
 	PreviousSealed []byte `cbor:"532,keyasint,omitempty"`
 
+	// Linux makes an LDAP client a group of Linux hosts, which know people and groups by their POSIX names. It never changes.
+	Linux bool `cbor:"630,keyasint,omitempty"`
+
 	// Workload authenticates as the client in place of a secret.
 	Workload *Workload `cbor:"470,keyasint,omitempty"`
 	// WorkloadBearer is sent when the keys of the workload's issuer are fetched. It is sealed under DataKeyProviders.
@@ -148,6 +151,7 @@ func (c Client) Check() error {
 		c.checkWorkload(),
 		c.checkProtocol(),
 		c.checkRADIUS(),
+		c.checkLinux(),
 		c.checkKeycloakOptions(),
 		c.CheckAssociations(c.Registrant),
 		when(c.Name == "", "name", "must not be empty"),

@@ -91,6 +91,8 @@ var ClientFields = Fields[Client]{
 	{Go: "Protocol", Name: "protocol"},
 	{Go: "Passwords", Name: "passwords", Needs: guardsClient, Audit: "client.passwords_changed"},
 	{Go: "RADIUS", Name: "radius", Needs: guardsClient, Audit: "client.radius_changed"},
+	{Go: "Linux", Name: "linux"},
+	{Go: "SudoGroup", Name: "sudo_group", Needs: guardsClient, Audit: "client.sudo_group_changed"},
 	{Go: "Workload", Name: "workload", Needs: guardsClient, Revokes: replacesWorkload, Audit: "client.workload_changed"},
 	{Go: "WorkloadBearer", Name: "workload.bearer_token", Needs: guardsClient},
 	{Go: "SAML", Name: "saml", Needs: guardsClient},

@@ -24,7 +24,7 @@ func importClientDetails(c *iam.Client, d api.ClientDetails) {
 	c.Registrant, c.ManageDigest = iam.Registrant(d.Registrant), d.RegistrationDigest
 	c.Hold, c.InsecureRedirects = iam.Hold(d.Hold), d.AllowInsecureRedirects
 	c.OpenPaths, c.CacheLease = d.OpenPaths, d.CacheLease
-	c.Protocol, c.Passwords = d.Protocol, d.Passwords
+	c.Protocol, c.Passwords, c.Linux = d.Protocol, d.Passwords, d.Linux
 	c.Workload = resource.ReadWorkload(d.Workload)
 	c.WildcardRedirects, c.WebOrigins, c.DefaultScopes = d.AllowWildcardRedirects, d.WebOrigins, d.DefaultScopes
 	c.Associations = resource.MergeAssociations(iam.Associations{}, api.ClientOptions{

@@ -53,6 +53,7 @@ func importAccessRules(row *fsm.ImportedClient, d api.ClientDetails) {
 	options := api.ClientOptions{AllowedRoles: api.To(d.AllowedRoles), AllowedGroups: api.To(d.AllowedGroups), SecondFactor: api.To(d.SecondFactor), Claims: api.To(d.Claims)}
 	options.KeycloakTokens, options.LimitRoles, options.RoleNames = api.To(d.KeycloakTokens), api.To(d.LimitRoles), api.To(d.RoleNames)
 	options.TokenRoles, options.ServiceRoles, options.RADIUS = api.To(d.TokenRoles), api.To(d.ServiceRoles), api.To(d.RADIUS)
+	options.SudoGroup = api.To(d.SudoGroup)
 	row.Client.AccessRules, _ = resource.MergeAccessRules(iam.AccessRules{}, options, resource.References{ // every name has a stand-in
 		Role: func(name string) iam.ID {
 			row.RuleRoles = append(row.RuleRoles, name)

@@ -66,6 +66,8 @@ func (s *Service) checkIdentity(old, next iam.Client, spec api.ClientSpec) error
 		return iam.Invalid("client_type", "cannot be changed: make another client")
 	case exists && next.Protocol != old.Protocol:
 		return iam.Invalid("protocol", "cannot be changed: make another client")
+	case exists && next.Linux != old.Linux:
+		return iam.Invalid("linux", "cannot be changed: make another client")
 	case exists:
 		return nil
 	case spec.ClientID != "" && next.ClientID != spec.ClientID:

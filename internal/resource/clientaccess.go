@@ -51,6 +51,7 @@ func MergeAccessRules(rules iam.AccessRules, o api.ClientOptions, known Referenc
 		bindNames("service_roles", "role", o.ServiceRoles, &rules.ServiceRoles, known.Role),
 		bindRoleNames(o.RoleNames, &rules.RoleNames, known.Role),
 		bindRADIUS(o.RADIUS, &rules.RADIUS, known.Group),
+		bindSudoGroup(o.SudoGroup, &rules.SudoGroup, known.Group),
 	)
 	if err != nil || !o.Claims.Sent {
 		return rules, err
@@ -78,6 +79,19 @@ func MergeAccessRules(rules iam.AccessRules, o api.ClientOptions, known Referenc
 		rules.Claims = append(rules.Claims, claim)
 	}
 	return rules, nil
+}
+
+func bindSudoGroup(field api.Patch[string], group *iam.ID, find func(string) iam.ID) error {
+	if !field.Sent {
+		return nil
+	}
+	if *group = (iam.ID{}); field.Value == "" {
+		return nil
+	}
+	if *group = find(field.Value); group.IsZero() {
+		return iam.UnknownName("sudo_group", "a group that", field.Value, 0)
+	}
+	return nil
 }
 
 func bindRoleNames(field api.Patch[map[string]api.RoleName], names *[]iam.RoleName, find func(string) iam.ID) error {
@@ -113,11 +127,13 @@ func AccessOptions(r *store.Reader, rules iam.AccessRules) api.ClientOptions {
 		role, _ := r.Role(n.Role)
 		names[role.Name] = api.RoleName{Name: n.Name, Client: n.Client}
 	}
+	sudoGroup, _ := r.Group(rules.SudoGroup)
 	return api.ClientOptions{
 		AllowedRoles: api.To(access.RoleNames(r, rules.AllowedRoles)), AllowedGroups: api.To(access.GroupNames(r, rules.AllowedGroups)),
 		SecondFactor: api.To(rules.SecondFactor), Claims: api.To(claims),
 		KeycloakTokens: api.To(rules.KeycloakTokens), LimitRoles: api.To(rules.LimitRoles), RoleNames: api.To(names),
 		TokenRoles: api.To(access.RoleNames(r, rules.TokenRoles)), ServiceRoles: api.To(access.RoleNames(r, rules.ServiceRoles)),
-		RADIUS: api.To(DescribeRADIUS(rules.RADIUS, func(id iam.ID) string { g, _ := r.Group(id); return g.Name })),
+		RADIUS:    api.To(DescribeRADIUS(rules.RADIUS, func(id iam.ID) string { g, _ := r.Group(id); return g.Name })),
+		SudoGroup: api.To(sudoGroup.Name),
 	}
 }

@@ -47,6 +47,7 @@ func bindClient(d direction, spec *api.ClientSpec, c *iam.Client) {
 	bind(d, &spec.AllowInsecureRedirects, &c.InsecureRedirects)
 	bind(d, &spec.Protocol, &c.Protocol)
 	bind(d, &spec.Passwords, &c.Passwords)
+	bind(d, &spec.Linux, &c.Linux)
 	bind(d, &spec.OpenPaths, &c.OpenPaths)
 	bind(d, &spec.AllowWildcardRedirects, &c.WildcardRedirects)
 	bind(d, &spec.WebOrigins, &c.WebOrigins)
@@ -77,6 +78,9 @@ func (s *Service) mergeClient(ctx context.Context, c iam.Client, spec api.Client
 	}
 	c.ClientID = cmp.Or(spec.ClientID, c.ClientID, c.ID.String())
 	bindClient(intoRow, &spec, &c)
+	if c.Linux && c.Protocol == "" {
+		c.Protocol = iam.ProtocolLDAP
+	}
 	c.Associations = MergeAssociations(c.Associations, spec.ClientOptions)
 	if spec.IsActive.Sent {
 		c.Active = valueOr(spec.IsActive, true)

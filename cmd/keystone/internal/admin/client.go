@@ -176,6 +176,7 @@ func clientFlags(f *pflag.FlagSet) {
 	workloadFlags(f)
 	radiusFlags(f)
 	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts: default, device, with-code or alone")
+	f.String("sudo-group", "", `Linux hosts: the group whose members may use sudo; "" for nobody`)
 }
 
 // clientChange is what the flags that were given say.

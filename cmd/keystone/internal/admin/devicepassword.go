@@ -90,9 +90,11 @@ func devicePasswordRevokeCommand() *cobra.Command {
 
 // protocolFlags are the flags of a new client that make it an LDAP or RADIUS application.
 func protocolFlags(cmd *cobra.Command) {
-	cmd.Flags().Bool(iam.ProtocolLDAP, false, "an application, or a group of Linux hosts, that signs people in with LDAP")
+	cmd.Flags().Bool(iam.ProtocolLDAP, false, "an application that signs people in with LDAP")
+	cmd.Flags().Bool("linux", false, "a group of Linux hosts that sign people in with SSSD and sshd")
 	cmd.Flags().Bool(iam.ProtocolRADIUS, false, "access points, VPN gateways or switches that sign people in with RADIUS")
 	cmd.MarkFlagsMutuallyExclusive(iam.ProtocolLDAP, iam.ProtocolRADIUS)
+	cmd.MarkFlagsMutuallyExclusive("linux", iam.ProtocolRADIUS)
 }
 
 func readProtocolFlags(f *pflag.FlagSet, o *api.ClientOptions) {
@@ -100,6 +102,12 @@ func readProtocolFlags(f *pflag.FlagSet, o *api.ClientOptions) {
 		if chosen, _ := f.GetBool(protocol); chosen {
 			o.Protocol = api.To(protocol)
 		}
+	}
+	if linux, _ := f.GetBool("linux"); linux {
+		o.Linux = api.To(true)
+	}
+	if group, _ := f.GetString("sudo-group"); f.Changed("sudo-group") {
+		o.SudoGroup = api.To(group)
 	}
 	if mode, _ := f.GetString("passwords"); f.Changed("passwords") {
 		o.Passwords = api.To(mode)

@@ -44,6 +44,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"client.wildcard_redirects_changed": "changed whether the redirect URIs of {} may have wildcards",
 	"client.passwords_changed": "changed which passwords {} accepts",
 	"client.radius_changed": "changed the RADIUS settings of {}",
+	"client.sudo_group_changed": "changed who may use sudo on {}",
 	"device_password.created": "created a device password for {}",
 	"device_password.resumed": "resumed a device password of {}",
 	"device_password.revoked": "revoked a device password of {}",
