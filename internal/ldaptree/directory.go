@@ -27,6 +27,7 @@ type Directory struct {
 	Login    *login.Service
 	OAuth    *oauth.Service
 	Accounts *accounts.Service
+	HasLease func() bool
 }
 
 var (
@@ -40,6 +41,9 @@ const leaseWait = 2 * time.Second
 
 // Ready refuses on a node without a lease, which may have missed a lock-down.
 func (d *Directory) Ready(ctx context.Context) error {
+	if d.HasLease() {
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, leaseWait)
 	defer cancel()
 	if d.State.RequireLease(ctx) != nil {
@@ -60,15 +64,14 @@ func (d *Directory) Bind(ctx context.Context, from netip.Addr, name ldapserver.D
 	if len(name) == 3 && name[0].Is("cn", "service") {
 		return d.bindService(ctx, from, client, password)
 	}
+	began := d.State.Applied()
 	user, err := d.authenticate(ctx, from, client, name, password)
 	if err != nil {
 		return nil, refusalOfBind(err)
 	}
 	s := d.newSession(from, client)
-	return s, d.State.Read(func(r *store.Reader) error {
-		s.person = bindingOf(r, user, password)
-		return nil
-	})
+	s.person = bindingOf(user, password, began)
+	return s, nil
 }
 
 // application returns the LDAP client in whose tree a name is.

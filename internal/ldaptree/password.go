@@ -47,7 +47,7 @@ func (d *Directory) ChangePassword(ctx context.Context, from netip.Addr, bound l
 	}
 	return d.State.ReadLatest(ctx, func(r *store.Reader) error { // the connection that made the change goes on
 		u, _ := r.User(user)
-		s.person = bindingOf(r, u, change.New)
+		s.person = bindingOf(u, change.New, lastRevoked(r, user))
 		return nil
 	})
 }

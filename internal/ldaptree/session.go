@@ -34,19 +34,17 @@ type binding struct {
 	devicePassword secret.Digest
 
 	passwordChangedAt iam.Time
-	revoked           uint64 // the log index at which the user's access was last revoked
+	index             uint64 // of the log: a later revocation of the user's access ends the bind
 }
 
 func (d *Directory) newSession(from netip.Addr, client *iam.Client) *session {
 	return &session{directory: d, from: from, client: client, base: BaseDN(client.ClientID)}
 }
 
-func bindingOf(r *store.Reader, u iam.User, password string) *binding {
-	b := &binding{user: u.ID, username: u.Username, byDevice: iam.LooksLikeDevicePassword(password), passwordChangedAt: u.PasswordChangedAt}
+func bindingOf(u iam.User, password string, index uint64) *binding {
+	b := &binding{user: u.ID, username: u.Username, byDevice: iam.LooksLikeDevicePassword(password), passwordChangedAt: u.PasswordChangedAt, index: index}
 	if b.byDevice {
 		b.devicePassword = secret.DigestOf(password)
-	} else {
-		b.revoked = lastRevoked(r, u.ID)
 	}
 	return b
 }
@@ -67,7 +65,7 @@ func (b *binding) holds(m access.Moment, client *iam.Client) bool {
 		return exists && client.TakesDevicePasswords() && !access.APIKeyEnded(m, key) && !access.APIKeySuspended(m.State, key) &&
 			access.AdmitDevicePassword(m, key, u, client) == access.Admitted
 	}
-	if u.PasswordChangedAt != b.passwordChangedAt || lastRevoked(m.State, u.ID) > b.revoked {
+	if u.PasswordChangedAt != b.passwordChangedAt || lastRevoked(m.State, u.ID) > b.index {
 		return false
 	}
 	u.LockedUntil = 0 // isShown has refused a lock without an end

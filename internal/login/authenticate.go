@@ -93,6 +93,14 @@ func (s *Service) authenticateThrottled(ctx context.Context, a Attempt) (access.
 		return access.Subject{}, err
 	}
 	defer leave()
+	if a.mayRecall {
+		if subject, err := s.admitInBurst(ctx, a, guess); err != nil {
+			return access.Subject{}, err
+		} else if subject != nil {
+			return *subject, nil
+		}
+	}
+	began := s.State.Stamp(s.Now())
 	user, proofs, err := s.proveAndOpen(ctx, a, guess)
 	if lostRehash := len(proofs) == 1 && proofs[0].Rehashed != "" && a.Password != "" && iam.CodeOf(err) == iam.InvalidGrant; lostRehash {
 		// Another sign-in has replaced the weak hash in between, so the password must be checked against the new one.
@@ -106,7 +114,11 @@ func (s *Service) authenticateThrottled(ctx context.Context, a Attempt) (access.
 	}
 	subject, _, err := state.Get(s.State, func(r *store.Reader) (access.Subject, bool) {
 		u, exists := r.User(user)
-		return access.Resolve(r, u), exists
+		subject := access.Resolve(r, u)
+		if a.mayRecall && proofs[0].Method == fsm.ByPassword && outlastsSecond(r, began, &subject, access.ClientNamed(r, a.Client)) {
+			s.bursts.passwords.Put(began, burstKey{client: a.Client, name: a.Name}, &subject)
+		}
+		return subject, exists
 	})
 	return subject, err
 }

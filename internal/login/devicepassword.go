@@ -1,6 +1,7 @@
 package login
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -16,6 +17,7 @@ import (
 type deviceSignIn struct {
 	password iam.APIKey
 	subject  access.Subject
+	linked   bool // to a provider, which may be a directory that must be asked
 }
 
 // authenticateDevice checks a device password. Wrong ones count toward no lockout, because nobody can guess one, and a phone repeats an
@@ -28,7 +30,7 @@ func (s *Service) authenticateDevice(ctx context.Context, a Attempt, client *iam
 			found, err = s.checkDevicePassword(ctx, a, client)
 		}
 	}
-	if err == nil {
+	if err == nil && found.linked {
 		err = s.FollowDirectory(ctx, found.password.Owner)
 	}
 	if err == nil {
@@ -43,52 +45,62 @@ func (s *Service) authenticateDevice(ctx context.Context, a Attempt, client *iam
 	return found.subject, nil
 }
 
-func (s *Service) checkDevicePassword(ctx context.Context, a Attempt, client *iam.Client) (found deviceSignIn, err error) {
-	user, _, err := s.FindByName(s.MeantName(a.Name))
-	if err != nil {
-		return found, err
+func (s *Service) checkDevicePassword(ctx context.Context, a Attempt, client *iam.Client) (found *deviceSignIn, err error) {
+	now := s.Now()
+	at, key := s.State.Stamp(now), burstKey{client: client.ClientID, name: a.Name}
+	if a.KnowsNTHash == nil {
+		key.devicePassword = secret.DigestOf(a.Password)
+	} else if key.devicePassword, err = s.matchNTHash(ctx, a); err != nil {
+		return nil, err
 	}
-	a.Origin.Diagnosis.About(user.ID)
-	id, err := s.matchDevicePassword(ctx, a, user.ID)
-	if err != nil {
-		return found, err
+	if found, known := s.bursts.devices.Get(at, key); known {
+		a.Origin.Diagnosis.About(found.password.Owner)
+		return found, nil
 	}
+	name := s.MeantName(a.Name)
 	err = s.State.Read(func(r *store.Reader) error {
-		m := access.Moment{State: r, Now: s.Now(), Version: access.Latest, Settings: s.Settings}
-		k, exists := r.APIKey(id)
-		switch user, _ = r.User(user.ID); {
+		m := access.Moment{State: r, Now: now, Version: access.Latest, Settings: s.Settings}
+		user, _ := userByName(r, name)
+		a.Origin.Diagnosis.About(user.ID)
+		switch k, exists := r.APIKeyByDigest(key.devicePassword[:]); {
 		case user.ID.IsZero():
 			return wrongCredentials(iam.CauseUnknownUser)
 		case !exists || !k.Device || k.Owner != user.ID || k.ClientID != client.ClientID || access.APIKeyEnded(m, k) || access.APIKeySuspended(r, k):
 			return wrongCredentials(iam.CauseWrongDevicePassword)
+		default:
+			found = &deviceSignIn{password: k, subject: access.Resolve(r, user), linked: len(r.LinksOf(user.ID)) > 0}
 		}
-		if decision := access.AdmitDevicePassword(m, k, user, access.ClientNamed(r, k.ClientID)); decision != access.Admitted {
+		current := access.ClientNamed(r, client.ClientID)
+		if decision := access.AdmitDevicePassword(m, found.password, user, current); decision != access.Admitted {
 			refusal := iam.Errorf(iam.CodeOf(decision.Refusal(user)), "%s", decision.Reason(client))
 			return refusal.Because(iam.Cause(decision))
 		}
-		found = deviceSignIn{k, access.Resolve(r, user)}
+		if found.password.ExpiresAt.Unix() > at.Second && outlastsSecond(r, at, &found.subject, current) {
+			s.bursts.devices.Put(at, key, found)
+		}
 		return nil
 	})
 	return found, err
 }
 
-// matchDevicePassword returns the id of the device password that the attempt knows, or the zero ID.
-func (s *Service) matchDevicePassword(ctx context.Context, a Attempt, user iam.ID) (iam.ID, error) {
-	if a.KnowsNTHash == nil {
-		digest := secret.DigestOf(a.Password)
-		k, _, err := state.Get(s.State, func(r *store.Reader) (iam.APIKey, bool) { return r.APIKeyByDigest(digest[:]) })
-		return k.ID, err
-	}
-	all, _, err := state.Get(s.State, func(r *store.Reader) ([]iam.APIKey, bool) { return r.APIKeysOf(user), true })
-	if err != nil {
-		return iam.ID{}, err
+// matchNTHash returns the digest of the device password that a caller of MS-CHAPv2 knows.
+func (s *Service) matchNTHash(ctx context.Context, a Attempt) (digest secret.Digest, err error) {
+	name := s.MeantName(a.Name)
+	all, known, err := state.Get(s.State, func(r *store.Reader) ([]iam.APIKey, bool) {
+		user, known := userByName(r, name)
+		a.Origin.Diagnosis.About(user.ID)
+		return r.APIKeysOf(user.ID), known
+	})
+	if err != nil || !known {
+		return digest, cmp.Or(err, wrongCredentials(iam.CauseUnknownUser))
 	}
 	for _, k := range slices.DeleteFunc(all, func(k iam.APIKey) bool { return k.ClientID != a.Client }) {
 		if hash, err := s.Vault.NTHash(ctx, k); err != nil || hash != nil && a.KnowsNTHash(hash) {
-			return k.ID, err
+			copy(digest[:], k.Digest)
+			return digest, err
 		}
 	}
-	return iam.ID{}, nil
+	return digest, wrongCredentials(iam.CauseWrongDevicePassword)
 }
 
 // recordDeviceSignIn writes to the log once in recordEvery for each device password.

@@ -51,6 +51,7 @@ type Service struct {
 
 	Vault      vault.Keys // seals the NT hashes of device passwords
 	remembered rememberedPasswords
+	bursts     bursts
 
 	recording singleflight.Group // by user id: the hourly record of a sign-in without a session
 }
@@ -175,16 +176,21 @@ func spellings(name string) []string {
 // imported user may have another's address as the username, and would log in in place of that one.
 func (s *Service) FindByName(name string) (user iam.User, known bool, err error) {
 	err = s.State.Read(func(r *store.Reader) error {
-		first, second := r.UserByUsername, r.UserByEmail
-		if strings.Contains(name, "@") {
-			first, second = second, first
-		}
-		if user, known = Named(first, name); !known {
-			user, known = Named(second, name)
-		}
+		user, known = userByName(r, name)
 		return nil
 	})
 	return user, known, err
+}
+
+func userByName(r *store.Reader, name string) (iam.User, bool) {
+	first, second := r.UserByUsername, r.UserByEmail
+	if strings.Contains(name, "@") {
+		first, second = second, first
+	}
+	if user, known := Named(first, name); known {
+		return user, true
+	}
+	return Named(second, name)
 }
 
 // Named looks a user up by any spelling of a name.

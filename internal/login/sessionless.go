@@ -25,7 +25,7 @@ func (s *Service) authenticateWithoutSession(ctx context.Context, a Attempt) (ac
 	client, err := s.checkApplication(ctx, a)
 	var subject access.Subject
 	if err == nil && client.Protocol != "" {
-		subject, err = s.authenticateByProtocol(ctx, a, &client)
+		subject, err = s.authenticateByProtocol(ctx, a, client)
 	} else if err == nil {
 		a.Open = func(ctx context.Context, user iam.ID, proofs []fsm.Proof) error {
 			return s.admitWithoutSession(ctx, a, &fsm.RecordSignIn{User: user, Proofs: proofs, Client: a.Client})
@@ -43,17 +43,23 @@ func (s *Service) authenticateWithoutSession(ctx context.Context, a Attempt) (ac
 }
 
 // checkApplication refuses an application that does not exist, or an address that it does not allow, before a password is hashed.
-func (s *Service) checkApplication(ctx context.Context, a Attempt) (iam.Client, error) {
+func (s *Service) checkApplication(ctx context.Context, a Attempt) (*iam.Client, error) {
 	if a.Client == "" {
-		return iam.Client{}, nil
+		return new(iam.Client), nil
 	}
-	client, exists, err := state.Find(ctx, s.State, func(r *store.Reader) (iam.Client, bool) { return r.ClientByClientID(a.Client) })
-	if err != nil || !exists {
-		return client, cmp.Or(err, access.ClientDisabled.Refusal(iam.User{}))
+	at := s.State.Stamp(s.Now())
+	client, known := s.bursts.clients.Get(at, a.Client)
+	if !known {
+		row, exists, err := state.Find(ctx, s.State, func(r *store.Reader) (iam.Client, bool) { return r.ClientByClientID(a.Client) })
+		if err != nil || !exists {
+			return nil, cmp.Or(err, access.ClientDisabled.Refusal(iam.User{}))
+		}
+		client = &row
+		s.bursts.clients.Put(at, a.Client, client)
 	}
 	a.Origin.Diagnosis.At(client.ClientID)
 	if !client.AllowsAddress(a.address()) {
-		return client, iam.Errorf(iam.Forbidden, "The application does not allow sign-ins from this address.")
+		return nil, iam.Errorf(iam.Forbidden, "The application does not allow sign-ins from this address.")
 	}
 	return client, nil
 }

@@ -32,7 +32,7 @@ func (n *Node) api(memory *view.View, sealer *secret.Sealer, web *secret.WebSeal
 	hasher := secret.NewHasher(c.Hasher)
 	n.hasher = hasher
 	n.store.SetClock(n.cluster.Now)
-	replica := &state.State{Store: n.store, Proposer: n.proposals, CatchUp: n.cluster.ReadIndex, Lease: n.cluster.Read}
+	replica := &state.State{Store: n.store, Proposer: n.proposals, CatchUp: n.cluster.ReadIndex, Lease: n.cluster.Read, Applied: n.cluster.Applied}
 	keys := vault.Keys{State: replica, Sealer: sealer}
 	n.authority = n.newAuthority(keys, memory.Settings)
 	samlKeys := &vault.SAML{Keys: keys, Now: n.cluster.Now}

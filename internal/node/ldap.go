@@ -7,6 +7,6 @@ import (
 )
 
 func (n *Node) newLDAPServer() ldapServer {
-	directory := &ldaptree.Directory{State: n.login.State, Login: n.login, OAuth: n.tokens, Accounts: accounts.New(n.login)}
+	directory := &ldaptree.Directory{State: n.login.State, Login: n.login, OAuth: n.tokens, Accounts: accounts.New(n.login), HasLease: n.cluster.HasLease}
 	return ldapserver.New(ldapserver.Config{Directory: directory, TLS: n.authority.TLS(), Log: n.config.Logger})
 }

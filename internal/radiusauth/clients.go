@@ -12,6 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/login"
 	"github.com/keystone-auth/keystone/internal/radius"
+	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/internal/view"
 )
 
@@ -23,6 +24,7 @@ type Backend struct {
 	Applied  func() uint64               // the log index up to which the View is complete
 	Used     func(*iam.Client, iam.Time) // counts a sign-in
 
+	ends     state.Memo[endKey, int64]
 	networks atomic.Pointer[networks]
 	caughtUp atomic.Int64 // when an unknown address last made the node ask the leader, in Unix nanoseconds
 }

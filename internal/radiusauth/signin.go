@@ -15,6 +15,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/login"
 	"github.com/keystone-auth/keystone/internal/radius"
+	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -24,6 +25,14 @@ type signedIn struct {
 	At         iam.Time
 	Index      uint64 // that the node had applied
 	Attributes uint64 // the digest of what the device was told
+}
+
+// endKey is what the end of an access depends on, besides the state and the time.
+type endKey struct {
+	user    iam.ID
+	version uint64 // of the user
+	client  *iam.Client
+	expires int64
 }
 
 // noEnd stands for an access without a deadline, which gets no Session-Timeout.
@@ -67,17 +76,29 @@ func (b *Backend) grant(subject *access.Subject, client *iam.Client, password ia
 	if _, err := binary.Encode(grant.Ticket.Detail[:], binary.BigEndian, signedIn{password.ID, now, b.Applied(), digestOf(given)}); err != nil {
 		return nil, err
 	}
+	end, err := b.endOfAccess(now, subject, client, password)
+	if end < now.Add(noEnd).Unix() { // the cluster's clock may differ from this machine's
+		grant.Until = time.Now().Add(time.Unix(end, 0).Sub(now.Std()))
+	}
+	return grant, err
+}
+
+// endOfAccess returns the Unix second at which a sign-in ends by itself.
+func (b *Backend) endOfAccess(now iam.Time, subject *access.Subject, client *iam.Client, password iam.APIKey) (end int64, err error) {
 	never := now.Add(noEnd).Unix()
 	issued := access.Issued{Subject: subject, Client: client, NamesGroups: len(client.RADIUSSettings().Groups()) > 0, Expires: never}
 	if !password.ID.IsZero() {
 		issued.Expires = min(never, password.ExpiresAt.Unix())
 	}
-	return grant, b.Login.State.Read(func(r *store.Reader) error {
-		if end := access.Deadline(r, issued); end < never { // the cluster's clock may differ from this machine's
-			grant.Until = time.Now().Add(time.Unix(end, 0).Sub(now.Std()))
+	at, key := b.Login.State.Stamp(now), endKey{subject.User.ID, subject.User.Version, client, issued.Expires}
+	end, known := b.ends.Get(at, key)
+	if !known {
+		end, _, err = state.Get(b.Login.State, func(r *store.Reader) (int64, bool) { return access.Deadline(r, issued), true })
+		if err == nil {
+			b.ends.Put(at, key, end)
 		}
-		return nil
-	})
+	}
+	return end, err
 }
 
 func encodeAttributes(given []iam.RADIUSAttribute) (all []radius.Attribute) {

@@ -21,6 +21,8 @@ type State struct {
 	CatchUp func(context.Context) error
 	// Lease returns when this node may answer from its own state; see AwaitReadable.
 	Lease func(context.Context, lease.Consistency) (lease.Reading, error)
+	// Applied returns the index of the last log entry that this node has applied. If it is nil, no Memo keeps anything.
+	Applied func() uint64
 }
 
 // Read calls fn with what this node knows.

@@ -261,7 +261,7 @@ var table = append([]rule{
 		why: "it speaks RADIUS and EAP, and knows nothing about accounts",
 	},
 	{
-		name: "internal/radiusauth", packages: []string{"internal/radius", "internal/login", "internal/view", "internal/access", "internal/access/claims", "internal/iam", "store", "fsm"},
+		name: "internal/radiusauth", packages: []string{"internal/radius", "internal/login", "internal/state", "internal/view", "internal/access", "internal/access/claims", "internal/iam", "store", "fsm"},
 		why: "it answers the RADIUS server's questions from the clients and accounts",
 	},
 	{

@@ -105,7 +105,7 @@ func (s *State) Propose(_ context.Context, origin fsm.Origin, cmd fsm.Command) (
 // Replica returns the state as services use it. There is no other node to catch up with.
 func (s *State) Replica() *state.State {
 	return &state.State{
-		Store: s.Store, Proposer: s, CatchUp: func(context.Context) error { return nil },
+		Store: s.Store, Proposer: s, Applied: s.FSM.Applied, CatchUp: func(context.Context) error { return nil },
 		Lease: func(context.Context, lease.Consistency) (lease.Reading, error) { return lease.Reading{}, nil },
 	}
 }
