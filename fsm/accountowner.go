@@ -21,7 +21,7 @@ func ownerOf(tx *store.Tx, m Meta, u iam.User) access.AccountOwner {
 	return access.OwnerOf(&tx.Reader, u)
 }
 
-// transferAccount changes the owner in u, which the caller writes. No password or session passes from one owner to the next.
+// transferAccount changes the owner in u, which the caller writes. No password, SSH key or session passes from one owner to the next.
 func transferAccount(tx *store.Tx, m Meta, u *iam.User, to NewOwner) error {
 	was, next := ownerOf(tx, m, *u), access.AccountOwner{}
 	if l := to.Link; l != nil {
@@ -52,6 +52,7 @@ func transferAccount(tx *store.Tx, m Meta, u *iam.User, to NewOwner) error {
 	}
 	u.OwningDirectory, u.PasswordHash, u.PasswordChangedAt = next.Directory, iam.UnusableHash, m.At
 	u.MustChangePassword = false
+	removeSSHKeys(tx, m, u.ID)
 	endSessionsOf(tx, m, u.ID)
 	revokeIssued(tx, m, iam.RevokedUser, u.ID.String())
 	granted(tx, m, "user.owner_changed", u.ID.String(), []string{"+" + next.String(), "-" + was.String()})

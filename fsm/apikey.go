@@ -31,7 +31,7 @@ func (c *CreateAPIKey) needsVersion() uint64 { return withField(c.Key.Device, 5)
 
 // Validate implements Command.
 func (c *CreateAPIKey) Validate() error {
-	if c.Key.ID.IsZero() || len(c.Key.Digest) != sha256.Size {
+	if c.Key.ID.IsZero() || len(c.Key.Digest) != sha256.Size || c.Key.SSH != nil {
 		return iam.Errorf(iam.InternalError, "An API key needs an id and a digest.")
 	}
 	if _, err := c.Key.Lifetime(c.Days); err != nil {
@@ -98,10 +98,8 @@ func (c *CreateAPIKey) stamped(tx *store.Tx, m Meta) (iam.APIKey, error) {
 		return k, noUser()
 	} else if err := checkCaller(tx, k.Owner, c.Caller); err != nil {
 		return k, err
-	} else if s, ok := tx.Session(c.Caller); ok {
-		login = access.LoginOfSession(s)
-	} else if b, ok := tx.Browser(c.Caller); ok {
-		login = access.LoginOfBrowser(b)
+	} else {
+		login = loginOfCaller(tx, c.Caller)
 	}
 	k.ACR, k.AMR, k.OpenedBy = login.ACR, login.AMR, login.OpenedBy
 	k = access.WithRemainingFactors(momentOf(tx, m), k)

@@ -49,6 +49,7 @@ func crowded(t *testing.T) *machine {
 	m.do(&UpdateClient{Client: pages})
 	m.do(login(m, ann, 1))
 	m.do(waiting(1, 1))
+	m.do(putSSHAuthority(1, iam.ID{}))
 	end := m.now.Add(time.Hour)
 	session := func(tx *store.Tx, kind byte, n int, user iam.ID) {
 		tx.PutSession(iam.Session{ID: nth(kind, n), UserID: user, ClientID: "app", Family: digest(n), Refresh: digest(n), ExpiresAt: end, Index: m.index})
@@ -112,6 +113,9 @@ func crowded(t *testing.T) *machine {
 			tx.PutSAMLKey(iam.SAMLKey{ID: id('x', n+1), SignFrom: iam.Time(n + 1)})
 		}
 		crowdGroups(tx)
+		for n := range iam.MaxSSHKeys {
+			tx.PutSSHKey(sshKey(bob, n+1))
+		}
 		crowdInvitations(tx, end)
 		tx.PutImport(iam.Import{Source: "s1", Cursor: "c"})
 		return nil
@@ -204,6 +208,9 @@ func heaviest(t *testing.T, m *machine) map[Kind]Command {
 		kindCreateAPIKey:       &CreateAPIKey{Key: iam.APIKey{ID: id('k', 2), Owner: bob, Name: "script", Digest: digest(71)}, Days: 1},
 		kindRecordDeviceSignIn: &RecordDeviceSignIn{Password: id('k', 3)},
 		kindResumeAPIKeys:      &ResumeAPIKeys{IDs: []iam.ID{id('k', 1)}},
+
+		kindAddSSHKey: &AddSSHKey{Key: sshKey(ann, 1), Caller: nth('W', 1)}, kindRemoveSSHKey: &RemoveSSHKey{User: bob, ID: id('y', 1)},
+		kindPutSSHAuthority: putSSHAuthority(2, id('x', 1)),
 
 		kindSuspendCacheLease: &SuspendCacheLease{ID: id('c', 1)},
 		kindRevokeAPIKey:      &RevokeAPIKey{Owner: bob, ID: id('k', 1)}, kindRecordKeyUse: &RecordKeyUse{Uses: []Use{{ID: id('k', 1), Last: 1}}},

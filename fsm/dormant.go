@@ -20,6 +20,7 @@ func (f feeding) removeFedUser(u iam.User) error {
 	d := iam.DormantAccount{Index: m.Index, ExpiresAt: m.At.Add(iam.DormantTime)}
 	d.Row, _ = tx.FedRow(iam.FedKindUser, u.ID)
 	d.Factors = slices.DeleteFunc(tx.FactorsOf(u.ID), func(factor iam.Factor) bool { return slices.Contains(d.Row.Passkeys, factor.ID) })
+	d.SSHKeys = slices.DeleteFunc(tx.SSHKeysOf(u.ID), func(k iam.SSHKey) bool { return k.Fed })
 	if u.SitePassword {
 		d.PasswordHash, d.PreviousHashes, d.PasswordChangedAt, d.MustChangePassword = u.PasswordHash, u.PreviousHashes, u.PasswordChangedAt, u.MustChangePassword
 	}
@@ -34,7 +35,7 @@ func (f feeding) removeFedUser(u iam.User) error {
 	if err := removeUser(tx, m, u); err != nil {
 		return err
 	}
-	if d.Row.ID == u.ID && (u.SitePassword || len(d.Factors) > 0 || d.LockedUntil != 0) {
+	if d.Row.ID == u.ID && (u.SitePassword || len(d.Factors) > 0 || len(d.SSHKeys) > 0 || d.LockedUntil != 0) {
 		tx.PutDormantAccount(d)
 	}
 	return nil
@@ -77,6 +78,12 @@ func (f feeding) welcomeBack(u *iam.User, is iam.FedRow) {
 			tx.PutFactor(factor)
 		}
 		returned = append(returned, "+factors")
+	}
+	if len(d.SSHKeys) > 0 && !siteSSHKeysEnded(d.Row, is) {
+		for _, k := range d.SSHKeys {
+			tx.PutSSHKey(k)
+		}
+		returned = append(returned, "+ssh_keys")
 	}
 	granted(tx, m, "user.site_credentials_returned", u.ID.String(), returned)
 }

@@ -206,7 +206,7 @@ func (c *RenameFactor) apply(tx *store.Tx, _ Meta) (any, error) {
 func noFactor() *iam.Error { return iam.Errorf(iam.NotFound, "There is no such factor.") }
 
 // ResetFactors takes all factors from a user who has lost them, and ends the user's sessions: somebody else may have them. So it also
-// takes back what else may be somebody else's: linked identities, unless they are the only way in, and an e-mail address that was asked
+// takes back what else may be somebody else's: SSH keys, linked identities, unless they are the only way in, and an e-mail address that was asked
 // for. Its value is the number of sessions that ended.
 type ResetFactors struct {
 	User iam.ID `cbor:"1,keyasint"`
@@ -231,6 +231,7 @@ func (c *ResetFactors) apply(tx *store.Tx, m Meta) (any, error) {
 	removeFactors(tx, c.User)
 	noteFactorReset(tx, m, c.User)
 	removeAddedLinks(tx, m, u)
+	removeSSHKeys(tx, m, c.User)
 	dropRequestedEmail(tx, m, c.User)
 	revokeIssued(tx, m, iam.RevokedUser, c.User.String())
 	return endSessionsOf(tx, m, c.User), nil

@@ -33,6 +33,9 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 	for _, p := range row.Passkeys {
 		memo.Passkeys = append(memo.Passkeys, p.ID)
 	}
+	for _, k := range row.SSHKeys {
+		memo.SSHKeys = append(memo.SSHKeys, k.ID)
+	}
 	u := f.userOf(memo.ID, row, old, !exists || was.PasswordChangedAt != row.PasswordChangedAt)
 	f.freeNames(u)
 	if exists {
@@ -42,6 +45,7 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 	}
 	tx.PutUser(u)
 	f.putPasskeys(u.ID, row.Passkeys, was.Passkeys)
+	f.putSSHKeys(row.SSHKeys, was, *memo)
 	if exists {
 		withdrawApplications(tx, m, old, u)
 		grantedToUser(tx, m, old, u)
@@ -195,5 +199,5 @@ func (f feeding) revives(old, u iam.User, was, is iam.FedRow) bool {
 		return u.CreatedAt < f.restoredAt
 	}
 	return holdsLess(u, old) || is.PasswordChangedAt < was.PasswordChangedAt || lacks(was.Passkeys, is.Passkeys) || (old.FedFactor && !u.FedFactor) ||
-		f.holdsRevived(u)
+		lacks(was.SSHKeys, is.SSHKeys) || f.holdsRevived(u)
 }

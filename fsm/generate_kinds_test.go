@@ -28,7 +28,7 @@ var kinds = func() []Kind {
 // sequels are accepted only soon after another kind, which chance alone brings about too rarely among so many.
 var sequels = map[Kind]Kind{
 	kindStartSession: kindRotateSession, kindCreateAPIKey: kindRevokeAPIKey, kindImportBatch: kindForgetImport, kindPutStream: kindMoveStream,
-	kindIssueEmailToken: kindResetPassword,
+	kindIssueEmailToken: kindResetPassword, kindAddSSHKey: kindRemoveSSHKey,
 }
 
 // episodes end with a kind that needs several certain commands before it.

@@ -141,6 +141,9 @@ var generators = map[Kind]func(*rapid.T, *hints) Command{
 	kindDeleteProvider:  genDeleteProvider,
 	kindLinkIdentity:    genLinkIdentity,
 	kindUnlinkIdentity:  genUnlinkIdentity,
+	kindAddSSHKey:       genAddSSHKey,
+	kindRemoveSSHKey:    genRemoveSSHKey,
+	kindPutSSHAuthority: genPutSSHAuthority,
 	kindContinueSignOut: func(t *rapid.T, _ *hints) Command { return &ContinueSignOut{Provider: genID(t, 'I', 2)} },
 	kindPutLook: func(t *rapid.T, _ *hints) Command {
 		return &PutLook{Look: iam.Look{Client: genID(t, 'c', 2), Colour: one(t, "colour", []string{"", "#284ea7", "#ffffff"})}}
@@ -167,6 +170,7 @@ type hints struct {
 	scopes     []iam.ID
 	streams    []iam.ID
 	apiKey     iam.APIKey          // that was made last
+	sshKey     iam.SSHKey          // likewise
 	tickets    []*IssueEmailToken  // that were issued, newest last
 	legacy     []iam.LegacySession // that an import may have brought, newest last
 	cursors    map[string]string   // where each import may stand

@@ -109,6 +109,10 @@ const (
 
 	kindPutAuthority Kind = 490
 
+	kindAddSSHKey       Kind = 610
+	kindRemoveSSHKey    Kind = 611
+	kindPutSSHAuthority Kind = 612
+
 	kindSuspendCacheLease Kind = 460
 
 	kindPutGroup      Kind = 220

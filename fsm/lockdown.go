@@ -29,6 +29,7 @@ func (c *LockDownUser) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, noUser()
 	}
 	begun := tx.Changed()
+	removeSSHKeys(tx, m, old.ID)
 	if old.Fed { // only the center disables it
 		ended := blockUser(tx, m, old, iam.Block{Reason: "locked down"})
 		endMadeCredentials(tx, m, old.ID, begun)

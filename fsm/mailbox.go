@@ -20,8 +20,10 @@ func claimMailbox(tx *store.Tx, m Meta, u *iam.User, claim access.MailboxClaim) 
 		removeFactors(tx, u.ID)
 		noteFactorReset(tx, m, u.ID)
 		removeLinks(tx, m, u)
+		removeSSHKeys(tx, m, u.ID)
 	case access.TakesFirstFactors:
 		removeLinks(tx, m, u)
+		removeSSHKeys(tx, m, u.ID)
 	case access.KeepsCredentials:
 	}
 	u.Verified, u.MustConfirm, u.ConfirmedApart = true, false, 0

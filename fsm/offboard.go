@@ -6,7 +6,7 @@ import (
 )
 
 // OffboardUser does everything for somebody who leaves. Invariant: the account is disabled, and has no session, token, API key, link,
-// password, second factor, consent, group or role but the default one; one administrator remains. The account and its connected
+// password, second factor, SSH key, consent, group or role but the default one; one administrator remains. The account and its connected
 // accounts stay, so that the person cannot sign up again under the same name or identity. It is idempotent.
 type OffboardUser struct {
 	ID        iam.ID `cbor:"1,keyasint"`
@@ -38,6 +38,7 @@ func (c *OffboardUser) apply(tx *store.Tx, m Meta) (any, error) {
 	endSessionsOf(tx, m, u.ID) // an account that was disabled already has none, but may have got a link or a key since
 	dropTickets(tx, u.ID)
 	removeFactors(tx, u.ID)
+	removeSSHKeys(tx, m, u.ID)
 	for _, consent := range tx.ConsentsOf(u.ID, MaxConsents) {
 		tx.DeleteConsent(consent.User, consent.Client)
 	}

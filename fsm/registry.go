@@ -115,6 +115,10 @@ var registry = map[Kind]func() Command{
 
 	kindPutAuthority: func() Command { return new(PutAuthority) },
 
+	kindAddSSHKey:       func() Command { return new(AddSSHKey) },
+	kindRemoveSSHKey:    func() Command { return new(RemoveSSHKey) },
+	kindPutSSHAuthority: func() Command { return new(PutSSHAuthority) },
+
 	kindSuspendCacheLease: func() Command { return new(SuspendCacheLease) },
 
 	kindIssueSetupLink:   func() Command { return new(IssueSetupLink) },

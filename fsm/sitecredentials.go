@@ -21,6 +21,10 @@ func followAtSites(tx *store.Tx, m Meta, cmd Command, before *store.Reader, chan
 			if _, kept := tx.Factor(row.User, row.ID); c.Deleted && !kept {
 				endAtSites(tx, m, row.User, func(p *iam.SitePerson) { *p.Ends.OfFactor(row.Kind) = m.Index })
 			}
+		case iam.SSHKey:
+			if _, kept := tx.SSHKey(row.User, row.ID); c.Deleted && !kept {
+				endAtSites(tx, m, row.User, func(p *iam.SitePerson) { p.Ends.SSHKeys = m.Index })
+			}
 		case iam.Link:
 			if c.Deleted {
 				followUnlinkAtSites(tx, m, before, row)

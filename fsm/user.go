@@ -325,6 +325,7 @@ func removeUser(tx *store.Tx, m Meta, u iam.User) error {
 		tx.DeleteConsent(c.User, c.Client)
 	}
 	removeFactors(tx, u.ID)
+	removeSSHKeys(tx, m, u.ID)
 	tx.DeleteTicket(iam.EmailCode, u.ID)
 	tx.DeleteTicket(iam.SMSCode, u.ID)
 	keepBlockOfDeleted(tx, m, u)

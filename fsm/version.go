@@ -66,6 +66,10 @@ var needs = map[Kind]uint64{
 
 	kindPutAuthority: 5,
 
+	kindAddSSHKey:       5,
+	kindRemoveSSHKey:    5,
+	kindPutSSHAuthority: 5,
+
 	kindSuspendCacheLease: 5,
 
 	kindContinueSignOut: 4,

@@ -10,6 +10,8 @@ var apiKeys = table[iam.APIKey]{
 		{bucket: "api_keys_by_owner", keys: func(k *iam.APIKey) [][]byte { return [][]byte{k.Owner[:]} }},
 		{bucket: "api_keys_by_expiry", keys: func(k *iam.APIKey) [][]byte { return instant(k.ExpiresAt) }},
 		{bucket: "api_keys_by_client", keys: func(k *iam.APIKey) [][]byte { return digested(k.ClientID) }},
+		// It needs no new layout: a program without this index refuses every state that has an SSH certificate.
+		{bucket: "api_keys_by_serial", keys: serialKeys},
 	},
 }
 
@@ -21,9 +23,9 @@ func (r *Reader) APIKeyByDigest(digest []byte) (iam.APIKey, bool) {
 	return apiKeys.by(r, "api_keys_by_digest", digest)
 }
 
-// APIKeysOf returns the API keys and device passwords of a user or a client, oldest first.
+// APIKeysOf returns the API keys, device passwords and SSH certificates of a user or a client, oldest first.
 func (r *Reader) APIKeysOf(owner iam.ID) []iam.APIKey {
-	return apiKeys.under(r, "api_keys_by_owner", owner[:], iam.MaxAPIKeys+iam.MaxDevicePasswords)
+	return apiKeys.under(r, "api_keys_by_owner", owner[:], iam.MaxAPIKeys+iam.MaxDevicePasswords+iam.MaxSSHCertificates)
 }
 
 // PutAPIKey writes an API key.

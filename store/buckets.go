@@ -91,6 +91,9 @@ import (
 //	api_keys_by_owner        id of a user or of a client's row, key id → key id
 //	api_keys_by_expiry       time, key id → key id
 //	api_keys_by_client       SHA-256 of the client_id, key id → key id
+//	api_keys_by_serial       serial number of an SSH certificate, key id → key id
+//	ssh_keys                 user id, key id → iam.SSHKey
+//	ssh_authority            one key → iam.SSHAuthority
 //	made                     owner's id, credential's id, type → iam.MadeCredential
 //	made_by_maker            maker's id, 1 if it ends with the maker, key → key
 //	made_by_expiry           time, key → key
@@ -389,7 +392,7 @@ var (
 	}
 
 	// tables in the order in which Check and Load walk them.
-	tables = []anyTable{&users, &roles, &scopes, &clients, &sessions, &revocations, &keys, &settings, &epoch, &audit, &outcomes, &checkpoints, &tickets, &legacy, &imports, &imported, &acme, &locks, &sweep, &browsers, &codes, &consents, &notices, &factors, &dataKeys, &looks, &activity, &devices, &providers, &links, &streams, &knownDevices, &samlKeys, &groups, &apiKeys, &reviews, &pastAccess, &sites, &feedSource, &siteStatus, &sentRows, &siteEntries, &withdrawals, &center, &feedTerm, &feedParts, &fedRows, &blocks, &madeCredentials, &ruleMarks, &leakedSecrets, &siteProfiles, &invitations, &accessRequests, &sitePeople, &dormantAccounts, &blockedNames, &reportedBlocks, &authority}
+	tables = []anyTable{&users, &roles, &scopes, &clients, &sessions, &revocations, &keys, &settings, &epoch, &audit, &outcomes, &checkpoints, &tickets, &legacy, &imports, &imported, &acme, &locks, &sweep, &browsers, &codes, &consents, &notices, &factors, &dataKeys, &looks, &activity, &devices, &providers, &links, &streams, &knownDevices, &samlKeys, &groups, &apiKeys, &reviews, &pastAccess, &sites, &feedSource, &siteStatus, &sentRows, &siteEntries, &withdrawals, &center, &feedTerm, &feedParts, &fedRows, &blocks, &madeCredentials, &ruleMarks, &leakedSecrets, &siteProfiles, &invitations, &accessRequests, &sitePeople, &dormantAccounts, &blockedNames, &reportedBlocks, &authority, &sshKeys, &sshAuthority}
 )
 
 const metaBucket = "meta"

@@ -62,7 +62,8 @@ var timeFields = map[string]timeKind{
 	"Site.CreatedAt": byClock, "Site.UpdatedAt": byClock, "Site.RetiredAt": byClock,
 	"SiteProfile.CreatedAt": byClock, "SiteProfile.UpdatedAt": byClock,
 	"SpentCode.ExpiresAt": byClock,
-	"Stream.CreatedAt":    byClock, "Stream.OldUntil": byClock, "Stream.Failing": byClock, "Verification.At": byClock,
+	"SSHKey.CreatedAt":    byClock, "SSHAuthority.CreatedAt": byClock,
+	"Stream.CreatedAt": byClock, "Stream.OldUntil": byClock, "Stream.Failing": byClock, "Verification.At": byClock,
 	"Withdrawal.ExpiresAt": byClock,
 
 	"SitePerson.PasswordEndedAt": byClock, "SitePerson.UnusedSince": byClock, "KeptPassword.SetAt": byClock, "SiteUse.SignedInAt": byClock,

@@ -39,7 +39,7 @@ func APIKeyEnded(m Moment, k iam.APIKey) bool {
 	}
 	u, _ := m.State.User(k.Owner)
 	strength := LoginOfAPIKey(WithRemainingFactors(m, k)).Strength
-	if (!k.Device && k.Index < m.State.RuleMarks(iam.ID{}).APIKeys) || factorWasRequired(m.State, u, strength, k.Index) {
+	if (k.Type() == iam.TypeAPIKey && k.Index < m.State.RuleMarks(iam.ID{}).APIKeys) || factorWasRequired(m.State, u, strength, k.Index) {
 		return true
 	}
 	client := ClientNamed(m.State, k.ClientID)
@@ -76,7 +76,7 @@ func SuspendedAPIKeys(m Moment) []iam.APIKey {
 
 // APIKeysOf returns the keys of a user or a client that have not ended, oldest first.
 func APIKeysOf(m Moment, owner iam.ID) []iam.APIKey {
-	return slices.DeleteFunc(m.State.APIKeysOf(owner), func(k iam.APIKey) bool { return k.Device || APIKeyEnded(m, k) })
+	return slices.DeleteFunc(m.State.APIKeysOf(owner), func(k iam.APIKey) bool { return k.Type() != iam.TypeAPIKey || APIKeyEnded(m, k) })
 }
 
 // AdmitAPIKey says why a key cannot be made or used at this moment.

@@ -118,6 +118,7 @@ var credentialKinds = []CredentialKind{
 		EndsWithSessions: true, MakerLockDown: EndedWithMaker, Activity: true, MailsOwner: true, Restore: RestoreSuspends,
 		ownerIn: ownerOfKeyRow, list: listDevicePasswords, count: countKeys(iam.TypeDevicePassword),
 	},
+	sshKeyKind,
 	{
 		Type: iam.TypeClientSecret, Title: "Client secret", Plural: "client secrets", ForClients: RotateSecret, Strength: ProvesClient, MakerLockDown: ListedForReview,
 		Restore: RestoreKeeps, Exported: true, ownerIn: ownerOfClientRow, list: listClientSecret,

@@ -39,12 +39,18 @@ type APIKey struct {
 	Device bool `cbor:"480,keyasint,omitempty"`
 	// NTHash is that of a device password for RADIUS, sealed under DataKeyFactors.
 	NTHash []byte `cbor:"481,keyasint,omitempty"`
+
+	// SSH says that it is no API key but an SSH certificate for the hosts of ClientID. No secret has its Digest.
+	SSH *SSHCertificate `cbor:"610,keyasint,omitempty"`
 }
 
-// Type tells an API key from a device password.
+// Type tells an API key from a device password and an SSH certificate.
 func (k APIKey) Type() CredentialType {
-	if k.Device {
+	switch {
+	case k.Device:
 		return TypeDevicePassword
+	case k.SSH != nil:
+		return TypeSSHCertificate
 	}
 	return TypeAPIKey
 }

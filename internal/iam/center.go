@@ -92,7 +92,8 @@ type FedRow struct {
 	Tokens            FeedMark `cbor:"5,keyasint,omitzero"`
 	Factors           uint64   `cbor:"6,keyasint,omitempty"`
 	PasswordChangedAt Time     `cbor:"7,keyasint,omitempty"`
-	Passkeys          []ID     `cbor:"8,keyasint,omitempty"` // one that was removed at the site does not come back
+	Passkeys          []ID     `cbor:"8,keyasint,omitempty"`   // one that was removed at the site does not come back
+	SSHKeys           []ID     `cbor:"610,keyasint,omitempty"` // likewise
 
 	Ends CredentialEnds `cbor:"430,keyasint,omitzero"` // as in FedUser
 	// RevivedAt is the FeedIntake.RestoredAt of a feed that gave this role or group something back.

@@ -154,6 +154,8 @@ type FedUser struct {
 	// Administers gives the person the site's role admin, until AdministersUntil; 0 = no end.
 	Administers      bool `cbor:"450,keyasint,omitempty"`
 	AdministersUntil Time `cbor:"451,keyasint,omitempty"`
+
+	SSHKeys []SSHKey `cbor:"610,keyasint,omitempty"`
 }
 
 // FedMembership is a role or group that somebody has for a limited time.
@@ -214,6 +216,7 @@ func (c FeedChange) Storable() bool {
 	return u != nil && isKey(u.Username) && len(u.Email) <= 2048 && len(u.Passkeys) <= MaxFactors &&
 		u.ExpiresAt >= 0 && u.CreatedAt.IsDate() && u.PasswordChangedAt >= 0 && u.AdministersUntil.IsDate() &&
 		!slices.ContainsFunc(u.Timed, func(t FedMembership) bool { return t.Until == 0 || !t.Until.IsDate() }) &&
+		len(u.SSHKeys) <= MaxSSHKeys && !slices.ContainsFunc(u.SSHKeys, func(k SSHKey) bool { return !k.Storable() }) &&
 		!slices.ContainsFunc(u.Passkeys, func(p FedPasskey) bool { return p.ID.IsZero() || len(p.Credential) == 0 })
 }
 

@@ -20,6 +20,8 @@ const (
 	TypeDevicePassword   CredentialType = "device_password"
 	TypeClientSecret     CredentialType = "client_secret"
 	TypeGroupInvitation  CredentialType = "group_invitation"
+	TypeSSHKey           CredentialType = "ssh_key"
+	TypeSSHCertificate   CredentialType = "ssh_certificate"
 )
 
 // MadeCredential says who made a credential for somebody else. A credential without such a row was made by its owner, came with an

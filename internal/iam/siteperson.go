@@ -58,6 +58,7 @@ type CredentialEnds struct {
 	RecoveryCodes uint64 `cbor:"6,keyasint,omitempty"`
 	Links         uint64 `cbor:"7,keyasint,omitempty"` // reset links and setup codes
 	LockDown      uint64 `cbor:"8,keyasint,omitempty"` // what the person has made for others
+	SSHKeys       uint64 `cbor:"610,keyasint,omitempty"`
 }
 
 // OfFactor returns the index for a kind of factor.
@@ -120,6 +121,7 @@ type DormantAccount struct {
 	PasswordMaker ID `cbor:"6,keyasint,omitzero"`
 
 	Factors   []Factor `cbor:"7,keyasint,omitempty"`
+	SSHKeys   []SSHKey `cbor:"610,keyasint,omitempty"`
 	Index     uint64   `cbor:"8,keyasint"` // of the log entry that removed the account
 	ExpiresAt Time     `cbor:"9,keyasint"`
 

@@ -226,6 +226,12 @@ func (s *selection) describePerson(u iam.User, h holding) *iam.FedUser {
 	row.Profile.Bio = ""
 	maps.DeleteFunc(row.Profile.Attributes, func(name, _ string) bool { return !s.attributes[name] })
 	s.describeCredentials(u, row)
+	for _, k := range s.r.SSHKeysOf(u.ID) {
+		if !access.SSHKeyLacksFactor(s.r, k) {
+			k.User = iam.ID{}
+			row.SSHKeys = append(row.SSHKeys, k)
+		}
+	}
 	for _, f := range s.r.FactorsOf(u.ID) {
 		row.NeedsFactor = row.NeedsFactor || f.Kind != iam.FactorRecovery
 		if f.Kind == iam.FactorPasskey {

@@ -118,7 +118,7 @@ func (m *memory) storedKey(digest secret.Digest) (row iam.APIKey, found bool) {
 // assessKey reads what a key is worth. It returns nil if that is nothing.
 func (m *memory) assessKey(digest secret.Digest, now iam.Time) *knownKey {
 	row, found := m.storedKey(digest)
-	if !found || row.Device {
+	if !found || row.Type() != iam.TypeAPIKey {
 		return nil
 	}
 	k := &knownKey{id: row.ID, slot: slotOf(row.Owner)}

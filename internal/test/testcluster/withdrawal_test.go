@@ -184,12 +184,13 @@ var withdrawals = slices.Concat(accountWithdrawals, []withdrawal{
 var commandsWithoutWithdrawal = map[string]string{
 	"they give access": `CreateUser CreateClient StartSession RedeemLegacy StartBrowser ProveBrowser OpenConsole PutConsent LinkIdentity
 		StartDevice AnswerDevice RememberDevice IssueEmailToken RequestEmail IssueCode IssueOneTimeCode IssueSetupLink CreateAPIKey RecordDeviceSignIn ResumeAPIKeys UseProxySession IssueFactorCode
-		CreateInvitation AcceptInvitation RequestAccess AnswerAccessRequest`,
+		AddSSHKey CreateInvitation AcceptInvitation RequestAccess AnswerAccessRequest`,
 	"they concern nobody's access": `Initialize Activate Expire RecordAudit TrimAudit SignAudit RecordUse RecordKeyUse RecordSignIn ForgetImport ResealKeys PutDataKey
 		RecordDelivery SuspendCacheLease PutAuthority PutACME DeleteACME TakeLock ReleaseLock SettleNotices RenameFactor PutLook PutStream MoveStream DeleteStream
 		DeleteSiteProfile PutFeedSource RecordFeed RecordSiteReport PutCenter StageFeed RecordExtensionCode`,
 	"they change what is checked at each use, and end no session": `SetSettings ChangeSettings PutRole DeleteRole PutScope DeleteScope
 		RotateSecret AddKey WithdrawKey PutSAMLKey`,
+	"they end SSH keys or all certificates: see internal/test/ssh":   "RemoveSSHKey PutSSHAuthority",
 	"it needs a stranger's account: see checkMailboxProofs":          "ConfirmEmail",
 	"an invitation has no user yet: see fsm.TestInvitationEnds":      "RevokeInvitation",
 	"it needs days to pass: see leader.TestDisablesInactiveAccounts": "DisableInactive",

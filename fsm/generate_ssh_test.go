@@ -1,0 +1,34 @@
+package fsm
+
+import (
+	"slices"
+
+	"pgregory.net/rapid"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+func sshKey(user iam.ID, n int) iam.SSHKey {
+	return iam.SSHKey{User: user, ID: id('y', n), Name: "Laptop", PublicKey: slices.Concat([]byte("\x00\x00\x00\x0bssh-ed25519\x00\x00\x00\x20"), digest(n))}
+}
+
+func putSSHAuthority(n int, was iam.ID) *PutSSHAuthority {
+	return &PutSSHAuthority{Authority: iam.SSHAuthority{ID: id('x', n), PublicKey: sshKey(iam.ID{}, 100+n).PublicKey, SealedKey: []byte{1}}, Was: was}
+}
+
+func genAddSSHKey(t *rapid.T, h *hints) Command {
+	b := iam.Browser{ID: id('w', 1), UserID: id('u', 1)}
+	if len(h.browsers) > 0 {
+		b = h.browsers[len(h.browsers)-1]
+	}
+	h.sshKey = sshKey(b.UserID, between(t, "key", 1, 9))
+	return &AddSSHKey{Key: h.sshKey, Caller: b.ID}
+}
+
+func genRemoveSSHKey(_ *rapid.T, h *hints) Command {
+	return &RemoveSSHKey{User: h.sshKey.User, ID: h.sshKey.ID}
+}
+
+func genPutSSHAuthority(t *rapid.T, _ *hints) Command {
+	return putSSHAuthority(between(t, "authority", 1, 2), one(t, "was", []iam.ID{{}, {}, id('x', 1)}))
+}
