@@ -74,7 +74,13 @@ manifests: ## Write deploy/kubernetes from the chart
 
 # The quick checks come first. With REQUIRE_TOOLS, a test fails where it would skip for a missing program.
 check: export REQUIRE_TOOLS := 1
-check: need-tools check-types lint check-deploy check-artifacts check-pages check-console check-login check-sdks test-sockets test-race ## Everything that CI runs; needs root on Linux
+check: ## Everything that CI runs, with the time of each stage; needs root on Linux
+	@times=; for stage in need-tools check-types lint check-deploy check-artifacts check-pages check-console check-login check-sdks test-sockets test-race; do \
+	  began=$$(date +%s); \
+	  $(MAKE) --no-print-directory $$stage || { echo "make check: the stage $$stage failed" >&2; exit 1; }; \
+	  took=$$(printf '%-16s %5d s' $$stage $$(($$(date +%s) - began))); \
+	  echo "$$took"; times="$$times$$took\n"; \
+	done; printf '\nAll stages passed:\n%b' "$$times"
 
 test: need-go need-postgres need-slapd ## Run all Go tests
 	$(GO_TEST) $(SUITE)
@@ -115,17 +121,21 @@ interop: build ## Run the guides for developers with the real libraries, which a
 bench: build ## Measure Keystone against the limits of this machine and release BASELINE; options go into ARGS="--rounds 7"
 	@status=0; ./bin/keystone bench limits --report bin/bench $(ARGS) || status=$$?; $(MAKE) bench-callers || status=$$?; $(MAKE) bench-ldap || status=$$?; $(MAKE) bench-radius || status=$$?; $(MAKE) bench-release || status=$$?; $(MAKE) bench-import || status=$$?; exit $$status
 
+# Runs the Go benchmarks of ./bench/$(1), which write their rows for `make bench-table`.
+BENCH_ROWS = mkdir -p bin/bench/rows && REQUIRE_TOOLS=1 BENCH_REPORT='$(CURDIR)/bin/bench/rows' BENCH_RELEASE=$(VERSION) \
+	$(GO_TEST) -count=1 -timeout 30m -run '^$$' -bench . -benchtime 1x ./bench/$(1)
+
 bench-callers: need-go need-node ## Measure token checks under a cache lease in Go, FastAPI and Express, and what such callers cost a node
-	mkdir -p bin/bench/callers && npm ci --prefix sdk/js
-	@status=0; REQUIRE_TOOLS=1 BENCH_REPORT='$(CURDIR)/bin/bench/callers' BENCH_RELEASE=$(VERSION) go test -tags $(TAGS) -count=1 -timeout 30m -run '^$$' -bench . -benchtime 1x ./bench/callers >bin/bench/callers.txt || status=$$?; cat bin/bench/callers.txt; exit $$status
+	npm ci --prefix sdk/js
+	$(call BENCH_ROWS,callers)
 
 bench-ldap: need-go ## Measure the LDAP server beside slapd, with 100,000 people
-	@mkdir -p bin/bench && $(NEED) slapd
-	@status=0; REQUIRE_TOOLS=1 go test -tags $(TAGS) -count=1 -timeout 30m -run '^$$' -bench . -benchtime 1x ./bench/ldap >bin/bench/ldap.txt || status=$$?; cat bin/bench/ldap.txt; exit $$status
+	@$(NEED) slapd
+	$(call BENCH_ROWS,ldap)
 
 bench-radius: need-go ## Measure the RADIUS server beside FreeRADIUS
-	@mkdir -p bin/bench && $(NEED) radius-files
-	@status=0; REQUIRE_TOOLS=1 go test -tags $(TAGS) -count=1 -timeout 30m -run '^$$' -bench . -benchtime 1x ./bench/radius >bin/bench/radius.txt || status=$$?; cat bin/bench/radius.txt; exit $$status
+	@$(NEED) radius-files
+	$(call BENCH_ROWS,radius)
 
 bench-release: build ## Compare this build with release BASELINE, which is built from the git history
 	rm -rf bin/last-release && mkdir -p bin/last-release

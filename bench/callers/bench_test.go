@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -22,6 +21,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/bench/limits"
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/internal/test/benchreport"
 	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 )
@@ -123,26 +123,6 @@ func (s *bed) rate(workers int, do func(n int) error) float64 {
 	return float64(done.Load()) / time.Since(begun).Seconds()
 }
 
-// report writes a row into the folder that BENCH_REPORT names, if any, for the table of docs/performance.md.
-func (s *bed) report(row limits.Row) {
-	if testing.Short() {
-		return
-	}
-	if row.Verdict != limits.Met {
-		s.b.Errorf("%s is missed: the figure is %.2f (%s), and the target is %g", row.Name, row.Figure.Median, row.Detail, row.Target)
-	}
-	if folder := os.Getenv("BENCH_REPORT"); folder != "" {
-		row.Release = os.Getenv("BENCH_RELEASE")
-		text, err := json.Marshal([]limits.Row{row})
-		s.must(err)
-		s.must(os.WriteFile(filepath.Join(folder, row.Name+".json"), text, 0o600))
-	}
-}
-
-func atLeast(target float64, name, what, against string) limits.Row {
-	return limits.Row{Name: name, What: what, Against: against, Unit: "×", Target: target, AtLeast: true}
-}
-
 // compare reports both sides and their ratio.
 func (s *bed) compare(row limits.Row, unit string, with, without func() float64) {
 	var withs, withouts, ratios []float64
@@ -156,7 +136,7 @@ func (s *bed) compare(row limits.Row, unit string, with, without func() float64)
 	s.b.ReportMetric(median(withouts), unit+"-without")
 	s.b.ReportMetric(median(ratios), "ratio")
 	row.Record(ratios, fmt.Sprintf("%.1f and %.1f %s", median(withs), median(withouts), unit))
-	s.report(row)
+	benchreport.Write(s.b, row)
 }
 
 func active(said api.Introspection, err error) error {
@@ -196,7 +176,7 @@ func BenchmarkCallerCache(b *testing.B) {
 			return s.rate(1, func(n int) error { return active(caller.Introspect(ctx, tokens[n%len(tokens)])) })
 		}
 	}
-	s.compare(atLeast(50, "caller-cache", "checks of one Go caller with a cache lease", "introspection"), "checks/s", checks(cached), checks(plain))
+	s.compare(benchreport.AtLeast(50, "caller-cache", "checks of one Go caller with a cache lease", "introspection"), "checks/s", checks(cached), checks(plain))
 }
 
 // BenchmarkCallerCacheFastAPI is the row caller-cache for a protected FastAPI route, against the same route without protection.
@@ -242,7 +222,7 @@ func benchmarkApp(b *testing.B, framework, interpreter, file string) {
 	for n := range scale(10_000) { // fills the cache, and lets the runtime compile both routes
 		s.must(errors.Join(get("/protected", n), get("/open", n)))
 	}
-	row := atLeast(0.85, "caller-cache-"+strings.ToLower(framework), "a protected "+framework+" route with a cache lease", "no protection")
+	row := benchreport.AtLeast(0.85, "caller-cache-"+strings.ToLower(framework), "a protected "+framework+" route with a cache lease", "no protection")
 	s.compare(row, "requests/s", requests("/protected"), requests("/open"))
 }
 
@@ -285,7 +265,7 @@ func BenchmarkCallerRevokeSilent(b *testing.B) {
 	if later > 100 {
 		row.Verdict = limits.Missed
 	}
-	s.report(row)
+	benchreport.Write(s.b, row)
 }
 
 func post(url string, as api.Client, in, out any) error {
@@ -318,6 +298,6 @@ func BenchmarkCallerIdle(b *testing.B) {
 	introspections := func() float64 {
 		return s.rate(32, func(n int) error { return active(s.nodes[0].Introspect(b.Context(), tokens[n%len(tokens)])) })
 	}
-	row := atLeast(0.85, "caller-idle", "introspection at a node with 1,000 idle callers", "no callers")
+	row := benchreport.AtLeast(0.85, "caller-idle", "introspection at a node with 1,000 idle callers", "no callers")
 	s.compare(row, "requests/s", func() float64 { return s.withCallers(scale(1000), 1, introspections) }, introspections)
 }

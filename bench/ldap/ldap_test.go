@@ -20,7 +20,10 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/bench"
 	"github.com/keystone-auth/keystone/bench/fill"
+	"github.com/keystone-auth/keystone/bench/limits"
+	"github.com/keystone-auth/keystone/internal/test/benchreport"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testldap"
 )
@@ -219,20 +222,15 @@ func heapGrowth(during func()) float64 {
 	return peak - before
 }
 
-// compare takes turns, and reports the median ratio beside its target.
-func compare(b *testing.B, name string, target float64, ours, theirs func(*testing.B) float64) {
-	b.Run(name, func(b *testing.B) {
+// compare takes turns, and reports the ratios.
+func compare(b *testing.B, row limits.Row, ours, theirs func(*testing.B) float64) {
+	b.Run(row.Name, func(b *testing.B) {
 		var rates, others, ratios []float64
 		for range 3 {
 			rate, other := ours(b), theirs(b)
 			rates, others, ratios = append(rates, rate), append(others, other), append(ratios, rate/other)
 		}
-		b.ReportMetric(0, "ns/op")
-		b.ReportMetric(target, "target")
-		for unit, all := range map[string][]float64{"keystone/s": rates, "other/s": others, "ratio": ratios} {
-			slices.Sort(all)
-			b.ReportMetric(all[1], unit)
-		}
+		benchreport.Record(b, row, ratios, fmt.Sprintf("%.0f and %.0f a second", bench.SpreadOf(rates).Median, bench.SpreadOf(others).Median))
 	})
 }
 
@@ -242,29 +240,36 @@ func BenchmarkLDAP(b *testing.B) {
 	binds := func(s testldap.Server, password string) load {
 		return load{server: s, app: k.app, requests: [][]byte{bind(name, password)}}
 	}
-	b.Run("memory for reading everybody", func(b *testing.B) {
-		b.ReportMetric(heapGrowth(func() { readEverybody(b, k.Server, k.app) }), "MB")
-		b.ReportMetric(50, "MB-at-most")
-	})
-	b.Run("log entries for 10000 binds", func(b *testing.B) {
-		c, store := dial(b, k.Server, k.app), k.node.Running().Store()
-		defer c.Close()
-		before, err := store.Meta()
-		for n := 0; n < 10_000 && err == nil; n++ {
-			_, _, err = c.ask(bind(name, fill.Password))
-		}
-		check(b, err)
-		after, err := store.Meta()
-		check(b, err)
-		b.ReportMetric(float64(after.Index-before.Index), "entries")
-		b.ReportMetric(2, "entries-at-most")
-	})
-	compare(b, "reading everybody by slapd", 0.7,
-		func(b *testing.B) float64 { return readEverybody(b, k.Server, k.app) }, func(b *testing.B) float64 { return readEverybody(b, slapd, k.app) })
 	ours := searches(k.Server, k.app, *people)
-	compare(b, "searches by slapd", 1, ours.rate, searches(slapd, k.app, *people).rate)
-	compare(b, "device binds by slapd", 1, binds(k.Server, k.app.DevicePassword(b, k.node.Operator(), fill.Username(1))).rate, binds(slapd, fill.Password).rate)
-	compare(b, "remembered binds by slapd", 1, binds(k.Server, fill.Password).rate, binds(slapd, fill.Password).rate)
+	compare(b, benchreport.AtLeast(1, "ldap-search", "LDAP searches by uid among 100,000 people", "slapd"), ours.rate, searches(slapd, k.app, *people).rate)
+	b.Run("ldap-log", func(b *testing.B) {
+		row := limits.Row{Name: "ldap-log", What: "log entries for 10,000 binds of one person", Target: 2}
+		benchreport.Record(b, row, []float64{logEntriesOfBinds(b, k, bind(name, fill.Password))}, "")
+	})
+	compare(b, benchreport.AtLeast(1, "ldap-bind-device", "repeated binds with a device password", "slapd with {SSHA}"),
+		binds(k.Server, k.app.DevicePassword(b, k.node.Operator(), fill.Username(1))).rate, binds(slapd, fill.Password).rate)
+	compare(b, benchreport.AtLeast(1, "ldap-bind-remembered", "repeated binds with a remembered password", "slapd with {SSHA}"),
+		binds(k.Server, fill.Password).rate, binds(slapd, fill.Password).rate)
+	b.Run("ldap-everybody-memory", func(b *testing.B) {
+		row := limits.Row{Name: "ldap-everybody-memory", What: "more memory while everybody is read in pages", Unit: "MB", Target: 50}
+		benchreport.Record(b, row, []float64{heapGrowth(func() { readEverybody(b, k.Server, k.app) })}, "")
+	})
+	compare(b, benchreport.AtLeast(0.7, "ldap-everybody", "reading everybody in pages", "slapd"),
+		func(b *testing.B) float64 { return readEverybody(b, k.Server, k.app) }, func(b *testing.B) float64 { return readEverybody(b, slapd, k.app) })
 	small := startKeystone(b, *people/10)
-	compare(b, "searches by a tenth of the people", 0.9, ours.rate, searches(small.Server, small.app, *people/10).rate)
+	compare(b, benchreport.AtLeast(0.9, "ldap-search-large", "LDAP searches among 100,000 people", "10,000"),
+		ours.rate, searches(small.Server, small.app, *people/10).rate)
+}
+
+func logEntriesOfBinds(b *testing.B, k keystone, bind []byte) float64 {
+	c, store := dial(b, k.Server, k.app), k.node.Running().Store()
+	defer c.Close()
+	before, err := store.Meta()
+	for n := 0; n < 10_000 && err == nil; n++ {
+		_, _, err = c.ask(bind)
+	}
+	check(b, err)
+	after, err := store.Meta()
+	check(b, err)
+	return float64(after.Index - before.Index)
 }

@@ -100,7 +100,7 @@ func readReports(t *testing.T, folder string) (rows []Row) {
 	if folder == "" {
 		return nil
 	}
-	for _, pattern := range []string{"limits.json", "release/limits.json", "callers/*.json"} {
+	for _, pattern := range []string{"limits.json", "release/limits.json", "rows/*.json"} {
 		paths, err := filepath.Glob(filepath.Join(folder, pattern))
 		if err != nil {
 			t.Fatal(err)

@@ -24,15 +24,18 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/bench"
+	"github.com/keystone-auth/keystone/bench/limits"
 	"github.com/keystone-auth/keystone/internal/radius"
+	"github.com/keystone-auth/keystone/internal/test/benchreport"
 	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testradius"
 )
 
 var (
-	duration  = flag.Duration("each", 5*time.Second, "of the measurement of PAP")
-	signIns   = flag.Int("sign-ins", 500, "by PEAP")
+	duration  = flag.Duration("each", 2*time.Second, "of one measurement of PAP, which is taken three times")
+	signIns   = flag.Int("sign-ins", 250, "by PEAP, in each of three measurements")
 	abandoned = flag.Int("abandoned", 100_000, "conversations")
 )
 
@@ -173,28 +176,26 @@ func BenchmarkRADIUS(b *testing.B) {
 	defer s.Shutdown(context.Background())
 	keystone, free := server{conn.LocalAddr().String(), os.Getpid()}, startFreeRADIUS(b, device, password, certificate)
 
-	b.Run("PEAP", func(b *testing.B) {
-		device.T = b
-		ours, theirs := keystone.peapTime(b, device, password), free.peapTime(b, device, password)
-		report(b, map[string]float64{"keystone-ms": ours, "freeradius-ms": theirs, "ratio(target≤1)": ours / theirs})
-	})
-	b.Run("PAP", func(b *testing.B) {
-		ours, theirs := keystone.papRate(b, device, password), free.papRate(b, device, password)
-		report(b, map[string]float64{"keystone/s": ours, "freeradius/s": theirs, "ratio(target≥1)": ours / theirs})
-	})
-	b.Run("abandoned", func(b *testing.B) {
+	compare := func(row limits.Row, format string, measure func(server, *testing.B, testradius.Device, string) float64) {
+		b.Run(row.Name, func(b *testing.B) {
+			device.T = b
+			var ours, theirs, ratios []float64
+			for range 3 {
+				our, their := measure(keystone, b, device, password), measure(free, b, device, password)
+				ours, theirs, ratios = append(ours, our), append(theirs, their), append(ratios, our/their)
+			}
+			benchreport.Record(b, row, ratios, fmt.Sprintf(format, bench.SpreadOf(ours).Median, bench.SpreadOf(theirs).Median))
+		})
+	}
+	compare(benchreport.AtLeast(1, "radius-pap", "repeated PAP requests with a device password", "FreeRADIUS with a users file"), "%.0f and %.0f a second", server.papRate)
+	compare(limits.Row{Name: "radius-peap", What: "processor time of a PEAP sign-in", Against: "FreeRADIUS", Unit: "×", Target: 1}, "%.2f and %.2f ms", server.peapTime)
+	b.Run("radius-abandoned", func(b *testing.B) {
 		device.T = b
 		before := memoryInUse()
 		keystone.abandon(device)
-		report(b, map[string]float64{"MB(target≤50)": (memoryInUse() - before) / 1e6})
+		row := limits.Row{Name: "radius-abandoned", What: "more memory after 100,000 abandoned conversations", Unit: "MB", Target: 50}
+		benchreport.Record(b, row, []float64{(memoryInUse() - before) / 1e6}, "")
 	})
-}
-
-func report(b *testing.B, figures map[string]float64) {
-	b.ReportMetric(0, "ns/op")
-	for unit, figure := range figures {
-		b.ReportMetric(figure, unit)
-	}
 }
 
 func (s server) papRate(b *testing.B, d testradius.Device, password string) float64 {

@@ -455,6 +455,10 @@ var table = append([]rule{
 		why: "it runs a real authority for tests",
 	},
 	{
+		name: "internal/test/benchreport", packages: []string{"bench/limits"},
+		why: "it turns the results of Go benchmarks into rows of the performance page",
+	},
+	{
 		name: "internal/test/testport",
 		why:  "it finds free ports for tests, whatever listens there",
 	},
