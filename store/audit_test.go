@@ -103,7 +103,7 @@ func TestAuditBreaks(t *testing.T) {
 		}
 		update(t, s, func(tx *Tx) { tx.TrimAudit(99); tx.Meta.AuditSequence, tx.Meta.AuditHash = 0, iam.AuditHash{} })
 	}
-	f("a history written anew", 3, "written anew", func(tx *Tx) {
+	f("a history written anew", 3, "the log was rewritten", func(tx *Tx) {
 		tx.TrimAudit(2)
 		rows := tx.Audit(0, 9)
 		tx.Meta.AuditSequence, tx.Meta.AuditHash = 0, iam.AuditHash{}
@@ -137,7 +137,7 @@ func TestAuditBreaks(t *testing.T) {
 		}
 		tx.Meta.AuditSequence, tx.Meta.AuditHash = 2, e.Hash
 	})
-	f("a head that is another", 5, "the state says that the last one has", func(tx *Tx) { tx.Meta.AuditHash[5]++ })
+	f("a head that is another", 5, "the stored hash of the last entry is", func(tx *Tx) { tx.Meta.AuditHash[5]++ })
 	f("a head that is ahead", 6, "should go on to entry 7", func(tx *Tx) { tx.Meta.AuditSequence += 2 })
 	f("a head that is behind", 5, "should end at entry 4", func(tx *Tx) { tx.Meta.AuditSequence-- })
 }

@@ -89,7 +89,7 @@ func (x *Exchange) Body() ([]byte, error) {
 				grown = largeBuffer
 			}
 			if !x.room.take(x.counted, grown) {
-				return nil, iam.Unavailable(time.Second, "This node is reading as much as it has room for. Try again in a moment.")
+				return nil, iam.Unavailable(time.Second, "This node is receiving too many large requests at once. Try again in a moment.")
 			}
 			x.counted = grown
 			text = x.grow(text, grown)
@@ -135,7 +135,7 @@ func (x *Exchange) tooLarge(rest io.Reader) error {
 	if most >= 1<<10 {
 		unit, most = "MiB", most>>10
 	}
-	return iam.Errorf(iam.PayloadTooLarge, "The body is larger than the %d %s that this path takes.", most, unit)
+	return iam.Errorf(iam.PayloadTooLarge, "The body is larger than the %d %s that this path accepts.", most, unit)
 }
 
 func unreadableBody(err error) error {

@@ -73,7 +73,7 @@ func (x *Exchange) consistency() (lease.Consistency, error) {
 	}
 	c, ok := parseConsistency(string(text))
 	if !ok {
-		return c, iam.Errorf(iam.InvalidRequest, "The header Keystone-Consistency takes strict, local, or bounded; ms= with a whole number up to 3600000.")
+		return c, iam.Errorf(iam.InvalidRequest, "The Keystone-Consistency header must be strict, local, or \"bounded; ms=N\", where N is a whole number up to 3600000.")
 	}
 	if c.Level != lease.Strict && (!x.Route.AllowStale || isBearer(x.HTTP.Request.Header.Peek(fasthttp.HeaderAuthorization))) {
 		return c, iam.Errorf(iam.InvalidRequest, "Stale answers are only available to callers with client credentials, and not about their own rights: leave out Keystone-Consistency, or set it to strict.")

@@ -108,7 +108,7 @@ func decodeJSON(body []byte, kind bodyKind, into any) error {
 	var semantic *json.SemanticError
 	if !errors.As(err, &semantic) || !jsontext.Value(body).IsValid() {
 		if errors.Is(err, jsontext.ErrDuplicateName) {
-			return iam.Errorf(iam.InvalidRequest, "The body names a member twice.")
+			return iam.Errorf(iam.InvalidRequest, "The body contains the same field twice.")
 		}
 		return iam.Errorf(iam.InvalidRequest, "The body is not valid JSON in UTF-8.")
 	}

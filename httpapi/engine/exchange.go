@@ -153,7 +153,7 @@ func (s *Server) mayServe(rt *Route) error {
 		return nil
 	}
 	if trouble := s.Cluster.Trouble(); trouble != nil {
-		return iam.Unavailable(time.Second, "This node cannot do its work: %s.", trouble)
+		return iam.Unavailable(time.Second, "This node cannot answer requests: %s.", trouble)
 	}
 	return iam.Unavailable(time.Second, "This node is starting and has not caught up with the cluster yet.")
 }

@@ -37,7 +37,7 @@ func (f *form) Read(body []byte) error {
 		}
 	}
 	if f.repeats() {
-		return iam.Errorf(iam.InvalidRequest, "The form has a parameter twice.")
+		return iam.Errorf(iam.InvalidRequest, "The form contains the same parameter twice.")
 	}
 	return nil
 }
@@ -172,7 +172,7 @@ func checkForm(body []byte) error {
 			continue
 		}
 		if i+2 >= len(body) || !isHex(body[i+1]) || !isHex(body[i+2]) {
-			return iam.Errorf(iam.InvalidRequest, "The form has a broken percent escape.")
+			return iam.Errorf(iam.InvalidRequest, "The form contains invalid percent-encoding.")
 		}
 		i += 2
 	}

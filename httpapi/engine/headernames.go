@@ -12,7 +12,7 @@ import (
 // it as another header, and so disagree about where the request ends (RFC 9112 §5.1).
 func (s *Server) checkHeaderNames(h fasthttp.RequestHandler) fasthttp.RequestHandler {
 	refuse := s.serve(&Route{Path: "malformed header", BeforeReady: true, LogDebug: true}, func(*Exchange) error {
-		return iam.Errorf(iam.InvalidRequest, "The name of a header contains a blank.")
+		return iam.Errorf(iam.InvalidRequest, "A header name contains a space.")
 	})
 	return func(ctx *fasthttp.RequestCtx) {
 		if !hasBlankInName(ctx.Request.Header.RawHeaders()) {

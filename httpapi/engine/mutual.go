@@ -40,9 +40,9 @@ func (x *Exchange) checkCertificate(thumbprint string) error {
 	shown := x.certificates()
 	switch {
 	case len(shown) == 0:
-		return iam.Errorf(iam.InvalidToken, "The access token is bound to a certificate: send the request with it to the address of mtls_endpoint_aliases.")
+		return iam.Errorf(iam.InvalidToken, "The access token is bound to a certificate: send the request with that certificate to the address in mtls_endpoint_aliases.")
 	case token.CertThumbprint(shown[0]) != thumbprint:
-		return iam.Errorf(iam.InvalidToken, "The access token is bound to another certificate than the one that the client has shown.")
+		return iam.Errorf(iam.InvalidToken, "The access token is bound to a different certificate than the one that the client presented.")
 	}
 	return nil
 }

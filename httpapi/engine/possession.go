@@ -49,13 +49,13 @@ func (x *Exchange) Possession() (p oauth.Possession, err error) {
 func (x *Exchange) checkKey(scheme, token []byte, thumbprint string) error {
 	switch {
 	case !bytes.EqualFold(scheme, dpop):
-		return iam.Errorf(iam.InvalidToken, "The access token is bound to a key: send it as Authorization: DPoP, with a proof in the header DPoP.")
+		return iam.Errorf(iam.InvalidToken, "The access token is bound to a key: send it as Authorization: DPoP, with a proof in the DPoP header.")
 	case thumbprint == "":
 		return iam.Errorf(iam.InvalidToken, "The access token is not bound to a key: send it as Authorization: Bearer.")
 	}
 	possession, err := x.Possession()
 	if err == nil && possession.Proof == "" {
-		err = iam.Errorf(iam.InvalidToken, "The header DPoP with a proof is missing.")
+		err = iam.Errorf(iam.InvalidToken, "The DPoP header is missing: send a proof in it.")
 	}
 	proven := ""
 	if err == nil {
@@ -66,7 +66,7 @@ func (x *Exchange) checkKey(scheme, token []byte, thumbprint string) error {
 		refusal, _ := RefusalOf(err)
 		return iam.Errorf(iam.InvalidToken, "%s", refusal.Message)
 	case err == nil && proven != thumbprint:
-		return iam.Errorf(iam.InvalidToken, "The DPoP proof is signed by another key than the one to which the access token is bound.")
+		return iam.Errorf(iam.InvalidToken, "The DPoP proof is not signed by the key to which the access token is bound.")
 	}
 	return err
 }

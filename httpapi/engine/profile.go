@@ -57,7 +57,7 @@ func profileCPU(x *Exchange, into *bytes.Buffer) error {
 		return iam.Invalid("duration", "must be a time from 100ms to 10m")
 	}
 	if pprof.StartCPUProfile(into) != nil {
-		return iam.Errorf(iam.Conflict, "This node is taking another CPU profile: try again when that one has ended.")
+		return iam.Errorf(iam.Conflict, "This node is already recording a CPU profile: try again when it has finished.")
 	}
 	defer pprof.StopCPUProfile()
 	select {

@@ -16,7 +16,7 @@ func (x *Exchange) uncertain() string {
 	case x.Route.Limit == LimitByGrant:
 		return "No token could be issued in time. Send the same request again in a moment."
 	case x.Route.Idempotent && len(x.HTTP.Request.Header.Peek("Idempotency-Key")) > 0:
-		return "The change could not be confirmed in time. Send the same request again with the same Idempotency-Key: the change is made once."
+		return "The change could not be confirmed in time. Send the same request again with the same Idempotency-Key: the change is never made twice."
 	case method != fasthttp.MethodPost || x.Route.Revokes:
 		return "The change could not be confirmed in time. Send the same request again in a moment: making it twice does no harm."
 	}

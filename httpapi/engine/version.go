@@ -42,5 +42,5 @@ func (x *Exchange) IfMatch(id iam.ID) (uint64, error) {
 			return changed, nil
 		}
 	}
-	return 0, iam.Errorf(iam.PreconditionFailed, "The If-Match header does not name a version of this resource: read it again.")
+	return 0, iam.Errorf(iam.PreconditionFailed, "The If-Match header does not match a version of this resource: read the resource again, and send its ETag.")
 }

@@ -30,7 +30,7 @@ func (x *Exchange) Watch() (*Watch, error) {
 func (w *Watch) Caller() (oauth.Caller, error) {
 	s := w.server
 	if s.leaving.Load() || !s.Cluster.HasLease() {
-		return oauth.Caller{}, iam.Unavailable(time.Second, "This node cannot go on with the answer: ask another one.")
+		return oauth.Caller{}, iam.Unavailable(time.Second, "This node cannot continue the response: ask another node.")
 	}
 	if w.operator {
 		return oauth.Caller{Operator: true}, nil

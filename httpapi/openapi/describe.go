@@ -51,9 +51,9 @@ an ` + "`Idempotency-Key`" + ` can be sent again under it within ten minutes, to
 // scopeTexts are the scopes that calls need.
 var scopeTexts = map[string]string{
 	iam.ScopeAdminUsers: "Manage users", iam.ScopeAdminClients: "Manage clients", iam.ScopeAdminRoles: "Manage roles",
-	iam.ScopeAdminScopes: "Manage scopes", iam.ScopeAdminTokens: "Introspect and revoke the tokens of others",
-	iam.ScopeAdminPermissions: "Ask what others may do", iam.ScopeAdminAudit: "Read the audit log", iam.ScopeAdminKeys: "Manage signing keys",
-	iam.ScopeAdminCluster: "See and manage the cluster", iam.ScopeAdminImport: "Bring in users, roles and clients of another system", iam.ScopeAdminBackup: "Copy the whole state",
+	iam.ScopeAdminScopes: "Manage scopes", iam.ScopeAdminTokens: "Introspect and revoke other users' and clients' tokens",
+	iam.ScopeAdminPermissions: "Check the permissions of other users and clients", iam.ScopeAdminAudit: "Read the audit log", iam.ScopeAdminKeys: "Manage signing keys",
+	iam.ScopeAdminCluster: "See and manage the cluster", iam.ScopeAdminImport: "Import users, roles and clients from another system", iam.ScopeAdminBackup: "Back up and export all data",
 	iam.ScopeReadProfile: "Read one's own profile", iam.ScopeWriteProfile: "Change one's own profile",
 }
 

@@ -59,7 +59,7 @@ func (a *API) health(x *engine.Exchange) error {
 	case x.Leaving():
 		refusal = iam.Unavailable(time.Second, "This node is stopping: ask another one.")
 	case trouble != nil:
-		refusal = iam.Unavailable(time.Second, "This node cannot do its work: %s.", trouble)
+		refusal = iam.Unavailable(time.Second, "This node cannot answer requests: %s.", trouble)
 	case health.Leader == "" && !unleased:
 	case !x.Current():
 		refusal = iam.Unavailable(time.Second, "This node is starting and has not caught up with the cluster yet.")

@@ -47,7 +47,7 @@ func narrowAudience(settings iam.Settings, allowed, want []string) ([]string, er
 	ownAllowed := slices.ContainsFunc(allowed, settings.IsOwnAudience)
 	for _, audience := range want {
 		if !slices.Contains(allowed, audience) && !(ownAllowed && settings.IsOwnAudience(audience)) {
-			return nil, iam.Errorf(iam.InvalidTarget, "The client cannot get tokens for this audience: add it to the client's audiences, and ask for it at the login.")
+			return nil, iam.Errorf(iam.InvalidTarget, "The client cannot get tokens for this audience: add it to the client's audiences, and request it at sign-in.")
 		}
 	}
 	return slices.Compact(slices.Sorted(slices.Values(want))), nil

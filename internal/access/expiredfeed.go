@@ -35,7 +35,8 @@ func RightsAfterDeadline(r Rights) Rights {
 
 // OnlyDeadlineTasks is the refusal of everything else that a fed administrator tries after the deadline.
 func OnlyDeadlineTasks() *iam.Error {
-	return iam.Errorf(iam.InsufficientScope, "This site's feed had expired when you signed in, so you can only extend the feed, import a new one, or block somebody. The console has these under Sites. Sign in again once the feed is valid.").
+	return iam.Errorf(iam.InsufficientScope, "This site's feed had expired when you signed in, so you can only extend the feed, import a new one, or block somebody. You "+
+		"can do that in the console under Sites. Sign in again once the feed is valid.").
 		Because(iam.CauseFeedExpired)
 }
 

@@ -96,7 +96,7 @@ func GrantScope(r *store.Reader, s *Subject, client *iam.Client, asked []string)
 }
 
 func errNotPassed() error {
-	return iam.Errorf(iam.InvalidScope, "The client may not ask people for rights over Keystone: only trusted clients and those that hold the same rights may.")
+	return iam.Errorf(iam.InvalidScope, "The client may not request Keystone's administrative scopes. Only trusted clients, and clients that have those scopes themselves, may request them.")
 }
 
 // Retained returns those of a token's scopes that count: the subject holds them, and the client may pass them on. The scopes of

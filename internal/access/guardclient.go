@@ -20,7 +20,7 @@ func clientNotAbove(a *Actor, t Target) *obstacle { return a.outrankedBy("it", a
 func holdsAllOfClient(a *Actor, t Target) *obstacle {
 	o := cmp.Or(a.cannotGive("it has", a.rightsOf(t.client)), a.cannotGetServiceRoles(t.client))
 	if t.client.Protocol != "" {
-		o = cmp.Or(o, a.lacksClientsOrUsers("whoever has its secret can check people's passwords, and learn who they are"))
+		o = cmp.Or(o, a.lacksClientsOrUsers("anybody with its secret can check people's passwords and read their profiles"))
 	}
 	return o
 }
@@ -56,7 +56,7 @@ var clientEffects = []struct {
 	has     func(old, next *iam.Client) bool
 }{
 	{"changing allowed_groups or allowed_roles would admit more people", admitsMore},
-	{"an LDAP or RADIUS client checks people's passwords, and learns who they are", func(old, next *iam.Client) bool {
+	{"an LDAP or RADIUS client can check people's passwords and read their profiles", func(old, next *iam.Client) bool {
 		return old.Protocol != next.Protocol || old.Passwords != next.Passwords
 	}},
 	{"the radius settings and allowed_ips decide which networks and devices people reach, and what they may do there", func(old, next *iam.Client) bool {
@@ -78,7 +78,7 @@ var clientEffects = []struct {
 		mine, theirs := samlAttributesOf(old), samlAttributesOf(next)
 		return len(iam.Without(mine, theirs))+len(iam.Without(theirs, mine)) > 0
 	}},
-	{"saml.name_id decides whose account people get at the application", func(old, next *iam.Client) bool {
+	{"saml.name_id decides which account people sign in to at the application", func(old, next *iam.Client) bool {
 		return !old.ID.IsZero() && nameIDOf(old) != nameIDOf(next)
 	}},
 }

@@ -66,7 +66,7 @@ func disabledByHelpDesk(_ *Actor, t Target) *obstacle {
 	if t.user.Active || t.user.Hold == iam.HoldHelpDesk {
 		return nil
 	}
-	return beyondHelpDesk("it was not the help desk that disabled it")
+	return beyondHelpDesk("the account was not disabled by the help desk")
 }
 
 // couldRemoveAllMemberships is removedFromUser for a change that removes every role and group.

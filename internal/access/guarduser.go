@@ -208,7 +208,7 @@ func (a *Actor) lacksAttributesOf(u iam.User) *obstacle {
 	}
 	for _, m := range a.mappedAttributes() {
 		if value := u.Attributes[m.name]; value != "" && value != a.self.Attributes[m.name] {
-			return forbidden(setsAttributes, "the application %s decides by this person's attribute %s, and yours is different", m.client, m.name)
+			return forbidden(setsAttributes, "the application %s grants access based on this person's attribute %s, and yours is different", m.client, m.name)
 		}
 	}
 	return nil
@@ -224,7 +224,7 @@ func (a *Actor) cannotSetAttributes(old, next iam.User) *obstacle {
 		value := next.Attributes[m.name]
 		removedFromOther := value == "" && !a.is(old)
 		if value != old.Attributes[m.name] && value != a.self.Attributes[m.name] && !removedFromOther {
-			return forbidden(setsAttributes, "the application %s decides by the attribute %s, so you can only pass on the value that you have yourself", m.client, m.name)
+			return forbidden(setsAttributes, "the application %s grants access based on the attribute %s, so you can only give the value that you have yourself", m.client, m.name)
 		}
 	}
 	return nil

@@ -64,7 +64,7 @@ func (w AccessWish) resolve(m access.Moment, user iam.ID) (group, client iam.ID,
 	for _, g := range groups[:min(len(groups), 10)] {
 		names = append(names, g.Name)
 	}
-	return group, client, iam.Invalid("group", "must name one of the groups that open this application: %s", strings.Join(names, ", "))
+	return group, client, iam.Invalid("group", "must name one of the groups that give access to this application: %s", strings.Join(names, ", "))
 }
 
 // WithdrawRequest deletes a user's own request that is waiting for an answer, and returns the log index.

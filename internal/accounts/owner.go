@@ -40,7 +40,7 @@ func (s *Service) OwnerOf(ctx context.Context, origin fsm.Origin, c *token.Claim
 // MayChangeFactors refuses somebody who may not change how the account is opened: by factors, linked identities or its address.
 func (s *Service) MayChangeFactors(ctx context.Context, o Owner) error {
 	if o.Limited {
-		return iam.Errorf(iam.Forbidden, "This token cannot change how its user signs in: use the account page, a trusted client, or a password login with all of the user's scopes.")
+		return iam.Errorf(iam.Forbidden, "This token cannot change how its user signs in. Use the account page, a trusted client, or a password login with all of the user's scopes.")
 	}
 	return s.JustLoggedIn(ctx, o)
 }
@@ -52,7 +52,7 @@ const freshOwner = 10 * time.Minute
 // session that was left open or stolen must not be enough.
 func (s *Service) JustLoggedIn(ctx context.Context, o Owner) error {
 	if s.Login.Now().Sub(o.LoggedIn) > freshOwner {
-		return iam.Errorf(iam.InsufficientLogin, "This needs a login of the last %d minutes: log in again.", int(freshOwner.Minutes()))
+		return iam.Errorf(iam.InsufficientLogin, "This needs a login within the last %d minutes: log in again.", int(freshOwner.Minutes()))
 	}
 	return s.State.ReadLatest(ctx, func(r *store.Reader) error { // a factor may have been added on another node a moment ago
 		if !access.ProvedEnough(r, o.ID, o.Session) {

@@ -104,7 +104,7 @@ func (s *Service) DeleteOwn(ctx context.Context, o Owner) (uint64, error) {
 		return 0, err
 	}
 	if !s.MayLeave() {
-		return 0, iam.Errorf(iam.Forbidden, "Accounts are deleted by administrators here.")
+		return 0, iam.Errorf(iam.Forbidden, "Only administrators can delete accounts on this server.")
 	}
 	res, err := s.State.Propose(ctx, o.Origin, &fsm.DeleteUser{ID: o.ID})
 	return res.Index, err

@@ -56,11 +56,11 @@ func (p Policy) Check(field, password string, names ...string) error {
 	}
 	// Blanks around a short password do not make it a passphrase.
 	isPassphrase := p.PassphraseLength > 0 && utf8.RuneCountInString(strings.Join(strings.Fields(password), " ")) >= p.PassphraseLength
-	rule(isPassphrase || !p.RequireUpper || has(unicode.IsUpper), iam.RuleUpper, "must hold an upper-case letter")
-	rule(isPassphrase || !p.RequireLower || has(unicode.IsLower), iam.RuleLower, "must hold a lower-case letter")
-	rule(isPassphrase || !p.RequireDigit || has(unicode.IsDigit), iam.RuleDigit, "must hold a digit")
-	rule(isPassphrase || !p.RequireSpecial || has(special), iam.RuleSpecial, "must hold a special character such as ! or -")
-	rule(!holdsName(password, names), iam.RuleNameInPassword, "must not hold the user's name")
+	rule(isPassphrase || !p.RequireUpper || has(unicode.IsUpper), iam.RuleUpper, "must contain an upper-case letter")
+	rule(isPassphrase || !p.RequireLower || has(unicode.IsLower), iam.RuleLower, "must contain a lower-case letter")
+	rule(isPassphrase || !p.RequireDigit || has(unicode.IsDigit), iam.RuleDigit, "must contain a digit")
+	rule(isPassphrase || !p.RequireSpecial || has(special), iam.RuleSpecial, "must contain a special character such as ! or -")
+	rule(!holdsName(password, names), iam.RuleNameInPassword, "must not contain the user's name")
 	letters := []rune(password)
 	rule(!isCommon(letters), iam.RuleCommon, "must not be a common password")
 	rule(!isKeyboardRun(letters), iam.RuleKeyboard, "must not be a run of keys on the keyboard")

@@ -120,7 +120,7 @@ func (s *Service) reauthenticate(ctx context.Context, origin fsm.Origin, u iam.U
 		if s.Login.Now().Sub(p.Owner.LoggedIn) <= freshLogin {
 			return s.MayChangeFactors(ctx, p.Owner)
 		}
-		return iam.Invalid("current_password", "is needed for another e-mail address, unless you logged in within the last %d minutes", int(freshLogin.Minutes()))
+		return iam.Invalid("current_password", "is required to change the email address, unless you signed in within the last %d minutes", int(freshLogin.Minutes()))
 	}
 	_, err = s.Login.ConfirmPassword(ctx, origin, u.ID, p.Password)
 	return err

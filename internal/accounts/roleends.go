@@ -25,7 +25,7 @@ func (c UserChange) limitRoles(r *store.Reader, u *iam.User) error {
 			return iam.Invalid("role_ends", "names the role %s, which the user does not have: add it to roles", role.Name)
 		case terms.Until == ends[name]:
 		case terms.Source == iam.SourceProvider:
-			return iam.Invalid("role_ends", "names the role %s, which the user's directory decides: change it there", role.Name)
+			return iam.Invalid("role_ends", "names the role %s, which is managed by the user's directory: change it in the directory", role.Name)
 		default:
 			*u = u.WithTerms(iam.MembershipTerms{ID: role.ID, Until: ends[name]})
 		}

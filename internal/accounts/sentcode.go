@@ -25,7 +25,7 @@ func (s *Service) SetUpCodes(ctx context.Context, o Owner, f iam.Factor) (login.
 
 func (s *Service) setUpCodes(ctx context.Context, o fsm.Origin, user iam.User, f iam.Factor) (login.SentCode, error) {
 	if f.Kind == iam.FactorEmail && !s.Login.Settings().EmailCodes {
-		return login.SentCode{}, iam.Errorf(iam.Forbidden, "Codes by e-mail are turned off here: an administrator can set KEYSTONE_EMAIL_CODES.")
+		return login.SentCode{}, iam.Errorf(iam.Forbidden, "Codes by email are turned off. An administrator can turn them on with KEYSTONE_EMAIL_CODES.")
 	}
 	if f.Kind == iam.FactorEmail && user.Email == "" {
 		return login.SentCode{}, iam.Errorf(iam.Forbidden, "This account has no email address to send codes to: add one first.")
@@ -62,7 +62,7 @@ func (s *Service) AddCodes(ctx context.Context, o Owner, kind iam.FactorKind, co
 // be worth five more guesses at the mailbox or phone of somebody else.
 func (s *Service) confirmCodes(ctx context.Context, user iam.ID, kind iam.FactorKind, code string) (*fsm.AddFactor, error) {
 	if s.Login.CountSentCode(user, 0) > login.MaxCodeTries {
-		return nil, iam.Errorf(iam.RateLimitExceeded, "Too many codes were tried: wait ten minutes and have another one sent.")
+		return nil, iam.Errorf(iam.RateLimitExceeded, "Too many codes were tried: wait ten minutes and request a new code.")
 	}
 	if err := s.State.CatchUp(ctx); err != nil { // it may have been sent by another node a moment ago
 		return nil, err

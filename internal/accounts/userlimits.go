@@ -12,7 +12,7 @@ import (
 func (c UserChange) limit(r *store.Reader, u *iam.User) error {
 	if c.MustChangePassword != nil {
 		if *c.MustChangePassword && access.OwnerOf(r, *u).IsDirectory() {
-			return iam.Invalid("must_change_password", "has no effect, because a directory has the password of this account")
+			return iam.Invalid("must_change_password", "has no effect, because the password of this account is managed by a directory")
 		}
 		u.MustChangePassword = *c.MustChangePassword
 	}

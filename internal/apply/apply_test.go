@@ -159,7 +159,7 @@ webhooks:
 `, plain,
 		"file:3: scopes[has space].name ", "file:4: scopes[READ:orders] cannot be applied: A scope with this name already exists", "file:5: scopes[read:orders].name is the same as",
 		"file:10: roles[typo].scopes names a scope that does not exist", "file:12: settings.ACCESS_TOKEN_EXPIRE_MINUTES must be a whole number",
-		"file:14: clients[0].client_id is missing", "file:16: clients[weak].client_secret must be ksc_", "file:18: clients[shop].redirect_uris ",
+		"file:14: clients[0].client_id is missing", "file:16: clients[weak].client_secret must be a client secret from keystone secret generate client (ksc_", "file:18: clients[shop].redirect_uris ",
 		"file:21: webhooks[0].secret must be whsec_")
 	s.apply(sample(t))
 	s.refused("providers:\n  - {name: google, kind: google, issuer: 'https://other.example.com'}", plain, "file:2: providers[google].issuer cannot be changed")

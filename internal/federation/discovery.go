@@ -68,7 +68,7 @@ func (s *Service) endpoints(ctx context.Context, p iam.Provider) (*endpoints, er
 		if last == nil || s.Now().Sub(last.read) >= keepStale {
 			return nil, err
 		}
-		s.Log.Warn("the last good discovery document of an identity provider stays in use", "provider", p.Name, "error", err)
+		s.Log.Warn("can't refresh the discovery document of an identity provider, so the last good one stays in use", "provider", p.Name, "error", err)
 		e = new(*last)
 		e.until = s.Now().Add(retryStale)
 	}
@@ -97,7 +97,7 @@ func (s *Service) discover(ctx context.Context, p iam.Provider) (*endpoints, err
 	shared := issuer != p.Issuer
 	switch {
 	case m.Issuer != issuer && !shared:
-		return nil, errors.New("the provider calls itself by another issuer than it was set up with: they must be the same, character by character")
+		return nil, errors.New("the issuer in the provider's discovery document differs from the configured issuer: they must match exactly")
 	case m.Authorization == "" || m.Token == "" || m.Keys == "":
 		return nil, errors.New("the discovery document of the provider lacks endpoints")
 	case strings.HasPrefix(p.Issuer, "https://") && slices.ContainsFunc([]string{m.Authorization, m.Token, m.Keys, cmp.Or(m.Userinfo, m.Token)}, func(at string) bool { return !strings.HasPrefix(at, "https://") }):
@@ -160,7 +160,7 @@ func (s *Service) get(ctx context.Context, address, bearer string, into any) err
 		if explained := outbound.Explain(err); explained.Error() != err.Error() {
 			return explained
 		}
-		return fmt.Errorf("%s does not answer with the JSON that was expected", r.URL.Host)
+		return fmt.Errorf("%s did not return the expected JSON", r.URL.Host)
 	}
 	return nil
 }

@@ -163,10 +163,10 @@ func TestLiesAreRefused(t *testing.T) {
 		"no nonce":         {jwt.MapClaims{"nonce": ""}, "its nonce"},
 		"another issuer":   {jwt.MapClaims{"iss": "https://other.example"}, "its iss"},
 		"expired":          {jwt.MapClaims{"exp": time.Now().Add(-time.Hour).Unix()}, "has expired"},
-		"nobody":           {jwt.MapClaims{"sub": ""}, "names nobody"},
-		"an old login":     {jwt.MapClaims{"auth_time": time.Now().Add(-time.Hour).Unix()}, "log in again"},
-		"a fraction":       {jwt.MapClaims{"auth_time": float64(time.Now().Add(-time.Hour).Unix()) + 0.25}, "log in again"},
-		"a long subject":   {jwt.MapClaims{"sub": strings.Repeat("x", 256)}, "names nobody"},
+		"nobody":           {jwt.MapClaims{"sub": ""}, "has no subject"},
+		"an old login":     {jwt.MapClaims{"auth_time": time.Now().Add(-time.Hour).Unix()}, "sign in again"},
+		"a fraction":       {jwt.MapClaims{"auth_time": float64(time.Now().Add(-time.Hour).Unix()) + 0.25}, "sign in again"},
+		"a long subject":   {jwt.MapClaims{"sub": strings.Repeat("x", 256)}, "has no subject"},
 		"claims of a type": {jwt.MapClaims{"amr": 1}, "wrong type"},
 	} {
 		if i, err := u.identify(t, p, true, c.claims); err == nil || !strings.Contains(err.Error(), c.says) {

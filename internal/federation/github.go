@@ -48,10 +48,10 @@ func (s *Service) askGitHub(ctx context.Context, p iam.Provider, token string) (
 		err = s.get(ctx, gitHubAPI(p)+"/user/emails", token, &addresses)
 	}
 	if err != nil {
-		return Identity{}, fmt.Errorf("GitHub does not say who it is: %w", err)
+		return Identity{}, fmt.Errorf("GitHub did not identify the user: %w", err)
 	}
 	if user.ID <= 0 {
-		return Identity{}, errors.New("GitHub does not say who it is")
+		return Identity{}, errors.New("GitHub did not identify the user")
 	}
 	i := Identity{Subject: strconv.FormatInt(user.ID, 10), Username: user.Login, DisplayName: user.Name}
 	for _, a := range addresses {

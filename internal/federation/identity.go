@@ -97,7 +97,7 @@ const skew = 2 * time.Minute
 func (s *Service) readIDToken(ctx context.Context, e *endpoints, p iam.Provider, t Trip, token *oauth2.Token, appleUser string) (Identity, error) {
 	raw, _ := token.Extra("id_token").(string)
 	if raw == "" {
-		return Identity{}, errors.New("the provider has given no ID token")
+		return Identity{}, errors.New("the provider returned no ID token")
 	}
 	_, shared := iam.MicrosoftTenant(p.Issuer)
 	verifier := e.provider.Verifier(&oidc.Config{ClientID: p.ClientID, SkipIssuerCheck: shared, Now: func() time.Time { return s.Now().Std() }})
@@ -111,15 +111,15 @@ func (s *Service) readIDToken(ctx context.Context, e *endpoints, p iam.Provider,
 	}
 	switch {
 	case shared && id.Issuer != iam.MicrosoftIssuer(c.Tenant):
-		return Identity{}, errors.New("the ID token was issued by another tenant than it names")
+		return Identity{}, errors.New("the ID token's tenant does not match its issuer")
 	case id.Nonce != t.Nonce:
-		return Identity{}, errors.New("the ID token belongs to another login: its nonce is another one")
+		return Identity{}, errors.New("the ID token belongs to another login: its nonce does not match")
 	case c.AuthorizedFor != "" && c.AuthorizedFor != p.ClientID, len(id.Audience) > 1 && c.AuthorizedFor == "":
 		return Identity{}, errors.New("the ID token was issued to another client")
 	case id.Subject == "" || len(id.Subject) > iam.MaxSubject:
-		return Identity{}, errors.New("the ID token names nobody")
+		return Identity{}, errors.New("the ID token has no subject (sub)")
 	case t.Fresh && c.AuthTime > 0 && c.AuthTime < float64(t.Began.Add(-skew).Unix()):
-		return Identity{}, errors.New("the provider was asked to have the person log in again, and did not")
+		return Identity{}, errors.New("the provider was asked to make the person sign in again, but did not")
 	}
 	if err := belongs(p, c); err != nil {
 		return Identity{}, err
@@ -182,7 +182,7 @@ func (s *Service) userinfo(ctx context.Context, e *endpoints, token *oauth2.Toke
 		return person{}, nil, errors.New("the userinfo endpoint has claims of the wrong type")
 	}
 	if more.Subject != subject {
-		return person{}, nil, errors.New("the userinfo endpoint speaks of somebody else than the ID token")
+		return person{}, nil, errors.New("the userinfo endpoint returned a different user than the ID token")
 	}
 	return more.person, all, nil
 }
@@ -195,9 +195,9 @@ func explainToken(err error) error {
 	case errors.As(err, &expired):
 		return errors.New("the ID token has expired: compare the clocks of Keystone and the provider")
 	case strings.Contains(text, "expected audience"):
-		return errors.New("the ID token was issued to another client: its aud is another one")
+		return errors.New("the ID token was issued to another client: its aud does not match")
 	case strings.Contains(text, "different provider"):
-		return errors.New("the ID token was issued by somebody else: its iss is another one")
+		return errors.New("the ID token was issued by somebody else: its iss does not match")
 	}
 	if explained := outbound.Explain(err); explained.Error() != text {
 		return explained

@@ -189,7 +189,7 @@ func identityOf(e *ldap.Entry) (Identity, error) {
 		i.Subject = attributeUUID + ":" + id
 	}
 	if i.Subject == "" || len(i.Subject) > iam.MaxSubject {
-		return i, errors.New("the directory shows neither entryUUID nor objectGUID: let the account that searches it read one of them")
+		return i, errors.New("the directory returns neither entryUUID nor objectGUID: allow the search account to read one of them")
 	}
 	return i, nil
 }
@@ -225,7 +225,7 @@ func explainLDAP(err error) error {
 	case ldap.ErrorNetwork:
 		return fmt.Errorf("the connection to the directory has ended: %w", outbound.Explain(refused.Err))
 	case ldap.ErrorFilterCompile:
-		return errors.New("the filter for people is not one of RFC 4515")
+		return errors.New("the filter for people is not a valid LDAP filter (RFC 4515)")
 	}
 	return fmt.Errorf("the directory answers with the result %d (%s)", refused.ResultCode, ldap.LDAPResultCodeMap[refused.ResultCode])
 }

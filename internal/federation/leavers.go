@@ -91,7 +91,7 @@ func showsIDs(conn *ldap.Conn, p iam.Provider) error {
 	case ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded):
 		return nil
 	case err == nil && len(result.Entries) == 0:
-		return errors.New("the directory shows neither entryUUID nor objectGUID: let the account that searches it read one of them")
+		return errors.New("the directory returns neither entryUUID nor objectGUID: allow the search account to read one of them")
 	}
 	return explainLDAP(err)
 }

@@ -94,10 +94,10 @@ func (s *Service) samlProvider(ctx context.Context, p iam.Provider, age time.Dur
 	case err != nil && !usable:
 		return read, err
 	case err != nil:
-		s.Log.Warn("the last good metadata of an identity provider stay in use", "provider", p.Name, "error", err)
+		s.Log.Warn("can't refresh the metadata of an identity provider, so the last good metadata stays in use", "provider", p.Name, "error", err)
 		known.failed = s.Now()
 	case read.EntityID != p.Issuer:
-		return read, errors.New("the metadata are those of another provider than it was set up with: the entity ID is another one")
+		return read, errors.New("the metadata belongs to a different provider: its entity ID does not match the configured one")
 	default:
 		known = metadataAt{Provider: read, read: s.Now()}
 	}
@@ -184,9 +184,9 @@ func (a *Assertion) identify(t Trip) (Identity, error) {
 	case a.Problem != "":
 		return Identity{}, errors.New(a.Problem)
 	case a.Request != t.requestID():
-		return Identity{}, errors.New("the assertion belongs to another login: its InResponseTo is another one")
+		return Identity{}, errors.New("the assertion belongs to another login: its InResponseTo does not match")
 	case t.Fresh && a.AuthTime < t.Began.Add(-skew):
-		return Identity{}, errors.New("the provider was asked to have the person log in again, and did not")
+		return Identity{}, errors.New("the provider was asked to make the person sign in again, but did not")
 	}
 	return a.Identity, nil
 }
@@ -217,7 +217,7 @@ func samlIdentity(p iam.Provider, l saml.Login) (Identity, error) {
 		i.Subject = l.Subject.NameID
 	}
 	if i.Subject == "" || len(i.Subject) > iam.MaxSubject {
-		return Identity{}, errors.New("the assertion names nobody")
+		return Identity{}, errors.New("the assertion does not identify a user")
 	}
 	if i.Email == "" && l.Subject.Format == saml.FormatEmail {
 		i.Email = l.Subject.NameID

@@ -102,7 +102,7 @@ func TestSAMLIdentities(t *testing.T) {
 		"another subject":           {byNumber, false, saml.Assertion{Subject: transient, Attributes: ada}, federation.Identity{Subject: "17", Email: "ada@example.org", Verified: true, Username: "ada"}, ""},
 		"a subject that is missing": {byNumber, false, saml.Assertion{Subject: persistent("1")}, federation.Identity{}, "lacks the attribute"},
 		"a new name each time":      {p, false, saml.Assertion{Subject: transient}, federation.Identity{}, "new name ID"},
-		"no fresh login":            {p, true, saml.Assertion{Subject: persistent("1"), AuthTime: now.Add(-time.Hour)}, federation.Identity{}, "log in again"},
+		"no fresh login":            {p, true, saml.Assertion{Subject: persistent("1"), AuthTime: now.Add(-time.Hour)}, federation.Identity{}, "sign in again"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := c.identify(t, f.provider, c.NewTrip(f.fresh), f.says)

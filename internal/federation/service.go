@@ -147,7 +147,7 @@ func (s *Service) Identify(ctx context.Context, p iam.Provider, t Trip, callback
 		return Identity{}, err
 	}
 	if !e.sent(a.Issuer) {
-		return Identity{}, errors.New("the answer does not come from this provider: its iss is another one (RFC 9207)")
+		return Identity{}, errors.New("the answer does not come from this provider: its iss does not match (RFC 9207)")
 	}
 	if a.Error != "" || a.Code == "" {
 		return Identity{}, errors.New("the provider has refused the login: " + word(a.Error))
@@ -183,9 +183,9 @@ func explainExchange(err error) error {
 	case rejectsClient(refused):
 		return errors.New("the provider does not accept the client ID or the client secret: " + code)
 	case refused.ErrorCode == "":
-		return fmt.Errorf("the token endpoint answers with the status %d, and not as OAuth does", refused.Response.StatusCode)
+		return fmt.Errorf("the token endpoint answered with status %d, and not with an OAuth response", refused.Response.StatusCode)
 	}
-	return errors.New("the provider has given no token: " + code)
+	return errors.New("the provider returned no token: " + code)
 }
 
 // rejectsClient tells whether it was Keystone itself that was refused. GitHub has words of its own.

@@ -87,7 +87,7 @@ func (d *directory) testPerson(r *Report, name string, now time.Time) {
 	entry := entries[0]
 	r.Add("person", entry.DN, nil)
 	if attribute := disabledBy(entry, now); attribute != "" {
-		r.Add("standing", "", fmt.Errorf("the directory says by %s that the account is disabled, has expired or is not a person", attribute))
+		r.Add("standing", "", fmt.Errorf("according to %s in the directory, the account is disabled, has expired or is not a person", attribute))
 		return
 	}
 	found, err := d.describe(entry)
@@ -109,7 +109,7 @@ func (d *directory) explainAbsence(name string) error {
 	unfiltered := *d
 	unfiltered.Directory = &iam.Directory{Base: d.Directory.Base}
 	if entries, _ := unfiltered.findEntries(Person{Name: name}); len(entries) > 0 { // a failure explains nothing
-		return fmt.Errorf("the user filter does not admit %s", entries[0].DN)
+		return fmt.Errorf("the user filter does not match %s", entries[0].DN)
 	}
 	return errors.New("no entry below the base DN has this " + strings.Join(attributeNames, " or "))
 }

@@ -244,7 +244,7 @@ func (s *Site) download(ctx context.Context, id iam.ID) (*Reply, error) {
 	}
 	text, err := json.MarshalIndent(data, "", "  ")
 	if err != nil {
-		return nil, fmt.Errorf("somebody's data cannot be written down: %w", err)
+		return nil, fmt.Errorf("can't export a user's data: %w", err)
 	}
 	return &Reply{Status: http.StatusOK, Page: append(text, '\n'), Download: "account.json"}, nil
 }

@@ -109,7 +109,7 @@ func (s *Site) describeManagedGroup(r *store.Reader, q *Request, b *iam.Browser,
 	m := s.moment(r).ForManyDecisions()
 	actor := access.NewActor(m, asManager(b).Permissions)
 	if !access.MayListMembers(actor, g) {
-		return iam.Errorf(iam.NotFound, "You don't manage such a group.")
+		return iam.Errorf(iam.NotFound, "This group does not exist, or you don't manage it.")
 	}
 	page.Name = g.Name
 	page.MayAdd = access.MayActFor(actor, access.AddMembers, access.OfGroup(g)) == nil

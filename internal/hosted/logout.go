@@ -25,7 +25,7 @@ func (s *Site) EndSession(ctx context.Context, q *Request) (*Reply, error) {
 	}
 	if uri := q.Query.Get("post_logout_redirect_uri"); uri != "" && l.RedirectURI == "" { // the person is signed out all the same
 		q.From.Diagnosis.At(l.ClientID)
-		_ = q.From.Diagnosis.Fail(iam.Errorf(iam.InvalidRequest, "The logout names no application, or an address that is not registered for it.").
+		_ = q.From.Diagnosis.Fail(iam.Errorf(iam.InvalidRequest, "The logout request names no application, or its return address is not registered for the application.").
 			WithSent("post_logout_redirect_uri", uri))
 	}
 	return s.endSession(ctx, q, l, b)

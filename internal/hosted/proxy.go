@@ -217,7 +217,7 @@ func (s *Site) Refused(ctx context.Context, q *Request) (*Reply, error) {
 	switch iam.Code(q.value("reason")) {
 	case iam.InsufficientScope:
 	case reasonNoCookies:
-		return nil, iam.Errorf(reasonNoCookies, "The browser has not sent the cookie of the website back, or its proxy does not pass cookies on.")
+		return nil, iam.Errorf(reasonNoCookies, "The browser did not send back the website's cookie, or the website's proxy does not forward cookies.")
 	default:
 		return nil, iam.Errorf(iam.InvalidRequest, "The sign-in for the website has failed. The audit log says why.")
 	}

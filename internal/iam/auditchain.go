@@ -55,7 +55,7 @@ func (c *AuditChain) Follow(e AuditEntry) error {
 	case e.Sequence < want:
 		return &AuditBreak{e.Sequence, fmt.Sprintf("it stands where entry %d belongs", want)}
 	case e.Sum() != e.Hash:
-		return &AuditBreak{want, fmt.Sprintf("its content has the hash %s and it says %s: it was changed", e.Sum(), e.Hash)}
+		return &AuditBreak{want, fmt.Sprintf("its content has the hash %s, but the hash %s is stored: the entry was changed", e.Sum(), e.Hash)}
 	case e.Previous != c.Head:
 		return &AuditBreak{want, fmt.Sprintf("it follows an entry with the hash %s, and the entry before has %s: one of the two was replaced", e.Previous, c.Head)}
 	}
@@ -93,11 +93,11 @@ func (c *AuditChain) pass() error {
 	next := c.Checkpoints[c.passed]
 	switch {
 	case next.Sequence < c.Last:
-		return &AuditBreak{next.Sequence, "a checkpoint is about an entry that is not there"}
+		return &AuditBreak{next.Sequence, "a checkpoint refers to an entry that does not exist"}
 	case next.Removed:
 		return &AuditBreak{next.Sequence, "it is there, and a checkpoint says that it was removed"}
 	case next.Hash != c.Head:
-		return &AuditBreak{next.Sequence, fmt.Sprintf("it has the hash %s, and a checkpoint says %s: the history was written anew", c.Head, next.Hash)}
+		return &AuditBreak{next.Sequence, fmt.Sprintf("it has the hash %s, but a checkpoint says %s: the log was rewritten", c.Head, next.Hash)}
 	}
 	return c.met(next)
 }
@@ -108,7 +108,7 @@ func (c *AuditChain) met(checkpoint AuditCheckpoint) error {
 		return nil
 	}
 	if err := c.Signed(checkpoint); err != nil {
-		return &AuditBreak{checkpoint.Sequence, "its checkpoint does not count: " + err.Error()}
+		return &AuditBreak{checkpoint.Sequence, "its checkpoint is not valid: " + err.Error()}
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func (c *AuditChain) End(sequence uint64, head AuditHash) error {
 	case c.Last > sequence:
 		return &AuditBreak{sequence + 1, fmt.Sprintf("the log should end at entry %d", sequence)}
 	case c.Head != head:
-		return &AuditBreak{sequence, fmt.Sprintf("it has the hash %s, and the state says that the last one has %s", c.Head, head)}
+		return &AuditBreak{sequence, fmt.Sprintf("it has the hash %s, but the stored hash of the last entry is %s", c.Head, head)}
 	case c.passed < len(c.Checkpoints):
 		return &AuditBreak{c.Last + 1, fmt.Sprintf("it is missing: a checkpoint is about entry %d", c.Checkpoints[c.passed].Sequence)}
 	}

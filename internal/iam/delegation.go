@@ -31,7 +31,7 @@ type DelegationRole struct {
 
 // DelegationRoles are created in every cluster that has no role of the same name.
 var DelegationRoles = []DelegationRole{
-	{RoleSupport, "Help desk: helps people who are not protected to sign in", []string{ScopeSupportUsers}},
+	{RoleSupport, "Help desk: helps users with sign-in problems, except those in protected groups or roles", []string{ScopeSupportUsers}},
 	{RoleAuditReader, "Auditor: reads people, access reports and the audit log", []string{ScopeReadAudit, ScopeReadClients, ScopeReadRoles, ScopeReadUsers}},
 }
 
@@ -73,13 +73,15 @@ func BuiltInScope(name string) (Scope, bool) {
 	i := slices.IndexFunc(OwnScopes, func(own OwnScope) bool { return Grants([]string{own.Name}, name) })
 	switch {
 	case name == ScopeSupportUsers:
-		scope.Description = "Help people who are not protected to sign in"
+		scope.Description = "Help users with sign-in problems, except those in protected groups or roles"
 	case i < 0:
 		return Scope{}, false
 	case OwnScopes[i].Name == name:
 		scope.Description = OwnScopes[i].Description
+	case action == "read":
+		scope.Description = "Read-only access to " + resource + " (included in " + OwnScopes[i].Name + ")"
 	default:
-		scope.Description = "The part of " + OwnScopes[i].Name + " that may " + action
+		scope.Description = "Write access to " + resource + " (included in " + OwnScopes[i].Name + ")"
 	}
 	return scope, true
 }

@@ -27,7 +27,7 @@ func usableEmail(text string) string {
 func (s *Service) takeNames(ctx context.Context, o fsm.Origin, was iam.User, p iam.Provider, entry federation.Found) (iam.User, error) {
 	next := was
 	if refusal := s.renameAfter(entry, &next); refusal != nil {
-		s.Federation.Log.Warn("a change in an LDAP directory cannot be taken over", "provider", p.Name, "user", was.ID, "error", refusal)
+		s.Federation.Log.Warn("can't apply a change from an LDAP directory", "provider", p.Name, "user", was.ID, "error", refusal)
 	}
 	if !was.Active || next.Username == was.Username && next.Email == was.Email && next.Verified == was.Verified &&
 		next.FirstName == was.FirstName && next.LastName == was.LastName && next.DisplayName == was.DisplayName {

@@ -23,7 +23,7 @@ func CheckNewEmail(email string) error {
 		return err
 	}
 	if strings.ContainsFunc(email, neverInAddress) || norm.NFKC.String(email) != email {
-		return iam.Invalid("email", "must not hold invisible or unusual characters").Breaks(iam.RuleEmail)
+		return iam.Invalid("email", "must not contain invisible or unusual characters").Breaks(iam.RuleEmail)
 	}
 	user, domain, _ := strings.Cut(email, "@")
 	if slices.ContainsFunc(append(strings.Split(domain, "."), user), mixesScripts) {

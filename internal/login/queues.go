@@ -49,7 +49,7 @@ func (q *queues) enter(ctx context.Context, caller string) (leave func(), err er
 		}
 	}
 	q.leave(caller, own)
-	return nil, iam.Unavailable(retryQueue, "Too many logins come from this address at the same time: try again in a moment.")
+	return nil, iam.Unavailable(retryQueue, "Too many sign-ins from this address are in progress: try again in a moment.")
 }
 
 func (q *queues) leave(caller string, own *queue) {

@@ -30,7 +30,7 @@ func (s *Service) SendCode(ctx context.Context, o fsm.Origin, user iam.User, met
 	}
 	i := slices.IndexFunc(all, func(f iam.Factor) bool { return f.Kind.SentCode() != 0 && methodNames[f.Kind] == method })
 	if i < 0 {
-		return SentCode{}, iam.Invalid("method", "must be one of those that the refused login has named and whose codes are sent: email or sms")
+		return SentCode{}, iam.Invalid("method", "must be email or sms, and one of the methods that the refused sign-in listed")
 	}
 	return s.SendCodeTo(ctx, o, user, all[i])
 }
@@ -92,7 +92,7 @@ func (s *Service) canSend(kind iam.FactorKind, to string) error {
 		if s.Mailer.Configured() {
 			return nil
 		}
-		return iam.Errorf(iam.Forbidden, "This server cannot send e-mail: an administrator can connect a mail server in the console or with keystone settings mail.")
+		return iam.Errorf(iam.Forbidden, "This server cannot send email: an administrator can connect a mail server in the console or with keystone settings mail.")
 	}
 	if err := iam.CheckPhone(to); err != nil {
 		return err

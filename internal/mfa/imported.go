@@ -75,9 +75,9 @@ func seedOf(app iam.ImportedApp) (seed []byte, err error) {
 	case err != nil && app.Encoding == "":
 		return nil, refusedApp("its secret is not Base32: it may be encrypted, or need another encoding")
 	case err != nil:
-		return nil, refusedApp("its secret does not have the encoding that was named")
+		return nil, refusedApp("its secret is not in the specified encoding")
 	case len(seed) < minSeedBytes || len(seed) > maxSeedBytes:
-		return nil, refusedApp("its secret has %d bytes and not %d to %d", len(seed), minSeedBytes, maxSeedBytes)
+		return nil, refusedApp("its secret has %d bytes, but must have %d to %d", len(seed), minSeedBytes, maxSeedBytes)
 	}
 	return seed, nil
 }
@@ -95,9 +95,9 @@ func countingOf(app iam.ImportedApp) (by iam.TOTP, err error) {
 	by.Digits, by.Period = app.Digits, app.Period
 	switch {
 	case by.Digits != 0 && (by.Digits < minDigits || by.Digits > maxDigits):
-		return by, refusedApp("its codes have %d digits and not %d to %d", by.Digits, minDigits, maxDigits)
+		return by, refusedApp("its codes have %d digits, but must have %d to %d", by.Digits, minDigits, maxDigits)
 	case by.Period != 0 && (by.Period < minPeriod || by.Period > maxPeriod):
-		return by, refusedApp("it shows a new code every %d seconds and not every %d to %d", by.Period, minPeriod, maxPeriod)
+		return by, refusedApp("it shows a new code every %d seconds, but only %d to %d seconds are supported", by.Period, minPeriod, maxPeriod)
 	}
 	if by.Algorithm == "SHA1" {
 		by.Algorithm = ""

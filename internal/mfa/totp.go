@@ -73,7 +73,7 @@ func (c *Codes) newSeed(ctx context.Context, user, id iam.ID) ([]byte, error) {
 		return nil, err
 	}
 	if exists {
-		return nil, iam.Errorf(iam.Conflict, "This authenticator app is set up already: begin with another one.")
+		return nil, iam.Errorf(iam.Conflict, "This authenticator app is already set up. To add another one, start the setup again.")
 	}
 	key, err := c.dataKey(ctx)
 	if err != nil {
@@ -93,7 +93,7 @@ func (c *Codes) Confirm(ctx context.Context, user, id iam.ID, code string) (f ia
 	}
 	step := c.stepOf(seed, iam.TOTP{}, typed.Code(code), anyDrift) // who has the seed need not guess
 	if step == 0 {
-		return f, iam.Invalid("code", "is not the one that the app shows now")
+		return f, iam.Invalid("code", "does not match the code that the app shows now")
 	}
 	sealed, err := c.sealSeed(ctx, user, id, seed)
 	return iam.Factor{User: user, ID: id, Kind: iam.FactorTOTP, Seed: sealed, Step: step}, err

@@ -81,7 +81,7 @@ func AssertedClient(text, requested string) (string, error) {
 	case isFromPlatform && requested != "":
 		return requested, nil
 	case isFromPlatform && a.Algorithm() == "RS256":
-		return "", iam.Errorf(iam.InvalidClient, "The token of a workload needs the parameter client_id beside it.")
+		return "", iam.Errorf(iam.InvalidClient, "A workload's token must be sent together with the parameter client_id.")
 	case !ok || a.Subject == "":
 		return "", iam.Errorf(iam.InvalidClient, "The client_assertion must be a JWT whose sub is the client_id.")
 	case !slices.Contains(token.ForeignAlgorithms, a.Algorithm()):
@@ -119,6 +119,6 @@ func (s *Service) signedBy(ctx context.Context, c *iam.Client, a token.Assertion
 	}
 	return published.verify(s.Now, keySource{
 		name: c.KeysURI, fetch: func() ([]byte, error) { return web.Get(ctx, c.KeysURI) }, parse: token.ParseKeys,
-		refusal: iam.Errorf(iam.InvalidClient, "The keys of the client could not be read from its jwks_uri: an administrator finds the reason in the log."),
+		refusal: iam.Errorf(iam.InvalidClient, "The keys of the client could not be read from its jwks_uri: an administrator can find the reason in the log."),
 	}, a.SignedBy)
 }

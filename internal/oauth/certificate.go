@@ -34,7 +34,7 @@ func (s *Service) shows(c *iam.Client, a ClientAuth) (bool, error) {
 	case !named:
 		return true, nil
 	case s.ClientRoots == nil:
-		return false, iam.Errorf(iam.InvalidClient, "This node knows no authority that issues certificates to clients: set KEYSTONE_MTLS_CA on each node.")
+		return false, iam.Errorf(iam.InvalidClient, "This node trusts no certificate authority for client certificates: set KEYSTONE_MTLS_CA on each node.")
 	}
 	between := x509.NewCertPool()
 	for _, c := range a.Certificates[1:min(len(a.Certificates), 1+maxIntermediates)] {

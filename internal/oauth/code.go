@@ -84,7 +84,7 @@ func (s *Service) authorizationCode(ctx context.Context, r request) (authorizati
 		return authorization{}, err
 	}
 	if code.Grant.KeyThumbprint != "" && code.Grant.KeyThumbprint != r.bound.KeyThumbprint {
-		return authorization{}, iam.Errorf(iam.InvalidGrant, "The authorization code is bound to a key: send a DPoP proof that is signed by it.")
+		return authorization{}, iam.Errorf(iam.InvalidGrant, "The authorization code is bound to a key: send a DPoP proof that is signed with that key.")
 	}
 	if s.Now().Sub(code.IssuedAt) > iam.CodeLifetime && !s.wasSpent(secret.DigestOf(r.Code)) {
 		return authorization{}, badCode()
@@ -130,11 +130,11 @@ func (g Grant) proven(redirectURI, verifier string) error {
 	sum := sha256.Sum256([]byte(redirectURI))
 	switch {
 	case redirectURI != "" && subtle.ConstantTimeCompare(sum[:], g.RedirectURI) != 1:
-		return iam.Errorf(iam.InvalidGrant, "The redirect_uri is not the one of the authorization request.")
+		return iam.Errorf(iam.InvalidGrant, "The redirect_uri does not match the one in the authorization request.")
 	case redirectURI == "" && g.Challenge == "" && !g.ImpliedRedirect: // OAuth 2.1 §4.1.3 leaves it out where there is PKCE
 		return iam.Errorf(iam.InvalidRequest, "The parameter redirect_uri is missing.")
 	case g.Challenge == "" && verifier != "": // somebody may have removed the challenge on its way (RFC 9700 §4.8.2)
-		return iam.Errorf(iam.InvalidGrant, "There is a code_verifier, and the authorization request had no code_challenge.")
+		return iam.Errorf(iam.InvalidGrant, "A code_verifier was sent, but the authorization request had no code_challenge.")
 	case g.Challenge != "" && verifier == "":
 		return iam.Errorf(iam.InvalidGrant, "The parameter code_verifier is missing.")
 	case g.Challenge != "" && subtle.ConstantTimeCompare([]byte(challengeOf(verifier)), []byte(g.Challenge)) != 1:

@@ -46,7 +46,7 @@ func (s *Service) Console(ctx context.Context, o fsm.Origin, b iam.Browser) (Ans
 		return Answer{}, err
 	}
 	if !administers {
-		return Answer{}, iam.Errorf(iam.Forbidden, "The console is for administrators: ask one of them for a role with rights over Keystone.")
+		return Answer{}, iam.Errorf(iam.Forbidden, "The console is for administrators. To use it, ask an administrator for a role with administrative permissions.")
 	}
 	was, open, err := state.Get(s.State, func(r *store.Reader) (iam.Session, bool) { return fsm.ConsoleOf(r, b) })
 	if err != nil {

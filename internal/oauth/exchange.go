@@ -25,7 +25,7 @@ type Exchange struct {
 // client itself is the actor. The token has no more scopes than the first one, lives no longer and dies with it. It changes no state.
 func (s *Service) tokenExchange(ctx context.Context, r request) (authorization, error) {
 	if r.client == nil || r.client.Type != iam.Confidential || r.client.ThirdParty {
-		return authorization{}, iam.Errorf(iam.InvalidClient, "Only confidential clients of the operator can exchange tokens: authenticate with client_id and client_secret, or with a client_assertion.")
+		return authorization{}, iam.Errorf(iam.InvalidClient, "Only confidential first-party clients can exchange tokens: authenticate with client_id and client_secret, or with a client_assertion.")
 	}
 	source, err := s.source(ctx, r)
 	a := r.authorize()
@@ -42,7 +42,7 @@ func (s *Service) source(ctx context.Context, r request) (*token.Claims, error) 
 	case e.Wanted != "" && e.Wanted != TypeAccessToken:
 		return nil, iam.Errorf(iam.InvalidRequest, "The requested_token_type must be %s.", TypeAccessToken)
 	case e.Actor != "":
-		return nil, iam.Errorf(iam.InvalidRequest, "The parameter actor_token is not supported: the client that asks is the actor.")
+		return nil, iam.Errorf(iam.InvalidRequest, "The parameter actor_token is not supported: the requesting client is always the actor.")
 	}
 	raw := []byte(e.Token)
 	claims, err := s.View.VerifyFor(r.client, raw, s.Now())
@@ -58,7 +58,7 @@ func (s *Service) source(ctx context.Context, r request) (*token.Claims, error) 
 	case err != nil:
 		return nil, iam.Errorf(iam.InvalidRequest, "The subject_token is expired, revoked or not for this client: its aud must be the client_id or one of the client's audiences.")
 	case claims.Type != token.TypeAccess || !claims.Proven || claims.SessionID.IsZero():
-		return nil, iam.Errorf(iam.InvalidRequest, "The subject_token must be a person's: for a token of its own, a service uses client_credentials.")
+		return nil, iam.Errorf(iam.InvalidRequest, "The subject_token must belong to a user. To get a token for itself, a service uses client_credentials.")
 	case len(claims.Sources) >= maxExchanges:
 		return nil, iam.Errorf(iam.InvalidRequest, "The subject_token was exchanged too many times in a row.")
 	}

@@ -79,7 +79,7 @@ func (s *Service) verdictOn(m access.Moment, f view.Finding, reader *iam.Client,
 	case view.StageClient:
 		return verdictOnIssuingClient(m, f.Issued)
 	case view.StageToken:
-		return tokenVerdict{stage, "The token was revoked, or the token that it was exchanged for was.", remedyReplace}
+		return tokenVerdict{stage, "The token was revoked, or it came from a token exchange and the original token was revoked.", remedyReplace}
 	case view.StageSession, view.StageSubject:
 		return verdictOnSubject(m, f.Issued)
 	case view.StageAudience:
@@ -98,7 +98,7 @@ func (s *Service) verdictOnFlaw(flaw token.Flaw, claims map[string]any) tokenVer
 	expires, _ := claims["exp"].(float64)
 	settings := s.View.Settings()
 	if epoch, _ := claims["epoch"].(float64); flaw == token.UnknownKey && settings.IsOwnAudience(issuer) && epoch < float64(s.View.Epoch().Number) {
-		return tokenVerdict{string(view.StageEpoch), "The token says that it is from before all tokens were revoked and the keys replaced, by an administrator or by a restore.", remedyReplace}
+		return tokenVerdict{string(view.StageEpoch), "The token claims to have been issued before an administrator or a restore revoked all tokens and replaced the keys.", remedyReplace}
 	}
 	words := map[token.Flaw][2]string{
 		token.Malformed:      {"This is neither a JWT nor an API key.", "Check that you copied the whole token. A JWT has three parts with dots between them, and at most 8 KiB."},
@@ -165,7 +165,7 @@ func verdictOnIssuingClient(m access.Moment, c *token.Claims) tokenVerdict {
 		return tokenVerdict{string(decision), decision.Reason(&client), "Import a newer feed at this site."}
 	}
 	return tokenVerdict{
-		string(view.StageClient), "The tokens of the client " + c.ClientID + ", or of one earlier in an exchange, were revoked. " +
+		string(view.StageClient), "The tokens of the client " + c.ClientID + ", or of an earlier client in a token exchange, were revoked. " +
 			"That happens when a client loses a scope, an audience or a grant type, or is disabled.", remedyReplace,
 	}
 }

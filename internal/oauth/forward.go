@@ -17,7 +17,7 @@ func (s *Service) AdmitForwarded(c *token.Claims, app *iam.Client) (mapped map[s
 	case !app.Active:
 		return nil, iam.Errorf(iam.Forbidden, "The application is disabled.").Because(iam.CauseClientDisabled)
 	case c.Type == token.TypeService && !own && (app.Restricted() || app.SecondFactor):
-		return nil, iam.Errorf(iam.Forbidden, "The application admits only certain people, and no service but itself.")
+		return nil, iam.Errorf(iam.Forbidden, "The application allows only certain roles or groups, so it accepts no tokens of other services.")
 	case c.APIKey && c.Type == token.TypeAccess && c.ClientID != "" && !own:
 		return nil, iam.Errorf(iam.Forbidden, "The API key is for another application.")
 	case c.Type == token.TypeService, !app.HasAccessRules(), own && len(app.Claims) == 0:

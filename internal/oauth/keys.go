@@ -74,7 +74,7 @@ func (s *Service) nextKey(keys []iam.Key, alone bool) (iam.Key, error) {
 		// Every key is kept until what it signed has expired, so they must not be made faster than they sign.
 		keys = token.Usual(keys)
 		if waits(keys, now) {
-			return iam.Key{}, iam.Errorf(iam.Conflict, "A new key is published already and waits to sign.")
+			return iam.Key{}, iam.Errorf(iam.Conflict, "A new key is already published, and will start to sign soon.")
 		}
 		signFrom = token.PlanRotation(keys, now, time.Duration(settings.KeyPublishSeconds)*time.Second)
 	}
@@ -126,7 +126,7 @@ func (s *Service) addKey(ctx context.Context, origin fsm.Origin, key iam.Key, al
 	}
 	stored, known, err := state.Get(s.State, func(r *store.Reader) (iam.Key, bool) { return r.Key(key.ID) })
 	if err == nil && !known {
-		err = iam.Errorf(iam.Conflict, "Another rotation took the new key's place.")
+		err = iam.Errorf(iam.Conflict, "Another key rotation has replaced the new key.")
 	}
 	return stored, res.Index, err
 }

@@ -75,7 +75,7 @@ func (s *Service) Userinfo(c Caller) (map[string]any, error) {
 	client, _ := s.View.Client(c.Claims.ClientID)
 	values, err := s.claimsAbout(claims.Userinfo, user, claims.Release{Client: client, Scope: c.Claims.Scope, Named: session.UserinfoClaims})
 	if err != nil {
-		return nil, iam.Errorf(iam.InvalidToken, "The access token is not valid: its user is gone.")
+		return nil, iam.Errorf(iam.InvalidToken, "The access token is not valid: its user no longer exists.")
 	}
 	return values, nil
 }

@@ -43,11 +43,11 @@ func (s *Service) CheckPossession(p Possession, accessToken string) (thumbprint 
 	case proof.ID == "" || len(proof.ID) > 1024:
 		return "", badProof("its jti is missing or too long")
 	case proof.Method != p.Method || !s.isAt(proof.URL, p.Path):
-		return "", badProof("its htm or htu is that of another request")
+		return "", badProof("its htm or htu does not match this request")
 	case age < -aheadOfTime.Seconds() || age > proofAge.Seconds():
 		return "", badProof("its iat is too far from the time of the server")
 	case accessToken != "" && proof.TokenHash != base64.RawURLEncoding.EncodeToString(sum[:]):
-		return "", badProof("its ath is not that of the access token")
+		return "", badProof("its ath does not match the access token")
 	}
 	first, err := s.Login.Limiter.Once(onceKey("dpop", proof.KeyThumbprint, proof.ID), iam.Time(proof.IssuedAt*1e6), now.Add(proofAge+2*aheadOfTime))
 	if err == nil && !first {
@@ -73,9 +73,9 @@ func checkBinding(c *iam.Client, b iam.Binding) error {
 	switch {
 	case c == nil:
 	case c.BoundTokens && b.KeyThumbprint == "":
-		return iam.Errorf(iam.InvalidProof, "The header DPoP is missing: this client gets only tokens that are bound to a key (RFC 9449).")
+		return iam.Errorf(iam.InvalidProof, "The DPoP header is missing: this client gets only tokens that are bound to a key (RFC 9449).")
 	case c.CertBound && b.CertThumbprint == "":
-		return iam.Errorf(iam.InvalidRequest, "This client gets only tokens that are bound to its certificate (RFC 8705): send the request with it to the token endpoint of mtls_endpoint_aliases.")
+		return iam.Errorf(iam.InvalidRequest, "This client gets only tokens that are bound to its certificate (RFC 8705): send the request with that certificate to the token endpoint in mtls_endpoint_aliases.")
 	}
 	return nil
 }

@@ -77,7 +77,7 @@ func (s *Service) Registered(ctx context.Context, clientID, manageToken string) 
 		client, known = s.View.Client(clientID)
 	}
 	if !known || !secret.DigestOf(manageToken).Equal(client.ManageDigest) {
-		return nil, iam.Errorf(iam.InvalidToken, "The registration access token is not that of this client.")
+		return nil, iam.Errorf(iam.InvalidToken, "The registration access token does not belong to this client.")
 	}
 	if !client.Active {
 		return nil, iam.Errorf(iam.ClientDisabled, "The client is disabled.")

@@ -206,7 +206,7 @@ func (s *Service) Logout(ctx context.Context, c Caller, all bool, origin fsm.Ori
 	user, isUser := c.User()
 	if isUser && all && !c.Grants(iam.ScopeWriteProfile) {
 		// Whoever was sent a token for something else could keep its owner out everywhere.
-		return 0, 0, iam.Errorf(iam.InsufficientScope, "This token can only end its own session. To end all, use one for Keystone with the scope %s.", iam.ScopeWriteProfile)
+		return 0, 0, iam.Errorf(iam.InsufficientScope, "This token can only end its own session. To end all sessions, use a token for Keystone's own API with the scope %s.", iam.ScopeWriteProfile)
 	}
 	if isUser && !all && c.Claims.SessionID.IsZero() { // a token of the old system
 		res, err := s.State.Propose(ctx, origin, &fsm.EndLegacy{User: user, Jti: c.Claims.ID})

@@ -50,17 +50,17 @@ func (s *Service) RequestObject(ctx context.Context, c *iam.Client, text string)
 	claims := a.Claims()
 	switch {
 	case !signed:
-		return nil, wrong("no key of the client has signed it")
+		return nil, wrong("it is not signed with any of the client's keys")
 	case a.Issuer != c.ClientID || claims["client_id"] != nil && claims["client_id"] != c.ClientID:
 		return nil, wrong("its iss and client_id must be the client_id")
 	case issuer == "" || !slices.Contains(a.Audience, issuer):
-		return nil, wrong("its aud must have the issuer")
+		return nil, wrong("its aud must include the issuer")
 	case a.ExpiresAt <= now || a.NotBefore > now+aheadOfTime.Seconds():
-		return nil, wrong("it has expired, or is not good yet")
+		return nil, wrong("it has expired, or is not valid yet")
 	case a.NotBefore < now-maxObject.Seconds() || a.ExpiresAt > a.NotBefore+maxObject.Seconds():
 		return nil, wrong("it needs nbf and exp, which are at most an hour apart")
 	case claims["request"] != nil || claims["request_uri"] != nil:
-		return nil, wrong("it must not have another request inside")
+		return nil, wrong("it must not contain another request")
 	}
 	return claims, nil
 }

@@ -65,7 +65,7 @@ func (s *Service) signedByPlatform(ctx context.Context, c *iam.Client, a token.A
 		name:  c.Workload.KeySource() + string(c.WorkloadBearer),
 		fetch: func() ([]byte, error) { return s.fetchPlatformKeys(context.WithoutCancel(ctx), c) },
 		parse: token.ParsePlatformKeys,
-		refusal: iam.Errorf(iam.InvalidClient, "The keys of the workload's issuer could not be fetched: an administrator finds the reason in the log.").
+		refusal: iam.Errorf(iam.InvalidClient, "The keys of the workload's issuer could not be fetched: an administrator can find the reason in the log.").
 			Because(iam.CauseWorkloadKeys),
 	}
 	return s.published.verify(s.Now, source, a.SignedByPlatform)

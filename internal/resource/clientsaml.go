@@ -67,7 +67,7 @@ func (s *Service) readSAML(ctx context.Context, r *api.SAML) (*saml.Application,
 	for _, name := range slices.Sorted(maps.Keys(r.Attributes)) {
 		claim := r.Attributes[name]
 		if !slices.Contains(known, claim) {
-			return nil, iam.Invalid("saml.attributes", "must stand for claims, which are %s", strings.Join(known, ", "))
+			return nil, iam.Invalid("saml.attributes", "must map to claims, which are %s", strings.Join(known, ", "))
 		}
 		part.Attributes = append(part.Attributes, iam.SAMLAttribute{Name: name, Claim: claim})
 	}

@@ -25,7 +25,7 @@ func (s *Service) DeclaredClients() Kind[iam.Client, api.ClientSpec] {
 
 func (s *Service) planDeclaredClient(ctx context.Context, by iam.Permissions, old iam.Client, spec api.ClientSpec) (*Plan[iam.Client], error) {
 	if spec.ClientSecret != "" && secret.CheckClientSecret(spec.ClientSecret) != nil {
-		return nil, iam.Invalid("client_secret", "must be ksc_, 43 characters and a checksum: keystone secret generate client makes one")
+		return nil, iam.Invalid("client_secret", "must be a client secret from keystone secret generate client (ksc_, 43 characters and a checksum)")
 	}
 	p, err := s.planClient(ctx, by, old, spec)
 	switch digest := secret.DigestOf(spec.ClientSecret); {
@@ -72,9 +72,9 @@ func (s *Service) planDeclaredProvider(ctx context.Context, by iam.Permissions, 
 	switch {
 	case old.ID.IsZero():
 	case spec.Kind != string(old.Kind):
-		return nil, iam.Invalid("kind", "cannot be changed, because people are linked to the provider: give the new one another name")
+		return nil, iam.Invalid("kind", "cannot be changed, because people are linked to the provider: add a new provider with another name")
 	case spec.Issuer != "" && spec.Issuer != old.Issuer && old.Kind != iam.ProviderLDAP:
-		return nil, iam.Invalid("issuer", "cannot be changed, because people are linked to the provider: give the new one another name")
+		return nil, iam.Invalid("issuer", "cannot be changed, because people are linked to the provider: add a new provider with another name")
 	case spec.ClientSecret.Sent && by.Everything(): // others must not test guesses, so theirs is always written
 		same, err := s.Federation.HasSecret(ctx, old, spec.ClientSecret.Value)
 		if err != nil {

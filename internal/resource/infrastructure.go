@@ -123,7 +123,7 @@ func planBackups(r *api.BackupSchedule) (iam.BackupSchedule, error) {
 	}
 	for _, recipient := range recipients {
 		if _, err := age.ParseRecipients(strings.NewReader(recipient)); err != nil {
-			return b, iam.Invalid("recipients", "must be public keys of age, which begin with age1: create one with age-keygen")
+			return b, iam.Invalid("recipients", "must be age public keys, which begin with age1: create one with age-keygen")
 		}
 	}
 	return b, nil
@@ -141,11 +141,11 @@ func ParseAuthorities(text string) ([]*x509.Certificate, error) {
 		return nil, nil
 	}
 	if strings.Contains(text, "PRIVATE KEY-----") {
-		return nil, iam.Invalid("authorities_pem", "must hold only certificates, and no key")
+		return nil, iam.Invalid("authorities_pem", "must contain only certificates, and no private key")
 	}
 	found, err := certfile.Parse([]byte(text))
 	if err != nil {
-		return nil, iam.Invalid("authorities_pem", "must be whole certificates as PEM, but holds %s", err)
+		return nil, iam.Invalid("authorities_pem", "must be complete certificates in PEM format, but contains %s", err)
 	}
 	return found, nil
 }

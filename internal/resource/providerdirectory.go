@@ -40,7 +40,7 @@ func moveDirectory(p *iam.Provider, d *iam.Directory, r api.ProviderRequest) err
 	addresses := r.Addresses.Value
 	switch {
 	case p.Kind != iam.ProviderLDAP && len(addresses) > 0:
-		return iam.Invalid("addresses", "are for directories of the kind ldap alone")
+		return iam.Invalid("addresses", "can only be set for LDAP directories")
 	case p.Kind != iam.ProviderLDAP:
 		return nil
 	case len(addresses) > 0 && r.Issuer != "" && r.Issuer != addresses[0]:
@@ -71,7 +71,7 @@ func (s *Service) groupsOf(texts []string) (groups []iam.DirectoryGroup, err err
 			name, dn, _ := strings.Cut(text, "=")
 			role, known := RoleByKey(in, strings.TrimSpace(name))
 			if !known || !strings.Contains(dn, "=") {
-				return iam.Invalid("group_roles", "must each be a role that exists, an equals sign and the DN of a group, such as editor=cn=editors,dc=example,dc=org")
+				return iam.Invalid("group_roles", "must each have the form ROLE=GROUP_DN with an existing role, such as editor=cn=editors,dc=example,dc=org")
 			}
 			groups = append(groups, iam.DirectoryGroup{DN: strings.TrimSpace(dn), Role: role.ID})
 		}

@@ -26,7 +26,7 @@ func (s *Service) SaveRegistration(ctx context.Context, o fsm.Origin, old, said 
 			next.Asks, next.Audiences = said.Asks, said.Audiences
 		}
 	case s.View.Stats().Registered >= iam.MaxRegistered:
-		return nil, iam.Errorf(iam.TemporarilyUnavailable, "Too many applications have registered: those that nobody uses are removed after a day.")
+		return nil, iam.Errorf(iam.TemporarilyUnavailable, "Too many applications have registered. Try again later: unused applications are removed after a day.")
 	default:
 		next = said
 		next.ID = iam.NewID()

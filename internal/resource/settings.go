@@ -87,7 +87,7 @@ func (s *Service) permitSettings(by iam.Permissions, old, next iam.Settings) err
 		return err
 	}
 	if len(wordsWithout(next.ClientRules.Resources, old.ClientRules.Resources)) > 0 && !by.Grants(iam.ScopeAdminUsers) {
-		return iam.Errorf(iam.Forbidden, "Services that are named in KEYSTONE_CLIENT_RESOURCES accept the tokens of applications that register themselves, so this takes %s too.", iam.ScopeAdminUsers)
+		return iam.Errorf(iam.Forbidden, "Services that are named in KEYSTONE_CLIENT_RESOURCES accept the tokens of applications that register themselves, so this needs %s too.", iam.ScopeAdminUsers)
 	}
 	if err := by.MayGive(wordsWithout(next.ClientRules.Scopes, old.ClientRules.Scopes)); err != nil {
 		return err

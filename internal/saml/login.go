@@ -63,13 +63,13 @@ func (v Service) ReadLogin(text string, p Provider, now iam.Time) (l Login, err 
 	}
 	response, err := parse(raw, maxResponse)
 	if errors.Is(err, errCrowded) {
-		return l, refusal("The answer of the identity provider has more than %d elements, or too many attributes or levels: let it send fewer groups.", maxElements)
+		return l, refusal("The answer of the identity provider has more than %d elements, or too many attributes or levels: configure it to send fewer groups.", maxElements)
 	}
 	if err != nil {
 		return l, err
 	}
 	if !is(response, nsProtocol, "Response") || response.SelectAttrValue("Version", "") != "2.0" {
-		return l, refusal("The identity provider has sent something else than a SAML 2.0 Response.")
+		return l, refusal("The identity provider sent something other than a SAML 2.0 Response.")
 	}
 	l.InResponseTo = response.SelectAttrValue("InResponseTo", "")
 	if l.Status = statusOf(response); l.Status != "" {
@@ -193,13 +193,13 @@ func (v Service) check(a *etree.Element, p Provider, request string, now iam.Tim
 	conditions, subject := child(a, nsAssertion, "Conditions"), child(a, nsAssertion, "Subject")
 	switch {
 	case a.SelectAttrValue("Version", "") != "2.0" || conditions == nil || subject == nil:
-		return refusal("The assertion lacks what every assertion of SAML 2.0 has: a subject and conditions.")
+		return refusal("The assertion has no subject or no conditions. SAML 2.0 requires both.")
 	case textOf(child(a, nsAssertion, "Issuer")) != p.EntityID:
 		return foreign()
 	case !within(conditions, now):
 		return refusal("The assertion has expired or is not valid yet: compare the clocks of Keystone and the identity provider.")
 	case !slices.ContainsFunc(children(subject, nsAssertion, "SubjectConfirmation"), func(c *etree.Element) bool { return v.confirms(c, request, now) }):
-		return refusal("The assertion is for another address or another login, or has expired: no SubjectConfirmation fits.")
+		return refusal("The assertion is for another address or another login, or has expired: no SubjectConfirmation matches.")
 	}
 	restricted := false
 	for _, c := range conditions.ChildElements() {
@@ -215,7 +215,7 @@ func (v Service) check(a *etree.Element, p Provider, request string, now iam.Tim
 		}
 	}
 	if !restricted {
-		return refusal("The assertion does not say for which application it is: it has no AudienceRestriction.")
+		return refusal("The assertion does not say which application it is for: it has no AudienceRestriction.")
 	}
 	return nil
 }

@@ -64,10 +64,10 @@ func Read(in Incoming) (*Message, error) {
 	}
 	m := &Message{root: root, query: in.Query, host: in.Host, RelayState: in.value("RelayState")}
 	if len(m.RelayState) > maxRelayState {
-		return nil, refusal("The RelayState is too long: it may have %d bytes.", maxRelayState)
+		return nil, refusal("The RelayState is too long: the limit is %d bytes.", maxRelayState)
 	}
 	if root.NamespaceURI() != nsProtocol {
-		return nil, refusal("The message is not one of SAML 2.0.")
+		return nil, refusal("This is not a SAML 2.0 message.")
 	}
 	if m.Issuer = textOf(child(root, nsAssertion, "Issuer")); m.Issuer == "" {
 		return nil, refusal("The SAML message does not say which application it is from: its Issuer is missing.")
@@ -187,10 +187,10 @@ func parameter(query, name string, decode func(string) (string, error)) string {
 // check refuses a message of another kind, and one that is too old. It returns when the message was made.
 func (m *Message) check(tag string, now iam.Time) (iam.Time, error) {
 	if !is(m.root, nsProtocol, tag) {
-		return 0, refusal("This address takes a SAML %s, and the message is another one.", tag)
+		return 0, refusal("This address expects a SAML %s, but received another type of message.", tag)
 	}
 	if version := m.root.SelectAttrValue("Version", ""); version != "2.0" {
-		return 0, refusal("The message is not one of SAML 2.0.")
+		return 0, refusal("This is not a SAML 2.0 message.")
 	}
 	if id := m.root.SelectAttrValue("ID", ""); id == "" || len(id) > 256 {
 		return 0, refusal("The SAML message must have an ID of at most 256 characters.")
@@ -262,7 +262,7 @@ func (m *Message) AuthnRequest(now iam.Time) (r AuthnRequest, err error) {
 	switch m.root.SelectAttrValue("ProtocolBinding", "") {
 	case "", bindingPost, bindingRedirect: // no assertion may travel by the last, so the application means its request
 	default:
-		return r, refusal("The application wants its answer by another binding than HTTP-POST, which is the only one for assertions here.")
+		return r, refusal("The application asks for a binding other than HTTP-POST. Keystone sends assertions only by HTTP-POST.")
 	}
 	if asked := child(m.root, nsProtocol, "RequestedAuthnContext"); asked != nil {
 		r.Better = asked.SelectAttrValue("Comparison", "") == "better"

@@ -101,7 +101,7 @@ func describedRole(document []byte, tag string) (entityID string, role *etree.El
 		switch {
 		case len(roles) == 0 || !is(party, nsMetadata, "EntityDescriptor"):
 		case role != nil:
-			return "", nil, refusal("The metadata describes several parties: send one EntityDescriptor alone.")
+			return "", nil, refusal("The metadata describes several parties: send only one EntityDescriptor.")
 		default:
 			entityID, role = party.SelectAttrValue("entityID", ""), roles[0]
 		}
@@ -148,7 +148,7 @@ func CheckValidUntil(end, now iam.Time) error {
 	if end == 0 || now < end {
 		return nil
 	}
-	return refusal("The metadata expired at %s (validUntil). Get current ones, or remove validUntil if you know that nothing has changed.", instant(end))
+	return refusal("The metadata expired at %s (validUntil). Get the current metadata, or remove validUntil if you know that nothing has changed.", instant(end))
 }
 
 // certificates are those of the keys with which the application signs.

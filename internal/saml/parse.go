@@ -40,7 +40,7 @@ var errCrowded = refusal("The SAML message has too many elements or attributes."
 func decode(text string, compressed bool, most int) ([]byte, error) {
 	text = strings.Join(strings.Fields(text), "")
 	if len(text) > most*4/3+4 {
-		return nil, refusal("The SAML message is too long: it may have %d KiB.", most>>10)
+		return nil, refusal("The SAML message is too long: the limit is %d KiB.", most>>10)
 	}
 	raw, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
@@ -54,7 +54,7 @@ func decode(text string, compressed bool, most int) ([]byte, error) {
 		return raw, nil // of which parse says what is wrong
 	}
 	if err != nil {
-		return nil, refusal("The SAML message is not compressed as the redirect binding asks (SAML 2.0 Bindings §3.4.4.1).")
+		return nil, refusal("The SAML message is not compressed as the redirect binding requires (SAML 2.0 Bindings §3.4.4.1).")
 	}
 	return plain, nil
 }
@@ -62,7 +62,7 @@ func decode(text string, compressed bool, most int) ([]byte, error) {
 // parse reads XML of at most so many bytes. Document type declarations are refused before the parser proper sees them.
 func parse(text []byte, most int) (*etree.Element, error) {
 	if len(text) > most {
-		return nil, refusal("The SAML message is too long: it may have %d KiB.", most>>10)
+		return nil, refusal("The SAML message is too long: the limit is %d KiB.", most>>10)
 	}
 	text = textfile.Decode(text) // .NET writes a byte order mark before its messages, and AD FS before its metadata
 	if err := screen(text); err != nil {

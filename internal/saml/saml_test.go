@@ -137,7 +137,7 @@ func TestRefusals(t *testing.T) {
 		"expired":                   {byForm(plain(t, request(now.Add(-time.Hour)))), "has expired"},
 		"from the future":           {byForm(plain(t, request(now.Add(time.Hour)))), "has expired"},
 		"another version":           {byForm(strings.Replace(good, `Version="2.0"`, `Version="1.1"`, 1)), "SAML 2.0"},
-		"another message":           {byForm(strings.ReplaceAll(good, "AuthnRequest", "LogoutRequest")), "takes a SAML AuthnRequest"},
+		"another message":           {byForm(strings.ReplaceAll(good, "AuthnRequest", "LogoutRequest")), "expects a SAML AuthnRequest"},
 		"changed after signing":     {byForm(changed), "does not match"},
 		"changed on the way":        {Incoming{Query: strings.Replace(redirected, "RelayState=a", "RelayState=b", 1)}, "does not match"},
 		"signed by somebody else":   {byRedirect(t, other, request(now)), "does not match"},

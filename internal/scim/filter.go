@@ -34,7 +34,7 @@ func (t *resourceType) parseFilter(text string) (*test, error) {
 	}
 	expr, err := filter.ParseFilter([]byte(upperEscapes(standardFilter(text))))
 	if err != nil {
-		return nil, refuse(invalidFilter, "The filter is not one of RFC 7644 §3.4.2.2.")
+		return nil, refuse(invalidFilter, "The filter is not valid (RFC 7644 §3.4.2.2).")
 	}
 	terms := 0
 	if err := t.check(t.attributes, expr, &terms); err != nil {
@@ -74,7 +74,7 @@ func (t *resourceType) check(of []attribute, expr filter.Expression, terms *int)
 			return nil
 		}
 		if !known || !a.multi {
-			return refuse(invalidFilter, "The filter asks for an attribute that there is not.")
+			return refuse(invalidFilter, "The filter names an attribute that does not exist.")
 		}
 		return t.check(a.sub, e.ValueFilter, terms)
 	case *filter.AttributeExpression:
@@ -83,14 +83,14 @@ func (t *resourceType) check(of []attribute, expr filter.Expression, terms *int)
 			return nil
 		}
 		if !ok && !(a.name != "" && e.Operator == filter.PR) { // whether there is a complex value can be asked
-			return refuse(invalidFilter, "The filter asks for an attribute that there is not.")
+			return refuse(invalidFilter, "The filter names an attribute that does not exist.")
 		}
 		if e.CompareValue == nil {
 			return nil
 		}
 		if s, isText := e.CompareValue.(string); isText { // the parser leaves the escapes of JSON as they are
 			if err := json.Unmarshal([]byte(`"`+s+`"`), &s); err != nil {
-				return refuse(invalidFilter, "A text in the filter is not valid JSON.")
+				return refuse(invalidFilter, "A string in the filter is not valid JSON.")
 			}
 			e.CompareValue = s
 		}
@@ -98,7 +98,7 @@ func (t *resourceType) check(of []attribute, expr filter.Expression, terms *int)
 		e.CompareValue = value
 		return err
 	}
-	return refuse(invalidFilter, "The filter is not one of RFC 7644 §3.4.2.2.")
+	return refuse(invalidFilter, "The filter is not valid (RFC 7644 §3.4.2.2).")
 }
 
 // drops tells whether a path leads to an attribute that is not kept, and so has no value. Entra ID asks for somebody's manager.

@@ -127,7 +127,7 @@ func (t *resourceType) target(text string) (c change, err error) {
 	}
 	path, err := filter.ParsePath([]byte(upperEscapes(local)))
 	if err != nil {
-		return c, refuse(invalidPath, "A path is not one of RFC 7644 §3.5.2.")
+		return c, refuse(invalidPath, "A path is not valid (RFC 7644 §3.5.2).")
 	}
 	name := path.AttributePath.AttributeName
 	a, known := t.attribute(name)
@@ -154,7 +154,7 @@ func (t *resourceType) target(text string) (c change, err error) {
 	}
 	sub, known := find(a.sub, part)
 	if !known && (a.kind != complexed || !isHarmless(part)) {
-		return c, refuse(invalidPath, "The attribute %s has no part of that name.", a.name)
+		return c, refuse(invalidPath, "The attribute %s has no sub-attribute of that name.", a.name)
 	}
 	c.part, c.attr.dropped = sub.name, sub.dropped || !known
 	return c, nil
@@ -246,7 +246,7 @@ func (c change) applyToSome(o object, list []object, value any) error {
 	if c.part == "" {
 		sent := value.([]object)
 		if len(sent) != 1 {
-			return refuse(invalidValue, "The path at %s means single values, so its value must be one object.", c.attr.name)
+			return refuse(invalidValue, "The path at %s selects single values, so the operation's value must be one object.", c.attr.name)
 		}
 		value = sent[0]
 	}
@@ -259,7 +259,7 @@ func (c change) applyToSome(o object, list []object, value any) error {
 	if !found && c.op != "remove" {
 		made := object{}
 		if !implied(c.attr.sub, c.which, made) {
-			return refuse("noTarget", "No value of %s is the one that the path means.", c.attr.name)
+			return refuse("noTarget", "No value of %s matches the path.", c.attr.name)
 		}
 		list = append(list, c.merged(made, value))
 	}

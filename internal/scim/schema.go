@@ -79,7 +79,7 @@ var users = resourceType{
 	name: "User", endpoint: "/Users", schema: schemaUser, about: "People who log in",
 	attributes: []attribute{
 		idAttribute, keyAttribute, metaAttribute,
-		{name: "userName", kind: text, about: "The name in the directory, often an e-mail address.", required: true, unique: true},
+		{name: "userName", kind: text, about: "The name in the directory, often an email address.", required: true, unique: true},
 		{name: "name", kind: complexed, about: "The parts of the name.", sub: []attribute{
 			{name: "familyName", kind: text, about: "The last name."},
 			{name: "givenName", kind: text, about: "The first name."},
@@ -90,10 +90,10 @@ var users = resourceType{
 		}},
 		{name: "displayName", kind: text, about: "The name that others see."},
 		{name: "locale", kind: text, about: "A language tag such as de-AT."},
-		{name: "active", kind: boolean, about: "Whether the person may log in. When the answer to false arrives, no node accepts a token of the person."},
-		{name: "emails", kind: complexed, about: "One address is kept: the primary one, or else that of type work, or else the first.", multi: true, required: true, sub: labels("The address.", "work")},
-		{name: "phoneNumbers", kind: complexed, about: "The number of type mobile is kept. It must be an international one.", multi: true, sub: labels("The number.", mobile)},
-		{name: "groups", kind: complexed, about: "The groups and roles of the person. They are changed at the groups.", multi: true, readOnly: true, sub: []attribute{
+		{name: "active", kind: boolean, about: "Whether the person can sign in. Once a change to false is confirmed, no node accepts their tokens."},
+		{name: "emails", kind: complexed, about: "Only one address is stored: the primary one, otherwise the one of type work, otherwise the first.", multi: true, required: true, sub: labels("The address.", "work")},
+		{name: "phoneNumbers", kind: complexed, about: "Only the number of type mobile is stored. It must be in international format.", multi: true, sub: labels("The number.", mobile)},
+		{name: "groups", kind: complexed, about: "The person's groups and roles. To change them, update the group.", multi: true, readOnly: true, sub: []attribute{
 			{name: "value", kind: text, about: "The id of the role.", readOnly: true, exact: true},
 			{name: "display", kind: text, about: "Its name.", readOnly: true},
 			{name: "$ref", kind: reference, about: "Its address.", readOnly: true, exact: true, refers: []string{"Group"}},
@@ -113,7 +113,7 @@ var groups = resourceType{
 		{name: "members", kind: complexed, about: "The people and groups in it.", multi: true, sub: []attribute{
 			{name: "value", kind: text, about: "The id of the member.", exact: true},
 			{name: "display", kind: text, dropped: true},
-			{name: "type", kind: text, about: "What the member is.", values: []string{"User", "Group"}},
+			{name: "type", kind: text, about: "Whether the member is a user or a group.", values: []string{"User", "Group"}},
 			{name: "$ref", kind: reference, about: "The address of the member.", readOnly: true, exact: true, refers: []string{"User", "Group"}},
 		}},
 	},

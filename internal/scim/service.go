@@ -217,5 +217,5 @@ func (s *Service) again(ctx context.Context, c Caller, id iam.ID, change func() 
 			return r, err
 		}
 	}
-	return Resource{}, iam.Errorf(iam.Conflict, "Others are changing the same resource: try again.")
+	return Resource{}, iam.Errorf(iam.Conflict, "Another request is changing the same resource: try again.")
 }

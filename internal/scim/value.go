@@ -13,7 +13,7 @@ type object = map[string]any
 func (t *resourceType) read(body []byte) (object, error) {
 	var sent object
 	if err := json.Unmarshal(body, &sent); err != nil || sent == nil {
-		return nil, refuse(invalidSyntax, "The body must be one JSON object in which no name stands twice.")
+		return nil, refuse(invalidSyntax, "The body must be one JSON object without duplicate names.")
 	}
 	out := object{}
 	for name, value := range sent {
@@ -43,7 +43,7 @@ func put(into object, a attribute, value any) error {
 		return err
 	}
 	if _, twice := into[a.name]; twice {
-		return refuse(invalidSyntax, "The attribute %s is there twice.", a.name)
+		return refuse(invalidSyntax, "The attribute %s appears twice.", a.name)
 	}
 	into[a.name] = typed
 	return nil
@@ -104,7 +104,7 @@ func (a attribute) parts(sent object) (object, error) {
 		sub, known := find(a.sub, name)
 		switch {
 		case !known && !isHarmless(name):
-			return nil, refuse(invalidPath, "The attribute %s has no part of that name.", a.name)
+			return nil, refuse(invalidPath, "The attribute %s has no sub-attribute of that name.", a.name)
 		case !known, sub.dropped, sub.readOnly, value == nil:
 			continue
 		}

@@ -26,7 +26,7 @@ func (s *Service) applyAccessRules(ctx context.Context, p Progress, b iam.Browse
 	switch {
 	case err != nil || decision == access.Admitted:
 	case decision == access.SecondFactorRequired:
-		p.Step, err = p.Request.show(Prove, loginRequired, "The person has to prove a second factor.")
+		p.Step, err = p.Request.show(Prove, loginRequired, "The person must sign in with a second factor.")
 	default:
 		p.User, p.Decision = b.UserID, decision
 		p.Step, err = p.Request.show(Deny, accessDenied, decision.Reason(&p.Client))

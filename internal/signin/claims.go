@@ -33,7 +33,7 @@ func (r *Request) readClaims(text string) error {
 		id, _ := sub.Value.(string)
 		var err error
 		if r.Subject, err = iam.ParseID(id); err != nil || r.Subject.IsZero() {
-			return iam.Errorf(loginRequired, "The parameter claims asks for a sub that nobody has.")
+			return iam.Errorf(loginRequired, "The parameter claims asks for a sub that belongs to no user.")
 		}
 	}
 	if acr := asked.IDToken["acr"]; acr != nil {

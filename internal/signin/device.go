@@ -31,7 +31,7 @@ func (s *Service) BeginDevice(ctx context.Context, entered string) (Request, err
 		}
 	}
 	if err == nil && (!known || d.Answered() || d.ExpiresAt <= s.Now()) {
-		err = iam.Errorf(iam.NotFound, "No device waits with this code.")
+		err = iam.Errorf(iam.NotFound, "No device is waiting for this code.")
 	}
 	if err != nil {
 		return Request{}, err

@@ -30,12 +30,12 @@ type pushed struct {
 // (RFC 9449 §10.1). The URI holds the request, sealed, so that any node can read it and none has to keep it.
 func (s *Service) Push(ctx context.Context, client *iam.Client, key string, p url.Values) (string, error) {
 	if id := p.Get("client_id"); id != "" && id != client.ClientID {
-		return "", invalid("The parameter client_id names another client than the one that has authenticated.")
+		return "", invalid("The parameter client_id does not match the client that authenticated.")
 	}
 	p.Set("client_id", client.ClientID)
 	if key != "" {
 		if jkt := p.Get(paramThumbprint); jkt != "" && jkt != key {
-			return "", invalid("The parameter dpop_jkt names another key than the one that has signed the DPoP proof.")
+			return "", invalid("The parameter dpop_jkt does not match the key that signed the DPoP proof.")
 		}
 		p.Set(paramThumbprint, key)
 	}

@@ -110,7 +110,7 @@ func (s *Service) check(ctx context.Context, p url.Values, isPushed bool) (Reque
 	r.Signed = mode == "jwt" || strings.HasSuffix(mode, ".jwt")
 	for name, values := range p {
 		if len(values) > 1 && name != "resource" { // which may repeat (RFC 8707 §2)
-			return r, invalid("The request has a parameter twice.")
+			return r, invalid("The request contains the same parameter twice.")
 		}
 	}
 	for _, check := range []func(*iam.Client, url.Values) error{r.readResponse, r.readPKCE, r.readPrompt, r.readScope} {
@@ -198,13 +198,13 @@ func (s *Service) clientAt(ctx context.Context, id, uri string) (*iam.Client, er
 	switch {
 	case err != nil || client.AllowsRedirect(uri):
 	case client.SAML != nil:
-		err = invalid("The AssertionConsumerServiceURL is not registered for this application. It must be the same as a registered one, character by character.").
+		err = invalid("The AssertionConsumerServiceURL is not registered for this application. It must match a registered URL exactly.").
 			Because(iam.CauseWrongRedirectURI).WithSent("AssertionConsumerServiceURL", uri)
 	case client.WildcardRedirects:
-		err = invalid("The redirect_uri is not registered for this client. It must be a registered one, or lie below one that ends with /*, without .. or encoded slashes in its path and without code or state in its query.").
+		err = invalid("The redirect_uri is not registered for this client. It must be a registered URI, or be below one that ends with /*. Its path must not contain .. or encoded slashes, and its query must not contain code or state.").
 			Because(iam.CauseWrongRedirectURI).WithSent("redirect_uri", uri)
 	default:
-		err = invalid("The redirect_uri is not registered for this client. It must be the same as a registered one, character by character.").
+		err = invalid("The redirect_uri is not registered for this client. It must match a registered URI exactly.").
 			Because(iam.CauseWrongRedirectURI).WithSent("redirect_uri", uri)
 	}
 	return client, err
@@ -221,9 +221,9 @@ func (s *Service) clientFor(ctx context.Context, r Request) (*iam.Client, error)
 func (r *Request) readResponse(client *iam.Client, p url.Values) error {
 	switch mode := p.Get("response_mode"); {
 	case p.Get("request") != "":
-		return iam.Errorf(requestNotSupported, "The parameter request is supported only for clients with jwks or jwks_uri: send the parameters themselves.")
+		return iam.Errorf(requestNotSupported, "The parameter request is supported only for clients with jwks or jwks_uri: send the parameters directly.")
 	case p.Get("request_uri") != "":
-		return iam.Errorf(requestURINotSupported, "The parameter request_uri is not supported: send the parameters themselves.")
+		return iam.Errorf(requestURINotSupported, "The parameter request_uri is not supported: send the parameters directly.")
 	case p.Get("response_type") == "":
 		return invalid("The parameter response_type is missing: it must be code.")
 	case p.Get("response_type") != "code":
@@ -243,7 +243,7 @@ func (r *Request) readPKCE(client *iam.Client, p url.Values) error {
 	challenge, method := p.Get("code_challenge"), p.Get("code_challenge_method")
 	switch {
 	case challenge == "" && method != "":
-		return invalid("There is a code_challenge_method and no code_challenge.")
+		return invalid("The request has a code_challenge_method but no code_challenge.")
 	case challenge == "" && !client.WithoutPKCE:
 		return invalid("The parameter code_challenge is missing: this client must use PKCE with the method S256.")
 	case challenge != "" && method != "S256":
@@ -262,7 +262,7 @@ func (r *Request) readPrompt(client *iam.Client, p url.Values) error {
 	r.Select = slices.Contains(prompts, "select_account") || client.Impersonable(r.RedirectURI)
 	r.Ask = slices.Contains(prompts, "consent")
 	if r.Silent && len(prompts) > 1 {
-		return invalid("The prompt none excludes all others.")
+		return invalid("The prompt value none cannot be combined with other values.")
 	}
 	if text := p.Get("max_age"); text != "" {
 		seconds, err := strconv.ParseInt(text, 10, 32)
@@ -297,7 +297,7 @@ func (s *Service) readHint(r *Request, text string) error {
 		return iam.Errorf(loginRequired, "The id_token_hint cannot be verified any more.")
 	}
 	if ok && !r.Subject.IsZero() && r.Subject != hint.Subject {
-		return invalid("The id_token_hint and the parameter claims mean different people.")
+		return invalid("The id_token_hint and the parameter claims refer to different people.")
 	}
 	if ok {
 		r.Subject = hint.Subject

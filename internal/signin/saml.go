@@ -101,7 +101,7 @@ func (s *Service) BeginUnaskedSAML(ctx context.Context, entityID, relayState str
 	}
 	r.Grant.Client = client.ClientID
 	if client.SAML == nil || !client.SAML.Unasked {
-		return r, invalid("A sign-in to this application must begin there. An administrator can change that with --saml-idp-initiated.")
+		return r, invalid("Sign-in must be started from the application, not from Keystone. An administrator can change that with --saml-idp-initiated.")
 	}
 	r, err = s.samlRequest(ctx, r, client, saml.AuthnRequest{}, relayState)
 	if err != nil {
@@ -167,7 +167,7 @@ func (s *Service) samlRequest(ctx context.Context, r Request, client *iam.Client
 func (s *Service) samlClient(ctx context.Context, m *saml.Message) (*iam.Client, saml.Signature, error) {
 	client, err := s.Client(ctx, m.Issuer)
 	if err != nil || client.SAML == nil {
-		return nil, saml.Unsigned, invalid("No active application is registered with the entity ID that the SAML message has as its Issuer.").
+		return nil, saml.Unsigned, invalid("No active application has the entity ID that the SAML message names as its Issuer.").
 			Because(iam.CauseUnknownClient).WithSent("entity ID", m.Issuer)
 	}
 	signature, err := m.Verify(client.SAML.Certificates)
@@ -175,7 +175,7 @@ func (s *Service) samlClient(ctx context.Context, m *saml.Message) (*iam.Client,
 	case client.SAML.SignedRequests && signature == saml.Weak:
 		err = invalid("The application signs its SAML requests with SHA-1, which is not secure. Set it to RSA-SHA256: in node-saml and passport-saml that is signatureAlgorithm: \"sha256\".")
 	case client.SAML.SignedRequests && err == nil && signature != saml.Signed:
-		err = invalid("The SAML request is not signed, and the application is registered as one that signs them.")
+		err = invalid("The SAML request is not signed, but this application is required to sign its requests.")
 	case signature == saml.Signed: // anybody can write the Destination of others
 		err = m.CheckDestination(s.Issuer())
 	}
@@ -242,7 +242,7 @@ func samlSubject(r Request, client *iam.Client, user iam.ID, values map[string][
 	switch nameIDKind(client, r.SAML.Format) {
 	case iam.NameIDEmail:
 		if len(values["email"]) == 0 {
-			return iam.SAMLSubject{}, invalid("The application knows people by their e-mail address, and yours is not verified yet. Verify it on your account page and try again.")
+			return iam.SAMLSubject{}, invalid("The application identifies people by their email address, and yours is not verified yet. Verify it on your account page and try again.")
 		}
 		return iam.SAMLSubject{Format: saml.FormatEmail, NameID: values["email"][0]}, nil
 	case iam.NameIDUsername:

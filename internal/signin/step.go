@@ -27,17 +27,17 @@ const (
 func (r Request) Next(browser *iam.Browser, missing, methods []string, now iam.Time) (Step, error) {
 	switch {
 	case browser == nil, !r.Subject.IsZero() && r.Subject != browser.UserID:
-		return r.show(LogIn, loginRequired, "Nobody is signed in, or somebody else than the one who is meant.")
+		return r.show(LogIn, loginRequired, "Nobody is signed in, or the person who is signed in is not the one that the application asked for.")
 	case r.stale(*browser, now):
-		return r.show(LogIn, loginRequired, "The person has to prove again who they are.")
+		return r.show(LogIn, loginRequired, "The person must sign in again.")
 	case r.wantsMore(browser.ACR, methods):
-		return r.show(Prove, loginRequired, "The person has to prove a second factor.")
+		return r.show(Prove, loginRequired, "The person must sign in with a second factor.")
 	case len(r.Essential) > 0 && iam.MeetACR(browser.ACR, r.Essential) == "":
-		return Refuse, iam.Errorf(unmetRequirements, "The login cannot reach the requested authentication context (acr).")
+		return Refuse, iam.Errorf(unmetRequirements, "The sign-in cannot satisfy the requested authentication context (acr).")
 	case r.Select && browser.AuthTime <= r.Began:
 		return r.show(Select, selectionRequired, "The person has to choose an account.")
 	case r.Ask || len(missing) > 0:
-		return r.show(Consent, consentRequired, "The person has not allowed this yet.")
+		return r.show(Consent, consentRequired, "The person has not given consent yet.")
 	}
 	return Done, nil
 }

@@ -142,8 +142,8 @@ func TestSAML(t *testing.T) {
 	}
 	for name, refused := range map[string]struct{ address, want string }{
 		"another ACS":       {authnRequest(t, wiki, `AssertionConsumerServiceURL="https://evil.example/acs"`), "AssertionConsumerServiceURL is not registered"},
-		"an unknown entity": {authnRequest(t, "https://other.example", ""), "No active application is registered with the entity ID"},
-		"one without SAML":  {authnRequest(t, "demo", ""), "No active application is registered with the entity ID"},
+		"an unknown entity": {authnRequest(t, "https://other.example", ""), "No active application has the entity ID"},
+		"one without SAML":  {authnRequest(t, "demo", ""), "No active application has the entity ID"},
 	} {
 		if b.open(refused.address); !strings.Contains(html.UnescapeString(b.Page), refused.want) {
 			t.Errorf("%s: the page does not say %q:\n%s", name, refused.want, b.Text())

@@ -135,7 +135,7 @@ func TestSAMLBeginsAtKeystone(t *testing.T) {
 	c.CreateUser("alice")
 	register(t, c, api.SAML{}, true)
 	start := issuer + "/saml/sso?client_id=" + url.QueryEscape(wiki)
-	b := newBrowser(t, c).open(start + "&RelayState=here").shows("must begin there")
+	b := newBrowser(t, c).open(start + "&RelayState=here").shows("must be started from the application")
 
 	const attribute, arn = "https://aws.amazon.com/SAML/Attributes/Role", "arn:aws:iam::1:role/Reader,arn:aws:iam::1:saml-provider/Keystone"
 	change := api.PatchClientRequest{SAML: api.To(&api.SAML{IDPInitiated: true, ACSIndexes: map[string]string{"1": wiki + "&other", "2": "https://gone.example/acs"}})}
