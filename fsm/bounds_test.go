@@ -113,6 +113,7 @@ func crowded(t *testing.T) *machine {
 			tx.PutSAMLKey(iam.SAMLKey{ID: id('x', n+1), SignFrom: iam.Time(n + 1)})
 		}
 		crowdGroups(tx)
+		tx.PutPosixState(iam.PosixState{Assigns: true, UsersPending: true})
 		for n := range iam.MaxSSHKeys {
 			tx.PutSSHKey(sshKey(bob, n+1))
 		}
@@ -190,7 +191,8 @@ func heaviest(t *testing.T, m *machine) map[Kind]Command {
 		kindPutProvider:    &PutProvider{Provider: provider(2, "github")}, kindDeleteProvider: &DeleteProvider{ID: id('I', 1)},
 		kindLinkIdentity: &LinkIdentity{Link: iam.Link{User: ann, Provider: id('I', 1), Subject: "ann"}}, kindUnlinkIdentity: &UnlinkIdentity{User: nth('U', 1), Provider: id('I', 1)},
 		kindContinueSignOut: &ContinueSignOut{Provider: id('I', 1)},
-		kindPutSAMLKey:      samlKey(m, 9, 0), kindPutAuthority: putAuthority(1, iam.ID{}),
+		kindSetPosix:        &SetPosix{Owner: bob, Choice: iam.PosixChoice{Name: "robert", Number: 5000}}, kindAssignPosix: &AssignPosix{},
+		kindPutSAMLKey: samlKey(m, 9, 0), kindPutAuthority: putAuthority(1, iam.ID{}),
 		kindPutLook: &PutLook{Look: iam.Look{Client: id('c', 1), Colour: "#284ea7"}},
 
 		kindPutStream: &PutStream{Stream: hook(iam.MaxStreams)}, kindMoveStream: &MoveStream{ID: hook(1).ID}, kindDeleteStream: &DeleteStream{ID: hook(1).ID},

@@ -44,6 +44,7 @@ func (f feeding) putUser(row iam.FedUser, memo *iam.FedRow) {
 		f.welcomeBack(&u, *memo)
 	}
 	tx.PutUser(u)
+	f.putPosix(u.ID, false, row.Posix)
 	f.putPasskeys(u.ID, row.Passkeys, was.Passkeys)
 	f.putSSHKeys(row.SSHKeys, was, *memo)
 	if exists {

@@ -255,6 +255,7 @@ func (f feeding) putGroup(row iam.FedGroup, memo *iam.FedRow) {
 		ID: id, Name: row.Name, Description: row.Description, Roles: f.fedRoles(row.Roles), Parents: parents,
 		Protected: row.Protected, ManagedBy: iam.SortedIDs(row.ManagedBy), AllowRequests: row.AllowRequests, Fed: true, CreatedAt: f.since(old.CreatedAt),
 	})
+	f.putPosix(id, true, row.Posix)
 }
 
 // writeGroup is replaceGroup without its checks, which the center has made.

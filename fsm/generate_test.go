@@ -137,7 +137,8 @@ var generators = map[Kind]func(*rapid.T, *hints) Command{
 		return &ForgetDevices{User: genID(t, 'u', 3), ID: one(t, "device", []iam.ID{{}, id('k', 1), id('k', 2)})}
 	},
 	kindPutProvider: genPutProvider,
-	kindPutSAMLKey:  genPutSAMLKey, kindPutAuthority: genPutAuthority,
+	kindSetPosix:    genSetPosix, kindAssignPosix: func(*rapid.T, *hints) Command { return &AssignPosix{} },
+	kindPutSAMLKey: genPutSAMLKey, kindPutAuthority: genPutAuthority,
 	kindDeleteProvider:  genDeleteProvider,
 	kindLinkIdentity:    genLinkIdentity,
 	kindUnlinkIdentity:  genUnlinkIdentity,

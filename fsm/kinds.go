@@ -158,6 +158,9 @@ const (
 	kindNoteSentKeys           Kind = 435
 	kindTakeClientFromSite     Kind = 436
 
+	kindSetPosix    Kind = 600
+	kindAssignPosix Kind = 601
+
 	kindPutCenter       Kind = 290
 	kindStageFeed       Kind = 291
 	kindBeginFeed       Kind = 292

@@ -161,6 +161,9 @@ var registry = map[Kind]func() Command{
 	kindBlockUser:        func() Command { return new(BlockUser) },
 	kindIssueFactorCode:  func() Command { return new(IssueFactorCode) },
 
+	kindSetPosix:    func() Command { return new(SetPosix) },
+	kindAssignPosix: func() Command { return new(AssignPosix) },
+
 	kindExtendFeed:          func() Command { return new(ExtendFeed) },
 	kindRecordExtensionCode: func() Command { return new(RecordExtensionCode) },
 	kindDisableSiteAccount:  func() Command { return new(DisableSiteAccount) },

@@ -21,6 +21,7 @@ func applyAndFollow(tx *store.Tx, m Meta, cmd Command) (value any, err error) {
 		followAtSites(tx, m, cmd, before, changes)
 		endOutdatedInvitations(tx, m, before, changes)
 		dropSettledRequests(tx, changes)
+		followPosix(tx, changes)
 		return nil // so Inspect returns no error
 	})
 	return value, err

@@ -72,6 +72,9 @@ var needs = map[Kind]uint64{
 
 	kindSuspendCacheLease: 5,
 
+	kindSetPosix:    5,
+	kindAssignPosix: 5,
+
 	kindContinueSignOut: 4,
 	kindUseProxySession: 4,
 

@@ -102,6 +102,10 @@ import (
 //	streams                  id → iam.Stream
 //	saml_keys                id → iam.SAMLKey
 //	authority                one key → iam.Authority
+//	posix                    id of a user or group → iam.PosixIdentity
+//	posix_by_name            u or g, digest of a present or former name → id
+//	posix_by_number          u or g, present or former number → id
+//	posix_state              "only" → iam.PosixState
 //	groups                   id → iam.Group
 //	groups_by_name           folded name → id
 //	groups_by_role           role id, group id → group id
@@ -392,7 +396,7 @@ var (
 	}
 
 	// tables in the order in which Check and Load walk them.
-	tables = []anyTable{&users, &roles, &scopes, &clients, &sessions, &revocations, &keys, &settings, &epoch, &audit, &outcomes, &checkpoints, &tickets, &legacy, &imports, &imported, &acme, &locks, &sweep, &browsers, &codes, &consents, &notices, &factors, &dataKeys, &looks, &activity, &devices, &providers, &links, &streams, &knownDevices, &samlKeys, &groups, &apiKeys, &reviews, &pastAccess, &sites, &feedSource, &siteStatus, &sentRows, &siteEntries, &withdrawals, &center, &feedTerm, &feedParts, &fedRows, &blocks, &madeCredentials, &ruleMarks, &leakedSecrets, &siteProfiles, &invitations, &accessRequests, &sitePeople, &dormantAccounts, &blockedNames, &reportedBlocks, &authority, &sshKeys, &sshAuthority}
+	tables = []anyTable{&users, &roles, &scopes, &clients, &sessions, &revocations, &keys, &settings, &epoch, &audit, &outcomes, &checkpoints, &tickets, &legacy, &imports, &imported, &acme, &locks, &sweep, &browsers, &codes, &consents, &notices, &factors, &dataKeys, &looks, &activity, &devices, &providers, &links, &streams, &knownDevices, &samlKeys, &groups, &apiKeys, &reviews, &pastAccess, &sites, &feedSource, &siteStatus, &sentRows, &siteEntries, &withdrawals, &center, &feedTerm, &feedParts, &fedRows, &blocks, &madeCredentials, &ruleMarks, &leakedSecrets, &siteProfiles, &invitations, &accessRequests, &sitePeople, &dormantAccounts, &blockedNames, &reportedBlocks, &authority, &posixIdentities, &posixState, &sshKeys, &sshAuthority}
 )
 
 const metaBucket = "meta"

@@ -106,6 +106,8 @@ type FedGroup struct {
 	// A group that gives administrative rights at the center or at a site travels without these two.
 	ManagedBy     []ID `cbor:"410,keyasint,omitempty"`
 	AllowRequests bool `cbor:"411,keyasint,omitempty"`
+
+	Posix PosixChoice `cbor:"600,keyasint,omitzero"`
 }
 
 // FedClient is a client in a feed.
@@ -154,6 +156,8 @@ type FedUser struct {
 	// Administers gives the person the site's role admin, until AdministersUntil; 0 = no end.
 	Administers      bool `cbor:"450,keyasint,omitempty"`
 	AdministersUntil Time `cbor:"451,keyasint,omitempty"`
+
+	Posix PosixChoice `cbor:"600,keyasint,omitzero"`
 
 	SSHKeys []SSHKey `cbor:"610,keyasint,omitempty"`
 }

@@ -60,7 +60,7 @@ func (s *Jobs) round(ctx context.Context) error {
 	}
 	// One that fails keeps none of the others from its work.
 	var failed []error
-	for _, duty := range []func(context.Context) error{s.activate, s.completeScopes, s.createDelegationRoles, s.settle, s.keepKey, s.keepBeside, s.reseal, s.resealData, s.finishSignOuts, s.reviewSessions, s.signOutExpired, s.expire, s.endBrowsers, s.dropClients, s.disableInactive, s.keepAudit} {
+	for _, duty := range []func(context.Context) error{s.activate, s.completeScopes, s.createDelegationRoles, s.settle, s.assignPosix, s.keepKey, s.keepBeside, s.reseal, s.resealData, s.finishSignOuts, s.reviewSessions, s.signOutExpired, s.expire, s.endBrowsers, s.dropClients, s.disableInactive, s.keepAudit} {
 		failed = append(failed, duty(ctx))
 	}
 	return errors.Join(failed...)

@@ -69,6 +69,8 @@ func journalEntryOf(c store.Change) (e journalEntry, version uint64, matters boo
 		return journalEntry{subject: row.User}, 0, c.Deleted
 	case iam.SitePerson: // reports write it too, and leave its version alone
 		return journalEntry{subject: row.User}, max(1, row.Version), true
+	case iam.PosixIdentity:
+		return journalEntry{subject: row.Owner}, 0, true
 	case iam.Withdrawal:
 		return journalEntry{subject: row.Subject}, 0, true
 	case iam.SiteProfile:

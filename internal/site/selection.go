@@ -221,6 +221,8 @@ func (s *selection) describePerson(u iam.User, h holding) *iam.FedUser {
 		ExpiresAt: u.ExpiresAt, CreatedAt: u.CreatedAt, NeedsFactor: h.needsFactor,
 		Sessions: iam.FeedMark{Epoch: s.epoch, Index: withdrawn.Sessions}, Factors: withdrawn.Factors,
 	}
+	posix, _ := s.r.Posix(u.ID)
+	row.Posix = posix.Choice()
 	s.describeEnds(u, row)
 	s.describeAdministrator(u, row)
 	row.Profile.Bio = ""
@@ -276,7 +278,8 @@ func (s *selection) configuration() (all []iam.FeedChange) {
 	for id := range s.groups {
 		if g, exists := s.r.Group(id); exists {
 			row := &iam.FedGroup{Name: g.Name, Description: g.Description, Roles: s.travelling(s.roles, g.Roles), Parents: s.travelling(s.groups, g.Parents)}
-			row.Protected = protection.OfGroup(id) != ""
+			posix, _ := s.r.Posix(id)
+			row.Protected, row.Posix = protection.OfGroup(id) != "", posix.Choice()
 			if (len(g.ManagedBy) > 0 || g.AllowRequests) && !withSites.GivesAdministration(id) {
 				row.ManagedBy, row.AllowRequests = s.travelling(s.groups, g.ManagedBy), g.AllowRequests
 			}

@@ -186,10 +186,10 @@ var commandsWithoutWithdrawal = map[string]string{
 		StartDevice AnswerDevice RememberDevice IssueEmailToken RequestEmail IssueCode IssueOneTimeCode IssueSetupLink CreateAPIKey RecordDeviceSignIn ResumeAPIKeys UseProxySession IssueFactorCode
 		AddSSHKey CreateInvitation AcceptInvitation RequestAccess AnswerAccessRequest`,
 	"they concern nobody's access": `Initialize Activate Expire RecordAudit TrimAudit SignAudit RecordUse RecordKeyUse RecordSignIn ForgetImport ResealKeys PutDataKey
-		RecordDelivery SuspendCacheLease PutAuthority PutACME DeleteACME TakeLock ReleaseLock SettleNotices RenameFactor PutLook PutStream MoveStream DeleteStream
+		AssignPosix RecordDelivery SuspendCacheLease PutAuthority PutACME DeleteACME TakeLock ReleaseLock SettleNotices RenameFactor PutLook PutStream MoveStream DeleteStream
 		DeleteSiteProfile PutFeedSource RecordFeed RecordSiteReport PutCenter StageFeed RecordExtensionCode`,
 	"they change what is checked at each use, and end no session": `SetSettings ChangeSettings PutRole DeleteRole PutScope DeleteScope
-		RotateSecret AddKey WithdrawKey PutSAMLKey`,
+		RotateSecret SetPosix AddKey WithdrawKey PutSAMLKey`,
 	"they end SSH keys or all certificates: see internal/test/ssh":   "RemoveSSHKey PutSSHAuthority",
 	"it needs a stranger's account: see checkMailboxProofs":          "ConfirmEmail",
 	"an invitation has no user yet: see fsm.TestInvitationEnds":      "RevokeInvitation",

@@ -1,0 +1,206 @@
+package fsm
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// SetPosix chooses the POSIX name or numbers of a user or a group. Invariant: nobody gets a name or number that another user or group
+// has or had, or that hosts use for a system account. Its value is the iam.PosixIdentity.
+type SetPosix struct {
+	Owner   iam.ID          `cbor:"1,keyasint"`
+	IsGroup bool            `cbor:"2,keyasint,omitempty"`
+	Choice  iam.PosixChoice `cbor:"3,keyasint"`
+	// FromSource says that a directory has made the choice; see iam.PosixIdentity.SourceMark.
+	FromSource bool `cbor:"4,keyasint,omitempty"`
+}
+
+// Kind implements Command.
+func (*SetPosix) Kind() Kind { return kindSetPosix }
+
+// Revokes implements Command. The old name must no longer bind anywhere when the change is confirmed.
+func (*SetPosix) Revokes() bool { return true }
+
+// event is zero because apply writes an entry with what has changed.
+func (*SetPosix) event() Event { return Event{} }
+
+// Validate implements Command.
+func (c *SetPosix) Validate() error {
+	if c.Choice == (iam.PosixChoice{}) {
+		return iam.Errorf(iam.InvalidRequest, "Give a POSIX name or a number.")
+	}
+	return c.Choice.Check(c.IsGroup)
+}
+
+func (c *SetPosix) apply(tx *store.Tx, m Meta) (any, error) {
+	owner, exists := findPosixOwner(tx, c.Owner, c.IsGroup)
+	switch {
+	case !exists:
+		return nil, iam.Errorf(iam.NotFound, "There is no such %s.", owner.kind())
+	case owner.fed:
+		return nil, refuseIfFed(true, owner.kind())
+	}
+	choose := choosePosix
+	if c.FromSource {
+		choose = takePosixOfSource
+	}
+	if _, err := choose(tx, m, owner, c.Choice); err != nil {
+		return nil, err
+	}
+	p, _ := tx.Posix(c.Owner)
+	return p, nil
+}
+
+// posixOwner is a user or a group.
+type posixOwner struct {
+	id           iam.ID
+	isGroup, fed bool
+	isNew        bool   // this command has created it, and has an audit entry for that
+	usualName    string // the POSIX name that it gets if that is free
+}
+
+func posixOwnerOfUser(u iam.User) posixOwner {
+	return posixOwner{id: u.ID, fed: u.Fed, usualName: iam.PosixNameOfUser(u)}
+}
+
+func posixOwnerOfGroup(g iam.Group) posixOwner {
+	return posixOwner{id: g.ID, isGroup: true, fed: g.Fed, usualName: iam.PosixNameOfGroup(g)}
+}
+
+func findPosixOwner(tx *store.Tx, id iam.ID, isGroup bool) (posixOwner, bool) {
+	if isGroup {
+		g, exists := tx.Group(id)
+		return posixOwnerOfGroup(g), exists
+	}
+	u, exists := tx.User(id)
+	return posixOwnerOfUser(u), exists
+}
+
+func (o posixOwner) kind() string {
+	if o.isGroup {
+		return "group"
+	}
+	return "user"
+}
+
+// row returns the owner's row, which may be new or left from a deletion. It is false if an import has given a user and a group one id.
+func (o posixOwner) row(tx *store.Tx) (iam.PosixIdentity, bool) {
+	if p, exists := tx.PosixRow(o.id); exists {
+		return p, p.IsGroup == o.isGroup
+	}
+	return iam.PosixIdentity{Owner: o.id, IsGroup: o.isGroup}, true
+}
+
+// choosePosix gives an owner what was chosen, and assigns what it then still lacks. It refuses before its first write.
+func choosePosix(tx *store.Tx, m Meta, owner posixOwner, choice iam.PosixChoice) (changed bool, err error) {
+	old, usable := owner.row(tx)
+	if !usable {
+		return false, iam.Errorf(iam.Conflict, "A user and a group have the same id, and only one of them can have a POSIX name.")
+	}
+	p := withPosixChoice(old, choice)
+	if err := cmp.Or(choice.Check(owner.isGroup), checkPosixChange(tx, owner, old, p)); err != nil {
+		return false, err
+	}
+	if sameRow(old, p) && p.Name != "" {
+		return false, nil
+	}
+	notePosixNumber(tx, p.Number)
+	if p = putPosix(tx, owner, p); old.Name != "" || !owner.isNew {
+		auditPosix(tx, m, owner, old, p)
+	}
+	return true, nil
+}
+
+// takePosixOfSource is choosePosix for an import or a directory. It leaves the identity alone while the source says what it said before.
+func takePosixOfSource(tx *store.Tx, m Meta, owner posixOwner, choice iam.PosixChoice) (changed bool, err error) {
+	if p, _ := tx.Posix(owner.id); p.SourceMark == choice.Mark() {
+		return false, nil
+	}
+	if changed, err = choosePosix(tx, m, owner, choice); err == nil {
+		p, _ := tx.PosixRow(owner.id)
+		p.SourceMark = choice.Mark()
+		tx.PutPosix(p)
+	}
+	return changed, err
+}
+
+// withPosixChoice keeps what it replaces among the former names and numbers.
+func withPosixChoice(p iam.PosixIdentity, choice iam.PosixChoice) iam.PosixIdentity {
+	if choice.Name != "" && choice.Name != p.Name {
+		p = withoutPosixName(p)
+		p.Name, p.FormerNames = choice.Name, allBut(p.FormerNames, iam.PosixNameDigest(choice.Name))
+	}
+	if choice.Number != 0 && choice.Number != p.Number {
+		if p.FormerNumbers = allBut(p.FormerNumbers, choice.Number); p.Number != 0 {
+			p.FormerNumbers = append(p.FormerNumbers, p.Number)
+		}
+		p.Number = choice.Number
+	}
+	if p.PrimaryGroup = cmp.Or(choice.PrimaryGroup, p.PrimaryGroup); p.PrimaryGroup == iam.PosixSharedGroupNumber {
+		p.PrimaryGroup = 0
+	}
+	return p
+}
+
+func withoutPosixName(p iam.PosixIdentity) iam.PosixIdentity {
+	if p.Name != "" {
+		p.Name, p.FormerNames = "", append(slices.Clip(p.FormerNames), iam.PosixNameDigest(p.Name))
+	}
+	return p
+}
+
+func allBut[T comparable](all []T, one T) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(other T) bool { return other == one })
+}
+
+func checkPosixChange(tx *store.Tx, owner posixOwner, old, p iam.PosixIdentity) error {
+	field := iam.PosixNumberField(owner.isGroup)
+	taken := func(field, what string, isCurrent bool) error {
+		text := "belonged to another " + owner.kind() + ", and is never used again because files or rules on hosts may still refer to it"
+		if isCurrent {
+			text = "belongs to another " + owner.kind()
+		}
+		refusal := iam.Errorf(iam.Conflict, "This %s %s. Choose another one.", what, text)
+		refusal.Fields = []iam.FieldError{{Field: field, Message: text}}
+		return refusal
+	}
+	if other, held := tx.PosixNameHolder(owner.isGroup, p.Name); held && other.Owner != owner.id {
+		return taken("posix_name", "POSIX name", other.Name == p.Name)
+	}
+	if other, held := tx.PosixNumberHolder(owner.isGroup, p.Number); held && other.Owner != owner.id {
+		return taken(field, "number", other.Name != "" && other.Number == p.Number)
+	}
+	isNew, isOfSites := p.Number != old.Number, p.Number >= iam.FirstSitePosixNumber
+	switch {
+	case isNew && tx.IsSite() && p.Number >= iam.PosixSharedGroupNumber && !isOfSites:
+		return iam.Invalid(field, "must not be from %d to %d at a site, because the center assigns these numbers", iam.PosixSharedGroupNumber, iam.FirstSitePosixNumber-1)
+	case isNew && tx.SiteCount() > 0 && isOfSites:
+		return iam.Invalid(field, "must be below %d at a center, because sites assign the higher numbers", iam.FirstSitePosixNumber)
+	case len(p.FormerNames) > iam.MaxPosixChanges || len(p.FormerNumbers) > iam.MaxPosixChanges:
+		return iam.Errorf(iam.Conflict, "This %s has had %d POSIX names or numbers, which is the limit. Choose one that it had before.", owner.kind(), iam.MaxPosixChanges)
+	}
+	return nil
+}
+
+// auditPosix records numbers, but no names: the audit log has no names of people.
+func auditPosix(tx *store.Tx, m Meta, owner posixOwner, old, p iam.PosixIdentity) {
+	var changes []string
+	if old.Name != p.Name {
+		changes = append(changes, "posix_name")
+	}
+	number := func(field string, was, is uint32) {
+		if was != is && was != 0 {
+			changes = append(changes, "-"+field+":"+strconv.FormatUint(uint64(was), 10))
+		}
+		if was != is && is != 0 {
+			changes = append(changes, "+"+field+":"+strconv.FormatUint(uint64(is), 10))
+		}
+	}
+	number(iam.PosixNumberField(owner.isGroup), old.Number, p.Number)
+	number("gid_number", old.PrimaryGroup, p.PrimaryGroup)
+	granted(tx, m, owner.kind()+".posix_changed", owner.id.String(), changes)
+}

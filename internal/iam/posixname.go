@@ -1,0 +1,107 @@
+package iam
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// The state machine derives names with the functions of this file, so a change of a list needs a new command version. They use no
+// Unicode tables, which differ between versions of Go.
+
+// MaxPosixName is the longest name that login records and most tools can hold.
+const MaxPosixName = 32
+
+var posixNameForm = regexp.MustCompile(`^[a-z]([a-z0-9._-]{0,30}[a-z0-9_])?$`)
+
+// systemNames are the accounts and groups that Linux distributions, cloud images and common packages create.
+var systemNames = slices.Sorted(strings.FieldsSeq(`
+	adm admin administrator administrators all almalinux alpine ansible apache audio avahi azureuser backup bin bind bluetooth cdrom centos
+	ceph chrony clock cloud-user cockpit-ws colord containerd containers core cron crontab daemon dbus debian deploy dhcpcd dialout dip disk
+	dnsmasq docker dovecot ec2-user elasticsearch fax fedora floppy ftp fuse fwupd-refresh games gdm geoclue git gitea gitlab-runner gnats
+	grafana guest halt haproxy http i2c incus incus-admin input irc jenkins keystone keystone-sudo keystone-users kmem kvm landscape ldap libvirt
+	libvirt-dnsmasq libvirt-qemu libvirtd lightdm list lock log lp lpadmin lxc lxd mail man mariadb mem memcached messagebus microk8s mock
+	mongodb mysql nagios named netdev network news nfsnobody nginx nobody nogroup nscd nslcd ntp opc openldap operator optical oracle pcap
+	pi plugdev podman polkitd pollinate postdrop postfix postgres power prometheus proxy pulse qemu rabbitmq redis render rocky root rpc
+	rpcuser rtkit sambashare saned sasl scanner sddm sgx shadow shutdown snap_daemon src ssh ssh_keys sshd ssl-cert sssd staff statd
+	storage sudo sudoers sync sys syslog systemd tape tcpdump tomcat tss tty ubuntu usbmux users utempter utmp uucp uuidd vagrant
+	vboxusers video voice wheel wireshark www www-data wwwrun zabbix`))
+
+// IsSystemName tells whether a host may take a name for one of its own accounts or groups, for a number, or for an option.
+func IsSystemName(name string) bool {
+	name = strings.ToLower(name)
+	_, listed := slices.BinarySearch(systemNames, name)
+	return listed || strings.Trim(name, "0123456789") == "" || strings.ContainsAny(name[:1], "_-+") ||
+		strings.HasPrefix(name, "systemd-") || strings.HasPrefix(name, "debian-")
+}
+
+// CheckPosixName says what is wrong with the POSIX name of a user or a group.
+func CheckPosixName(name string) error {
+	if !posixNameForm.MatchString(name) {
+		return Invalid("posix_name", "must have at most %d lowercase letters, digits, dots, hyphens or underscores, begin with a letter, and not end with a dot or hyphen", MaxPosixName)
+	}
+	return when(IsSystemName(name), "posix_name", "is the name of a system account or group on Linux hosts: choose another one")
+}
+
+// latinSpellings has, for each text of plain letters, the letters that are written so.
+var latinSpellings = [][2]string{
+	{"a", "àáâãäåāăąÀÁÂÃÄÅĀĂĄạảấầẩẫậắằẳẵặ"}, {"ae", "æÆ"}, {"c", "çćĉċčÇĆĈĊČ"}, {"d", "ðďđÐĎĐ"}, {"e", "èéêëēĕėęěÈÉÊËĒĔĖĘĚẹẻẽếềểễệ"},
+	{"g", "ĝğġģĜĞĠĢ"}, {"h", "ĥħĤĦ"}, {"i", "ìíîïĩīĭįıÌÍÎÏĨĪĬĮİỉị"}, {"j", "ĵĴ"}, {"k", "ķĶ"}, {"l", "ĺļľŀłĹĻĽĿŁ"}, {"n", "ñńņňÑŃŅŇ"},
+	{"o", "òóôõöøōŏőơÒÓÔÕÖØŌŎŐƠọỏốồổỗộớờởỡợ"}, {"oe", "œŒ"}, {"r", "ŕŗřŔŖŘ"}, {"s", "śŝşšșŚŜŞŠȘ"}, {"ss", "ßẞ"}, {"t", "ţťŧțŢŤŦȚ"},
+	{"th", "þÞ"}, {"u", "ùúûüũūŭůűųưÙÚÛÜŨŪŬŮŰŲƯụủứừửữự"}, {"w", "ŵŴ"}, {"y", "ýÿŷÝŸŶỳỵỷỹ"}, {"z", "źżžŹŻŽ"},
+}
+
+// PosixSpelling writes a text with the characters of POSIX names. Accents are dropped, and other characters become one hyphen. The
+// result can be empty, too long, or a system name.
+func PosixSpelling(text string) string {
+	out := make([]byte, 0, len(text))
+	for _, r := range text {
+		switch plain := plainLetters(r); {
+		case plain != "":
+			out = append(out, plain...)
+		case r == '\'' || r == '’' || (r >= 0x300 && r <= 0x36f): // apostrophes and combining accents
+		case len(out) > 0 && out[len(out)-1] != '-':
+			out = append(out, '-')
+		}
+	}
+	return strings.TrimRight(strings.TrimLeft(string(out), "._-"), ".-")
+}
+
+func plainLetters(r rune) string {
+	switch {
+	case r >= 'A' && r <= 'Z':
+		return string(r - 'A' + 'a')
+	case (r >= 'a' && r <= 'z') || (r >= '0' && r <= '9') || r == '.' || r == '_' || r == '-':
+		return string(r)
+	}
+	for _, s := range latinSpellings {
+		if strings.ContainsRune(s[1], r) {
+			return s[0]
+		}
+	}
+	return ""
+}
+
+// PosixNameOfUser returns the name that a user gets if nobody has it.
+func PosixNameOfUser(u User) string {
+	localPart := func(text string) string { local, _, _ := strings.Cut(text, "@"); return PosixSpelling(local) }
+	return validPosixName(cmp.Or(localPart(u.Username), localPart(u.Email), "user"), "u-")
+}
+
+// PosixNameOfGroup returns the name that a group gets if no other has it.
+func PosixNameOfGroup(g Group) string {
+	return validPosixName(cmp.Or(PosixSpelling(g.Name), "group"), "g-")
+}
+
+func validPosixName(spelling, prefix string) string {
+	if name := PosixNameWith(spelling, ""); CheckPosixName(name) == nil {
+		return name
+	}
+	return PosixNameWith(prefix+spelling, "")
+}
+
+// PosixNameWith appends a suffix to a name, which it shortens as needed.
+func PosixNameWith(name, suffix string) string {
+	return strings.TrimRight(name[:min(len(name), MaxPosixName-len(suffix))], ".-") + suffix
+}
