@@ -90,11 +90,12 @@ const (
 	DropNoAuthenticator  Drop = "no_message_authenticator"
 	DropCertificate      Drop = "wrong_certificate"
 	DropMalformed        Drop = "malformed"
+	DropUnexpectedEAP    Drop = "unexpected_eap"
 	DropUnavailable      Drop = "unavailable"
 )
 
 // Drops lists all reasons.
 var Drops = []Drop{
 	DropUnknownAddress, DropAmbiguousAddress, DropClientDisabled, DropNoSecret, DropWrongSecret, DropNoAuthenticator, DropCertificate,
-	DropMalformed, DropUnavailable,
+	DropMalformed, DropUnexpectedEAP, DropUnavailable,
 }

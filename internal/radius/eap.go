@@ -98,7 +98,7 @@ func (s *Server) answerEAP(r *request) reply {
 	}
 	p, ok := parseEAP(message)
 	if !ok {
-		return reply{drop: DropMalformed}
+		return reply{drop: DropUnexpectedEAP}
 	}
 	if p.kind == typeIdentity {
 		c := &conversation{server: s, outerName: string(p.data[:min(len(p.data), maxValue)]), method: typePEAP, id: p.id}
@@ -115,7 +115,7 @@ func (s *Server) answerEAP(r *request) reply {
 	}
 	if p.id != c.id { // the answer to an earlier request (RFC 3748 §4.1)
 		s.keep(key, c)
-		return reply{drop: DropMalformed}
+		return reply{drop: DropUnexpectedEAP}
 	}
 	c.request = r
 	if next := c.step(p); next != nil {

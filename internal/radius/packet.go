@@ -183,9 +183,13 @@ func md5Of(parts ...[]byte) []byte {
 
 // encodePacket returns a signed reply to the request with that authenticator, or with zeroes a Disconnect-Request. It is nil if the
 // attributes don't fit. Message-Authenticator comes first, which defeats the forgery of replies by MD5 collisions (CVE-2024-3596).
+//
+// An Accounting-Response has none. No RFC says how to compute it there, and FreeRADIUS refuses the value that radsecproxy requires.
 func encodePacket(code, id byte, authenticator, secret []byte, attributes []Attribute) []byte {
 	raw := append(make([]byte, 0, 256), code, id, 0, 0)
-	raw = append(append(append(raw, zeroes...), attrAuthenticator, 2+md5.Size), zeroes...)
+	if raw = append(raw, zeroes...); code != codeAccountingResponse {
+		raw = append(append(raw, attrAuthenticator, 2+md5.Size), zeroes...)
+	}
 	for _, a := range attributes {
 		if len(a.Value) > maxValue {
 			return nil
@@ -196,11 +200,9 @@ func encodePacket(code, id byte, authenticator, secret []byte, attributes []Attr
 		return nil
 	}
 	binary.BigEndian.PutUint16(raw[2:], uint16(len(raw)))
-	p, signed := packet{raw: raw, macAt: headerSize + 2}, authenticator
-	if code == codeAccountingResponse { // no RFC says which authenticator counts here, and FreeRADIUS uses zeroes
-		signed = zeroes
+	if p := (packet{raw: raw, macAt: headerSize + 2}); code != codeAccountingResponse {
+		copy(raw[p.macAt:], p.messageAuthenticator(secret, authenticator))
 	}
-	copy(raw[p.macAt:], p.messageAuthenticator(secret, signed))
 	copy(raw[4:], md5Of(raw[:4], authenticator, raw[headerSize:], secret))
 	return raw
 }

@@ -10,6 +10,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"strings"
 
 	"golang.org/x/crypto/md4" //nolint:gosec,staticcheck // likewise
 )
@@ -100,6 +101,9 @@ func parseMSCHAPv2(message, challenge []byte) (r mschapResponse, ok bool) {
 	value, name := message[header:header+size], withoutDomain(string(message[header+size:]))
 	return mschapResponse{challengeHash: sha1Of(value[:16], challenge, []byte(name))[:8], ntResponse: value[24:48]}, true
 }
+
+// withoutDomain turns the DOMAIN\name of Windows into the name that MS-CHAPv2 hashes. The Backend gets the whole name.
+func withoutDomain(name string) string { return name[strings.IndexByte(name, '\\')+1:] }
 
 // fits tells whether the response was made with the password that has the NT hash.
 func (r mschapResponse) fits(hash []byte) bool {

@@ -6,8 +6,6 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"encoding/pem"
-	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"regexp"
@@ -128,45 +126,14 @@ func TestRadSecAdmission(t *testing.T) {
 	}
 }
 
-// startServer runs a program that is to listen on a UDP port, and waits until it answers the device.
-func startServer(t testing.TB, d testradius.Device, command func(port string) *exec.Cmd) (address string, cmd *exec.Cmd) {
-	probe, err := net.ListenPacket("udp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address = probe.LocalAddr().String()
-	probe.Close()
-	cmd = command(address[strings.IndexByte(address, ':')+1:])
-	var output strings.Builder
-	cmd.Stdout, cmd.Stderr = &output, &output
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		cmd.Process.Kill()
-		if cmd.Wait(); t.Failed() {
-			t.Log(output.String())
-		}
-	})
-	if output := d.Radclient(address, "status", "Message-Authenticator=0x00"); !strings.Contains(output, "Received Access-Accept") {
-		t.Fatal(output)
-	}
-	return address, cmd
-}
-
 func TestRadsecproxy(t *testing.T) {
-	program, f, folder := need.Program(t, "radsecproxy"), start(t), t.TempDir()
+	f := start(t)
 	f.change(func(c *Client) { c.Certificates = []string{fingerprint()} })
-	certificate, key := testradius.WriteFile(t, folder, "cert.pem", certificatePEM()), testradius.WriteFile(t, folder, "key.pem", keyPEM())
-	device := testradius.Device{T: t, Address: "127.0.0.1", Secret: "between-device-and-proxy"}
-	_, radsecPort, _ := net.SplitHostPort(f.tcp)
-	proxy, _ := startServer(t, device, func(port string) *exec.Cmd {
-		config := fmt.Sprintf("ListenUDP 127.0.0.1:%s\ntls default {\nCACertificateFile %s\nCertificateFile %[2]s\nCertificateKeyFile %s\n}\n"+
-			"client 127.0.0.1 {\ntype udp\nsecret %s\n}\nserver keystone {\ntype tls\nhost 127.0.0.1\nport %s\n}\nrealm * {\nserver keystone\n}\n",
-			port, certificate, key, device.Secret, radsecPort)
-		return exec.Command(program, "-f", "-c", testradius.WriteFile(t, folder, "proxy.conf", config))
-	})
+	device, proxy := testradius.StartRadsecproxy(t, testradius.Proxy{Server: f.tcp, Authority: certificatePEM(), Certificate: certificatePEM(), Key: keyPEM()})
 	if output := device.Radclient(proxy, "auth", radclientAda); !strings.Contains(output, "Received Access-Accept") {
+		t.Error(output)
+	}
+	if output := device.Radclient(proxy, "acct", "User-Name=ada\nAcct-Status-Type=Start"); !strings.Contains(output, "Received Accounting-Response") {
 		t.Error(output)
 	}
 	if accepted, output := device.EAP(proxy, testradius.Phone{Method: "PEAP", Name: "ada", Password: password}); !accepted {

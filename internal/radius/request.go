@@ -16,6 +16,7 @@ import (
 // peer is where a packet came from.
 type peer struct {
 	address     netip.Addr
+	local       netip.Addr // the node's address to which it has sent; invalid if the system doesn't tell
 	radsec      bool
 	certificate string // its fingerprint, if it has shown one
 }
@@ -25,6 +26,7 @@ type request struct {
 	packet
 	ctx      context.Context
 	device   netip.Addr
+	local    netip.Addr // see peer
 	client   *Client
 	secret   []byte // with which it was sent
 	revision uint64 // of the Backend, before anything was decided
@@ -58,7 +60,7 @@ func (s *Server) admitPacket(ctx context.Context, raw []byte, from peer) (*reque
 	}
 	for _, secret := range secrets {
 		if p.wasSentWith(secret) {
-			return &request{packet: p, ctx: ctx, device: from.address, client: client, secret: secret, revision: revision}, ""
+			return &request{packet: p, ctx: ctx, device: from.address, local: from.local, client: client, secret: secret, revision: revision}, ""
 		}
 	}
 	return nil, DropWrongSecret
@@ -73,7 +75,19 @@ func (p packet) wasSentWith(secret []byte) bool {
 	}
 	// Only the password depends on the secret. With a wrong secret it is random bytes, which must not count against the account.
 	password, ok := p.password(secret)
-	return ok && utf8.Valid(password) && !bytes.ContainsFunc(password, unicode.IsControl)
+	isText := utf8.Valid(password) && !bytes.ContainsFunc(password, unicode.IsControl)
+	return ok && (isText || isSSHDFiller(password))
+}
+
+// isSSHDFiller recognizes what OpenSSH gives PAM in place of the typed password if the host has no such account, or doesn't allow it.
+func isSSHDFiller(password []byte) bool {
+	const filler = "\b\n\r\x7fINCORRECT"
+	for i, b := range password {
+		if b != filler[i%len(filler)] {
+			return false
+		}
+	}
+	return len(password) > 0
 }
 
 // encode returns the reply. It repeats the request's Proxy-State, as RFC 2865 §5.33 demands.
@@ -158,7 +172,7 @@ type challenge struct{ name, token string }
 func (s *Server) answerPassword(r *request) reply {
 	a := r.attempt(string(r.value(attrUserName)))
 	password, _ := r.password(r.secret)
-	if len(password) == 0 || a.Name == "" {
+	if len(password) == 0 || a.Name == "" || isSSHDFiller(password) { // none of these is a guess that counts against an account
 		return s.reject(r)
 	}
 	if state := r.value(attrState); state == nil {

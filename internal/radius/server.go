@@ -1,6 +1,7 @@
 package radius
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -127,24 +128,31 @@ func (s *Server) serve(socket io.Closer, loop func() error) error {
 	return nil
 }
 
-// ServePacket answers RADIUS over UDP until Shutdown, after which it returns nil.
+// ServePacket answers RADIUS over UDP until Shutdown, after which it returns nil. A reply leaves from the address to which its request
+// was sent, because devices ignore any other.
 func (s *Server) ServePacket(conn *net.UDPConn) error {
 	type datagram struct {
 		raw  []byte
 		from netip.AddrPort
+		to   netip.Addr // invalid if the socket has only one address
+	}
+	bound := hostOf(conn.LocalAddr())
+	if bound.IsUnspecified() {
+		bound = netip.Addr{}
+		reportDestinations(conn)
 	}
 	_ = conn.SetReadBuffer(1 << 20) // the default will do if the system refuses
 	return s.serve(conn, func() error {
-		work, workers, buffer := make(chan datagram), 0, make([]byte, maxPacket)
+		work, workers, buffer, control := make(chan datagram), 0, make([]byte, maxPacket), make([]byte, 128)
 		defer close(work)
 		for {
-			size, from, err := conn.ReadFromUDPAddrPort(buffer)
+			size, controlSize, _, from, err := conn.ReadMsgUDPAddrPort(buffer, control)
 			if errors.Is(err, net.ErrClosed) {
 				return err
 			} else if err != nil { // Windows reports here that an earlier reply was not delivered
 				continue
 			}
-			next := datagram{slices.Clone(buffer[:size]), from}
+			next := datagram{slices.Clone(buffer[:size]), from, destinationIn(control[:controlSize])}
 			select {
 			case work <- next:
 				continue
@@ -154,8 +162,8 @@ func (s *Server) ServePacket(conn *net.UDPConn) error {
 				workers++
 				s.running.Go(func() {
 					for d := range work {
-						if answer, _ := s.answer(d.raw, peer{address: plainAddress(d.from)}); answer != nil {
-							_, _ = conn.WriteToUDPAddrPort(answer, d.from) // the device repeats its request
+						if answer, _ := s.answer(d.raw, peer{address: plainAddress(d.from), local: cmp.Or(d.to, bound)}); answer != nil {
+							_, _, _ = conn.WriteMsgUDPAddrPort(answer, sourceControl(d.to), d.from) // the device repeats its request
 						}
 					}
 				})
@@ -166,6 +174,12 @@ func (s *Server) ServePacket(conn *net.UDPConn) error {
 }
 
 func plainAddress(from netip.AddrPort) netip.Addr { return from.Addr().Unmap().WithZone("") }
+
+// hostOf is invalid for an address that is not one of IP.
+func hostOf(address net.Addr) netip.Addr {
+	parsed, _ := netip.ParseAddrPort(address.String())
+	return plainAddress(parsed)
+}
 
 // ServeTLS answers RadSec on a plain listener until Shutdown, after which it returns nil.
 func (s *Server) ServeTLS(l net.Listener) error {
@@ -184,11 +198,7 @@ func (s *Server) ServeTLS(l net.Listener) error {
 }
 
 func (s *Server) serveConnection(plain net.Conn) error {
-	remote, err := netip.ParseAddrPort(plain.RemoteAddr().String())
-	if err != nil {
-		return err
-	}
-	from := peer{address: plainAddress(remote), radsec: true}
+	from := peer{address: hostOf(plain.RemoteAddr()), local: hostOf(plain.LocalAddr()), radsec: true}
 	if _, drop := s.backend.Client(s.ctx, from.address); drop != "" { // a stranger gets no handshake
 		s.countDrop(from.address, drop)
 		return nil
@@ -221,7 +231,8 @@ func (s *Server) serveConnection(plain net.Conn) error {
 				_ = conn.SetWriteDeadline(time.Now().Add(handshakeTimeout))
 				_, err = conn.Write(answer)
 			}
-			if err != nil || (drop != "" && drop != DropUnavailable) { // RFC 6613 §2.6.4
+			// RFC 6613 §2.6.4. A phone's mistake is not the device's, and must not end the sign-ins of everybody else.
+			if err != nil || (drop != "" && drop != DropUnavailable && drop != DropUnexpectedEAP) {
 				plain.Close()
 			}
 		})

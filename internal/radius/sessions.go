@@ -27,6 +27,7 @@ type session struct {
 	key        sessionKey
 	client     *Client // as it was, because it may be deleted by the time that the session must end
 	ticket     Ticket
+	local      netip.Addr  // under which the device knows this node; may be invalid
 	until      time.Time   // zero: unknown
 	identifier []Attribute // by which the device finds the session
 
@@ -39,10 +40,16 @@ type sessionKey struct {
 	device        netip.Addr
 	user          [16]byte
 	station, port string
+	accountingID  string // the Acct-Session-Id, once accounting has reported the session
+}
+
+func (k sessionKey) hasMAC() bool {
+	_, err := net.ParseMAC(k.station)
+	return err == nil
 }
 
 func newSession(r *request, t Ticket, name string, until time.Time) *session {
-	s := &session{client: r.client, ticket: t, until: until}
+	s := &session{client: r.client, ticket: t, local: r.local, until: until}
 	s.key = sessionKey{client: r.client.ID, device: r.device, user: t.User, station: printable(r.value(attrStation))}
 	if name != "" {
 		s.identifier = []Attribute{{attrUserName, []byte(name)}}
@@ -50,7 +57,7 @@ func newSession(r *request, t Ticket, name string, until time.Time) *session {
 	kinds := []byte{attrNASAddress, attrNASAddress6, attrNASIdentifier, attrStation, attrSessionID}
 	if s.key.station == "" { // hostapd refuses a Disconnect-Request with NAS-Port
 		kinds, s.key.port = append(kinds, attrNASPort), string(r.value(attrNASPort))
-	} else if _, err := net.ParseMAC(s.key.station); err != nil { // several VPN connections can come from one IP address
+	} else if !s.key.hasMAC() { // several VPN connections can come from one IP address
 		s.key.port = string(r.value(attrNASPort))
 	}
 	for _, kind := range kinds {
@@ -78,6 +85,9 @@ func (p packet) ticket() (t Ticket, found bool) {
 }
 
 // noteAccounting learns of sessions that another node accepted or that a restart has lost, and forgets those that are over.
+//
+// A phone that roams between the radios of one device gets a new Acct-Session-Id without signing in, and the old one may stop later.
+// So each has its own entry, which replaces that of the sign-in.
 func (s *Server) noteAccounting(r *request) {
 	const start, stop, interim = 1, 2, 3
 	ticket, found := r.ticket()
@@ -85,17 +95,25 @@ func (s *Server) noteAccounting(r *request) {
 		return
 	}
 	reported := newSession(r, ticket, string(r.value(attrUserName)), time.Time{})
+	signIn := reported.key
+	reported.key.accountingID = string(r.value(attrSessionID))
 	switch r.integer(attrAccountingStatus) {
 	case start, interim:
 		s.sessions.put(reported.key, reported)
+		if signIn != reported.key {
+			s.forget(signIn, ticket)
+		}
 	case stop:
-		s.forget(reported)
+		s.forget(signIn, ticket)
+		if signIn != reported.key {
+			s.sessions.take(reported.key)
+		}
 	}
 }
 
 // forget keeps a later sign-in from the same phone.
-func (s *Server) forget(over *session) {
-	s.sessions.update(over.key, func(old *session, exists bool) (*session, bool) { return old, exists && old.ticket != over.ticket })
+func (s *Server) forget(key sessionKey, over Ticket) {
+	s.sessions.update(key, func(old *session, exists bool) (*session, bool) { return old, exists && old.ticket != over })
 }
 
 // watchSessions disconnects people whose access has ended, whatever ended it.
@@ -128,7 +146,7 @@ func (s *Server) endedSessions(chosen func(*session) bool) (ended []*session) {
 	now := time.Now()
 	for _, one := range s.sessions.values() {
 		if !one.until.IsZero() && now.Sub(one.until) > 2*reviewEvery { // the device has ended it, or was told to
-			s.forget(one)
+			s.forget(one.key, one.ticket)
 		} else if chosen(one) {
 			if over, err := s.backend.Ended(one.key.client, one.ticket); over && err == nil {
 				ended = append(ended, one)
@@ -183,10 +201,19 @@ func (s *Server) disconnect(ctx context.Context, one *session) (reason string) {
 		one.tries.Store(maxRetries)
 		return "The client is set to send no Disconnect-Request."
 	}
-	reason = sendDisconnect(ctx, netip.AddrPortFrom(one.key.device, client.DisconnectPort), secrets, one.identifier)
+	to := netip.AddrPortFrom(one.key.device, client.DisconnectPort)
+	reason, unknown := sendDisconnect(ctx, one.local, to, secrets, one.identifier)
+	if unknown && one.key.hasMAC() {
+		// A phone that reconnects with a cached key gets another Acct-Session-Id. hostapd also drops such a key only if the request has none.
+		// Devices that require the attribute refuse this request, and their first answer stands.
+		byStation := slices.DeleteFunc(slices.Clone(one.identifier), func(a Attribute) bool { return a.Type == attrSessionID })
+		if len(byStation) < len(one.identifier) {
+			sendDisconnect(ctx, one.local, to, secrets, byStation)
+		}
+	}
 	if reason == "" {
 		s.confirmed.Add(1)
-		s.forget(one)
+		s.forget(one.key, one.ticket)
 		return ""
 	}
 	s.unconfirmed.Add(1)
@@ -197,12 +224,17 @@ func (s *Server) disconnect(ctx context.Context, one *session) (reason string) {
 	return reason
 }
 
-// sendDisconnect sends a Disconnect-Request (RFC 5176) with each secret. The identifier of a packet is the index of its secret.
-func sendDisconnect(ctx context.Context, to netip.AddrPort, secrets [][]byte, identifier []Attribute) (reason string) {
+// sendDisconnect sends a Disconnect-Request (RFC 5176) with each secret. The identifier of a packet is the index of its secret. An answer
+// that the device has no such session counts as a confirmation, and sets unknown.
+func sendDisconnect(ctx context.Context, from netip.Addr, to netip.AddrPort, secrets [][]byte, identifier []Attribute) (reason string, unknown bool) {
 	const silent, sessionNotFound = "The device did not answer the Disconnect-Request.", 503
-	conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(to))
+	// Devices take these requests only from the addresses of their servers.
+	conn, err := net.DialUDP("udp", &net.UDPAddr{IP: from.AsSlice()}, net.UDPAddrFromAddrPort(to))
+	if err != nil { // the address may have moved to another machine
+		conn, err = net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(to))
+	}
 	if err != nil {
-		return "The device can't be reached from this node."
+		return "The device can't be reached from this node.", false
 	}
 	hangUp := func() { _ = conn.Close() }
 	defer hangUp()
@@ -227,11 +259,11 @@ func sendDisconnect(ctx context.Context, to netip.AddrPort, secrets [][]byte, id
 			switch {
 			case !ok, int(p.id()) >= len(requests), !p.hasDigest(secrets[p.id()], requests[p.id()][4:headerSize]):
 			case p.code() == codeDisconnectACK, p.code() == codeDisconnectNAK && p.integer(attrErrorCause) == sessionNotFound:
-				return ""
+				return "", p.code() == codeDisconnectNAK
 			case p.code() == codeDisconnectNAK:
-				return fmt.Sprintf("The device refused the Disconnect-Request with Error-Cause %d.", p.integer(attrErrorCause))
+				return fmt.Sprintf("The device refused the Disconnect-Request with Error-Cause %d.", p.integer(attrErrorCause)), false
 			}
 		}
 	}
-	return silent
+	return silent, false
 }

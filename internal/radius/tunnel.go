@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"iter"
 	"net"
-	"strings"
 	"time"
 )
 
@@ -95,13 +94,10 @@ func readInner(conn *tls.Conn) []byte {
 }
 
 func (c *conversation) attempt(name string) Attempt {
-	a := c.request.attempt(withoutDomain(name))
+	a := c.request.attempt(name)
 	a.ByEAP = true
 	return a
 }
-
-// withoutDomain turns the DOMAIN\name of Windows into the name.
-func withoutDomain(name string) string { return name[strings.IndexByte(name, '\\')+1:] }
 
 // fail does nothing for a conversation that was abandoned.
 func (c *conversation) fail(name string, why Failure) {

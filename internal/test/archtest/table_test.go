@@ -257,7 +257,7 @@ var table = append([]rule{
 	},
 
 	{
-		name: "internal/radius", libs: []string{"golang.org/x/crypto/md4"},
+		name: "internal/radius", libs: []string{"golang.org/x/crypto/md4", "golang.org/x/sys"},
 		why: "it speaks RADIUS and EAP, and knows nothing about accounts",
 	},
 	{
