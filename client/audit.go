@@ -94,7 +94,7 @@ func (c *Client) lines(ctx context.Context, path string, fn func(line []byte) er
 		}
 	}
 	if err := lines.Err(); err != nil {
-		return fmt.Errorf("the export broke off, what came of it is not the whole: %w", err)
+		return fmt.Errorf("the export was interrupted, so the data is incomplete: %w", err)
 	}
 	return nil
 }

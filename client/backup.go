@@ -43,7 +43,7 @@ func (c *Client) copyOf(ctx context.Context, path string, w io.Writer) error {
 		if target.err != nil {
 			return target.err
 		}
-		return fmt.Errorf("the copy broke off, what came of it is not the whole: %w", err)
+		return fmt.Errorf("the copy was interrupted, so the data is incomplete: %w", err)
 	}
 	return nil
 }

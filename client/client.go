@@ -174,7 +174,7 @@ func (c *Client) once(ctx context.Context, method, path string, in []byte, out a
 	defer resp.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
 	if err != nil {
-		return "", fmt.Errorf("the answer of %s %s broke off: %w", method, path, err)
+		return "", fmt.Errorf("the response to %s %s was interrupted: %w", method, path, err)
 	}
 	if resp.StatusCode/100 != 2 {
 		return "", errorOf(resp, text)
@@ -191,7 +191,7 @@ func (c *Client) once(ctx context.Context, method, path string, in []byte, out a
 		return resp.Header.Get("ETag"), nil
 	}
 	if err := json.Unmarshal(text, out); err != nil {
-		return "", fmt.Errorf("the answer of %s %s cannot be read: %w", method, path, err)
+		return "", fmt.Errorf("the response to %s %s cannot be read: %w", method, path, err)
 	}
 	return resp.Header.Get("ETag"), nil
 }
@@ -213,7 +213,7 @@ func (c *Client) stream(ctx context.Context, path string) (io.ReadCloser, error)
 	defer resp.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
 	if err != nil {
-		return nil, fmt.Errorf("the answer of GET %s broke off: %w", path, err)
+		return nil, fmt.Errorf("the response to GET %s was interrupted: %w", path, err)
 	}
 	return nil, errorOf(resp, text)
 }

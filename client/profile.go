@@ -18,7 +18,7 @@ func (c *Client) DebugProfile(ctx context.Context, kind string, duration time.Du
 	defer answer.Close()
 	profile, err := io.ReadAll(answer)
 	if err != nil {
-		return nil, fmt.Errorf("the profile broke off: %w", err)
+		return nil, fmt.Errorf("the profile download was interrupted: %w", err)
 	}
 	return profile, nil
 }

@@ -80,9 +80,9 @@ func (c *clockCheck) check(ctx context.Context) error {
 	all.Wait()
 	switch {
 	case 2*ahead > answered:
-		return fmt.Errorf("the clock of this machine is %s ahead of most other nodes': set the clocks right, best by NTP", most.Round(time.Second))
+		return fmt.Errorf("the clock of this machine is %s ahead of most other nodes': correct the clocks, preferably with NTP", most.Round(time.Second))
 	case answered > 1 && 2*behind > answered:
-		return fmt.Errorf("the clock of this machine is %s behind most other nodes': set the clocks right, best by NTP", most.Round(time.Second))
+		return fmt.Errorf("the clock of this machine is %s behind most other nodes': correct the clocks, preferably with NTP", most.Round(time.Second))
 	}
 	return nil
 }
@@ -96,7 +96,7 @@ func (c *clockCheck) behind() error {
 }
 
 func errBehindState(by time.Duration) error {
-	return fmt.Errorf("the clock of this machine is %s behind the last change of the cluster: set it right, best by NTP; if it is right, wait that long, or stop the node and run keystone cluster recover", by.Round(time.Second))
+	return fmt.Errorf("the clock of this machine is %s behind the last change of the cluster: correct it, preferably with NTP; if it is already correct, wait that long, or stop the node and run keystone cluster recover", by.Round(time.Second))
 }
 
 // checkJump returns an error if the machine's clock, which shows day, has jumped too far ahead to be believed. Agreement

@@ -137,13 +137,13 @@ func (c *Config) check() error {
 	case !nameForm.MatchString(c.Name):
 		return fmt.Errorf("the node name %q is not usable: give 1 to 63 letters, digits, dots, hyphens or underscores", c.Name)
 	case c.DataDir == "":
-		return errors.New("no data folder was given: a node must keep what it voted for")
+		return errors.New("no data folder was given: a node needs one to store its log and its vote")
 	case c.FSM == nil || c.Snapshots == nil || c.Logger == nil || c.Fatal == nil:
 		return errors.New("BUG: the cluster needs a state machine, its snapshots, a logger and Fatal")
 	case c.Secret.IsZero():
 		return errors.New("no cluster secret was given: every node of a cluster needs the same one")
 	case c.NonVoter && len(c.Initial) > 0:
-		return errors.New("a node of the initial list votes: start a non-voter with the address of a member to join instead")
+		return errors.New("every node in the initial list is a voter: to start a non-voter, give it the address of a member to join instead")
 	}
 	for _, address := range c.Join {
 		if _, _, err := net.SplitHostPort(address); err != nil {
@@ -168,7 +168,7 @@ func (c *Config) checkInitial() error {
 		_, _, err := net.SplitHostPort(p.Address)
 		switch {
 		case !nameForm.MatchString(p.Name):
-			return fmt.Errorf("the initial list holds the node name %q, which is not usable", p.Name)
+			return fmt.Errorf("the initial list contains the invalid node name %q", p.Name)
 		case err != nil:
 			return fmt.Errorf("the initial list gives node %s the address %q, which is not host:port", p.Name, p.Address)
 		case names[p.Name]:
@@ -179,7 +179,7 @@ func (c *Config) checkInitial() error {
 		names[p.Name], addresses[p.Address] = true, true
 	}
 	if !names[c.Name] {
-		return fmt.Errorf("this node is called %s and the initial list (%s) does not hold that name", c.Name, listText(c.Initial))
+		return fmt.Errorf("this node is called %s and the initial list (%s) does not contain that name", c.Name, listText(c.Initial))
 	}
 	return nil
 }
@@ -230,7 +230,7 @@ func (c *Config) advertised(listening net.Addr) (string, error) {
 	}
 	tcp, ok := listening.(*net.TCPAddr)
 	if !ok || tcp.IP.IsUnspecified() {
-		return "", fmt.Errorf("the node listens on all addresses (%s): say under which one the others reach it", c.Bind)
+		return "", fmt.Errorf("the node listens on all addresses (%s): set the address at which the other nodes reach it with --advertise", c.Bind)
 	}
 	return tcp.String(), nil
 }

@@ -82,7 +82,7 @@ func PlantLog(folder string, source io.Reader) (err error) {
 			}
 			return nil
 		case err != nil:
-			return fmt.Errorf("the copy of the log broke off: %w", err)
+			return fmt.Errorf("the copy of the log was interrupted: %w", err)
 		case c.Index == 0:
 			err = d.write(c.Place)
 		default:

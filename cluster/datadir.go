@@ -72,13 +72,13 @@ func openDataDir(path, name string) (*dataDir, error) {
 		return nil, fmt.Errorf("the data folder %s cannot be read: %w", path, err)
 	}
 	if d.location, err = decodeLocation(data); err != nil {
-		return nil, fmt.Errorf("%s cannot be read, restore it or let this node join anew with an empty data folder%s: %w", d.file(), orRecover, err)
+		return nil, fmt.Errorf("%s cannot be read, restore it or let this node join again with an empty data folder%s: %w", d.file(), orRecover, err)
 	}
 	switch {
 	case d.location.Format > placeFormat:
 		return nil, fmt.Errorf("%s was written by a newer Keystone: start that version, nothing was changed", d.file())
 	case d.location.Format < 1 || d.location.NodeID == "" || nameOf(d.location.NodeID) != d.location.Name:
-		return nil, fmt.Errorf("%s is not complete: restore it or let this node join anew with an empty data folder%s", d.file(), orRecover)
+		return nil, fmt.Errorf("%s is not complete: restore it or let this node join again with an empty data folder%s", d.file(), orRecover)
 	case d.location.Name != name:
 		return nil, fmt.Errorf("the data in %s belongs to the node called %s and this node is called %s: use that name or another data folder", path, d.location.Name, name)
 	}
@@ -89,7 +89,7 @@ func openDataDir(path, name string) (*dataDir, error) {
 // with votes that the old id gave.
 func (d *dataDir) begin(name string) error {
 	if _, err := os.Stat(d.logFile()); err == nil {
-		return fmt.Errorf("%s is missing although %s exists: restore it, or let this node join anew with an empty data folder%s", d.file(), d.logFile(), orRecover)
+		return fmt.Errorf("%s is missing although %s exists: restore it, or let this node join again with an empty data folder%s", d.file(), d.logFile(), orRecover)
 	}
 	return d.write(location{Format: placeFormat, NodeID: newNodeID(name), Name: name})
 }
@@ -148,9 +148,9 @@ func (d *dataDir) settle(hasLog, hasState bool) error {
 	case p.Joined && !hasLog:
 		return boltfile.Damaged("the data in "+d.path, errors.New("the log of this node is gone although it is a member of a cluster"))
 	case !p.Joined && !hasLog && hasState:
-		return fmt.Errorf("the data folder %s holds a state without the log that led to it: restore the folder as a whole, or empty it%s", d.path, orRecover)
+		return fmt.Errorf("the data folder %s has a state file but no log: restore the whole folder, or empty it%s", d.path, orRecover)
 	case !p.Joined && hasLog && p.ClusterID == "":
-		return fmt.Errorf("the log in %s belongs to no cluster that %s names: restore the folder as a whole, or empty it%s", d.path, d.file(), orRecover)
+		return fmt.Errorf("the log in %s does not belong to the cluster that %s names: restore the whole folder, or empty it%s", d.path, d.file(), orRecover)
 	case !p.Joined && hasLog:
 		p.Joined = true
 	case !p.Joined:

@@ -46,7 +46,7 @@ func (d *disk) trouble() error {
 	return nil
 }
 
-var errDiskFull = errors.New("the disk with this node's data is full: free some space, and the node goes on by itself")
+var errDiskFull = errors.New("the disk with this node's data is full: free some space, and the node continues automatically")
 
 // stalled returns an error while raft or the state machine stands still for lack of room.
 func (d *disk) stalled() error {
@@ -142,7 +142,7 @@ func (l carefulLog) persist(write func() error) error {
 		case err == nil:
 			return nil
 		case !store.IsFull(err):
-			l.fatal(fmt.Errorf("the log in %s cannot be written, and this node stops: %w: look at the disk, and start the node again if it is sound", l.disk.folder, err))
+			l.fatal(fmt.Errorf("the log in %s cannot be written, and this node stops: %w: check the disk, and start the node again if the disk is healthy", l.disk.folder, err))
 			return err
 		case l.disk.reserve.release():
 		case !l.disk.wait(err):

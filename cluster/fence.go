@@ -12,7 +12,7 @@ import (
 
 // errUnconfirmed is what came of a change of which nobody knows whether every node goes by it. The change
 // itself was made; to ask again, under the same request id, confirms it.
-var errUnconfirmed = errors.New("whether every node knows of the change is not known")
+var errUnconfirmed = errors.New("it is not known whether every node has received the change")
 
 // fenceGrace is how long a member may take to apply an entry before it rather stops answering until it
 // has. Mostly it needs a few milliseconds, and its readers notice nothing.

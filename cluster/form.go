@@ -72,7 +72,7 @@ func (s *self) introduce(_ context.Context, from caller, g greeting) (introducti
 	}
 	forming := s.members.empty()
 	if forming && g.Name == s.config.Name && g.NodeID != s.nodeID {
-		err := fmt.Errorf("two nodes are called %s, this one and one that has just asked it: give each its own name", g.Name)
+		err := fmt.Errorf("two nodes are called %s, this one and one that has just contacted it: give each its own name", g.Name)
 		s.dispute.Store(&err)
 	}
 	if forming && len(g.List) > 0 && len(s.config.Initial) > 0 {
@@ -121,7 +121,7 @@ type found struct {
 // run returns when this node is in a cluster, or an error that trying again cannot mend.
 func (f *bootstrapper) run(ctx context.Context) error {
 	if len(f.config.Join) > 0 && len(f.others()) == 0 {
-		return fmt.Errorf("this node has no data in %s and was told of no other node than itself: name a member of its cluster with --join, or begin a new cluster with keystone init", f.config.DataDir)
+		return fmt.Errorf("this node has no data in %s and knows no other node: name a member of its cluster with --join, or begin a new cluster with keystone init", f.config.DataDir)
 	}
 	for {
 		answers, missing, err := f.greetAll(ctx)

@@ -117,7 +117,7 @@ func TestNameOfALivingMember(t *testing.T) {
 func TestWrongSecret(t *testing.T) {
 	nodes := three(t, []int{0, 1, 2})
 	stranger := start(t, cluster.Config{Name: "d", Bind: freeAddress(t), Join: []string{nodes[0].Address()}, Secret: secret.NewClusterSecret()})
-	if got := faultOf(t, stranger); !strings.Contains(got, "another cluster secret") {
+	if got := faultOf(t, stranger); !strings.Contains(got, "a different cluster secret") {
 		t.Errorf("it says %q", got)
 	}
 	nodes[1].put("still.works")
@@ -184,7 +184,7 @@ func TestRefusedFolders(t *testing.T) {
 		{"log lost", "log of this node is gone", func(dir string, _ *cluster.Config) {
 			remove(t, filepath.Join(dir, "raft", "log.db"))
 		}},
-		{"log and place lost", "without the log", func(dir string, _ *cluster.Config) {
+		{"log and place lost", "a state file but no log", func(dir string, _ *cluster.Config) {
 			remove(t, filepath.Join(dir, "raft", "log.db"))
 			remove(t, filepath.Join(dir, "cluster.json"))
 		}},
@@ -206,16 +206,16 @@ func TestRefusedFolders(t *testing.T) {
 
 func TestRefusedConfigurations(t *testing.T) {
 	for want, c := range map[string]cluster.Config{
-		"is not usable":            {Name: "no blanks"},
-		"no cluster secret":        {Name: "a"},
-		"does not hold that name":  {Name: "a", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}}},
-		"names b twice":            {Name: "b", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}, {Name: "b", Address: "h:2"}}},
-		"to two nodes":             {Name: "b", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}, {Name: "c", Address: "h:1"}}},
-		"the initial list gives":   {Name: "b", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h"}}},
-		"to join is not host:port": {Name: "b", Secret: clusterSecret, Join: []string{"h"}},
-		"initial list votes":       {Name: "b", Secret: clusterSecret, NonVoter: true, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}}},
-		"on all addresses":         {Name: "b", Secret: clusterSecret, Bind: ":0"},
-		"cannot be opened":         {Name: "b", Secret: clusterSecret, Bind: "192.0.2.1:1"},
+		"is not usable":              {Name: "no blanks"},
+		"no cluster secret":          {Name: "a"},
+		"does not contain that name": {Name: "a", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}}},
+		"names b twice":              {Name: "b", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}, {Name: "b", Address: "h:2"}}},
+		"to two nodes":               {Name: "b", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}, {Name: "c", Address: "h:1"}}},
+		"the initial list gives":     {Name: "b", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h"}}},
+		"to join is not host:port":   {Name: "b", Secret: clusterSecret, Join: []string{"h"}},
+		"initial list is a voter":    {Name: "b", Secret: clusterSecret, NonVoter: true, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}}},
+		"on all addresses":           {Name: "b", Secret: clusterSecret, Bind: ":0"},
+		"cannot be opened":           {Name: "b", Secret: clusterSecret, Bind: "192.0.2.1:1"},
 	} {
 		if _, err := tryStart(t, c); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("start says %v, want %q", err, want)

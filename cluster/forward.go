@@ -18,7 +18,7 @@ type applyRequest struct {
 // nothing on. The limit is at the entering node, where refusing early costs the network nothing.
 func (p *proposer) forward(ctx context.Context, leader target, e entry) (fsm.Result, error) {
 	if !admit(p.forwards) {
-		return fsm.Result{}, iam.Unavailable(time.Second, "This node has too many changes to make. Nothing was changed: try again in a moment.")
+		return fsm.Result{}, iam.Unavailable(time.Second, "This node is busy with too many changes. Nothing was changed: try again in a moment.")
 	}
 	defer func() { <-p.forwards }()
 	ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
@@ -41,7 +41,7 @@ func (p *proposer) receive(ctx context.Context, from caller, request applyReques
 		return fsm.Result{}, err
 	}
 	if ahead := at.Sub(p.now()); ahead > maxAhead {
-		return fsm.Result{}, iam.Unavailable(time.Minute, "The clock of node %s is %s ahead of the leader's: set the clocks right.", nameOf(from.nodeID), ahead.Round(time.Second))
+		return fsm.Result{}, iam.Unavailable(time.Minute, "The clock of node %s is %s ahead of the leader's: correct the clocks.", nameOf(from.nodeID), ahead.Round(time.Second))
 	}
 	result, err := p.apply(ctx, entry{request.Entry, needs, request.FinishesUpgrade})
 	if err != nil && provesNothing(err) {

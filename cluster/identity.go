@@ -29,9 +29,9 @@ const (
 
 // Why a node at the other end is not the one that was wanted.
 var (
-	errForeignSecret = errors.New("it was given another cluster secret than this node, give both the same")
+	errForeignSecret = errors.New("it has a different cluster secret than this node: give both the same one")
 	errOtherCluster  = errors.New("it belongs to another cluster")
-	errOtherNode     = errors.New("another node answers there")
+	errOtherNode     = errors.New("a different node answers at that address")
 	errNoMember      = errors.New("it is not a member of the cluster")
 )
 

@@ -138,7 +138,7 @@ func (a *admission) admit(ctx context.Context, from caller, request joinRequest)
 		return joinReply{Leader: leader.address}, nil
 	}
 	if from.nodeID != request.NodeID {
-		return joinReply{}, iam.Errorf(iam.Forbidden, "A node can only ask for itself.")
+		return joinReply{}, iam.Errorf(iam.Forbidden, "A node can only ask to join under its own name.")
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -185,7 +185,7 @@ func (a *admission) replace(ctx context.Context, name string) error {
 			return iam.Errorf(iam.Conflict, "Two nodes are called %s, this one and the member at %s: give each its own name.", name, old.Address)
 		}
 		if a.alive(id) {
-			return iam.Unavailable(time.Second, "The member called %s is not known to be dead yet.", name)
+			return iam.Unavailable(time.Second, "The cluster has not yet confirmed that the member called %s is down.", name)
 		}
 		if err := a.expel(ctx, old.ID); err != nil {
 			return fmt.Errorf("the configuration was not changed: %w", err)

@@ -261,9 +261,9 @@ func (l *leases) clockTrouble() error {
 	}
 	switch by := l.apart.load(); {
 	case by > 0:
-		return fmt.Errorf("the clock of this machine is %s ahead of the leader's: set the clocks right, best by NTP", by.Round(time.Second))
+		return fmt.Errorf("the clock of this machine is %s ahead of the leader's: correct the clocks, preferably with NTP", by.Round(time.Second))
 	case by < 0:
-		return fmt.Errorf("the clock of this machine is %s behind the leader's: set the clocks right, best by NTP", -by.Round(time.Second))
+		return fmt.Errorf("the clock of this machine is %s behind the leader's: correct the clocks, preferably with NTP", -by.Round(time.Second))
 	}
 	return nil
 }
@@ -306,7 +306,7 @@ type leaseRequest struct {
 // receive is the leader's side of renew.
 func (l *leases) receive(_ context.Context, from caller, asked leaseRequest) (lease.Reply, error) {
 	if asked.Rules != l.config {
-		return lease.Reply{}, fmt.Errorf("node %s counts leases as %+v and the leader as %+v: give all nodes the same KEYSTONE_LEASE and KEYSTONE_LEASE_MARGIN",
+		return lease.Reply{}, fmt.Errorf("node %s has the lease settings %+v, but the leader has %+v: give all nodes the same KEYSTONE_LEASE and KEYSTONE_LEASE_MARGIN",
 			nameOf(from.nodeID), asked.Rules, l.config)
 	}
 	request, term := asked.Lease, l.term()

@@ -122,7 +122,7 @@ func (n *Node) watch(ctx context.Context) {
 		case outSince.IsZero():
 			outSince = time.Now()
 		case time.Since(outSince) > removedFor:
-			n.fail(fmt.Errorf("this node, %s, was removed from the cluster: to take it in again empty its data folder %s and start it", n.config.Name, n.config.DataDir))
+			n.fail(fmt.Errorf("this node, %s, was removed from the cluster: to add it again, empty its data folder %s and start it", n.config.Name, n.config.DataDir))
 			return
 		}
 		waitFor(ctx, pause)
@@ -218,7 +218,7 @@ func (n *Node) WaitReady(ctx context.Context) error {
 func (n *Node) caughtUp(ctx context.Context) bool {
 	if err := n.clock.behind(); err != nil {
 		if !n.bootstrapper.said.before("clock") {
-			n.config.Logger.Error("this node does not serve", "error", err)
+			n.config.Logger.Error("this node is not serving requests", "error", err)
 		}
 		return false
 	}

@@ -53,7 +53,7 @@ func newProposer(m *members, client *rpcClient, machine *fsm.FSM, f *fences, g *
 // with the same request id, and the state machine applies it at most once.
 func (p *proposer) propose(ctx context.Context, origin fsm.Origin, cmd fsm.Command) (fsm.Result, error) {
 	if !admit(p.pending) {
-		return fsm.Result{}, iam.Unavailable(time.Second, "This node has too many changes to make. Nothing was changed: try again in a moment.")
+		return fsm.Result{}, iam.Unavailable(time.Second, "This node is busy with too many changes. Nothing was changed: try again in a moment.")
 	}
 	defer func() { <-p.pending }()
 	if _, limited := ctx.Deadline(); !limited {
@@ -169,7 +169,7 @@ func (p *proposer) apply(ctx context.Context, e entry) (fsm.Result, error) {
 		return fsm.Result{}, errNotLeader // another one will lead
 	}
 	if !admit(p.applies) {
-		return fsm.Result{}, iam.Unavailable(time.Second, "The cluster has too many changes to make. Nothing was changed: try again in a moment.")
+		return fsm.Result{}, iam.Unavailable(time.Second, "The cluster is busy with too many changes. Nothing was changed: try again in a moment.")
 	}
 	defer func() { <-p.applies }()
 	if p.disk.readOnly.Load() {
@@ -190,7 +190,7 @@ func (p *proposer) apply(ctx context.Context, e entry) (fsm.Result, error) {
 		return fsm.Result{}, errNoRoom(true)
 	}
 	if errors.Is(err, raft.ErrAbortedByRestore) {
-		return fsm.Result{}, iam.Errorf(iam.Conflict, "A backup was restored at that moment. The change was not made.")
+		return fsm.Result{}, iam.Errorf(iam.Conflict, "A backup was being restored at the same time. The change was not made.")
 	}
 	if err != nil {
 		return fsm.Result{}, err

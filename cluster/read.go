@@ -134,7 +134,7 @@ func (r *readers) ask(ctx context.Context, how manner) error {
 	}
 	q := &r.queues[how]
 	if !admit(q.slots) {
-		return iam.Unavailable(time.Second, "Too many requests wait for this node to hear from the others.")
+		return iam.Unavailable(time.Second, "Too many requests are waiting for this node to reach the other nodes.")
 	}
 	defer func() { <-q.slots }()
 	b := r.join(q, how)
@@ -150,7 +150,7 @@ func (r *readers) ask(ctx context.Context, how manner) error {
 func (r *readers) refusal() error {
 	switch {
 	case r.leases.clockTrouble() != nil:
-		return iam.Unavailable(10*time.Second, "The clock of this node is wrong, so it cannot know what has expired: set it right, or ask another node.")
+		return iam.Unavailable(10*time.Second, "The clock of this node is wrong, so it cannot know what has expired: correct the clock, or ask another node.")
 	case r.leases.disk.trouble() != nil:
 		return iam.Unavailable(10*time.Second, "The disk of this node is full, and it has missed changes since: free some space, or ask another node.")
 	}
@@ -257,7 +257,7 @@ func (r *readers) attempt(ctx context.Context, how manner) error {
 }
 
 // errOtherTime is why a node does not answer whose time of day is another one than the leader's.
-var errOtherTime = errors.New("the time of day of this machine is not the leader's")
+var errOtherTime = errors.New("the clock of this machine differs from the leader's")
 
 // receive is the leader's side: it answers while it holds its own lease. For a strict question that is
 // not enough, as another node may lead already, whose changes wait for this lease only if they take

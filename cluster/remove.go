@@ -89,7 +89,7 @@ func changed(what string, err error) error {
 	case provesNothing(err):
 		return errors.Join(errNotLeader, err)
 	}
-	return fmt.Errorf("whether %s is not known, look at the cluster's status: %w", what, err)
+	return fmt.Errorf("it is not known whether %s: check keystone cluster status: %w", what, err)
 }
 
 // expel removes a member once its lease is over.

@@ -103,7 +103,7 @@ func errNoRoom(begun bool) *iam.Error {
 	if begun {
 		return iam.Unavailable(10*time.Second, "The disks of the cluster are full: the change may or may not have been made. Free some space, then try again.")
 	}
-	return iam.Unavailable(10*time.Second, "The disks of the cluster are full, so nothing can be changed: free some space. Reading goes on.")
+	return iam.Unavailable(10*time.Second, "The disks of the cluster are full, so nothing can be changed: free some space. Reading still works.")
 }
 
 // whileRoom is a context that also ends when nothing can be written any more.

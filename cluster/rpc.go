@@ -32,7 +32,7 @@ const (
 var errNotLeader = errors.New("this node does not lead the cluster")
 
 // errRemote is a failure that the other node reported.
-var errRemote = errors.New("the other node could not do it")
+var errRemote = errors.New("the request failed on the other node")
 
 // errUnsent is what every unsentError is.
 var errUnsent = errors.New("the request was not sent")

@@ -25,7 +25,7 @@ func (n *Node) Transfer(ctx context.Context) error {
 		return errNotLeader
 	}
 	if err := await(ctx, n.closed, r.LeadershipTransfer()); err != nil {
-		return fmt.Errorf("the leadership was not handed on: %w", err)
+		return fmt.Errorf("the leadership was not transferred: %w", err)
 	}
 	return nil
 }
@@ -74,7 +74,7 @@ func (n *Node) TransferTo(ctx context.Context, name string) (leader string, err 
 			return leader, nil
 		}
 		if !n.proposer.pause(ctx) {
-			return "", iam.Unavailable(time.Second, "The leadership was given up, and who leads now is not known yet: look at the cluster's status.")
+			return "", iam.Unavailable(time.Second, "The leader has stepped down, and the new leader is not known yet: check keystone cluster status.")
 		}
 	}
 }

@@ -116,7 +116,7 @@ func (g *versionGate) pass(ctx context.Context, e entry) error {
 	slices.Sort(holding)
 	switch {
 	case len(behind) > 0:
-		return iam.Errorf(iam.Conflict, "This is not possible before all nodes run the newer Keystone: it needs version %d of the commands, and %s. Upgrade the others, or remove those that are gone.", e.needs, strings.Join(behind, ", "))
+		return iam.Errorf(iam.Conflict, "This is not possible before all nodes run the newer Keystone: it needs command version %d, and %s. Upgrade the other nodes, or remove those that are gone.", e.needs, strings.Join(behind, ", "))
 	case len(holding) > 0:
 		return iam.Errorf(iam.Conflict, "This needs command version %d, which is held back by KEYSTONE_HOLD_COMMAND_VERSION on %s. Run keystone upgrade finish first. After that, you can't go back to the previous release.", e.needs, strings.Join(holding, ", "))
 	}
@@ -136,7 +136,7 @@ func (g *versionGate) heard(id raft.ServerID, knows, holds uint64) {
 func (g *versionGate) understands(newcomer joinRequest) error {
 	name := nameOf(newcomer.NodeID)
 	if used, knows := g.inUse(), max(1, newcomer.Commands); knows < used {
-		return iam.Errorf(iam.Conflict, "The cluster uses version %d of the commands, and node %s knows version %d: start it with the version of the other nodes, %s.", used, name, knows, g.program)
+		return iam.Errorf(iam.Conflict, "The cluster uses command version %d, but node %s supports only version %d: start it with the same release as the other nodes, %s.", used, name, knows, g.program)
 	}
 	if reads := max(1, newcomer.Format); reads < store.Format {
 		return iam.Errorf(iam.Conflict, "The cluster keeps its state in format %d, and node %s reads up to format %d: start it with the version of the other nodes, %s.", store.Format, name, reads, g.program)

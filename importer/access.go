@@ -44,7 +44,7 @@ func (a *Access) UnmarshalYAML(node *yaml.Node) error {
 		return err
 	}
 	if !slices.Contains(accessRules, a.Rule) {
-		return fmt.Errorf("access is one of %s, or a list of the values that let somebody in", strings.Join(accessRules, ", "))
+		return fmt.Errorf("access must be one of %s, or a list of the values that allow a user to sign in", strings.Join(accessRules, ", "))
 	}
 	return nil
 }
@@ -80,7 +80,7 @@ func (s *Source) gatesOf(ctx context.Context, conn *pgx.Conn, t *table) (gates [
 	for _, name := range slices.Sorted(maps.Keys(said)) {
 		a, ok := t.relation.find(name)
 		if !ok {
-			return nil, nil, fmt.Errorf("there is no column %s in the table %s, of which the mapping says whom it lets in", name, t.relation.name)
+			return nil, nil, fmt.Errorf("there is no column %s in the table %s, which the mapping names under access", name, t.relation.name)
 		}
 		g := gate{a, said[name]}
 		if g.means.Rule != accessIgnored {
@@ -148,7 +148,7 @@ func doubt(t *table, columns []string) error {
 	for i, c := range columns {
 		lines[i] = yamlText(c) + ": …"
 	}
-	return fmt.Errorf("%s of the table %s may keep people out at the source, and it is not clear how: say so in a mapping under tables: %s: access: {%s}, with one of %s, or a list of the values that let somebody in; keystone import mapping begins such a file",
+	return fmt.Errorf("%s of the table %s may block users at the source, but its meaning is unclear: describe it in a mapping under tables: %s: access: {%s}, with one of %s, or a list of the values that allow a user to sign in; keystone import mapping prints a file to start from",
 		strings.Join(columns, ", "), t.relation.name, t.tableSpec.name, strings.Join(lines, ", "), strings.Join(accessRules, ", "))
 }
 

@@ -337,7 +337,7 @@ func (s *Source) tableOf(shape *tableSpec, found *relation) (*table, error) {
 			return nil, nil
 		}
 		if f.essential && !ok && (name != "" || f.form == asID) {
-			return nil, fmt.Errorf("there is no column %s in the table %s, without which nobody can be imported: name the right one in a mapping, see keystone import mapping", f.name, found.name)
+			return nil, fmt.Errorf("there is no column %s in the table %s, and users cannot be imported without it: name the right one in a mapping, see keystone import mapping", f.name, found.name)
 		}
 		t.missing = append(t.missing, f.name)
 	}
@@ -362,14 +362,15 @@ func (s *Source) tableOf(shape *tableSpec, found *relation) (*table, error) {
 func (s *Source) Remarks(o Options) (all []string) {
 	if t := s.tables[clientsShape]; t != nil && !o.RateLimits && !s.exported {
 		if _, ok := t.at["rate_limit_per_minute"]; ok {
-			all = append(all, "The rate limits of clients are left out, since the old system did not enforce them: --rate-limits brings them in.")
+			all = append(all, "The rate limits of clients are left out, because the old system did not enforce them: add --rate-limits to import them.")
 		}
 	}
 	if len(s.factors) > 0 {
-		all = append(all, "These tables seem to hold second factors, which are not imported: "+listed(s.factors, 10)+". A mapping can bring in authenticator apps. People set up everything else again.")
+		all = append(all, "These tables seem to hold second factors, which are not imported: "+listed(s.factors, 10)+". You can import authenticator apps with a mapping. People must set up all other factors again.")
 	}
 	if t := s.tables[usersShape]; t != nil && !t.native() && (s.identity != "" || t.kind("id") != "text" && !strings.HasPrefix(t.kind("id"), "character")) {
-		all = append(all, fmt.Sprintf("Users get ids that are made of their keys and the name of this import, %s: keystone sync and keystone verify need the same --name if you give one. The keys stay, as external_id.", o.Name))
+		all = append(all, fmt.Sprintf("Each user's ID is derived from their key in the database and the name of this import, %s. If you set --name, use the same "+
+			"one for keystone sync and keystone verify. The original keys are kept as external_id.", o.Name))
 	}
 	return all
 }
@@ -399,7 +400,7 @@ func (s *Source) Plan(sessions bool) (all []PlannedTable) {
 		case t == nil:
 			p.Note = "not there, and not needed"
 		case shape == tokensShape && !sessions:
-			p.Source, p.Note = t.relation.where(), "left out: --sessions brings them in"
+			p.Source, p.Note = t.relation.where(), "left out: add --sessions to import them"
 		default:
 			p.Source, p.Rows, p.Used, p.Missing = t.relation.where(), s.counts[shape], t.columns, t.missing
 			used := map[string]bool{}

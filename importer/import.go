@@ -34,10 +34,10 @@ type Options struct {
 }
 
 // ErrStopped says that the context ended before the import did. It goes on when it is run again.
-var ErrStopped = errors.New("the import was stopped, and goes on from there when it is run again")
+var ErrStopped = errors.New("the import was stopped: run it again to continue where it stopped")
 
 // errElsewhere says that the cursor is not where this run left it.
-var errElsewhere = errors.New("another import of the same source is running: let one of them end; this one goes on from there when it is run again")
+var errElsewhere = errors.New("another import of the same source is running: wait until it ends, then run this one again to continue")
 
 // sendTimeout bounds how long one node may take for one batch.
 const sendTimeout = time.Minute
@@ -237,7 +237,7 @@ func premature(n api.ImportNote) bool {
 func (s *sender) refusal(err error) error {
 	var refused *client.Error
 	if errors.As(err, &refused) && refused.Status == http.StatusUnauthorized {
-		return fmt.Errorf("the access token is not good, or no longer: log in, and run the command again, which goes on from there: %w", err)
+		return fmt.Errorf("the access token is invalid or has expired: sign in, and run the command again to continue: %w", err)
 	}
 	return err
 }
@@ -257,7 +257,7 @@ func (s *sender) steadily(ctx context.Context, use func(context.Context, *client
 		}
 		if since.IsZero() {
 			since = time.Now()
-			s.o.Say("The cluster does not answer; it is asked again.")
+			s.o.Say("The cluster does not answer. Retrying.")
 		}
 		if time.Since(since) > s.waits {
 			return fmt.Errorf("the cluster does not answer, run the command again when it does: %w", err)

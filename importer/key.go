@@ -50,7 +50,7 @@ func (s *Source) keysOf(t *table) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("the column %s of the table %s has no unique index, by which rows are read in their order: make one", id, t.relation.name)
+	return fmt.Errorf("the column %s of the table %s has no unique index, which is needed to read the rows in order: create one", id, t.relation.name)
 }
 
 // reference completes a column that refers to a row whose key has several columns.
@@ -65,7 +65,7 @@ func (s *Source) reference(t *table, field string) error {
 			name = own
 		}
 		if !t.relation.has(name) {
-			return fmt.Errorf("the table %s has no column %s, without which it is not clear to which row of %s it refers: name a view that has it in a mapping, or leave the table out with table: \"\"",
+			return fmt.Errorf("the table %s has no column %s, which is needed to link its rows to %s: in a mapping, name a view that has the column, or leave the table out with table: \"\"",
 				t.relation.name, name, to.relation.name)
 		}
 		t.keys[field] = append(t.keys[field], name)

@@ -55,7 +55,7 @@ func (m Mapping) check() error {
 	for _, name := range slices.Sorted(maps.Keys(m.Tables)) {
 		s := specOf(name)
 		if m.Tables[name].Query != "" && m.Tables[name].Table != nil {
-			return fmt.Errorf("has both a table and a query for %s: take one of them out", name)
+			return fmt.Errorf("has both a table and a query for %s: remove one of them", name)
 		}
 		if s == nil {
 			return fmt.Errorf("names the table %q, which the documented schema does not have, or which is not imported: see keystone import mapping", name)

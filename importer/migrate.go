@@ -62,7 +62,7 @@ func MigrateDown(ctx context.Context, url string, dropRows bool) ([]Migration, e
 		return withMigrations(config, func(p *goose.Provider) error {
 			result, err := p.Down(ctx)
 			if errors.Is(err, goose.ErrNoNextVersion) {
-				return errors.New("this database has no migration of Keystone that could be taken back")
+				return errors.New("this database has no Keystone migration to undo")
 			}
 			if result != nil {
 				done = applied([]*goose.MigrationResult{result}, false)

@@ -91,7 +91,7 @@ func TestMigrateUpDownStatus(t *testing.T) {
 	if left := catalogue(t, url); len(left) > 0 {
 		t.Errorf("left over: %q", left)
 	}
-	if _, err := MigrateDown(t.Context(), url, false); err == nil || !strings.Contains(err.Error(), "no migration of Keystone") {
+	if _, err := MigrateDown(t.Context(), url, false); err == nil || !strings.Contains(err.Error(), "no Keystone migration") {
 		t.Error(err)
 	}
 }
@@ -123,8 +123,8 @@ func TestMigrateAdopts(t *testing.T) {
 func TestMigrateRefusesForeignTables(t *testing.T) {
 	for change, want := range map[string]string{
 		"ALTER TABLE users DROP COLUMN bio":                                                          "the table users of this database has no column bio",
-		"ALTER TABLE roles ALTER COLUMN description TYPE integer USING 0":                            "the column roles.description of this database is of the type int4 where varchar is wanted",
-		"ALTER TABLE users ADD COLUMN tenant integer NOT NULL":                                       "the table users of this database has the column tenant, which wants a value that Keystone does not have",
+		"ALTER TABLE roles ALTER COLUMN description TYPE integer USING 0":                            "the column roles.description of this database has the type int4, but needs varchar",
+		"ALTER TABLE users ADD COLUMN tenant integer NOT NULL":                                       "the table users of this database has the column tenant, which requires a value that Keystone does not have",
 		"DROP TABLE user_sessions; CREATE VIEW user_sessions AS SELECT 1 AS id":                      "user_sessions is a view or something else",
 		"DROP TABLE user_roles; CREATE TABLE user_roles (user_id uuid NOT NULL, role text NOT NULL)": "the table user_roles of this database has no column role_id",
 	} {
@@ -168,8 +168,8 @@ func TestTargetErrors(t *testing.T) {
 		"nobody there":  {"postgres://u:opensesame@127.0.0.1:1/db", "the database db at 127.0.0.1 does not answer"},
 		"no database":   {with(t, good, func(u *url.URL, q url.Values) { u.Path = "/missing"; q.Set("password", "opensesame") }), "does not exist"},
 		"no user":       {with(t, good, func(_ *url.URL, q url.Values) { q.Set("user", "barred"); q.Set("password", "opensesame") }), "refuses the user barred"},
-		"no permission": {with(t, good, func(_ *url.URL, q url.Values) { q.Set("user", "reader"); q.Set("password", "opensesame") }), "does not let the user reader make tables in the schema public"},
-		"read only":     {with(t, good, func(_ *url.URL, q url.Values) { q.Set("default_transaction_read_only", "on") }), "can only be read"},
+		"no permission": {with(t, good, func(_ *url.URL, q url.Values) { q.Set("user", "reader"); q.Set("password", "opensesame") }), "does not let the user reader create tables in the schema public"},
+		"read only":     {with(t, good, func(_ *url.URL, q url.Values) { q.Set("default_transaction_read_only", "on") }), "is read-only"},
 	} {
 		_, err := Export(t.Context(), c.url, snapshot, ExportOptions{})
 		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "opensesame") || strings.Contains(err.Error(), "\n") {

@@ -22,7 +22,7 @@ func (y *syncer) publish(ctx context.Context, conn *pgx.Conn) (changed bool, err
 		return false, err
 	}
 	list := strings.Join(missing, ", ")
-	incomplete := fmt.Errorf("the publication %s does not tell of every change of %s: let its owner correct or drop it, or name another one with --publication", name, list)
+	incomplete := fmt.Errorf("the publication %s does not publish every change of %s: let its owner correct or drop it, or name another one with --publication", name, list)
 	sql := fmt.Sprintf("CREATE PUBLICATION %s FOR TABLE %s WITH (publish_via_partition_root = true)", quoted(name), list)
 	switch {
 	case exists && name != DefaultPublication:
@@ -88,7 +88,7 @@ func (y *syncer) withdraw(ctx context.Context, slotToo bool) {
 		if exists && !slotToo {
 			y.o.Say("The source still keeps its log for the slot " + y.o.Slot + ": keystone sync --drop removes it.")
 		} else if exists {
-			y.o.Say("Dropping the replication slot " + y.o.Slot + ", which is not followed any more.")
+			y.o.Say("Dropping the replication slot " + y.o.Slot + ", which is no longer used.")
 			_, err = y.source.dropSlot(ctx, y.o.Slot)
 		}
 	}
@@ -110,7 +110,7 @@ func (y *syncer) unpublish(ctx context.Context, conn *pgx.Conn) error {
 			err = t.checkPublishable(ctx, conn)
 		}
 		if cannot := new(unfit); errors.As(err, &cannot) {
-			y.o.Say("Taking " + t.relation.name + " out of the publication " + DefaultPublication + ".")
+			y.o.Say("Removing " + t.relation.name + " from the publication " + DefaultPublication + ".")
 			_, err = conn.Exec(ctx, "ALTER PUBLICATION "+DefaultPublication+" DROP TABLE "+t.sql())
 		}
 		if err != nil {

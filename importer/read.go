@@ -41,7 +41,7 @@ func parsePosition(cursor string) (position, error) {
 		return position{table: table}, nil // they are not read in the order of ids
 	}
 	if s := specOf(table); !ok || s == nil || !s.ofRows() {
-		return position{}, errors.New("the cluster remembers a place in the source that this version does not know: begin anew with --restart")
+		return position{}, errors.New("the cluster has stored a position in the source that this version cannot read: start again with --restart")
 	}
 	return position{table, id}, nil
 }
@@ -345,7 +345,7 @@ func (r *reader) link(ctx context.Context, conn *pgx.Conn, t *table, page []*row
 		for _, one := range page {
 			id, _ := one.value("id")
 			if _, ok := one.value("name"); ok && own[id] == "" && !one.gone {
-				one.refuse("name", "cannot be told from another one's in the characters that a name can have here")
+				one.refuse("name", "would be the same as another name after unsupported characters are removed")
 			}
 		}
 	}
@@ -448,7 +448,7 @@ func (r *reader) steadily(ctx context.Context, use func(*pgx.Conn) error) error 
 		if since.IsZero() {
 			since = time.Now()
 			if lost(err) {
-				r.say("The source does not answer; it is asked again.")
+				r.say("The source does not answer. Retrying.")
 			}
 		}
 		if !lost(err) || time.Since(since) > r.patience {
@@ -477,7 +477,7 @@ func (r *reader) connect(ctx context.Context) error {
 	}
 	if _, err = conn.Exec(ctx, beginSnapshot); pooled(err) {
 		r.loose = true
-		r.say("The pooler before the database allows no transactions, so that what changes there meanwhile may come only in part: run the command again afterwards.")
+		r.say("The connection pooler in front of the database allows no transactions, so changes made during the import may arrive only in part: run the command again afterwards.")
 		r.disconnect(ctx)
 		return r.connect(ctx)
 	}

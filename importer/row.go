@@ -97,7 +97,7 @@ func (r *row) mustText(name string) string {
 func (r *row) hash(name string) string {
 	text, _ := r.value(name)
 	if len(text) > maxHash || !utf8.ValidString(text) {
-		r.keep(name, "is not the hash of a password, so that a new one must be set")
+		r.keep(name, "is not a password hash, so the user must set a new password")
 		return ""
 	}
 	return text
@@ -115,7 +115,7 @@ const appAdmin = importfile.AppAdmin
 // nameOf is what a role or scope is called here, and why that is not its name at the source.
 func (t *table) nameOf(text string) (name, reason string) {
 	if t.tableSpec == rolesShape && t.elsewhere && text == iam.RoleAdmin {
-		return appAdmin, "administers Keystone, and was changed to " + appAdmin + ": to keep it, add administrators: true to the mapping"
+		return appAdmin, "would give administrative rights in Keystone, and was changed to " + appAdmin + ": to keep it, add administrators: true to the mapping"
 	}
 	return importfile.TidyName(text, t.tableSpec.kind, t.tableSpec.nameForm())
 }
@@ -124,7 +124,7 @@ func (t *table) nameOf(text string) (name, reason string) {
 func (r *row) superuser() bool {
 	is := r.flag("is_superuser", false)
 	if is && r.table.elsewhere {
-		r.keep("is_superuser", "was left out, for it would give all rights over Keystone: to keep it, add administrators: true to the mapping")
+		r.keep("is_superuser", "was left out, because it would give all rights over Keystone: to keep it, add administrators: true to the mapping")
 		return false
 	}
 	return is
@@ -246,7 +246,7 @@ func (r *row) until(name string) time.Time {
 	}
 	t, ok := readTime(text)
 	if !ok {
-		r.keep(name, "is not a time, and counts as one without an end")
+		r.keep(name, "is not a valid time, and is treated as never ending")
 		return farAway
 	}
 	if iam.TimeOf(t) < 0 {
@@ -331,12 +331,12 @@ func (r *row) logins(u *api.ImportUser) {
 	email, _ := r.value("email")
 	username, email = strings.TrimSpace(username), strings.TrimSpace(email)
 	if username == "" && email == "" {
-		r.refuse("username", "is missing, and so is the e-mail address")
+		r.refuse("username", "is missing, and so is the email address")
 		return
 	}
 	address, reason := iam.TidyEmail(email, id)
 	if email == "" {
-		reason = "is missing, so that the user has none until one is set"
+		reason = "is missing, so the user has none until you set one"
 	}
 	if u.Email = address; address == "" {
 		u.Verified = false
@@ -345,7 +345,7 @@ func (r *row) logins(u *api.ImportUser) {
 	if username == "" && reason == "" {
 		username = email
 		if hasName {
-			r.keep("username", "is missing: the user is called like the e-mail address")
+			r.keep("username", "is missing, so the email address is used as the username")
 		}
 	}
 	u.Username, reason = iam.TidyUsername(username, id)
@@ -357,7 +357,7 @@ func (r *row) logins(u *api.ImportUser) {
 func (r *row) unshadow(u *api.ImportUser, id iam.ID) {
 	key, _ := r.value("id")
 	for _, name := range r.table.shadowed[key] {
-		const reason = "belongs to another user, who can log in, while this one is disabled: it was changed here"
+		const reason = "belongs to another user who is active, and this user is disabled, so it was changed during the import"
 		if name == "username" {
 			u.Username = iam.OtherUsername(u.Username, id)
 			r.keep(name, reason)

@@ -50,7 +50,7 @@ func (s slotState) endangered(most int64) string {
 	case s.retained > most:
 		return fmt.Sprintf("the source keeps %s of its log for the slot, and --max-slot-bytes allows %s", bytesOf(s.retained), bytesOf(most))
 	case s.status == "lost" || s.status == "unreserved":
-		return "the source takes the slot away, since its log has grown over max_slot_wal_keep_size"
+		return "the source is dropping the slot, because its log has grown beyond max_slot_wal_keep_size"
 	case s.safe != nil && *s.safe < leastSafe:
 		return fmt.Sprintf("the log of the source is %s away from max_slot_wal_keep_size", bytesOf(max(*s.safe, 0)))
 	}
@@ -100,11 +100,11 @@ func (s *Source) fit(ctx context.Context, conn *pgx.Conn, sessions bool) (system
 	case standby:
 		return "", &unfit{"the source is a standby: name its primary to follow it by logical replication"}
 	case level != "logical":
-		return "", &unfit{"wal_level of the source is " + level + ": logical replication needs it to be logical (on Amazon RDS and Aurora: rds.logical_replication = 1), which takes a restart of the source"}
+		return "", &unfit{"wal_level of the source is " + level + ": logical replication needs it to be logical (on Amazon RDS and Aurora: rds.logical_replication = 1), which needs a restart of the source"}
 	}
 	for _, t := range s.followed(sessions) {
 		if t.timed != "" {
-			return "", &unfit{fmt.Sprintf("%s.%s keeps people out from or until a time, which no change in the log tells of", t.relation.name, t.timed)}
+			return "", &unfit{fmt.Sprintf("%s.%s blocks users from or until a certain time, which logical replication does not report", t.relation.name, t.timed)}
 		}
 		if len(t.keys) > 0 {
 			return "", &unfit{"the key of " + t.relation.name + " has several columns"}
@@ -115,19 +115,19 @@ func (s *Source) fit(ctx context.Context, conn *pgx.Conn, sessions bool) (system
 	}
 	stream, err := s.replicate(ctx)
 	if pooled(err) {
-		return "", &unfit{"a connection pooler stands before the source, and takes no connection for replication: name the server itself to follow its log"}
+		return "", &unfit{"a connection pooler in front of the source accepts no replication connections: connect directly to the server to use logical replication"}
 	}
 	if err != nil {
 		var refused *pgconn.PgError
 		if errors.As(err, &refused) && !lost(err) {
-			return "", &unfit{fmt.Sprintf("the source takes no connection for replication from the user %s (%s): %s", s.user, refused.Message, replicationAdvice(s.user))}
+			return "", &unfit{fmt.Sprintf("the source accepts no replication connection from the user %s (%s): %s", s.user, refused.Message, replicationAdvice(s.user))}
 		}
 		return "", err
 	}
 	defer func() { _ = stream.Close(context.WithoutCancel(ctx)) }()
 	id, err := pglogrepl.IdentifySystem(ctx, stream)
 	if err != nil {
-		return "", &unfit{"what answers is no PostgreSQL that replicates, perhaps a connection pooler: name the server itself"}
+		return "", &unfit{"the server does not support PostgreSQL replication, and may be a connection pooler: connect directly to the database server"}
 	}
 	return id.SystemID, nil
 }
@@ -170,7 +170,7 @@ func (s *Source) dropSlot(ctx context.Context, name string) (dropped bool, err e
 		case !is.exists:
 			return false, nil
 		case !is.ours:
-			return false, fmt.Errorf("the replication slot %s is not one of keystone sync: name its own with --slot", name)
+			return false, fmt.Errorf("the replication slot %s was not created by keystone sync: choose another slot with --slot", name)
 		}
 		_, err = conn.Exec(ctx, `SELECT pg_drop_replication_slot($1)`, name)
 		var refused *pgconn.PgError

@@ -167,7 +167,7 @@ func (s *Source) refusal(e *pgconn.PgError) error {
 	case "42501":
 		return fmt.Errorf("does not let the user %s read everything (%s): grant it the right, or name another user", s.user, e.Message)
 	case "53300":
-		return errors.New("has no connection left: end others, or raise max_connections")
+		return errors.New("has no free connection: close other connections, or raise max_connections")
 	case "57P01", "57P02", "57P03":
 		return errors.New("is being shut down or started: run the command again when it answers")
 	case "57014":

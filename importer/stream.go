@@ -204,7 +204,7 @@ func (f *stream) relation(m *pglogrepl.RelationMessage) error {
 	r.owner, column = t.owner()
 	r.at = slices.IndexFunc(m.Columns, func(c *pglogrepl.RelationMessageColumn) bool { return c.Name == column })
 	if r.at < 0 {
-		return fmt.Errorf("the source does not tell of the column %s of %s: take it into the publication, or correct the mapping", column, m.RelationName)
+		return fmt.Errorf("the source does not publish the column %s of %s: add it to the publication, or correct the mapping", column, m.RelationName)
 	}
 	return nil
 }
@@ -220,7 +220,7 @@ func (f *stream) touch(relation uint32, tuples ...*pglogrepl.TupleData) error {
 			continue
 		}
 		if r.at >= len(tuple.Columns) {
-			return fmt.Errorf("the source sent a row of %s with other columns than it told of: run the command again", r.name)
+			return fmt.Errorf("the source sent a row of %s with different columns than it announced: run the command again", r.name)
 		}
 		if c := tuple.Columns[r.at]; c.DataType == pglogrepl.TupleDataTypeText {
 			f.touched = append(f.touched, rowKey{r.owner, string(c.Data)})
@@ -239,5 +239,5 @@ type truncatedError struct{ table string }
 
 // Error implements error.
 func (e *truncatedError) Error() string {
-	return fmt.Sprintf("the table %s was emptied by TRUNCATE at the source, which is not repeated here: nothing was deleted; if that was meant, run keystone sync --drop, then keystone import and keystone sync, and see keystone verify", e.table)
+	return fmt.Sprintf("the table %s was emptied by TRUNCATE at the source, which sync does not copy: nothing was deleted; if that was intended, run keystone sync --drop, then keystone import and keystone sync, and check the result with keystone verify", e.table)
 }

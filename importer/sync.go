@@ -205,7 +205,7 @@ func (y *syncer) begin(ctx context.Context) (err error) {
 	y.send.waits = y.o.Patience
 	cursor := y.send.state.Cursor
 	if y.kept, y.part = parsePlace(cursor); y.kept.phase == "" && cursor != "" && cursor != ended {
-		return errors.New("an import of this source has not come to its end: run keystone import until it has, and then keystone sync")
+		return errors.New("the import of this source has not finished: run keystone import until it completes, and then keystone sync")
 	}
 	return nil
 }
@@ -266,7 +266,7 @@ func (y *syncer) slot(ctx context.Context, conn *pgx.Conn, republished bool) (fr
 		return "", err
 	}
 	if is.exists && !is.ours {
-		return "", fmt.Errorf("there is a replication slot %s that is not one of keystone sync: name another one with --slot", y.o.Slot)
+		return "", fmt.Errorf("the replication slot %s exists, but was not created by keystone sync: choose another slot with --slot", y.o.Slot)
 	}
 	if why := is.endangered(y.o.MaxSlotBytes); is.exists && why != "" {
 		return "", y.giveUp(ctx, &slotError{why})
@@ -278,7 +278,7 @@ func (y *syncer) slot(ctx context.Context, conn *pgx.Conn, republished bool) (fr
 		is.exists = false
 	}
 	if !is.exists {
-		y.o.Say("Making the replication slot " + y.o.Slot + ", which waits for the transactions that run at the source.")
+		y.o.Say("Creating the replication slot " + y.o.Slot + ". This waits for running transactions at the source to finish.")
 		if err := y.makeSlot(ctx, conn); err != nil {
 			return "", err
 		}
@@ -291,7 +291,7 @@ func (y *syncer) slot(ctx context.Context, conn *pgx.Conn, republished bool) (fr
 	switch {
 	case fresh != "":
 	case y.kept.phase == copying && same && y.kept.lsn == is.confirmed:
-		return "an earlier copy goes on", nil
+		return "an earlier copy is being continued", nil
 	case y.kept.phase != following || !same:
 		fresh = "the cluster has not followed it from this slot"
 	case is.confirmed > y.kept.lsn:
@@ -361,7 +361,7 @@ type slotError struct{ why string }
 
 // Error implements error.
 func (e *slotError) Error() string {
-	return "the sync has stopped and dropped its slot, before it fills the disk of the source: " + e.why + "; see that the cluster keeps up, then run keystone import and keystone sync again"
+	return "the sync has stopped and dropped its slot, so that it does not fill the disk of the source: " + e.why + "; make sure that the cluster keeps up, then run keystone import and keystone sync again"
 }
 
 // guard looks at the slot, and at the tables, which a migration may make unfit for publishing, until the context ends. A source that is away fills no disk; whoever follows it notices.
@@ -453,7 +453,7 @@ func (y *syncer) steadily(ctx context.Context, use func() error) error {
 		}
 		if since.IsZero() || y.worked.After(since) { // it was there in between
 			since = time.Now()
-			y.o.Say("The source does not answer; it is asked again.")
+			y.o.Say("The source does not answer. Retrying.")
 		}
 		if time.Since(since) > y.o.Patience {
 			return y.source.explain(ctx, err)

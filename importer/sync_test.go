@@ -345,7 +345,7 @@ func TestSyncMistakes(t *testing.T) {
 	}
 	for _, method := range []string{importer.SyncLogical, importer.SyncPolling} {
 		o.Method = method
-		if err := source.Sync(t.Context(), o); err == nil || !strings.Contains(err.Error(), "300 of 300 rows that came from users are not there any more") {
+		if err := source.Sync(t.Context(), o); err == nil || !strings.Contains(err.Error(), "300 of 300 rows that came from users no longer exist there") {
 			t.Errorf("%s: with an empty table the sync ended with %v", method, err)
 		}
 	}

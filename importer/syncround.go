@@ -92,7 +92,7 @@ func (y *syncer) round(ctx context.Context, f *stream, conn *pgx.Conn) error {
 	}
 	s, ok := parseSnapshot(text, at)
 	if !ok {
-		return errors.New("the source describes its snapshot in another way than PostgreSQL does")
+		return errors.New("the source returned a snapshot in a format that PostgreSQL does not use")
 	}
 	if err := y.reach(ctx, f, conn, at); err != nil {
 		return err
@@ -107,7 +107,7 @@ func (y *syncer) round(ctx context.Context, f *stream, conn *pgx.Conn) error {
 	}
 	y.status.set(func(s *SyncStatus) { s.Transactions += int64(now.transactions) })
 	if now.everything {
-		y.o.Say("So many rows have changed that all of the source is read.")
+		y.o.Say("So many rows have changed that the whole source is read again.")
 		if _, err := conn.Exec(ctx, "ROLLBACK"); err != nil {
 			return err
 		}

@@ -173,13 +173,13 @@ func (t *target) fits(found []present) error {
 			return fmt.Errorf("the table %s of this database has no column %s: name an empty database, or one with the documented schema", t.name, want.name)
 		}
 		if !slices.Contains(forms[want.form], found[i].kind) {
-			return fmt.Errorf("the column %s.%s of this database is of the type %s where %s is wanted: name an empty database, or one with the documented schema",
+			return fmt.Errorf("the column %s.%s of this database has the type %s, but needs %s: name an empty database, or one with the documented schema",
 				t.name, want.name, found[i].kind, forms[want.form][0])
 		}
 	}
 	for _, p := range found {
 		if p.mustBeGiven && !slices.Contains(t.names(), p.name) {
-			return fmt.Errorf("the table %s of this database has the column %s, which wants a value that Keystone does not have: give it a default", t.name, p.name)
+			return fmt.Errorf("the table %s of this database has the column %s, which requires a value that Keystone does not have: give it a default", t.name, p.name)
 		}
 	}
 	return nil

@@ -42,7 +42,7 @@ func withTarget(ctx context.Context, url string, use func(*pgx.Conn) error) erro
 	}
 	conn, err := pgx.ConnectConfig(ctx, config)
 	if pooled(err) {
-		return fmt.Errorf("a connection pooler stands before %s, and what is written needs a session of its own: name the server itself", place(config))
+		return fmt.Errorf("a connection pooler is in front of %s, but writing needs its own session: connect directly to the database server", place(config))
 	}
 	if err == nil {
 		defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }()
@@ -87,19 +87,19 @@ func refusalOf(e *pgconn.PgError, user string) error {
 	case "42501":
 		return fmt.Errorf("does not let the user %s do this (%s): grant it the right, or name another user", user, e.Message)
 	case "25006":
-		return errors.New("can only be read: name the primary, and not a standby of it")
+		return errors.New("is read-only: connect to the primary instead of a standby")
 	case "53100":
 		return errors.New("has no room left on its disk, and nothing was written: make room and try again")
 	case "53300":
-		return errors.New("has no connection left: end others, or raise max_connections")
+		return errors.New("has no free connection: close other connections, or raise max_connections")
 	case "55P03":
-		return errors.New("has tables that another program holds, and nothing was written: try again when that one is done")
+		return errors.New("has tables that another program has locked, and nothing was written: try again when that program is done")
 	case "57P01", "57P02", "57P03":
 		return errors.New("is being shut down or started, and nothing was written: try again when it answers")
 	case "KS001":
 		return fmt.Errorf("holds rows in the table %s, which this would delete: nothing was changed; with --drop-rows they are deleted", e.Message)
 	case "23505", "23514", "23502", "23503":
-		return fmt.Errorf("has a rule that a row of the cluster breaks (%s of the table %s), and nothing was written: drop the rule, or change the row", e.ConstraintName, e.TableName)
+		return fmt.Errorf("has a constraint that one of the cluster's rows violates (%s of the table %s), and nothing was written: drop the constraint, or change the row", e.ConstraintName, e.TableName)
 	case "22001":
 		return errors.New("has a column that is too short for a value of the cluster, and nothing was written: name an empty database, or one with the documented schema")
 	}
@@ -122,13 +122,13 @@ func writable(ctx context.Context, conn *pgx.Conn) error {
 	case err != nil:
 		return err
 	case version < oldest:
-		return fmt.Errorf("%s is of PostgreSQL %d: Keystone wants 14 or newer", where, version/10_000)
+		return fmt.Errorf("%s runs PostgreSQL %d: Keystone needs 14 or newer", where, version/10_000)
 	case readOnly:
-		return fmt.Errorf("%s can only be read: name the primary, and not a standby of it", where)
+		return fmt.Errorf("%s is read-only: connect to the primary instead of a standby", where)
 	case schema == "":
-		return fmt.Errorf("%s has no schema on the search path of the user %s: make one, or set search_path", where, conn.Config().User)
+		return fmt.Errorf("%s has no schema on the search path of the user %s: create one, or set search_path", where, conn.Config().User)
 	case !migrated && !allowed:
-		return fmt.Errorf("%s does not let the user %s make tables in the schema %s: grant it CREATE on the schema, or name another user", where, conn.Config().User, schema)
+		return fmt.Errorf("%s does not let the user %s create tables in the schema %s: grant it CREATE on the schema, or name another user", where, conn.Config().User, schema)
 	}
 	return nil
 }

@@ -342,7 +342,7 @@ func join[S, T any](ctx context.Context, v *verifier, kind iam.ImportKind, sourc
 			}
 		}
 		if !last.IsZero() && !less(last, s.id) {
-			return fmt.Errorf("the source does not give its rows of %s in the order of their ids, so that they cannot be compared: let its ids be of the type uuid", v.kind.Kind)
+			return fmt.Errorf("the source does not return the rows of %s in the order of their IDs, so they cannot be compared: use the type uuid for the IDs", v.kind.Kind)
 		}
 		last = s.id
 		for more && less(idOf(&row), s.id) {

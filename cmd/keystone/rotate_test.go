@@ -108,7 +108,7 @@ func TestRotateTheClusterSecret(t *testing.T) {
 	logins()
 
 	address := c.Nodes[0].Config().Bind
-	if _, err := cluster.Probe(t.Context(), address, old); err == nil || !strings.Contains(err.Error(), "another cluster secret") {
+	if _, err := cluster.Probe(t.Context(), address, old); err == nil || !strings.Contains(err.Error(), "a different cluster secret") {
 		t.Errorf("with the old secret: %v", err)
 	}
 	parsed, err := secret.ParseClusterSecret(fresh)

@@ -77,7 +77,7 @@ func rehearse(ctx context.Context, s *resource.Service, caller Caller, r api.App
 		return err
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = iam.Unavailable(time.Second, "Checking the configuration took over %s, and nothing was changed. Split it, or see that its metadata URLs answer.", rehearsalTimeout)
+		err = iam.Unavailable(time.Second, "Checking the configuration took over %s, and nothing was changed. Split it, or check that its metadata URLs respond.", rehearsalTimeout)
 	}
 	return planned, err
 }

@@ -58,7 +58,7 @@ func TestOpeningToEverybodyIsNoted(t *testing.T) {
 	s := start(t)
 	s.apply("groups: [{name: Team}]\nclients: [{client_id: wiki, allowed_groups: [Team]}]")
 	done := s.expect("clients: [{client_id: wiki}]", dry, "update client wiki allowed_groups")
-	if len(done.Notes) != 1 || !strings.Contains(done.Notes[0], "wiki opens to everybody") {
+	if len(done.Notes) != 1 || !strings.Contains(done.Notes[0], "wiki will be open to everybody") {
 		t.Errorf("the notes are %q", done.Notes)
 	}
 }

@@ -174,7 +174,7 @@ func clients(s *resource.Service) section {
 		remark: remarkOnClient,
 		warn: func(old, next iam.Client) string {
 			if old.Restricted() && !next.Restricted() {
-				return "opens to everybody, because its entry has neither allowed_roles nor allowed_groups."
+				return "will be open to everybody, because its entry has neither allowed_roles nor allowed_groups."
 			}
 			if next.Workload.UsesDefaultAccount() {
 				return "trusts the service account default. " + iam.DefaultAccountWarning

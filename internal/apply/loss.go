@@ -130,7 +130,7 @@ func checkPreview(s *resource.Service, r api.AccessPreviewRequest) error {
 	case r.Action != "" && (r.Kind != kindUser || r.Delete || r.Change != nil):
 		return iam.Invalid("action", "is only for users, in place of change and delete")
 	case r.Action == "" && r.Delete == (r.Change != nil):
-		return iam.Invalid("change", "must be given unless delete is true, and only then")
+		return iam.Invalid("change", "is required if delete is false, and must be left out if delete is true")
 	case r.Delete && (r.Kind == kindMembers || r.Kind == "settings" || r.Kind == "site"):
 		return iam.Invalid("delete", "is not possible for the settings, members or a site")
 	}

@@ -95,7 +95,7 @@ func (p *peopleRehearsal) act(ctx context.Context, t accounts.Target, r api.Acce
 func (p *peopleRehearsal) update(ctx context.Context, t accounts.Target, u iam.User, body map[string]any) error {
 	var c userChange
 	if !decodeChange(body, &c) {
-		return iam.Invalid("change", "can have is_active, is_superuser, roles, groups, expires_at, add_roles and remove_roles for a user")
+		return iam.Invalid("change", "can only have is_active, is_superuser, roles, groups, expires_at, add_roles and remove_roles for a user")
 	}
 	change := accounts.UserChange{Active: c.Active, Superuser: c.Superuser, Roles: c.Roles, Groups: c.Groups}
 	if c.ExpiresAt.Sent {

@@ -27,7 +27,7 @@ func (d *decoder) attachment(n *yaml.Node, member, path string, depth int) any {
 		return d.value(n, reflect.TypeFor[string](), path, depth)
 	}
 	if len(n.Content) != 2 || n.Content[0].Value != "file" || n.Content[1].Kind != yaml.ScalarNode {
-		return d.fail(n, path, "must be a text or {file: PATH}")
+		return d.fail(n, path, "must be a string or {file: PATH}")
 	}
 	content, err := d.secrets.Attachment(n.Content[1].Value)
 	switch {

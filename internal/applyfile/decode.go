@@ -63,7 +63,7 @@ func (d *decoder) enter(n *yaml.Node, path string, depth int) *yaml.Node {
 		d.fail(at, "", "is nested too deeply, or its aliases repeat too much")
 		d.budget = -1
 	case !slices.Contains(plainTags, n.ShortTag()):
-		d.fail(at, path, "has a tag, which is not supported: put a text that begins with ! in quotes")
+		d.fail(at, path, "has a tag, which is not supported: put a string that begins with ! in quotes")
 	default:
 		d.budget -= cost
 		return n
@@ -111,7 +111,7 @@ func (d *decoder) scalar(n *yaml.Node, kind reflect.Kind, path string) any {
 	switch kind {
 	case reflect.String:
 		if n.Kind != yaml.ScalarNode {
-			return d.fail(n, path, "must be a text: put it in quotes if it has a colon or brackets")
+			return d.fail(n, path, "must be a string: put it in quotes if it has a colon or brackets")
 		}
 		return n.Value
 	case reflect.Bool:
@@ -149,7 +149,7 @@ func (d *decoder) list(n *yaml.Node, of reflect.Type, path string, depth int) an
 // pairs returns the members of a mapping, with those that << merges into it.
 func (d *decoder) pairs(n *yaml.Node, path string, depth int) (all []pair) {
 	if n.Kind != yaml.MappingNode {
-		d.fail(n, path, "must have members, each written as name: value")
+		d.fail(n, path, "must have fields, each written as name: value")
 		return nil
 	}
 	seen := map[string]int{}
@@ -158,7 +158,7 @@ func (d *decoder) pairs(n *yaml.Node, path string, depth int) (all []pair) {
 		switch key, value := d.enter(n.Content[i], path, depth), n.Content[i+1]; {
 		case key == nil:
 		case key.Kind != yaml.ScalarNode:
-			d.fail(key, path, "has a member whose name is not a text: fill in templates before you apply the file")
+			d.fail(key, path, "has a field whose name is not a string: fill in templates before you apply the file")
 		case seen[key.Value] > 0:
 			d.fail(key, join(path, key), "is already on line %d", seen[key.Value])
 		case key.ShortTag() == "!!merge" && value.Kind == yaml.SequenceNode:
@@ -227,7 +227,7 @@ func (d *decoder) object(n *yaml.Node, t reflect.Type, path string, depth int) a
 		case strings.ContainsRune(name, '\u00a0'):
 			d.fail(p.key, path, noBreakSpace)
 		case !known:
-			d.fail(p.key, at, "is not a known member%s", suggest(name, slices.Sorted(maps.Keys(members))))
+			d.fail(p.key, at, "is not a known field%s", suggest(name, slices.Sorted(maps.Keys(members))))
 		case at == "settings":
 			value = d.settings(p.value, depth+1)
 		case path == "" && removable[name] != nil && isNull(p.value) && p.value.Value != "": // spelled out, and not just left empty

@@ -118,7 +118,7 @@ func Parse(name string, text []byte, secrets Secrets) (*File, error) {
 		err = json.Unmarshal(wire, &f.Configuration)
 	}
 	if err != nil { // which may quote a value
-		return nil, &Problems{name, []Problem{{Message: "has a value that its member cannot take"}}}
+		return nil, &Problems{name, []Problem{{Message: "has a value of the wrong type for its field"}}}
 	}
 	return f, nil
 }
@@ -158,7 +158,7 @@ var slips = []struct {
 	pattern *regexp.Regexp
 	message string
 }{
-	{regexp.MustCompile("(?m)^```"), "has a code fence of Markdown: remove it"},
+	{regexp.MustCompile("(?m)^```"), "has a Markdown code fence: remove it"},
 	{regexp.MustCompile(`(?m)^ *\t[ \t]*[^\s#]`), "is indented with a tab: YAML needs spaces"},
 	{regexp.MustCompile(`(?m)^ *(-|[\w -]+:)?\x{a0}`), noBreakSpace},
 }
@@ -172,7 +172,7 @@ func syntaxProblem(text []byte, err error) *Problem {
 		return &Problem{Message: "is not valid YAML"}
 	}
 	if anchor := unknownAnchor.FindStringSubmatch(parts[2]); anchor != nil {
-		return &Problem{lineAt(bytes.Index(text, []byte("*"+anchor[1]))), "refers to an anchor that does not exist: put a text that begins with * in quotes"}
+		return &Problem{lineAt(bytes.Index(text, []byte("*"+anchor[1]))), "refers to an anchor that does not exist: put a string that begins with * in quotes"}
 	}
 	line, _ := strconv.Atoi(parts[1])
 	line = max(line, 1) // the library does not name the first

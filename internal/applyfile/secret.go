@@ -46,7 +46,7 @@ func (d *decoder) secret(n *yaml.Node, path string, depth int) any {
 		return d.fail(n, path, form)
 	}
 	if d.budget -= min(d.budget, len(text)); !utf8.ValidString(text) || len(text) > maxSecret {
-		return d.fail(n, path, "must be a text in UTF-8 of at most 8 KiB")
+		return d.fail(n, path, "must be UTF-8 text of at most 8 KiB")
 	}
 	return text
 }
@@ -54,7 +54,7 @@ func (d *decoder) secret(n *yaml.Node, path string, depth int) any {
 func unreadable(err error, limit string) string {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return "does not exist: a relative path begins in the folder of this file"
+		return "does not exist: relative paths are resolved from the folder of this file"
 	case errors.Is(err, fs.ErrPermission):
 		return "this user may not read"
 	}

@@ -106,7 +106,7 @@ func (u *Unpacked) SignedBy(secrets ...secret.ClusterSecret) bool {
 func (u *Unpacked) Remove() error { return os.Remove(u.Path) }
 
 // errCut is of an archive that ends before its end.
-var errCut = errors.New("it is cut short: fetch it again, or take another one")
+var errCut = errors.New("it is cut short: copy it again, or use another backup")
 
 // Unpack reads an archive to its end and writes the state file in it into the folder, under a new name that
 // only this user can read. After an error nothing is left there.
@@ -140,13 +140,13 @@ func readArchive(archive io.Reader, w io.Writer) (u *Unpacked, err error) {
 		return nil, cut(err)
 	}
 	if !bytes.Equal(trailer[:sha256.Size], u.digest) {
-		return nil, errors.New("its checksum does not fit: it was damaged, take another one")
+		return nil, errors.New("its checksum does not match, so it is damaged: use another backup")
 	}
 	u.signed = trailer[sha256.Size:]
 	// To the end: compression and encryption prove their last part only there.
 	n, err := io.Copy(io.Discard, archive)
 	if err == nil && n > 0 {
-		err = errors.New("something follows where it should end: it was damaged, take another one")
+		err = errors.New("it has extra data after its end, so it is damaged: use another backup")
 	}
 	return u, err
 }
@@ -161,14 +161,14 @@ func readMeta(archive io.Reader) (meta Meta, err error) {
 	}
 	length := binary.BigEndian.Uint32(head[len(mark):])
 	if length > longestMeta {
-		return meta, errors.New("its header is damaged: take another one")
+		return meta, errors.New("its header is damaged: use another backup")
 	}
 	text := make([]byte, length)
 	if _, err := io.ReadFull(archive, text); err != nil {
 		return meta, cut(err)
 	}
 	if err := json.Unmarshal(text, &meta); err != nil || meta.Format < 1 || meta.Bytes <= 0 {
-		return meta, errors.New("its header is damaged: take another one")
+		return meta, errors.New("its header is damaged: use another backup")
 	}
 	if meta.Format > Format || meta.StateVersion > fsm.Version() {
 		return meta, fmt.Errorf("it was made by a newer Keystone, %q: use that version", meta.Keystone)

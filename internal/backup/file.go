@@ -63,7 +63,7 @@ func fill(file *os.File, l Lock, fetch func(io.Writer) error) (Meta, error) {
 		return Meta{}, fmt.Errorf("the backup cannot be read back: %w", err)
 	}
 	if !bytes.Equal(written.Sum(nil), back.Sum(nil)) {
-		return Meta{}, errors.New("the backup reads back as something else than was written: do not trust that disk")
+		return Meta{}, errors.New("the backup differs from what was written when it is read back: do not trust that disk")
 	}
 	return u.Meta, nil
 }
@@ -80,7 +80,7 @@ func give(from, to string, replace bool) error {
 		return errExists(to)
 	}
 	if err != nil {
-		return fmt.Errorf("the backup cannot get its name: %w", err)
+		return fmt.Errorf("the backup file cannot be renamed to its final name: %w", err)
 	}
 	return store.SyncDir(filepath.Dir(to))
 }

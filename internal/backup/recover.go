@@ -61,7 +61,7 @@ func (r *Recovery) Run() (out Recovered, err error) {
 	}
 	return out, term.seed.Plant(r.Scratch, term.number, func() error {
 		if err := os.Rename(copied, filepath.Join(r.Scratch, replayState)); err != nil {
-			return fmt.Errorf("the state cannot get its place: %w", err)
+			return fmt.Errorf("the state file cannot be moved into place: %w", err)
 		}
 		return store.SyncDir(r.Scratch)
 	})

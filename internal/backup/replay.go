@@ -95,7 +95,7 @@ func CopyStopped(into, folder string) error {
 	for _, path := range from {
 		info, err := os.Stat(path)
 		if err != nil {
-			return fmt.Errorf("the data folder %s is not whole: %w", folder, err)
+			return fmt.Errorf("the data folder %s is incomplete: %w", folder, err)
 		}
 		if !info.IsDir() {
 			if err := copyFile(filepath.Join(into, filepath.Base(path)), path); err != nil {

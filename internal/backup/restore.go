@@ -61,8 +61,8 @@ func (r *Restore) Run() (out Restored, err error) {
 		return out, err
 	}
 	if out.Signature != SignatureGood && !r.NewCluster {
-		return out, fmt.Errorf("the backup %s is of cluster %s, which has another secret than this node was given: give it that one with KEYSTONE_SECRET or KEYSTONE_SECRET_FILE, "+
-			"or make a new cluster of the backup with --force-new-cluster; nothing was changed", r.File, u.Meta.ClusterID)
+		return out, fmt.Errorf("the backup %s belongs to cluster %s, which has a different secret than this node: set that cluster's secret with KEYSTONE_SECRET or KEYSTONE_SECRET_FILE, "+
+			"or create a new cluster from the backup with --force-new-cluster; nothing was changed", r.File, u.Meta.ClusterID)
 	}
 	if err := u.Prove(); err != nil {
 		return out, err
@@ -76,7 +76,7 @@ func (r *Restore) Run() (out Restored, err error) {
 	}
 	state, err := r.revive(u, seed, out.Signature != SignatureGood)
 	if err != nil {
-		return out, fmt.Errorf("the state of the backup cannot be made ready: %w", err)
+		return out, fmt.Errorf("the state of the backup cannot be prepared: %w", err)
 	}
 	out.NewEpoch, out.NewIndex, out.ClockRepair, out.Consequences = state.epoch, state.index, state.clock, state.consequences
 	if err := r.Place(); err != nil {
@@ -84,7 +84,7 @@ func (r *Restore) Run() (out Restored, err error) {
 	}
 	return out, seed.Plant(r.Folder, state.term, func() error {
 		if err := os.Rename(u.Path, r.State); err != nil {
-			return fmt.Errorf("the state cannot get its place: %w", err)
+			return fmt.Errorf("the state file cannot be moved into place: %w", err)
 		}
 		return store.SyncDir(r.Folder)
 	})

@@ -118,7 +118,7 @@ const (
 )
 
 // errForeign is of a file that is no backup at all.
-var errForeign = errors.New("it is no backup of Keystone: name a file that keystone backup create made")
+var errForeign = errors.New("it is not a Keystone backup: name a file that keystone backup create made")
 
 // NeedOf looks at the beginning of a backup file.
 func NeedOf(path string) (Need, error) {
@@ -208,7 +208,7 @@ func summed(file *os.File) (io.Reader, error) {
 		return nil, err
 	}
 	if !bytes.Equal(end, sum.Sum([]byte(sumFrame))) {
-		return nil, errors.New("its checksum does not fit: it was damaged or cut short, take another one")
+		return nil, errors.New("its checksum does not match, so it is damaged or cut short: use another backup")
 	}
 	return io.NewSectionReader(file, 0, size), nil
 }
@@ -258,7 +258,7 @@ func refusedKey(need Need) error {
 	if need == NeedPassphrase {
 		return errors.New("the passphrase does not open it")
 	}
-	return errors.New("the identity does not open it: it was encrypted for others")
+	return errors.New("the identity does not open it: it was encrypted for other recipients")
 }
 
 // plainly is a decoder whose errors are sentences.
@@ -288,5 +288,5 @@ func damaged(err error) error {
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		return errCut
 	}
-	return errors.New("it was damaged: take another one")
+	return errors.New("it was damaged: use another backup")
 }

@@ -113,7 +113,7 @@ func inspect(path string, prove bool) (e iam.Epoch, err error) {
 	defer func() { err = errors.Join(err, s.Close()) }()
 	if prove {
 		if err := s.Check(); err != nil {
-			return e, fmt.Errorf("the copy of the state is not sound: %w", err)
+			return e, fmt.Errorf("the copy of the state is damaged: %w", err)
 		}
 	}
 	return e, s.View(func(r *store.Reader) error {

@@ -83,7 +83,7 @@ func (u *Unpacked) signature(secrets []secret.ClusterSecret) (string, error) {
 			continue
 		}
 		if !s.SignedBackup(u.digest, u.signed) {
-			return "", fmt.Errorf("the backup %s is not usable: its signature is not good, so it is not what a node of the cluster has made", u.name)
+			return "", fmt.Errorf("the backup %s is not usable: its signature is not valid, so it was changed or was not made by a node of this cluster", u.name)
 		}
 		return SignatureGood, nil
 	}
@@ -93,7 +93,7 @@ func (u *Unpacked) signature(secrets []secret.ClusterSecret) (string, error) {
 // Prove checks the state in the archive, and that it is the one that the archive says it is.
 func (u *Unpacked) Prove() error {
 	if err := u.prove(); err != nil {
-		return fmt.Errorf("the backup %s is not usable: the state in it is not sound: %w", u.name, err)
+		return fmt.Errorf("the backup %s is not usable: the state in it is damaged: %w", u.name, err)
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func (u *Unpacked) prove() (err error) {
 		return err
 	}
 	if state.Index != u.Meta.Index || state.Term != u.Meta.Term || hexed(state.Hash) != u.Meta.StateHash {
-		return errors.New("it is another one than the header of the backup says")
+		return errors.New("it does not match the header of the backup")
 	}
 	return s.Check()
 }

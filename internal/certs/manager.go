@@ -90,7 +90,7 @@ func number(port string) int {
 	return n
 }
 
-var errNotOurs = errors.New("a challenge for a name that is none of this cluster's")
+var errNotOurs = errors.New("an ACME challenge for a name that does not belong to this cluster")
 
 // GetCertificate is what a tls.Config asks. A challenge is looked up in the state, for which other nodes are asked: so
 // nobody gets that far who does not name a name of ours.

@@ -73,8 +73,8 @@ var meanings = []claim{
 	{name: "exp", meaning: "When it expires."},
 	{name: "auth_time", meaning: "When you signed in."},
 	{name: "amr", meaning: "How you signed in. pwd is a password."},
-	{name: "acr", meaning: "How strong that is."},
-	{name: "sid", meaning: "Your session. Keystone names it when it ends."},
+	{name: "acr", meaning: "How strong that sign-in was."},
+	{name: "sid", meaning: "Your session's ID. Keystone sends it to the application when the session ends."},
 	{name: "at_hash", meaning: "Ties the access token to this token."},
 	{name: "updated_at", meaning: "When your account was last changed."},
 }
@@ -135,8 +135,8 @@ type raw struct{ id, name, use, text string }
 func (s *session) tokens() []raw {
 	idToken, _ := s.token.Extra("id_token").(string)
 	return []raw{
-		{"access-token", "Access token", "Proves to APIs who calls. Expires at " + clock(s.token.Expiry) + ".", s.token.AccessToken},
-		{"refresh-token", "Refresh token", "Gets new tokens, once. Ends when you sign out.", s.token.RefreshToken},
+		{"access-token", "Access token", "Proves to APIs who is calling. Expires at " + clock(s.token.Expiry) + ".", s.token.AccessToken},
+		{"refresh-token", "Refresh token", "Can be used once to get new tokens. Stops working when you sign out.", s.token.RefreshToken},
 		{"id-token", "ID token", "What you see above, with Keystone's signature.", idToken},
 	}
 }

@@ -26,47 +26,47 @@ const (
 
 var criticalAtCenter = []text{
 	{
-		sitesExpired, critical, "Sites whose feed has expired, so that they refuse the people of this cluster: %d.",
-		"Bring them a new feed or repair their link. Retire those that are gone.", "keystone site feed NAME", pageSiteFeeds + "#as-files",
+		sitesExpired, critical, "Sites that refuse this cluster's users because their feed has expired: %d.",
+		"Bring them a new feed or repair their link. Retire sites that no longer exist.", "keystone site feed NAME", pageSiteFeeds + "#as-files",
 	},
 	{
 		sitesPaused, critical, "Sites that get no feeds, because this cluster was restored: %d.",
-		"Repeat what was revoked since the backup, and retire the sites that were. Then resume the others.", "keystone site resume NAME", pageSiteRecovery + "#after-a-restore-of-the-center",
+		"Repeat any revocations and site retirements that were made after the backup. Then resume the remaining sites.", "keystone site resume NAME", pageSiteRecovery + "#after-a-restore-of-the-center",
 	},
 }
 
 var warningsAtCenter = []text{
 	{
-		sitesEnding, warning, "Sites whose feed is past half of its time: %d.", "Bring them a new feed or repair their link.",
+		sitesEnding, warning, "Sites whose feed has used up more than half of its lifetime: %d.", "Bring them a new feed or repair their link.",
 		"keystone site feed NAME", pageSiteFeeds + "#as-files",
 	},
 	{
-		sitesExposed, warning, "Recently retired sites that were sent hashes of passwords which are still in use: %d.",
+		sitesExposed, warning, "Recently retired sites that received hashes of passwords that are still in use: %d.",
 		"Unless you know that their disks were erased, reset these passwords.", "keystone site exposed NAME --reset", pageSiteRetiring,
 	},
 	{
-		siteLogsBroken, warning, "Sites whose audit log arrived with a gap or a fork in the last 30 days: %d.",
-		"Ask them why. A restore explains a fork, and entries that expired before they were reported explain a gap.", "keystone site audit NAME", "operator/site-watch.html",
+		siteLogsBroken, warning, "Sites whose audit log arrived with missing entries (a gap) or contradicting entries (a fork) in the last 30 days: %d.",
+		"Ask the sites' administrators why. A restore causes a fork. Entries that expired before they were reported cause a gap.", "keystone site audit NAME", "operator/site-watch.html",
 	},
 	{
-		clientKeysEnding, warning, "Clients whose keys, certificates or workload identity will stop working at this center for good, because a site selects them: %d.",
-		"If one also runs against the center, create a second client with other keys for that, before you finish the upgrade or send the next feed.",
+		clientKeysEnding, warning, "Clients whose keys, certificates or workload identity will stop working at this center for good, because they are sent to a site: %d.",
+		"If one of these applications also signs in at the center, create a second client with different keys for that. Do this before you finish the upgrade or send the next feed.",
 		"keystone client create CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
-		clientKeysRefused, warning, "Clients that no site selects, and that this center refuses because their keys, certificates or workload identity were sent to a site: %d.",
-		"Give each of them credentials that no site has had, or disable it.",
+		clientKeysRefused, warning, "Clients that this center refuses because their keys, certificates or workload identity were once sent to a site: %d.",
+		"Give each client new credentials that were never sent to a site, or disable the client.",
 		"keystone client update CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
-		inactiveAtCenter, warning, "KEYSTONE_INACTIVE_DAYS counts only sign-ins here, so it also disables people who sign in at sites.",
+		inactiveAtCenter, warning, "KEYSTONE_INACTIVE_DAYS counts only sign-ins at this center, so it disables people who sign in only at sites.",
 		"Finish the upgrade, after which sign-ins at sites count too. Until then turn it off, unless everybody signs in here.", "keystone settings unset KEYSTONE_INACTIVE_DAYS", "operator/site-passwords.html",
 	},
 }
 
 var nextAtCenter = []text{{
 	sitesWithoutFactor, next, "Sites that get the password hashes of people who need no second factor: %d.",
-	"Require one for the roles that they select, so that a stolen site opens no account here. Or send them no hashes.",
+	"Require a second factor for the roles that these sites select, so that a thief can't use a site's password hashes to sign in here. Or stop sending them password hashes.",
 	"keystone role update ROLE --second-factor", pageSiteRetiring,
 }}
 

@@ -13,7 +13,7 @@ const appsDrift code = "authenticator_apps_drift"
 
 var appsDriftText = text{
 	appsDrift, warning, "The authenticator apps that were used last are all about %d seconds %s the cluster, so its clock is probably wrong.",
-	"Set the clocks of the nodes, best by NTP.", "", pageTrouble,
+	"Correct the clocks of the nodes, preferably with NTP.", "", pageTrouble,
 }
 
 const (

@@ -79,21 +79,21 @@ var texts = slices.Concat(criticalTexts, criticalAtSite, criticalAtCenter, warni
 
 var criticalTexts = []text{
 	{
-		noLeader, critical, "This node reaches no leader, so nobody can sign in here and nothing can be changed.",
+		noLeader, critical, "This node cannot reach a leader, so nobody can sign in here and nothing can be changed.",
 		"Start the nodes that are down, and check that they reach each other on the cluster port.", showStatus, pageTrouble,
 	},
 	{readOnly, critical, "The disks are full, so nothing can be changed.", "Free disk space. The nodes continue by themselves.", showStatus, pageTrouble},
 	{stateDiffers, critical, "Nodes whose data differs from this node's: %d.", "Make a backup, then replace the node that differs from the others.", showStatus, pageTrouble},
 	{nodeDown, critical, "Nodes that do not answer: %d.", "Start them, or remove them from the cluster.", showStatus, "operator/recovery.html"},
-	{nodeTrouble, critical, "Nodes that cannot work normally: %d.", "Check their disks and clocks. The status of the cluster names the cause.", showStatus, pageTrouble},
-	{certificateExpired, critical, "The TLS certificate expired on %s.", "Replace its files, or see in the log why the renewal fails.", "", pageTLS},
-	{certificateMissing, critical, "The authority has not issued a TLS certificate yet.", "See in the log why the request fails.", "", pageTLS},
+	{nodeTrouble, critical, "Nodes that cannot work normally: %d.", "Check their disks and clocks. The cluster status shows the cause.", showStatus, pageTrouble},
+	{certificateExpired, critical, "The TLS certificate expired on %s.", "Replace the certificate files, or check the log to see why the renewal fails.", "", pageTLS},
+	{certificateMissing, critical, "The certificate authority has not issued a TLS certificate yet.", "Check the log to see why the certificate request fails.", "", pageTLS},
 	{
 		registrationIsAdmin, critical, "Anybody can create an account, and gets administrative rights with it.",
-		"Close registration, or take the administrative scopes from the role in DEFAULT_USER_ROLE.", closeSignUp, pageHardening,
+		"Close registration, or remove the administrative scopes from the role in DEFAULT_USER_ROLE.", closeSignUp, pageHardening,
 	},
 	{
-		applyFailed, critical, "This node could not apply the file in KEYSTONE_APPLY.", "Correct the lines that its log names. The node tries again by itself.",
+		applyFailed, critical, "This node could not apply the file in KEYSTONE_APPLY.", "Correct the lines that the node's log names. The node retries automatically.",
 		"keystone apply -f FILE --dry-run", "operator/apply.html",
 	},
 	{mailToLog, critical, "Emails are written to the log, so anybody who reads it can reset passwords.", "Unset KEYSTONE_MAIL_TO_LOG and restart the node.", "", "operator/mail.html"},
@@ -104,11 +104,11 @@ var criticalTexts = []text{
 }
 
 var warningTexts = []text{
-	{backupMissing, warning, "No backup is on record%s.", "Make one, and keep it on another machine.", "keystone backup create FILE", "operator/backup.html"},
-	{backupOld, warning, "The last backup is from %s.", "Make one now. If backups are scheduled, the leader's log says why they fail.", "keystone backup create FILE", pageBackups},
+	{backupMissing, warning, "No backup is on record%s.", "Create a backup, and keep it on another machine.", "keystone backup create FILE", "operator/backup.html"},
+	{backupOld, warning, "The last backup is from %s.", "Create a backup now. If backups are scheduled, the leader's log says why they fail.", "keystone backup create FILE", pageBackups},
 	{registrationOpen, warning, "Anybody who reaches Keystone can create an account.", "Close registration, unless it is meant for the public.", closeSignUp, pageHardening},
 	{
-		clientRegistrationOpen, warning, "Anybody who reaches Keystone can register an application.", "Require a token for that, unless applications must register by themselves.",
+		clientRegistrationOpen, warning, "Anybody who reaches Keystone can register an application.", "Require a token for registration, unless applications must be able to register themselves.",
 		"keystone settings set KEYSTONE_CLIENT_REGISTRATION=token", pageSettings,
 	},
 	{
@@ -116,23 +116,23 @@ var warningTexts = []text{
 		"keystone role update admin --second-factor", "operator/users.html",
 	},
 	openedByHelpDeskText,
-	{certificateExpiring, warning, "The TLS certificate expires on %s.", "Replace its files, or see in the log why the renewal fails.", "", pageTLS},
+	{certificateExpiring, warning, "The TLS certificate expires on %s.", "Replace the certificate files, or check the log to see why the renewal fails.", "", pageTLS},
 	{
-		samlCertificateEnding, warning, "Keystone's SAML certificate is valid only until %s.", "Publish the next one, and give it to every SAML application.",
+		samlCertificateEnding, warning, "Keystone's SAML certificate is valid only until %s.", "Publish the next certificate, and give it to every SAML application.",
 		"keystone saml rotate", "guides/saml.html",
 	},
 	{
-		peerCertificateEnding, warning, "SAML applications or providers whose certificates all end within 30 days: %d.",
+		peerCertificateEnding, warning, "SAML applications or providers whose certificates all expire within 30 days: %d.",
 		"Get their new metadata, and update them before they change their keys.", "", "guides/saml.html",
 	},
 	{
-		authorityEnding, warning, "Trusted authorities that end within 30 days, or have ended: %d.",
-		"Add their successors, or connections to directories, providers and webhooks will fail. Remove those that are no longer needed.",
+		authorityEnding, warning, "Trusted certificate authorities that have expired, or expire within 30 days: %d.",
+		"Add their new certificates, or connections to directories, providers and webhooks will fail. Remove those that are no longer needed.",
 		"keystone settings authorities --file FILE", pageTLS,
 	},
 	{
-		issuerNoURL, warning, "Some tokens name an issuer that is no URL, so services that find Keystone by its public URL refuse them.",
-		"Make the public URL the issuer, unless services expect the present one. That invalidates all access tokens.",
+		issuerNoURL, warning, "Some tokens name an issuer that is not a URL, so services that find Keystone by its public URL refuse them.",
+		"Make the public URL the issuer, unless services expect the current issuer. That invalidates all access tokens.",
 		"keystone settings unset JWT_ISSUER", "guides/check-tokens-offline.html",
 	},
 	{
@@ -147,18 +147,18 @@ var warningTexts = []text{
 	},
 	{mixedVersions, warning, "The nodes run different versions.", "Finish the upgrade. New features work once all nodes have them.", showStatus, "operator/upgrade.html"},
 	{
-		upgradeHeld, warning, "Nodes that hold the new command version back: %d.",
+		upgradeHeld, warning, "Nodes that hold back the upgrade with KEYSTONE_HOLD_COMMAND_VERSION: %d.",
 		"New features and rules don't apply yet. Finish the upgrade, or go back to the previous release.", "keystone upgrade finish", "operator/upgrade.html",
 	},
 	{
 		settingsIgnored, warning, "Nodes configured with settings that differ from the cluster's: %d.",
-		"The cluster's settings count. Change those, or remove the values from the configuration of the nodes.", "keystone settings show", pageSettings,
+		"The cluster's settings apply. Change them, or remove the values from the configuration of the nodes.", "keystone settings show", pageSettings,
 	},
 	{
 		emailsUnsent, warning, "Users whose invitation or other email has not been sent: %d.", "Check the mail server, then send new links to the users whose email has failed.",
 		"keystone user unsent-emails", "operator/mail.html",
 	},
-	{webhookFailing, warning, "Webhooks that do not get their events: %d.", "Repair the receivers. Events are kept for them for a week.", "keystone webhook list", "commands.html"},
+	{webhookFailing, warning, "Webhooks whose events cannot be delivered: %d.", "Fix the receiving servers. Keystone keeps undelivered events for a week.", "keystone webhook list", "commands.html"},
 	appsDriftText,
 	keysSuspendedText,
 	devicePasswordsSuspendedText,
@@ -167,17 +167,17 @@ var warningTexts = []text{
 	radiusUnknownDeviceText, radiusWrongSecretText, radiusNoAuthenticatorText, radiusCertificateText, radiusAmbiguousText, radiusClientUnusableText,
 	radiusExceptionText,
 	{rateLimitsOff, warning, "This node does not limit failed sign-ins, so passwords can be guessed quickly.", "Turn rate limits on, and set RATE_LIMIT_LOGIN.", "", pageSettings},
-	{lockoutOff, warning, "Wrong passwords never lock an account.", "Limit the attempts.", "keystone settings unset MAX_LOGIN_ATTEMPTS", pageSettings},
+	{lockoutOff, warning, "Wrong passwords never lock an account.", "Limit the number of failed attempts.", "keystone settings unset MAX_LOGIN_ATTEMPTS", pageSettings},
 }
 
 var nextTexts = []text{
-	{noAdmin, next, "There is no administrator yet.", "Create one, and sign in to the console.", "keystone admin create --username NAME --email ADDRESS", pageFirstHour},
+	{noAdmin, next, "There is no administrator yet.", "Create an administrator, and sign in to the console.", "keystone admin create --username NAME --email ADDRESS", pageFirstHour},
 	{
 		noPublicURL, next, "Keystone does not know its own address, which applications and passkeys need.", "Set the address at which browsers reach the cluster.",
 		"keystone settings set KEYSTONE_PUBLIC_URL=https://HOST", pageFirstHour,
 	},
-	{noApplication, next, "No application uses Keystone yet.", "Register the first one.", "keystone client create ID --name NAME --redirect-uri URL", pageApplication},
+	{noApplication, next, "No application uses Keystone yet.", "Register your first application.", "keystone client create ID --name NAME --redirect-uri URL", pageApplication},
 	{noPeople, next, "Only administrators have accounts.", "Add people, import them, or connect a directory.", "keystone user create --username NAME --email ADDRESS", "operator/users.html"},
 	addressesUnverifiedText,
-	{backupUnscheduled, next, "This node makes no backups by itself.", "Schedule them.", "keystone settings backups --folder FOLDER --recipient KEY", pageBackups},
+	{backupUnscheduled, next, "This node makes no scheduled backups.", "Schedule them.", "keystone settings backups --folder FOLDER --recipient KEY", pageBackups},
 }

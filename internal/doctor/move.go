@@ -66,7 +66,7 @@ func (m *move) checkPasskeys(r *store.Reader) {
 		u, _ := r.User(id)
 		holders = append(holders, cmp.Or(u.Username, id.String()))
 	}
-	remedy := "Make sure that they have another way to sign in, then remove their passkeys: they can on their account page, and you can on their page in the console."
+	remedy := "Make sure that they have another way to sign in, then remove their passkeys. They can do that on their account page, or you can do it on their page in the console."
 	kept := m.next
 	if kept.Domain = domain; kept.CheckDomain() == nil {
 		remedy = "Keep their passkeys by also setting KEYSTONE_PASSKEY_DOMAIN=" + domain + "."

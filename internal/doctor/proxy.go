@@ -29,7 +29,7 @@ var addressTexts = []text{
 	},
 	{
 		proxyForwarded, warning, "A sign-in was recorded without an address, because its headers Forwarded and X-Forwarded-For named different visitors.",
-		"Have the proxy remove the header that it does not write itself.", "keystone proxy config PROXY", pageProxy + "#the-visitors-address",
+		"Configure the proxy to remove whichever of the two headers it does not set itself.", "keystone proxy config PROXY", pageProxy + "#the-visitors-address",
 	},
 	{
 		issuerDiffers, warning, "Some tokens name %s as their issuer, and others the public URL.",

@@ -33,57 +33,57 @@ const (
 
 var criticalAtSite = []text{
 	{
-		feedExpired, critical, "The feed expired on %s, so the center's people are refused.",
-		"Import a new feed, bring back the link, or ask the center for an extension code.", importFeed, "operator/site-deadline.html",
+		feedExpired, critical, "The feed expired on %s, so users from the center can't sign in.",
+		"Import a new feed, restore the link, or ask the center for an extension code.", importFeed, "operator/site-deadline.html",
 	},
 	{
-		clockBehindFeed, critical, "The clock is behind the date of the feed, %s, so the center's people are refused.",
-		"Set the clock of this site. If it is right, have the center set its own.", showSite, "operator/site-deadline.html#a-wrong-clock",
+		clockBehindFeed, critical, "The clock is behind the date of the feed, %s, so users from the center can't sign in.",
+		"Correct the clock of this site. If it is already correct, ask the center to correct its clock.", showSite, "operator/site-deadline.html#a-wrong-clock",
 	},
 	{
 		siteRetired, critical, "The center has retired this site, so only its own accounts remain.",
 		"To enroll it again, set it up with an empty data folder.", showSite, pageSiteRetiring,
 	},
 	{
-		siteWithoutAdmin, critical, "This site has no administrator who can sign in, and no feed brings one.", "Create one on a node of this site.",
+		siteWithoutAdmin, critical, "This site has no administrator who can sign in, and the feed contains none.", "Create an administrator on a node of this site.",
 		"keystone admin create --username NAME --email ADDRESS", pageSiteEnroll,
 	},
 }
 
 var warningsAtSite = []text{
-	{feedEnding, warning, "Half of the feed's time is over. It expires on %s.", "Import a new feed, or bring back the link.", importFeed, pageSiteFeeds + "#as-files"},
+	{feedEnding, warning, "More than half of the feed's lifetime has passed. It expires on %s.", "Import a new feed, or restore the link.", importFeed, pageSiteFeeds + "#as-files"},
 	{
-		linkDown, warning, "The link to the center is down, so what it revokes does not arrive: %s",
+		linkDown, warning, "The link to the center is down, so the center's revocations don't reach this site: %s",
 		"Check the network and the address of the center. Until then, carry feeds as files.", showSite, pageSiteFeeds + "#over-a-link",
 	},
 	{
-		siteRestored, warning, "This site was restored from a backup, and may admit people whom later feeds or blocks kept out.",
-		"Import a new feed, which brings back the blocks that the site had reported. Repeat the other blocks, and any locks.", importFeed, pageSiteRecovery + "#after-a-restore-of-a-site",
+		siteRestored, warning, "This site was restored from a backup, so people who were removed or blocked after the backup may be able to sign in.",
+		"Import a new feed, which restores the blocks that this site had reported to the center. Then repeat any other blocks and locks.", importFeed, pageSiteRecovery + "#after-a-restore-of-a-site",
 	},
 	{
-		blocksToReview, warning, "People who are blocked because a restored center gave them something back: %d.",
+		blocksToReview, warning, "People who are blocked because a restore of the center gave them back access that had been revoked: %d.",
 		"Check each of them with the center, then lift the block or block them yourself.", "keystone site blocks", pageSiteRecovery + "#after-a-restore-of-the-center",
 	},
 	{
-		clientsWithoutSecret, warning, "Applications of the center that have no secret here yet: %d.", "Make one for each, and give it to the application at this site.",
+		clientsWithoutSecret, warning, "Applications of the center that have no secret here yet: %d.", "Create a secret for each application, and enter it in the application at this site.",
 		"keystone site secrets FOLDER", pageSiteEnroll + "#client-secrets",
 	},
 	{
-		passkeysNotShared, warning, "Passkeys of the center do not work here, because this site has passkeys for a domain of its own in place of %s.",
-		"Have all passkeys here removed. The next feed then brings those of the center.", showSite, pageSiteEnroll + "#passkeys",
+		passkeysNotShared, warning, "Passkeys from the center do not work here, because this site has passkeys for its own domain instead of %s.",
+		"Remove all passkeys that were created at this site. The next feed then brings the passkeys from the center.", showSite, pageSiteEnroll + "#passkeys",
 	},
 	{
 		certificateBeforeEnd, warning, "The TLS certificate expires on %s, before the feed does.",
-		"Install one that outlasts the feed: without a link it may not be renewed in time.", "", pageSiteEnroll + "#passkeys",
+		"Install a certificate that is valid for longer than the feed. Without a link, it may not be renewed in time.", "", pageSiteEnroll + "#passkeys",
 	},
 }
 
 // remediesAtSite replace those that would not help at a site. They have no command, which would be one for the center.
 var remediesAtSite = map[code]string{
-	noApplication:         "Select applications for this site at the center, or register one of its own here.",
-	noPeople:              "Select people for this site at the center, or add its own here.",
+	noApplication:         "Select applications for this site at the center, or register a local application here.",
+	noPeople:              "Select people for this site at the center, or create local accounts here.",
 	peerCertificateEnding: "Get their new metadata, and update them before they change their keys. Those that come from the center are updated there.",
-	settingsIgnored:       "The cluster's settings count, and the password rules come from the center. Remove the values from the configuration of the nodes.",
+	settingsIgnored:       "The cluster's settings apply, and the password rules come from the center. Remove the values from the configuration of the nodes.",
 }
 
 // checkSite comes after the other checks, some of whose findings it puts differently.

@@ -102,7 +102,7 @@ func (r *row) readAutheliaUser(name string, account *yaml.Node, chosen map[strin
 		key, value := pair[0].Value, resolveAlias(pair[1])
 		switch {
 		case key == "<<":
-			r.refuse("", "takes fields from another account with <<: write them out")
+			r.refuse("", "takes fields from another account with <<: write the fields out in full")
 		case value.Tag == "!!null":
 		case key == "groups" && value.Kind == yaml.SequenceNode && len(value.Content) <= maxNamesOfRow:
 			for _, group := range value.Content {

@@ -239,7 +239,7 @@ func checkChosen(headers []string, chosen map[string]string) error {
 		case !slices.ContainsFunc(headers, func(h string) bool { return sameHeader(h, header) }):
 			return &Error{Reason: fmt.Sprintf("the header has no column %q", printable(header)), Option: "columns"}
 		case field == fieldDirectory && !accountstate.Knows(clean(header)):
-			return &Error{Reason: fmt.Sprintf("%q is not an attribute by which a known directory disables accounts", printable(header)), Option: "columns"}
+			return &Error{Reason: fmt.Sprintf("%q is not an attribute that a known directory uses to disable accounts", printable(header)), Option: "columns"}
 		case field != "" && !isAttribute && !slices.Contains(Fields(), field):
 			return &Error{Reason: "a column can be " + strings.Join(Fields(), ", ") + ", attributes.NAME, or nothing", Option: "columns"}
 		}

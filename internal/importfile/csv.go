@@ -201,7 +201,7 @@ func (t *table) row(cells []string, line int, ended bool) *row {
 	standsAlone := width > 1 && !slices.ContainsFunc(cells[1:], isFilled)
 	isExample := strings.HasPrefix(name, "Example: ") || strings.HasPrefix(values[0], "Example: ") // as in Entra's templates
 	if isExample || (standsAlone && strings.ContainsAny(name, " :#*`")) {
-		r.refuse("", "looks like a remark, not like a person")
+		r.refuse("", "looks like a comment instead of a person")
 	}
 	// Microsoft's templates have only the sign-in name, which is the address. It is not "told", so it replaces no stored address.
 	if !slices.Contains(r.told, fieldEmail) && iam.CheckEmail(name) == nil {

@@ -27,7 +27,7 @@ func TestWholeExports(t *testing.T) {
 		{"username,fullname,displayname,billing-active\nada,Ada L,,1\n", "user ada name=Ada L"},
 		{
 			"Name [displayName] Required,User name [userPrincipalName] Required,First name [givenName]\nAda L,ada,Ada\nExample: Chris,chris@example.com,\n",
-			"user ada name=Ada//Ada L\nrefused in 3, : looks like a remark",
+			"user ada name=Ada//Ada L\nrefused in 3, : looks like a comment",
 		},
 		{"dn: uid=ada,cn=staged users,cn=accounts,cn=provisioning,dc=x\nuid: ada\n", disabled},
 		{"dn: uid=ada,cn=users,cn=compat,dc=x\nuid: ada\n\ndn: uid=ada,cn=users,cn=accounts,dc=x\nuid: ada\nnsAccountLock: TRUE\n", disabled},

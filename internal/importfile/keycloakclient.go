@@ -124,7 +124,7 @@ func (r *row) usableURIs(field, root string, uris []string) (usable []string) {
 		}
 		if written == "*" && root != "" {
 			written = "/*"
-			r.note(field, "has the pages below the root URL in place of *, which stands for every website")
+			r.note(field, "was limited to the pages below the root URL, because * would allow every website")
 		}
 		if written[0] == '/' {
 			written = strings.TrimSuffix(root, "/") + written

@@ -190,7 +190,7 @@ func (r *row) addClaim(name string, claim api.Claim) (problem string) {
 	case claim.Nested && escaped > 0:
 		return "a nested claim cannot have a dot inside one of its names"
 	case name == "roles":
-		return "the claim roles is Keystone's own, and has the names that roles have here, such as app-admin and shop:refund"
+		return "the claim roles is reserved by Keystone, and contains the roles under their Keystone names, such as app-admin and shop:refund"
 	}
 	probe := iam.Client{ClientID: "probe", Name: "probe", Type: iam.Confidential}
 	for other, c := range r.client.Claims {

@@ -115,7 +115,7 @@ func (k *realm) readTokenOptions(r *row, from keycloakClient) {
 	c.RefreshLifetime = firstPositive(from.Attributes["client.session.idle.timeout"], k.settings["clientSessionIdleTimeout"], k.settings["ssoSessionIdleTimeout"], "1800")
 	lifespan := firstPositive(from.Attributes["access.token.lifespan"], k.settings["accessTokenLifespan"], "300")
 	if c.AccessLifetime = min(max(lifespan, 60), int64(iam.MaxTokenLifetime.Seconds())); c.AccessLifetime != lifespan {
-		r.note("access_token_lifetime", fmt.Sprintf("is %d seconds in place of %d: it must be between a minute and a day", c.AccessLifetime, lifespan))
+		r.note("access_token_lifetime", fmt.Sprintf("is %d seconds instead of %d: it must be between a minute and a day", c.AccessLifetime, lifespan))
 	}
 	for _, scope := range iam.DefaultableScopes {
 		if scope != iam.ScopeGroups && slices.Contains(scopes, scope) && len(k.scopeRoles[scopeOwner{Scope: scope}]) == 0 {
@@ -239,7 +239,7 @@ func (r *row) readWebOrigins(from keycloakClient) {
 				c.WebOrigins = append(c.WebOrigins, iam.OriginOf(uri))
 			}
 			if origin == "*" {
-				r.note("web_origins", "has the origins of the redirect URIs in place of *")
+				r.note("web_origins", "has the origins of the redirect URIs instead of *")
 			}
 		case iam.IsWebOrigin(exact):
 			c.WebOrigins = append(c.WebOrigins, exact)

@@ -114,7 +114,7 @@ func (r *row) setAttribute(name, value string) {
 	all[name] = value
 	if len((&iam.Profile{Attributes: all}).CheckExtension()) > 0 {
 		delete(all, name)
-		r.note("attributes", "one was left out: its name has other characters than letters, digits and . : _ - or there is too much text")
+		r.note("attributes", "one was left out: its name has characters other than letters, digits and . : _ - or its value is too long")
 	}
 }
 
@@ -185,7 +185,7 @@ func TidyName(text, kind string, allowed func(string) error) (name, reason strin
 	}, norm.NFKD.String(latin.Replace(text)))
 	name, reason = iam.TidyName(unaccented, kind, allowed)
 	if reason == "" && name != text {
-		reason = "holds letters that a name cannot have here, and is called " + name
+		reason = "contains characters that are not allowed in names, and was renamed to " + name
 	}
 	return name, reason
 }

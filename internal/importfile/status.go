@@ -99,14 +99,14 @@ func (r *row) setDirectoryState(s accountstate.State) {
 		return
 	}
 	if s.UnreadableBy != "" {
-		r.refuse(s.UnreadableBy, "has a value that its directory does not write, so it is unclear whether the account is enabled: export the file again")
+		r.refuse(s.UnreadableBy, "has an unexpected value, so it is unclear whether the account is enabled: export the file again")
 	}
 	if s.LockedBy != "" {
 		r.lockOut(s.LockedUntil)
 	}
 	if s.LoginsEndedBy != "" && s.DisabledBy == "" {
 		s.DisabledBy = s.LoginsEndedBy
-		r.note(fieldActive, "is disabled, because Linux refuses the account by its "+s.LoginsEndedBy+": enable the user if that is not meant")
+		r.note(fieldActive, "is disabled, because Linux refuses the account due to its "+s.LoginsEndedBy+": enable the user if that is not intended")
 	}
 	// Most locks are operational attributes, which a search leaves out unless asked. So a file without any must lift none.
 	if s.DisabledBy != "" || s.Enabled {

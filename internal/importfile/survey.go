@@ -39,7 +39,7 @@ type catalog struct {
 func (c *catalog) add(r *row) (first *row) {
 	if first = c.byName[iam.Fold(r.name)]; first != nil {
 		if first.name != r.name && len(first.notes) == 0 {
-			first.note("name", fmt.Sprintf("is also spelled %s in line %d, which is taken for the same %s", printable(r.name), r.line, r.kind))
+			first.note("name", fmt.Sprintf("is also spelled %s in line %d, which is treated as the same %s", printable(r.name), r.line, r.kind))
 		}
 		return first
 	}
@@ -81,7 +81,7 @@ func (f *File) takeSurvey() error {
 	})
 	f.groups.parentsFirst()
 	if err == nil && f.Rows() == 0 {
-		return &Error{Reason: "the file was read as " + f.format + ", and has nobody in it"}
+		return &Error{Reason: "the file was read as " + f.format + ", but contains no users"}
 	}
 	return err
 }
@@ -146,14 +146,14 @@ func (f *File) role(r *row) *row {
 	written := strings.ReplaceAll(r.name, clientRoleMark, ":")
 	if first := f.roles.byFileName[key]; first != nil {
 		if first.was != written && len(first.notes) == 0 {
-			first.note("name", fmt.Sprintf("is also spelled %s in line %d, which is taken for the same role", printable(written), r.line))
+			first.note("name", fmt.Sprintf("is also spelled %s in line %d, which is treated as the same role", printable(written), r.line))
 		}
 		return first
 	}
 	name, reason := f.roleName(written)
 	if f.roles.byName[iam.Fold(name)] != nil {
 		name = fmt.Sprintf("%.40s-%.4s", name, strings.ReplaceAll(iam.DerivedID("role", key).String(), "-", ""))
-		reason = "would have the name of another role in the file, and is called " + name
+		reason = "would have the name of another role in the file, so it was renamed to " + name
 	}
 	if reason != "" {
 		r.note("name", reason)
@@ -170,7 +170,7 @@ func (f *File) roleName(text string) (name, reason string) {
 	isShared := slices.Contains(iam.SharedRoles, strings.ToLower(name))
 	switch {
 	case strings.EqualFold(name, iam.RoleAdmin):
-		return AppAdmin, "would administer Keystone, and is called " + AppAdmin + ": appoint administrators after the import"
+		return AppAdmin, "would give administrative rights in Keystone, so it was renamed to " + AppAdmin + ": appoint administrators after the import"
 	case isShared && (f.format == api.FormatKeycloak || f.format == api.FormatAuth0):
 		name = "app-" + strings.ToLower(name)
 		return name, "is a built-in role of Keystone, which other people have too, so this one is called " + name

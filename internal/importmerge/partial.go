@@ -78,7 +78,7 @@ func (p *partialBatch) hasRole(theirs api.ImportRole) bool {
 		p.unchanged++
 	}
 	if found && here.Name != theirs.Name {
-		p.notes = append(p.notes, api.ImportNote{Kind: "role", ID: theirs.ID, Outcome: api.ImportKept, Field: "name", Reason: "is taken for the role " + here.Name})
+		p.notes = append(p.notes, api.ImportNote{Kind: "role", ID: theirs.ID, Outcome: api.ImportKept, Field: "name", Reason: "is treated as the role " + here.Name})
 	}
 	return found
 }

@@ -93,7 +93,7 @@ func (s SMTP) Send(ctx context.Context, m Message) error {
 	if errors.As(err, new(*tls.CertificateVerificationError)) { // after STARTTLS
 		err = outbound.Explain(&url.Error{URL: "//" + s.address(), Err: err})
 	}
-	err = fmt.Errorf("the mail server %s did not take it: %w", s.Host, err)
+	err = fmt.Errorf("the mail server %s did not accept the email: %w", s.Host, err)
 	var (
 		refused *gomail.SendError
 		reply   *textproto.Error

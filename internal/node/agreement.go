@@ -90,7 +90,7 @@ func (a *agreement) warn(names []string) {
 	}
 	slices.Sort(change)
 	if len(change) > 0 {
-		a.config.Logger.Warn("the configuration of this node differs from the settings of the cluster, which apply: run the command to change them on all nodes, or remove them from this node's configuration",
+		a.config.Logger.Warn("the configuration of this node differs from the settings of the cluster, and the cluster's settings apply: run the command to change them on all nodes, or remove the values from this node's configuration",
 			"command", "keystone settings set "+strings.Join(change, " "))
 	}
 	if slices.Contains(names, sharedKeyName) {

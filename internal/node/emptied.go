@@ -79,7 +79,7 @@ func (n *Node) recreateFilesIfEmptied() (err error) {
 	if err != nil {
 		n.config.Logger.Error("this site is retired, but its data files still hold deleted accounts: restart the node to try again, or wipe its disk", "error", err)
 	} else {
-		n.config.Logger.Info("this site is retired, and has recreated its data files without the accounts that it was fed")
+		n.config.Logger.Info("this site is retired, and has recreated its data files without the accounts from the center")
 	}
 	n.store, err = store.Open(n.folder.statePath())
 	return err

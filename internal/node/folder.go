@@ -57,7 +57,7 @@ func openFolder(path string) (*folder, error) {
 		return nil, unreadable(err)
 	}
 	if i := slices.IndexFunc(entries, foreign); i >= 0 && !IsUsed(path) {
-		return nil, fmt.Errorf("the folder %s is no data folder, for it holds %s: choose an empty one, or one that Keystone made", path, entries[i].Name())
+		return nil, fmt.Errorf("the folder %s is not a Keystone data folder, because it contains %s: choose an empty folder, or one that Keystone created", path, entries[i].Name())
 	}
 	used := IsUsed(path)
 	lock, err := Lock(filepath.Join(path, lockName))
@@ -93,7 +93,7 @@ func Lock(path string) (*os.File, error) {
 	if err == nil && !free {
 		holder, _ := os.ReadFile(path)
 		file.Close()
-		return nil, fmt.Errorf("in use by another Keystone process (pid %s): stop that one, or choose another folder", strings.TrimSpace(string(holder)))
+		return nil, fmt.Errorf("in use by another Keystone process (pid %s): stop that process, or choose another folder", strings.TrimSpace(string(holder)))
 	}
 	if err == nil {
 		err = file.Truncate(0)
@@ -117,7 +117,7 @@ func (f *folder) closeToOthers() {
 	}
 	err = os.Chmod(f.path, 0o700) //nolint:gosec // a folder needs the right to enter it
 	if err != nil && info.Mode().Perm()&0o007 != 0 {
-		f.warnings = append(f.warnings, fmt.Sprintf("every user of this machine may enter the data folder, which belongs to another user and has the mode %04o: its files are private, but chmod o-rwx is better", info.Mode().Perm()))
+		f.warnings = append(f.warnings, fmt.Sprintf("every user of this machine may enter the data folder, which belongs to another user and has the mode %04o: its files are private, but you should run chmod o-rwx on it", info.Mode().Perm()))
 	}
 }
 
@@ -157,7 +157,7 @@ func (f *folder) makeSecret() (secret.ClusterSecret, error) {
 
 func (f *folder) keepSecret(s secret.ClusterSecret) error {
 	if err := WriteFile(SecretFile(f.path), []byte(s.Reveal()+"\n")); err != nil {
-		return fmt.Errorf("the cluster secret cannot be kept: %w: make room for it, or choose another folder with --data", err)
+		return fmt.Errorf("the cluster secret cannot be saved: %w: free some disk space, or choose another folder with --data", err)
 	}
 	return nil
 }

@@ -103,7 +103,7 @@ func listen(address, flag string) (net.Listener, error) {
 	l, err := net.Listen("tcp", address)
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
-		return nil, fmt.Errorf("the API cannot listen on %s, which another program has: stop that one, or choose another address with %s", address, flag)
+		return nil, fmt.Errorf("the API cannot listen on %s, which another program is using: stop that program, or choose another address with %s", address, flag)
 	case err != nil:
 		return nil, fmt.Errorf("the API cannot listen on %s: %w: choose an address of this machine with %s", address, err, flag)
 	}

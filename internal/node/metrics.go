@@ -88,10 +88,10 @@ var counters = []sample{
 	{"keystone_clock_jumps_total", "Jumps of the system clock. Each one ends the lease of the node.", func(f figures) float64 { return float64(f.cluster.ClockJumps) }},
 	{"keystone_reads_asked_total", "Requests for which this node had to ask the leader, because it had no lease or the caller asked for the latest state.", func(f figures) float64 { return float64(f.cluster.ReadsAsked) }},
 	{"keystone_reads_refused_total", "Requests that were refused because this node could not reach the leader.", func(f figures) float64 { return float64(f.cluster.ReadsRefused) }},
-	{"keystone_reads_stale_total", "Requests that were answered from an older state, if the caller or the settings allow that.", func(f figures) float64 { return float64(f.cluster.ReadsStale) }},
+	{"keystone_reads_stale_total", "Requests that were answered from an older state, because the caller or the settings allowed that.", func(f figures) float64 { return float64(f.cluster.ReadsStale) }},
 	{"keystone_logout_tokens_delivered_total", "On the leader: logout tokens that applications accepted.", func(f figures) float64 { return float64(f.outbox.Delivered) }},
 	{"keystone_logout_tokens_refused_total", "Logout tokens that applications refused with status 400.", func(f figures) float64 { return float64(f.outbox.Refused) }},
-	{"keystone_logout_tokens_failed_total", "Failed attempts to send a logout token. They are repeated.", func(f figures) float64 { return float64(f.outbox.Failed) }},
+	{"keystone_logout_tokens_failed_total", "Failed attempts to send a logout token. They are retried.", func(f figures) float64 { return float64(f.outbox.Failed) }},
 	{"keystone_logout_tokens_abandoned_total", "Logout tokens that were not delivered within a day.", func(f figures) float64 { return float64(f.outbox.Abandoned) }},
 }
 

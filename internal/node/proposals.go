@@ -28,7 +28,7 @@ type proposals struct {
 
 func measure(to fsm.Proposer) *proposals {
 	p := &proposals{to: to, outcomes: map[string]prometheus.Observer{}, seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-		Name: "keystone_proposal_seconds", Help: "Duration of changes, from this node through the log and back, by outcome.",
+		Name: "keystone_proposal_seconds", Help: "Time from submitting a change on this node until its result is known, by outcome.",
 		Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5},
 	}, []string{"outcome"})}
 	for _, outcome := range []string{proposalMade, proposalRefused, proposalUnavailable, proposalError} {

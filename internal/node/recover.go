@@ -127,7 +127,7 @@ func (f *folder) recoveryInterrupted() bool {
 func (f *folder) exchange(scratch string) (kept string, err error) {
 	kept = f.join(beforeRecoveryPrefix + time.Now().UTC().Format("20060102T150405Z"))
 	if err := os.Mkdir(kept, 0o700); err != nil {
-		return kept, fmt.Errorf("there is no place for what was there before: %w", err)
+		return kept, fmt.Errorf("the old data cannot be moved aside: %w", err)
 	}
 	remains := cluster.Remains(f.path)
 	place, log := filepath.Base(remains[0]), filepath.Base(remains[1])
@@ -147,7 +147,7 @@ func (f *folder) exchange(scratch string) (kept string, err error) {
 			err = errors.Join(store.SyncDir(step.from), store.SyncDir(step.to))
 		}
 		if err != nil {
-			return kept, fmt.Errorf("the data could not be exchanged: %w: move what lies in %s back and recover again", err, kept)
+			return kept, fmt.Errorf("the data could not be replaced: %w: move the files in %s back and recover again", err, kept)
 		}
 	}
 	return kept, nil
@@ -156,7 +156,7 @@ func (f *folder) exchange(scratch string) (kept string, err error) {
 // openUsed opens the folder of a node that does not run.
 func openUsed(path string) (*folder, error) {
 	if !IsUsed(path) {
-		return nil, fmt.Errorf("no node was ever run on the folder %s: tell with --data where its data is", path)
+		return nil, fmt.Errorf("no node was ever run on the folder %s: name the node's data folder with --data", path)
 	}
 	return openFolder(path)
 }

@@ -49,13 +49,13 @@ var siteGauges = []siteGauge{
 	newSiteGauge("keystone_site_feed_age_seconds", "At a site: age of its feed. Negative if its clock is behind.", func(f siteFigures) float64 { return f.age }),
 	newSiteGauge("keystone_site_feed_left_seconds", "At a site: time until its feed expires. Negative afterwards.", func(f siteFigures) float64 { return f.left }),
 	newSiteGauge("keystone_site_has_link", "1 if this site asks its center for feeds, and 0 if they come as files.", func(f siteFigures) float64 { return oneIf(f.hasLink) }),
-	newSiteGauge("keystone_site_link_up", "1 while that link works.", func(f siteFigures) float64 { return oneIf(f.linkUp) }),
+	newSiteGauge("keystone_site_link_up", "1 while this site's link to its center works.", func(f siteFigures) float64 { return oneIf(f.linkUp) }),
 	newSiteGauge("keystone_site_blocks", "People who are blocked at this site.", func(f siteFigures) float64 { return float64(f.blocks) }),
-	newSiteGauge("keystone_sites_next_deadline_seconds", "At a center: when the next feed of a site expires, in seconds since 1970. 0 if there is none.",
+	newSiteGauge("keystone_sites_next_deadline_seconds", "At a center: the earliest expiry of any site's feed, in seconds since 1970. 0 if there is none.",
 		func(f siteFigures) float64 { return float64(f.nextDeadline.Unix()) }),
 }
 
-var sitesDesc = prometheus.NewDesc("keystone_sites", "At a center: its sites that are new, valid, ending (past half of their feed's time), expired, paused or retired.", []string{"state"}, nil)
+var sitesDesc = prometheus.NewDesc("keystone_sites", "At a center: number of sites by state: new, valid, ending (past half of the feed's lifetime), expired, paused or retired.", []string{"state"}, nil)
 
 func oneIf(yes bool) float64 {
 	if yes {

@@ -40,7 +40,7 @@ func (f *folder) openSocket() (l net.Listener, warning string) {
 			tempErr = WriteFile(f.join(socketPlaceName), []byte(filepath.Join(elsewhere, socketName)+"\n"))
 		}
 		if tempErr == nil {
-			return l, fmt.Sprintf("the operator's socket is in %s, for the data folder cannot have it: %v", elsewhere, err)
+			return l, fmt.Sprintf("the operator's socket is in %s, because it cannot be created in the data folder: %v", elsewhere, err)
 		}
 		if l != nil {
 			_ = l.Close()

@@ -190,7 +190,7 @@ func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
 	answer, err := b.client.transportFor(r.URL).RoundTrip(r)
 	if err == nil && answer.StatusCode == http.StatusProxyAuthRequired && r.URL.Scheme == "http" {
 		_ = answer.Body.Close()
-		return nil, errors.New("the proxy wants a username and password that it knows (status 407): check them in HTTP_PROXY")
+		return nil, errors.New("the proxy requires a valid username and password (status 407): check them in HTTP_PROXY")
 	}
 	if err == nil {
 		answer.Body = http.MaxBytesReader(nil, answer.Body, maxAnswer)
@@ -225,7 +225,7 @@ func Explain(err error) error {
 	case errors.As(err, &unknown):
 		return fmt.Errorf("the certificate of %s was issued by an unknown authority: add the authority to KEYSTONE_OUTBOUND_CA, or with keystone settings authorities", host)
 	case errors.As(err, &misnamed) && len(misnamed.Certificate.DNSNames)+len(misnamed.Certificate.IPAddresses) == 0:
-		return fmt.Errorf("the certificate of %s has no subject alternative name, and its common name does not count: have it issued again with one for %s", host, misnamed.Host)
+		return fmt.Errorf("the certificate of %s has no subject alternative name, and its common name is not accepted instead: have it issued again with one for %s", host, misnamed.Host)
 	case errors.As(err, &timeouts) && timeouts.Timeout():
 		return fmt.Errorf("%s did not answer in time", host)
 	}

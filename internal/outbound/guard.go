@@ -19,7 +19,7 @@ type refusal struct {
 // Error implements error.
 func (r refusal) Error() string {
 	if r.stranger {
-		return fmt.Sprintf("%s has the address %s, which is %s: applications that introduce themselves must have a public address", r.host, r.address, r.why)
+		return fmt.Sprintf("%s has the address %s, which is %s: applications that register themselves must have a public address", r.host, r.address, r.why)
 	}
 	return fmt.Sprintf("%s has the address %s, which is %s: if Keystone may connect to it, add it to KEYSTONE_OUTBOUND_ALLOW", r.host, r.address, r.why)
 }

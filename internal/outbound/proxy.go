@@ -149,9 +149,9 @@ func requestTunnel(conn net.Conn, user *url.Userinfo, address string) error {
 	case errors.As(err, new(net.Error)):
 		return err
 	case err != nil:
-		return errors.New("it does not answer as a proxy does")
+		return errors.New("it does not respond like a proxy")
 	case answer.StatusCode == http.StatusProxyAuthRequired, answer.StatusCode == http.StatusUnauthorized: // tinyproxy says the second
-		return errors.New("it wants a username and password that it knows: check them in HTTPS_PROXY")
+		return errors.New("it requires a valid username and password: check them in HTTPS_PROXY")
 	case answer.StatusCode/100 != 2:
 		return fmt.Errorf("it answered with status %d: allow the destination there, or add it to NO_PROXY", answer.StatusCode)
 	}
@@ -167,7 +167,7 @@ func (b byteByByte) Read(p []byte) (int, error) { return b.Reader.Read(p[:min(le
 // forwardHTTP is the Proxy of the transport for plain HTTP, which proxies pass on request by request.
 func (c *Client) forwardHTTP(r *http.Request) (*url.URL, error) {
 	if c.guard.Public { // the proxy would look the name up again, and may get another answer
-		return nil, errors.New("applications that introduce themselves must use https")
+		return nil, errors.New("applications that register themselves must use https")
 	}
 	_, err := c.guard.checkForProxy(r.Context(), net.JoinHostPort(r.URL.Hostname(), cmp.Or(r.URL.Port(), "80")))
 	return c.guard.Proxy.HTTP.url, err

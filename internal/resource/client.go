@@ -61,19 +61,19 @@ func grantsWithinRights(by iam.Permissions, old, next iam.Client) []string {
 func (s *Service) checkIdentity(old, next iam.Client, spec api.ClientSpec) error {
 	switch exists := !old.ID.IsZero(); {
 	case exists && next.ClientID != old.ClientID:
-		return iam.Invalid("client_id", "cannot be changed: make another client")
+		return iam.Invalid("client_id", "cannot be changed: create a new client instead")
 	case exists && next.Type != old.Type:
-		return iam.Invalid("client_type", "cannot be changed: make another client")
+		return iam.Invalid("client_type", "cannot be changed: create a new client instead")
 	case exists && next.Protocol != old.Protocol:
-		return iam.Invalid("protocol", "cannot be changed: make another client")
+		return iam.Invalid("protocol", "cannot be changed: create a new client instead")
 	case exists && next.Linux != old.Linux:
-		return iam.Invalid("linux", "cannot be changed: make another client")
+		return iam.Invalid("linux", "cannot be changed: create a new client instead")
 	case exists:
 		return nil
 	case spec.ClientID != "" && next.ClientID != spec.ClientID:
 		return iam.Invalid("client_id", "must be the entityID of the metadata, or absent")
 	case iam.Fold(next.ClientID) == iam.Fold(s.View.Issuer()):
-		return iam.Invalid("client_id", "must not be the issuer, which is the client_id of logins without a client")
+		return iam.Invalid("client_id", "must not be the same as the issuer, because Keystone uses that as the client_id for sign-ins without a client")
 	}
 	return next.CheckNewID()
 }

@@ -62,7 +62,7 @@ func (n *AuditSigner) Check(c iam.AuditCheckpoint) error {
 		if ed25519.Verify(key, c.Message(), c.Signature) {
 			return nil
 		}
-		return errors.New("its signature is not good")
+		return errors.New("its signature is not valid")
 	}
-	return fmt.Errorf("it is signed under the key %x, which is not that of this cluster secret: if the secret was exchanged, give the earlier one as KEYSTONE_SECRET_PREVIOUS", c.Key)
+	return fmt.Errorf("it is signed with the key %x, which does not belong to this cluster secret: if the secret was rotated, give the earlier one as KEYSTONE_SECRET_PREVIOUS", c.Key)
 }

@@ -139,5 +139,5 @@ func bcryptOf(form, text string, prepare func(password []byte) []byte) (stored, 
 }
 
 func bcryptTooCostly(form string, cost uint64) error {
-	return tooCostly(form, fmt.Sprintf("its cost is %d, and the most is %d", cost, maxBcryptCost))
+	return tooCostly(form, fmt.Sprintf("its cost is %d, and the maximum is %d", cost, maxBcryptCost))
 }

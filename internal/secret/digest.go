@@ -133,7 +133,7 @@ func parseShiro(text string) (stored, error) {
 		return stored{}, malformed(form)
 	}
 	if rounds > maxShiroRounds {
-		return stored{}, tooCostly(form, "it may take 1000000 rounds")
+		return stored{}, tooCostly(form, "the limit is 1000000 rounds")
 	}
 	hash := digestStored(form+" "+strings.ToLower(parts[2]), digest, salt, sum, nil)
 	first := hash.derive

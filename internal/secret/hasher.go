@@ -169,7 +169,7 @@ func (h *Hasher) Check(ctx context.Context, hash, password string) (Outcome, err
 	known, err := parseStored(hash)
 	tries := h.peppers.tries(known, password)
 	if err == nil && len(tries) == 0 {
-		err = unusable{reason: "the hash was made with a key that is not set here"}
+		err = unusable{reason: "the hash was made with a key that is not configured on this node"}
 	}
 	if err != nil {
 		if busy := h.VerifyNobody(ctx, password); busy != nil {
@@ -358,7 +358,7 @@ func (h *Hasher) Refused() uint64 { return h.refused.Load() }
 
 func (h *Hasher) errBusy() error {
 	h.refused.Add(1)
-	return iam.Unavailable(retryAfter, "Too many passwords are being checked on this node; Try again in a moment.")
+	return iam.Unavailable(retryAfter, "Too many passwords are being checked on this node. Try again in a moment.")
 }
 
 // enter waits for a place in room.

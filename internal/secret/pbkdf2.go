@@ -108,7 +108,7 @@ func pbkdf2Of(form string, digest func() hash.Hash, iterations uint64, salt, sum
 	size := digest().Size()
 	blocks := uint64((len(sum) + size - 1) / size)
 	if iterations > maxPBKDF2Work/blocks {
-		return stored{}, tooCostly(form, fmt.Sprintf("it may take %d iterations", maxPBKDF2Work/blocks))
+		return stored{}, tooCostly(form, fmt.Sprintf("the limit is %d iterations", maxPBKDF2Work/blocks))
 	}
 	return stored{form: form, memoryKiB: 1, sum: sum, derive: func(password []byte) []byte {
 		made, err := pbkdf2.Key(digest, string(password), salt, int(iterations), len(sum))

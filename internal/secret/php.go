@@ -41,7 +41,7 @@ func parsePhpass(text string) (stored, error) {
 		return stored{}, malformed(form)
 	}
 	if power > maxPhpass {
-		return stored{}, tooCostly(form, fmt.Sprintf("it may take 2^%d rounds", maxPhpass))
+		return stored{}, tooCostly(form, fmt.Sprintf("the limit is 2^%d rounds", maxPhpass))
 	}
 	salt, sum := []byte(rest[4:12]), []byte(rest[12:])
 	compute := func(password []byte) []byte {

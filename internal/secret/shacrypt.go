@@ -48,7 +48,7 @@ func parseSHACrypt(text string) (stored, error) {
 		return stored{}, malformed(form)
 	}
 	if rounds > maxSHACryptRounds {
-		return stored{}, tooCostly(form, fmt.Sprintf("it may take %d rounds", maxSHACryptRounds))
+		return stored{}, tooCostly(form, fmt.Sprintf("the limit is %d rounds", maxSHACryptRounds))
 	}
 	salt, sum := []byte(parts[0]), []byte(parts[1])
 	return stored{form: form, memoryKiB: 1, sum: sum, derive: func(password []byte) []byte {

@@ -33,7 +33,7 @@ func parseTagged(text string) (stored, error) {
 	case !closed:
 		return stored{}, unknownForm()
 	case plainText[scheme]:
-		return stored{}, unusable{reason: "the password stands there in plain text, which is not taken over", plain: true}
+		return stored{}, unusable{reason: "the password is stored in plain text at the source, so it is not imported", plain: true}
 	case crypts[base] != "":
 		if !strings.HasPrefix(rest, crypts[base]) || strings.HasPrefix(rest, "$y$") && base != "CRYPT" {
 			return stored{}, unknownForm()

@@ -107,7 +107,7 @@ func bindSelection(r *store.Reader, s *iam.SiteSelection, spec api.SiteSpec) err
 	*s = withoutDeleted(r, *s)
 	for _, id := range s.Clients {
 		if c, _ := r.Client(id); c.Registrant != "" {
-			return iam.Invalid("clients", "must be made by an administrator: one that registered itself could change what the site trusts")
+			return iam.Invalid("clients", "must be created by an administrator: a client that registered itself could change what the site trusts")
 		}
 	}
 	return nil
@@ -144,7 +144,7 @@ func parseSecurity(r *store.Reader, texts map[string]string) (iam.SecuritySettin
 	for _, name := range slices.Sorted(maps.Keys(texts)) {
 		row, _ := settings.Find(name)
 		if _, travels := travelling[row.Name]; !travels {
-			return nil, iam.Invalid("settings", "must name only the security settings that travel to sites: %s", strings.Join(travelling.Names(), ", "))
+			return nil, iam.Invalid("settings", "must name only the security settings that are sent to sites: %s", strings.Join(travelling.Names(), ", "))
 		}
 		if row.Set(&center, typed.Line(texts[name])) != nil {
 			return nil, iam.Invalid("settings", "must give %s %s", row.Name, row.Want)

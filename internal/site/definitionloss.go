@@ -68,11 +68,11 @@ func (l lossFinder) of(old, s iam.Site) (texts []string) {
 	for _, name := range removed.AdminGroups {
 		say(true, "The members of %s are no longer administrators", name)
 	}
-	say(old.AllRoles && !s.AllRoles, "People lose the roles and groups that neither the selection nor an application names")
+	say(old.AllRoles && !s.AllRoles, "People lose the roles and groups that are not used by the site's selection or its applications")
 	say(s.NoPasswords && !old.NoPasswords, "Passwords from the center stop working")
 	say(s.MaxAgeSeconds < old.MaxAgeSeconds, "Feeds expire sooner")
-	say(s.MaxExtensionSeconds < old.MaxExtensionSeconds, "Extension codes can extend a feed by less")
-	say(s.EmergencyExtensionSeconds < old.EmergencyExtensionSeconds, "The emergency extension is shorter or ends")
+	say(s.MaxExtensionSeconds < old.MaxExtensionSeconds, "Extension codes can only extend a feed by a shorter time")
+	say(s.EmergencyExtensionSeconds < old.EmergencyExtensionSeconds, "The emergency extension is shortened or turned off")
 	stricter := requiredSecurity(l.after.r, s.Definition()).StricterThan(requiredSecurity(l.before.r, old.Definition()))
 	for _, name := range stricter.Names() {
 		say(true, "%s becomes %s", name, securityTexts(stricter)[name])

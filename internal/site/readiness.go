@@ -85,7 +85,7 @@ func (e readiness) whyNoPassword(u iam.User) string {
 
 // advice says for each reason what an administrator can do about it.
 var advice = map[string]string{
-	api.NotReadyAdministrator:        "Has rights over Keystone, and is therefore sent to no site. Give them a second account without these rights.",
+	api.NotReadyAdministrator:        "Has administrative rights in Keystone, so the account is not sent to any site. Give them a second account without these rights.",
 	api.NotReadyDisabled:             "The account is disabled.",
 	api.NotReadyLocked:               "The account is locked until an administrator unlocks it.",
 	api.NotReadyLeftDirectory:        "The directory no longer admits this person.",

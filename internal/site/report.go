@@ -152,7 +152,7 @@ func (c *Center) openReport(ctx context.Context, encrypted []byte) (reportBody, 
 	return parseReport(packed)
 }
 
-func errFalseReport() error { return refuseFile("The report holds what no site would write.") }
+func errFalseReport() error { return refuseFile("The report contains data that no site would write.") }
 
 // lastDate is the latest time that JSON can hold.
 var lastDate = iam.TimeOf(time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC))

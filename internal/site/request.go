@@ -41,7 +41,7 @@ func parseRequest(text string) (r request, err error) {
 	joined := strings.Join(strings.Fields(strings.ReplaceAll(text, ">", " ")), "")
 	_, rest, found := strings.Cut(joined, requestPrefix)
 	if !found {
-		return r, iam.Invalid("request", "must be what keystone site request prints at the site")
+		return r, iam.Invalid("request", "must be the output of keystone site request at the site")
 	}
 	encoded, _, _ := strings.Cut(rest, ".")
 	raw, err := base64.RawURLEncoding.DecodeString(encoded)

@@ -13,7 +13,7 @@ const MaxTries = 10
 
 // Contended is the refusal after MaxTries.
 func Contended() *iam.Error {
-	return iam.Unavailable(time.Second, "Others are changing the same thing. Nothing was changed: try again in a moment.")
+	return iam.Unavailable(time.Second, "Another request is changing the same resource. Nothing was changed: try again in a moment.")
 }
 
 // Changed is the refusal of a change to a version that is no longer the newest.

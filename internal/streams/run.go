@@ -238,7 +238,7 @@ func (d *delivery) pause(ctx context.Context) {
 	paused := d.stream
 	paused.State, paused.Pending = iam.StreamPaused, 0
 	if _, err := d.State.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, &fsm.PutStream{Stream: paused, IfVersion: paused.Version}); err == nil {
-		d.Log.Warn("paused a webhook, because its receiver answered 410 Gone: enable it to go on", "stream", paused.ID)
+		d.Log.Warn("paused a webhook, because its receiver answered 410 Gone: enable the webhook to resume", "stream", paused.ID)
 	}
 }
 

@@ -55,7 +55,7 @@ func (s *Service) sendSyslog(ctx context.Context, stream iam.Stream, events []ap
 		err = awaitReceipt(conn, patience)
 	}
 	if err != nil {
-		return fmt.Errorf("%s did not take the events: %w", address, err)
+		return fmt.Errorf("%s did not accept the events: %w", address, err)
 	}
 	return nil
 }

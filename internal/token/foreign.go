@@ -70,7 +70,7 @@ func readKeySet(text []byte) ([]foreignJWK, error) {
 	}
 	for _, k := range set.Keys {
 		if k.D != "" || k.K != "" {
-			return nil, iam.Invalid("jwks", "must hold public keys only. The private key that was sent is known to others now: make a new one")
+			return nil, iam.Invalid("jwks", "must hold public keys only. Treat the private key that you sent as compromised, and create a new one")
 		}
 	}
 	return set.Keys, nil

@@ -161,7 +161,7 @@ func openKey(row iam.Key, open func(sealed, aad []byte) ([]byte, error)) (*key, 
 	if k.compatible() {
 		k.private, k.public = plaintext, plaintext
 		if len(plaintext) < minSharedBytes || sharedID(plaintext) != row.ID {
-			return nil, fmt.Errorf("signing key %s does not belong to its name", row.ID)
+			return nil, fmt.Errorf("signing key %s does not match its ID", row.ID)
 		}
 		return k, nil
 	}
@@ -171,7 +171,7 @@ func openKey(row iam.Key, open func(sealed, aad []byte) ([]byte, error)) (*key, 
 	}
 	signer, ok := private.(crypto.Signer)
 	if !ok || !fits(row.Algorithm, signer.Public()) || thumbprint(signer.Public()) != row.ID {
-		return nil, fmt.Errorf("signing key %s does not belong to its name or algorithm", row.ID)
+		return nil, fmt.Errorf("signing key %s does not match its ID or algorithm", row.ID)
 	}
 	k.private, k.public = private, signer.Public()
 	return k, nil

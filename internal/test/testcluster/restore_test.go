@@ -161,7 +161,7 @@ func TestRestoreUnderAnotherSecret(t *testing.T) {
 
 	c := testcluster.Prepare(t, 1, func(*node.Config) {})
 	config := c.Nodes[0].Config()
-	if _, err := node.Restore(config, file, backup.Keys{}, false); err == nil || !strings.Contains(err.Error(), "which has another secret") {
+	if _, err := node.Restore(config, file, backup.Keys{}, false); err == nil || !strings.Contains(err.Error(), "which has a different secret") {
 		t.Fatalf("a foreign backup: %v", err)
 	}
 	if _, err := os.Stat(config.DataDir); !os.IsNotExist(err) {
@@ -239,7 +239,7 @@ func TestRefusedRestores(t *testing.T) {
 	config := old.Nodes[0].Config()
 	config.DataDir, config.Secret = folder, secret.ClusterSecret{}
 	for want, data := range map[string][]byte{
-		"checksum does not fit: it was damaged": flipped, "cut short": good[:len(good)-7], "no backup of Keystone": []byte("a foreign file, long enough to be looked at"), "": good,
+		"checksum does not match, so it is damaged": flipped, "cut short": good[:len(good)-7], "not a Keystone backup": []byte("a foreign file, long enough to be looked at"), "": good,
 	} {
 		bad := filepath.Join(t.TempDir(), "bad")
 		if err := os.WriteFile(bad, data, 0o600); err != nil {
