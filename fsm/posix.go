@@ -110,7 +110,7 @@ func choosePosix(tx *store.Tx, m Meta, owner posixOwner, choice iam.PosixChoice)
 	}
 	notePosixNumber(tx, p.Number)
 	if p = putPosix(tx, owner, p); old.Name != "" || !owner.isNew {
-		auditPosix(tx, m, owner, old, p)
+		recordPosixChange(tx, m, owner, old, p)
 	}
 	return true, nil
 }
@@ -186,8 +186,13 @@ func checkPosixChange(tx *store.Tx, owner posixOwner, old, p iam.PosixIdentity) 
 	return nil
 }
 
-// auditPosix records numbers, but no names: the audit log has no names of people.
-func auditPosix(tx *store.Tx, m Meta, owner posixOwner, old, p iam.PosixIdentity) {
+// recordPosixChange writes an audit entry, with numbers but without the names of people. It also marks a user as changed, because hosts
+// keep an entry while its modifyTimestamp is the same.
+func recordPosixChange(tx *store.Tx, m Meta, owner posixOwner, old, p iam.PosixIdentity) {
+	if u, isUser := tx.User(owner.id); isUser && u.Version != m.Index {
+		u.UpdatedAt, u.Version = m.At, m.Index
+		tx.PutUser(u)
+	}
 	var changes []string
 	if old.Name != p.Name {
 		changes = append(changes, "posix_name")

@@ -6,8 +6,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-func genSetPosix(t *rapid.T, h *hints) Command {
-	c := &SetPosix{Owner: h.user(t).ID, FromSource: rapid.Bool().Draw(t, "from source"), Choice: iam.PosixChoice{
+func genSetPosix(t *rapid.T, _ *hints) Command {
+	c := &SetPosix{Owner: genID(t, 'u', 3), FromSource: rapid.Bool().Draw(t, "from source"), Choice: iam.PosixChoice{
 		Name: one(t, "name", []string{"ann", "bob", "everybody"}), Number: one(t, "number", []uint32{0, 5000, 5001, iam.PosixSharedGroupNumber + 2}),
 	}}
 	if between(t, "of a group", 0, 3) == 0 {

@@ -10,11 +10,14 @@ import (
 func (f feeding) putPosix(id iam.ID, isGroup bool, fed iam.PosixChoice) {
 	tx, owner := f.tx, posixOwner{id: id, isGroup: isGroup, fed: true}
 	old, usable := owner.row(tx)
-	if !usable || fed.Name == "" || fed.Number == 0 || fed.Check(isGroup) != nil || old.Choice() == fed {
+	if !usable || fed.Name == "" || fed.Number == 0 || fed.Check(isGroup) != nil {
+		return
+	}
+	fed.PrimaryGroup = cmp.Or(fed.PrimaryGroup, iam.PosixSharedGroupNumber)
+	if sameRow(old, withPosixChoice(old, fed)) {
 		return
 	}
 	notePosixNumber(tx, 0) // deletions are followed only once there is a state
-	fed.PrimaryGroup = cmp.Or(fed.PrimaryGroup, iam.PosixSharedGroupNumber)
 	var displaced []iam.PosixIdentity
 	byName, _ := tx.PosixNameHolder(isGroup, fed.Name)
 	byNumber, _ := tx.PosixNumberHolder(isGroup, fed.Number)
@@ -28,7 +31,7 @@ func (f feeding) putPosix(id iam.ID, isGroup bool, fed iam.PosixChoice) {
 		}
 	}
 	if p := putPosix(tx, owner, withPosixChoice(old, fed)); old.Name != "" {
-		auditPosix(tx, f.m, owner, old, p)
+		recordPosixChange(tx, f.m, owner, old, p)
 	}
 	for _, was := range displaced {
 		f.replacePosix(was)
@@ -55,7 +58,7 @@ func (f feeding) replacePosix(was iam.PosixIdentity) {
 		return
 	}
 	owner.usualName = iam.PosixNameWith(was.Name, "-local")
-	auditPosix(f.tx, f.m, owner, was, putPosix(f.tx, owner, p))
+	recordPosixChange(f.tx, f.m, owner, was, putPosix(f.tx, owner, p))
 	kind := iam.FedKindUser
 	if was.IsGroup {
 		kind = iam.FedKindGroup

@@ -105,6 +105,7 @@ import (
 //	posix                    id of a user or group → iam.PosixIdentity
 //	posix_by_name            u or g, digest of a present or former name → id
 //	posix_by_number          u or g, present or former number → id
+//	posix_by_primary_group   g, number, user id → user id
 //	posix_state              "only" → iam.PosixState
 //	groups                   id → iam.Group
 //	groups_by_name           folded name → id

@@ -13,6 +13,7 @@ var (
 		indexes: []index[iam.PosixIdentity]{
 			{bucket: "posix_by_name", unique: true, keys: posixNameKeys},
 			{bucket: "posix_by_number", unique: true, keys: posixNumberKeys},
+			{bucket: "posix_by_primary_group", keys: primaryGroupKeys},
 		},
 	}
 	posixState = table[iam.PosixState]{bucket: "posix_state", key: func(*iam.PosixState) []byte { return onlyKey }}
@@ -51,6 +52,18 @@ func posixNumberKeys(p *iam.PosixIdentity) (keys [][]byte) {
 		keys = append(keys, posixNumberKey(p.IsGroup, n))
 	}
 	return keys
+}
+
+func primaryGroupKeys(p *iam.PosixIdentity) [][]byte {
+	if p.PrimaryGroup == 0 || p.Name == "" {
+		return nil
+	}
+	return [][]byte{posixNumberKey(true, p.PrimaryGroup)}
+}
+
+// UsersWithPrimaryGroup returns the ids of up to most users for whom that primary group was chosen.
+func (r *Reader) UsersWithPrimaryGroup(n uint32, most int) []iam.ID {
+	return r.idsUnderValue("posix_by_primary_group", posixNumberKey(true, n), iam.ID{}, most)
 }
 
 // Posix returns the identity of a user or a group, and false if it has none.

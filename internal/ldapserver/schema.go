@@ -85,6 +85,7 @@ var attributeTypes = []*AttributeType{
 	{Name: "loginShell", oid: "1.3.6.1.1.1.1.4", syntax: exactSyntax},
 	{Name: "memberUid", oid: "1.3.6.1.1.1.1.12", syntax: exactSyntax},
 	{Name: "sshPublicKey", oid: "1.3.6.1.4.1.24552.500.1.1.1.13", syntax: octetSyntax},
+	{Name: "loginExpirationTime", oid: "2.16.840.1.113719.1.1.4.1.38", syntax: timeSyntax}, // of Novell's eDirectory, which SSSD can check
 	// OpenLDAP returns memberOf only on request. Here it is an ordinary attribute, as in Active Directory, which suits more clients.
 	{Name: "memberOf", oid: "1.2.840.113556.1.2.102", syntax: dnSyntax},
 
@@ -118,7 +119,7 @@ var objectClasses = []struct{ oid, name, rest string }{
 	{"2.5.6.11", "applicationProcess", "SUP top STRUCTURAL MUST cn MAY description"},
 	{"1.3.6.1.4.1.1466.344", "dcObject", "SUP top AUXILIARY MUST dc"},
 	{"2.5.20.1", "subschema", "AUXILIARY MAY ( attributeTypes $ objectClasses )"},
-	{"1.3.6.1.1.1.2.0", "posixAccount", "SUP top AUXILIARY MUST ( cn $ uid $ uidNumber $ gidNumber $ homeDirectory ) MAY ( loginShell $ gecos )"},
+	{"1.3.6.1.1.1.2.0", "posixAccount", "SUP top AUXILIARY MUST ( cn $ uid $ uidNumber $ gidNumber $ homeDirectory ) MAY ( loginShell $ gecos $ loginExpirationTime )"},
 	{"1.3.6.1.1.1.2.2", "posixGroup", "SUP top AUXILIARY MUST gidNumber MAY memberUid"},
 	{"1.3.6.1.4.1.24552.500.1.1.2.0", "ldapPublicKey", "SUP top AUXILIARY MAY ( sshPublicKey $ uid )"},
 }

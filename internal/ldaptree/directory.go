@@ -70,7 +70,9 @@ func (d *Directory) Bind(ctx context.Context, from netip.Addr, name ldapserver.D
 		return nil, refusalOfBind(err)
 	}
 	s := d.newSession(from, client)
-	s.person = bindingOf(user, password, began)
+	if s.person = bindingOf(user, password, began); client.Linux {
+		s.person.username = ldapserver.Normal(name[0].Value)
+	}
 	return s, nil
 }
 
@@ -122,6 +124,9 @@ func (d *Directory) authenticate(ctx context.Context, from netip.Addr, client *i
 	if len(name) != 4 || name[0].Type != "uid" || !name[1].Is("ou", "people") {
 		return iam.User{}, errCredentials
 	}
+	if client.Linux {
+		return d.authenticateByPosixName(ctx, from, client, name[0].Value, password)
+	}
 	// A sign-in also finds people by their address, or by their name in another directory. An application would take the bind for proof
 	// of this very name.
 	if strings.Contains(name[0].Value, "@") {
@@ -133,7 +138,7 @@ func (d *Directory) authenticate(ctx context.Context, from netip.Addr, client *i
 	}
 	subject, err := d.Login.Authenticate(ctx, login.Attempt{Name: name[0].Value, Password: password, Client: client.ClientID, Origin: originOf(from)})
 	if iam.CodeOf(err) == iam.PasswordExpired {
-		return d.ownerOfExpiredPassword(client, name[0], err)
+		return d.ownerOfExpiredPassword(client, name[0].Value, err)
 	}
 	if err == nil && !name[0].Is("uid", subject.User.Username) {
 		err = errCredentials
@@ -141,11 +146,34 @@ func (d *Directory) authenticate(ctx context.Context, from netip.Addr, client *i
 	return subject.User, err
 }
 
+// authenticateByPosixName is authenticate for the tree of a Linux client, in which a username is no name.
+func (d *Directory) authenticateByPosixName(ctx context.Context, from netip.Addr, client *iam.Client, name, password string) (iam.User, error) {
+	owner, exists, err := state.Find(ctx, d.State, func(r *store.Reader) (iam.User, bool) {
+		p, _ := r.PosixUserByName(ldapserver.Normal(name))
+		return r.User(p.Owner)
+	})
+	if err != nil {
+		return iam.User{}, err
+	}
+	if !exists { // it takes as long as a wrong password, and does not count against a person who has this name as a username
+		owner.Username = ":" + name
+	}
+	subject, err := d.Login.Authenticate(ctx, login.Attempt{Name: owner.Username, Password: password, Client: client.ClientID, Origin: originOf(from)})
+	found := subject.User
+	if iam.CodeOf(err) == iam.PasswordExpired {
+		found, err = d.ownerOfExpiredPassword(client, owner.Username, err)
+	}
+	if (err == nil || iam.CodeOf(err) == iam.PasswordExpired) && found.ID != owner.ID {
+		return iam.User{}, errCredentials
+	}
+	return found, err
+}
+
 // ownerOfExpiredPassword returns the user with the refusal, if the password would otherwise have been enough to bind. A sign-in reports
 // the expiry before it asks for a second factor or applies the application's rules.
-func (d *Directory) ownerOfExpiredPassword(client *iam.Client, name ldapserver.RDN, expired error) (user iam.User, err error) {
+func (d *Directory) ownerOfExpiredPassword(client *iam.Client, username string, expired error) (user iam.User, err error) {
 	err = d.State.Read(func(r *store.Reader) error {
-		user, _ = login.Named(r.UserByUsername, name.Value)
+		user, _ = login.Named(r.UserByUsername, username)
 		if !passwordSuffices(d.moment(r), user, client) {
 			return errCredentials
 		}

@@ -36,12 +36,14 @@ var (
 // The classes of people and groups, and the attributes that they can have. The planner skips all entries of a kind if a filter
 // needs another class or attribute, so whatever personEntry or groupEntry adds must be listed here.
 var (
-	personClasses = []string{"top", "person", "organizationalPerson", "inetOrgPerson"}
-	groupClasses  = []string{"top", "groupOfNames", "groupOfUniqueNames"}
+	basicPersonClasses = []string{"top", "person", "organizationalPerson", "inetOrgPerson"}
+	personClasses      = slices.Concat(basicPersonClasses, []string{ldapPublicKey, posixAccount})
+	groupClasses       = []string{"top", "groupOfNames", "groupOfUniqueNames", posixGroup}
 
-	commonTypes = []*ldapserver.AttributeType{objectClass, ldapserver.LookUp("name"), cn, entryUUID, entryDN, createTimestamp, hasSubordinates, subschemaSubentry}
-	personTypes = slices.Concat(commonTypes, []*ldapserver.AttributeType{uid, sn, givenName, displayName, mail, telephoneNumber, preferredLanguage, memberOf, modifyTimestamp})
-	groupTypes  = slices.Concat(commonTypes, []*ldapserver.AttributeType{description, memberDN, uniqueMember, memberUID})
+	accountTypes = []*ldapserver.AttributeType{uidNumber, gidNumber, homeDirectory, loginShell, gecos, sshPublicKey, loginExpirationTime}
+	commonTypes  = []*ldapserver.AttributeType{objectClass, ldapserver.LookUp("name"), cn, entryUUID, entryDN, createTimestamp, hasSubordinates, subschemaSubentry}
+	personTypes  = slices.Concat(commonTypes, accountTypes, []*ldapserver.AttributeType{uid, sn, givenName, displayName, mail, telephoneNumber, preferredLanguage, memberOf, modifyTimestamp})
+	groupTypes   = slices.Concat(commonTypes, []*ldapserver.AttributeType{description, memberDN, uniqueMember, memberUID, gidNumber})
 )
 
 // mappedClaim is a claim of the client that becomes an attribute.
@@ -54,7 +56,10 @@ type mappedClaim struct {
 func mappedClaims(client *iam.Client) (all []mappedClaim) {
 	for _, c := range client.Claims {
 		t := ldapserver.TypeNamed(c.Name)
-		reserved := []string{objectClass.Key, uid.Key, memberOf.Key, memberDN.Key, uniqueMember.Key, memberUID.Key, "userpassword", "dn"}
+		reserved := []string{
+			objectClass.Key, uid.Key, memberOf.Key, memberDN.Key, uniqueMember.Key, memberUID.Key, "userpassword", "dn",
+			uidNumber.Key, gidNumber.Key, sshPublicKey.Key, loginExpirationTime.Key,
+		}
 		if ldapserver.IsAttributeName(c.Name) && !t.Operational() && !slices.Contains(reserved, t.Key) {
 			all = append(all, mappedClaim{c.Name, t})
 		}
@@ -62,7 +67,7 @@ func mappedClaims(client *iam.Client) (all []mappedClaim) {
 	return all
 }
 
-// begin starts an entry with the attributes that all have.
+// begin starts an entry with the attributes that all have. People and groups add their classes themselves.
 func (t *tree) begin(dn string, isLeaf bool, classes ...string) *ldapserver.Entry {
 	e := t.entry
 	e.Reset(dn)
@@ -83,8 +88,10 @@ func timestamp(kind *ldapserver.AttributeType, at iam.Time) ldapserver.Attribute
 
 // personEntry returns the entry of a user, which is valid until the next one is made.
 func (t *tree) personEntry(u *iam.User) *ldapserver.Entry {
-	e, name := t.begin(personDN(u.Username, t.base), true, personClasses...), cmp.Or(u.Name(), u.Username)
-	e.Add(uid, u.Username)
+	username := t.uidOf(u)
+	e, name := t.begin(personDN(username, t.base), true), cmp.Or(u.Name(), u.Username)
+	e.Add(uid, username)
+	t.addAccount(e, u)
 	e.Add(cn, name)
 	e.Add(sn, cmp.Or(u.LastName, u.Username))
 	e.Add(givenName, u.FirstName)
@@ -140,6 +147,9 @@ func (t *tree) memberOfAttribute(u *iam.User) ldapserver.Attribute {
 		Load: func() (names []string) {
 			for _, g := range read() {
 				names = append(names, groupDN(g.Name, t.base))
+				if g.ID == t.client.SudoGroup {
+					names = append(names, groupDN(iam.HostSudoGroupName, t.base))
+				}
 			}
 			return names
 		},
@@ -149,14 +159,26 @@ func (t *tree) memberOfAttribute(u *iam.User) ldapserver.Attribute {
 // groupEntry returns the entry of a group. It has no modifyTimestamp, because its members change without its row, and clients such as
 // SSSD would keep the old ones.
 func (t *tree) groupEntry(g *iam.Group) *ldapserver.Entry {
-	e := t.begin(groupDN(g.Name, t.base), true, groupClasses...)
-	e.Add(cn, g.Name)
+	name := g.Name
+	if t.client.Linux {
+		name = t.identity(g.ID).Name
+	}
+	e := t.begin(groupDN(name, t.base), true)
+	e.Add(cn, name)
+	t.addPosixGroup(e, g)
 	e.Add(description, g.Description)
 	e.Add(entryUUID, g.ID.String())
+	e.Attributes = append(e.Attributes, timestamp(createTimestamp, g.CreatedAt))
+	t.addMembers(e, g.ID)
+	return e
+}
+
+// addMembers adds the three attributes that list the members of a group.
+func (t *tree) addMembers(e *ldapserver.Entry, group iam.ID) {
 	var usernames, names []string
 	loadUsernames := func() []string {
 		if usernames == nil {
-			t.eachMember(g.ID, func(name string) bool {
+			t.eachMember(group, func(name string) bool {
 				usernames = append(usernames, name)
 				return true
 			})
@@ -171,12 +193,14 @@ func (t *tree) groupEntry(g *iam.Group) *ldapserver.Entry {
 		}
 		return names
 	}
-	has := func(f *ldapserver.Filter) bool { return slices.Contains(t.memberIn(f).groups, g.ID) }
-	e.Attributes = append(e.Attributes, timestamp(createTimestamp, g.CreatedAt),
+	has := func(f *ldapserver.Filter) bool { return slices.Contains(t.memberIn(f).groups, group) }
+	loadSafeUsernames := func() []string {
+		return slices.DeleteFunc(slices.Clone(loadUsernames()), func(name string) bool { return !t.isSafeOnHosts(name) })
+	}
+	e.Attributes = append(e.Attributes,
 		ldapserver.Attribute{Type: memberDN, Load: loadNames, Has: has},
 		ldapserver.Attribute{Type: uniqueMember, Load: loadNames, Has: has},
-		ldapserver.Attribute{Type: memberUID, Load: loadUsernames, Has: has})
-	return e
+		ldapserver.Attribute{Type: memberUID, Load: loadSafeUsernames, Has: has})
 }
 
 // frameEntry returns one of the entries that every tree has.
@@ -195,6 +219,8 @@ func (t *tree) frameEntry(at place) (e *ldapserver.Entry) {
 		e = t.begin(ServiceRDN+","+t.base, true, "top", "applicationProcess")
 		e.Add(cn, "service")
 		e.Add(entryUUID, t.client.ID.String())
+	case atSharedGroup:
+		e = t.sharedGroupEntry()
 	case atPeopleUnit:
 		e = t.begin(PeopleRDN+","+t.base, false, "top", "organizationalUnit")
 		e.Add(ou, "people")

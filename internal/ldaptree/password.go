@@ -47,6 +47,7 @@ func (d *Directory) ChangePassword(ctx context.Context, from netip.Addr, bound l
 	}
 	return d.State.ReadLatest(ctx, func(r *store.Reader) error { // the connection that made the change goes on
 		u, _ := r.User(user)
+		u.Username = s.person.username // as this tree names the person
 		s.person = bindingOf(u, change.New, lastRevoked(r, user))
 		return nil
 	})

@@ -106,6 +106,11 @@ func (t *tree) peopleMatching(f *ldapserver.Filter) candidates {
 		return only(t.last.ID)
 	case entryUUID.Key:
 		return idIn(f)
+	case uidNumber.Key:
+		t.lastIdentity, _ = t.State.PosixUserByNumber(numberIn(f))
+		return only(t.lastIdentity.Owner)
+	case gidNumber.Key:
+		return t.peopleWithPrimaryGroup(f)
 	case memberOf.Key:
 		return candidates{groups: access.GroupsWithin(t.State, only(t.groupIn(f)).ids)}
 	}
@@ -136,6 +141,9 @@ func (t *tree) groupsMatching(f *ldapserver.Filter) candidates {
 		return only(t.groupNamed(f.Value).ID)
 	case entryUUID.Key:
 		return idIn(f)
+	case gidNumber.Key:
+		t.lastIdentity, _ = t.State.PosixGroupByNumber(numberIn(f))
+		return only(t.lastIdentity.Owner)
 	case memberDN.Key, uniqueMember.Key, memberUID.Key:
 		return candidates{ids: t.memberIn(f).groups}
 	}

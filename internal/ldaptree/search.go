@@ -14,14 +14,19 @@ const (
 	atSuffix place = iota
 	atBase
 	atService
+	atSharedGroup
 	atPeopleUnit
 	atGroupsUnit
 	atPerson
 	atGroup
+	atSudoGroup
 	places
 )
 
-var parentOf = [places]place{atBase: atSuffix, atService: atBase, atPeopleUnit: atBase, atGroupsUnit: atBase, atPerson: atPeopleUnit, atGroup: atGroupsUnit}
+var parentOf = [places]place{
+	atBase: atSuffix, atService: atBase, atSharedGroup: atBase, atPeopleUnit: atBase, atGroupsUnit: atBase,
+	atPerson: atPeopleUnit, atGroup: atGroupsUnit, atSudoGroup: atGroupsUnit,
+}
 
 // levelsBelow returns how far a place is below another, or -1 if it is not.
 func (p place) levelsBelow(top place) (levels int) {
@@ -88,6 +93,10 @@ func (t *tree) locate(name ldapserver.DN) (place, iam.ID, error) {
 		return atBase, iam.ID{}, nil
 	case n == 1 && parts[0].Is("cn", "service"):
 		return atService, iam.ID{}, nil
+	case n == 1 && parts[0].Is("cn", iam.PosixSharedGroup):
+		return atSharedGroup, iam.ID{}, nil
+	case n == 2 && parts[1].Is("ou", "groups") && parts[0].Is("cn", iam.HostSudoGroupName) && t.showsSudoGroup():
+		return atSudoGroup, iam.ID{}, nil
 	case parts[n-1].Is("ou", "people"):
 		if n == 1 {
 			return atPeopleUnit, iam.ID{}, nil
@@ -135,6 +144,9 @@ func (w *walk) visit() bool {
 			e := w.groupEntry(g)
 			return g.ID, !w.filter.Matches(e) || !w.showsGroup(g) || w.take(e)
 		})
+	case atSudoGroup:
+		e := w.sudoGroupEntry()
+		return e == nil || !w.filter.Matches(e) || !w.showsSudoGroup() || w.take(e)
 	}
 	e := w.frameEntry(w.at.place)
 	return !w.filter.Matches(e) || w.take(e)

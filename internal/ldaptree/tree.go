@@ -42,6 +42,10 @@ type tree struct {
 	last    iam.User                       // the user who was last found by name, whose entry usually follows
 	members map[*ldapserver.Filter]*member // whom the filters on members name
 	named   map[*ldapserver.Filter]iam.ID  // which groups the filters on memberOf name
+
+	lastIdentity      iam.PosixIdentity      // the one that was read last
+	person            *iam.User              // whose entry was made last
+	accountAttributes []ldapserver.Attribute // of that person; see addAccount
 }
 
 // member has the groups that a person is in.
@@ -69,7 +73,13 @@ func isShown(m access.Moment, u iam.User, client *iam.Client) bool {
 
 func (t *tree) shows(u *iam.User) bool {
 	t.work++
-	return (t.only.IsZero() || u.ID == t.only) && isShown(t.Moment, *u, t.client) && !isShadowed(u.Username, t.hasUsername)
+	if (!t.only.IsZero() && u.ID != t.only) || !isShown(t.Moment, *u, t.client) {
+		return false
+	}
+	if t.client.Linux {
+		return t.uidOf(u) != ""
+	}
+	return !isShadowed(u.Username, t.hasUsername)
 }
 
 func (t *tree) hasUsername(name string) bool { _, has := t.State.UserByUsername(name); return has }
@@ -91,8 +101,13 @@ func (t *tree) user(id iam.ID) iam.User {
 	return u
 }
 
-// userNamed returns the user with that username in any spelling, or the zero User.
+// userNamed returns the user with that uid in any spelling, or the zero User.
 func (t *tree) userNamed(name string) iam.User {
+	if t.client.Linux {
+		t.lastIdentity, _ = t.State.PosixUserByName(ldapserver.Normal(name))
+		t.last = t.user(t.lastIdentity.Owner)
+		return t.last
+	}
 	u, found := t.State.UserByUsername(ldapserver.Normal(name))
 	if !found {
 		u, _ = login.Named(t.State.UserByUsername, name)
@@ -103,6 +118,11 @@ func (t *tree) userNamed(name string) iam.User {
 
 // groupNamed returns the group with that name in any spelling, or the zero Group.
 func (t *tree) groupNamed(name string) iam.Group {
+	if t.client.Linux {
+		t.lastIdentity, _ = t.State.PosixGroupByName(ldapserver.Normal(name))
+		g, _ := t.State.Group(t.lastIdentity.Owner)
+		return g
+	}
 	g, found := t.State.GroupByName(ldapserver.Normal(name))
 	if !found {
 		g, _ = t.State.GroupByName(name)
@@ -128,11 +148,14 @@ func (t *tree) leafOf(text, kind, unit string) string {
 	return ""
 }
 
-// groupsOf returns all groups that a user is in, also through other groups.
+// groupsOf returns all groups that a user is in, also through other groups, with their names in this tree.
 func (t *tree) groupsOf(u *iam.User) []access.Membership {
 	all := access.CurrentGroups(t.State, *u)
 	t.work += len(all)
-	return slices.DeleteFunc(all, func(m access.Membership) bool { return isShadowed(m.Name, t.hasGroupName) })
+	for i := range all {
+		all[i].Name = t.cnOf(all[i].ID, all[i].Name)
+	}
+	return slices.DeleteFunc(all, func(m access.Membership) bool { return m.Name == "" })
 }
 
 // groupIn returns the group that an equality filter on memberOf names, or the zero ID.
@@ -142,7 +165,9 @@ func (t *tree) groupIn(f *ldapserver.Filter) iam.ID {
 		if t.named == nil {
 			t.named = map[*ldapserver.Filter]iam.ID{}
 		}
-		if name := t.leafOf(f.Value, "cn", "groups"); name != "" {
+		if name := t.leafOf(f.Value, "cn", "groups"); t.client.Linux && ldapserver.Normal(name) == iam.HostSudoGroupName {
+			id = t.client.SudoGroup
+		} else if name != "" {
 			id = t.groupNamed(name).ID
 		}
 		t.named[f] = id
@@ -166,7 +191,7 @@ func (t *tree) memberIn(f *ldapserver.Filter) *member {
 	if name == "" {
 		return m
 	}
-	if u := t.userNamed(name); t.shows(&u) && (f.Key != memberUID.Key || f.Equals(u.Username)) {
+	if u := t.userNamed(name); t.shows(&u) && (f.Key != memberUID.Key || (f.Equals(t.uidOf(&u)) && t.isSafeOnHosts(u.Username))) {
 		for _, g := range t.groupsOf(&u) {
 			m.groups = append(m.groups, g.ID)
 		}
@@ -174,7 +199,7 @@ func (t *tree) memberIn(f *ldapserver.Filter) *member {
 	return m
 }
 
-// eachMember calls fn with the username of each person who is shown and in a group, until it returns false.
+// eachMember calls fn with the uid of each person who is shown and in a group, until it returns false.
 func (t *tree) eachMember(group iam.ID, fn func(username string) bool) {
 	people := candidates{ids: []iam.ID{t.only}}
 	if t.only.IsZero() {
@@ -184,7 +209,7 @@ func (t *tree) eachMember(group iam.ID, fn func(username string) bool) {
 	for after, most := (iam.ID{}), 4; ; most = 4096 {
 		ids := t.idsAfter(people, after, most)
 		for _, id := range ids {
-			if u := t.user(id); t.shows(&u) && t.isIn(&u, group) && !fn(u.Username) {
+			if u := t.user(id); t.shows(&u) && t.isIn(&u, group) && !fn(t.uidOf(&u)) {
 				return
 			}
 		}
@@ -201,16 +226,18 @@ func (t *tree) isIn(u *iam.User, group iam.ID) bool {
 }
 
 // showsGroup tells whether a group has a member who is shown. An application learns nothing of other groups.
-func (t *tree) showsGroup(g *iam.Group) (shown bool) {
-	if t.work++; g.ID.IsZero() || isShadowed(g.Name, t.hasGroupName) {
-		return false
-	}
+func (t *tree) showsGroup(g *iam.Group) bool {
+	t.work++
+	return !g.ID.IsZero() && t.cnOf(g.ID, g.Name) != "" && t.hasShownMember(g.ID)
+}
+
+func (t *tree) hasShownMember(group iam.ID) (shown bool) {
 	for _, m := range t.members {
-		if slices.Contains(m.groups, g.ID) {
+		if slices.Contains(m.groups, group) {
 			return true
 		}
 	}
-	t.eachMember(g.ID, func(string) bool {
+	t.eachMember(group, func(string) bool {
 		shown = true
 		return false
 	})

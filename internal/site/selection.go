@@ -222,7 +222,9 @@ func (s *selection) describePerson(u iam.User, h holding) *iam.FedUser {
 		Sessions: iam.FeedMark{Epoch: s.epoch, Index: withdrawn.Sessions}, Factors: withdrawn.Factors,
 	}
 	posix, _ := s.r.Posix(u.ID)
-	row.Posix = posix.Choice()
+	if row.Posix = posix.Choice(); posix.PrimaryGroup != 0 { // a site that is not sent the group can't tell whether the person is in it
+		row.Posix.PrimaryGroup = access.PrimaryGroup(s.r, posix, func() []access.Membership { return access.Memberships(s.r, u.Groups) })
+	}
 	s.describeEnds(u, row)
 	s.describeAdministrator(u, row)
 	row.Profile.Bio = ""

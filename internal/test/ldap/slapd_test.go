@@ -35,10 +35,14 @@ func (x *expectedTree) add(dn string, pairs ...string) {
 	x.ldif.WriteString("\n")
 }
 
+// firstNumber goes to the first group. The six groups are older than the client, and the people are newer.
+const firstNumber = 1879048193
+
 func (o *office) expectedTree() *expectedTree {
 	x, base := new(expectedTree), o.nas.Base()
 	x.add(base, "objectClass", "dcObject", "objectClass", "organization", "dc", "nas", "o", "nas")
 	x.add(o.nas.Service(), "objectClass", "applicationProcess", "cn", "service")
+	x.add("cn=keystone-users,"+base, "objectClass", "applicationProcess", "objectClass", "posixGroup", "cn", "keystone-users", "gidNumber", "1879048192")
 	x.add("ou=people,"+base, "objectClass", "organizationalUnit", "ou", "people")
 	x.add("ou=groups,"+base, "objectClass", "organizationalUnit", "ou", "groups")
 	around := map[string][]string{"Night Shift": {"Staff"}, "Bridge": {"Night Shift", "Staff"}}
@@ -48,6 +52,8 @@ func (o *office) expectedTree() *expectedTree {
 		pairs := []string{
 			"objectClass", "person", "objectClass", "organizationalPerson", "objectClass", "inetOrgPerson",
 			"uid", u.Username, "cn", name, "displayName", name, "sn", u.LastName, "givenName", u.FirstName, "entryUUID", u.ID,
+			"objectClass", "posixAccount", "objectClass", "ldapPublicKey", "uidNumber", fmt.Sprint(firstNumber + 6 + n), "gidNumber", "1879048192",
+			"homeDirectory", "/home/" + strings.ToLower(u.Username), "loginShell", "/bin/bash", "gecos", strings.NewReplacer(",", "", "ö", "o", "ü", "u").Replace(name),
 		}
 		if u.IsVerified {
 			pairs = append(pairs, "mail", u.Email)
@@ -59,6 +65,9 @@ func (o *office) expectedTree() *expectedTree {
 		x.add(dn, pairs...)
 	}
 	for _, group := range []string{"Staff", "Night Shift", "Bridge", "Küche", oddGroup} {
+		if number := map[string]int{"Küche": 2, "Night Shift": 4, "Bridge": 5}[group]; number != 0 { // the others have names that hosts can't have
+			members[group] = append(members[group], "objectClass", "posixGroup", "gidNumber", fmt.Sprint(firstNumber+number))
+		}
 		x.add(o.nas.Group(group), append([]string{"objectClass", "groupOfNames", "objectClass", "groupOfUniqueNames", "cn", group}, members[group]...)...)
 	}
 	return x
@@ -118,7 +127,7 @@ func (o *office) checkAgainstSlapd(t *testing.T) {
 	keystone, slapd := o.service(t), testldap.StartSlapd(t, o.nas, x.ldif.String()).Bound(t, o.nas.Service(), o.nas.Secret)
 	withEntries := 0
 	for range 600 {
-		r := subtree(pick(rng, x.names[0], x.names[0], x.names[0], x.names[2], x.names[3], pick(rng, x.names...)), x.filter(rng, rng.IntN(4)))
+		r := subtree(pick(rng, x.names[0], x.names[0], x.names[0], x.names[3], x.names[4], pick(rng, x.names...)), x.filter(rng, rng.IntN(4)))
 		if rng.IntN(50) == 0 {
 			r.BaseDN = o.nas.Person("outsider")
 		}

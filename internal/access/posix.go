@@ -1,0 +1,22 @@
+package access
+
+import (
+	"slices"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// PrimaryGroup returns the gidNumber of a user. A host counts the user as a member of that group, so the number of one of Keystone's
+// groups holds only while the user is in it. groups is called only in that case.
+func PrimaryGroup(r *store.Reader, p iam.PosixIdentity, groups func() []Membership) uint32 {
+	if p.PrimaryGroup == 0 {
+		return iam.PosixSharedGroupNumber
+	}
+	holder, isOurs := r.PosixNumberHolder(true, p.PrimaryGroup)
+	isHolder := func(m Membership) bool { return m.ID == holder.Owner }
+	if isOurs && (holder.Number != p.PrimaryGroup || !slices.ContainsFunc(groups(), isHolder)) {
+		return iam.PosixSharedGroupNumber
+	}
+	return p.PrimaryGroup
+}
