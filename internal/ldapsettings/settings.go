@@ -3,6 +3,7 @@ package ldapsettings
 
 import (
 	"cmp"
+	"net"
 	"net/url"
 	"slices"
 	"strconv"
@@ -54,7 +55,8 @@ func application(name, note string, pairs ...string) api.LDAPApplication {
 }
 
 func (v values) gitea() api.LDAPApplication {
-	a := application("gitea", "In Site Administration, add an authentication source of the type LDAP (via BindDN). Install the authority's certificate on Gitea's machine.",
+	a := application("gitea", "In Site Administration, add an authentication source of the type LDAP (via BindDN). Install the authority's certificate on Gitea's machine. "+
+		"The last three fields appear under Enable LDAP groups.",
 		"Security Protocol", v.byScheme("LDAPS", "StartTLS"), "Host", v.host, "Port", v.port,
 		"Bind DN", v.BindDN, "Bind Password", api.LDAPSecretPlaceholder,
 		"User Search Base", v.PeopleDN, "User Filter", loginFilter("%[1]s"),
@@ -66,7 +68,8 @@ func (v values) gitea() api.LDAPApplication {
 
 func (v values) grafana() api.LDAPApplication {
 	q := strconv.Quote
-	return application("grafana", "Put these into [[servers]] in ldap.toml, and turn on [auth.ldap]. Map groups to roles with [[servers.group_mappings]].",
+	return application("grafana", "Put these into [[servers]] in ldap.toml, and turn on [auth.ldap]. Save the authority's certificate as the file in root_ca_cert. "+
+		"Map groups to roles with [[servers.group_mappings]].",
 		"host", q(v.host), "port", v.port, "use_ssl", "true", "start_tls", v.byScheme("false", "true"), "root_ca_cert", q("/etc/grafana/keystone-ca.pem"),
 		"bind_dn", q(v.BindDN), "bind_password", q(api.LDAPSecretPlaceholder),
 		"search_filter", q(v.LoginFilter), "search_base_dns", "["+q(v.PeopleDN)+"]",
@@ -74,28 +77,37 @@ func (v values) grafana() api.LDAPApplication {
 }
 
 func (v values) jellyfin() api.LDAPApplication {
-	return application("jellyfin", "Enter these in the settings of the plugin LDAP Authentication.",
+	return application("jellyfin", "Enter these in the settings of the plugin LDAP Authentication. Save the authority's certificate as the file in LDAP Root CA Path. "+
+		"Leave Allow Password Change off, because the plugin doesn't send the old password.",
 		"LDAP Server", v.host, "LDAP Port", v.port, "Secure LDAP", v.byScheme("on", "off"), "StartTLS", v.byScheme("off", "on"),
 		"LDAP Root CA Path", "/etc/jellyfin/keystone-ca.pem",
 		"LDAP Bind User", v.BindDN, "LDAP Bind User Password", api.LDAPSecretPlaceholder,
 		"LDAP Base DN for searches", v.PeopleDN, "LDAP Search Filter", v.UserFilter, "LDAP Search Attributes", "uid, mail",
-		"LDAP Uid Attribute", "entryUUID", "LDAP Username Attribute", "uid")
+		"LDAP Uid Attribute", "entryUUID", "LDAP Username Attribute", "uid",
+		"LDAP Admin Filter", "_disabled_") // the plugin's default matches nobody, and demotes administrators when they sign in
 }
 
 func (v values) nextcloud() api.LDAPApplication {
-	return application("nextcloud", "Set each with occ ldap:set-config s01 NAME VALUE. Nextcloud repeats a password every few minutes, so the mode with-code does not work.",
-		"ldapHost", v.scheme+"://"+v.host, "ldapPort", v.port, "ldapTLS", v.byScheme("0", "1"),
+	return application("nextcloud", "Run occ app:enable user_ldap and occ ldap:create-empty-config, which prints an ID such as s01. "+
+		"Then set each value with occ ldap:set-config s01 NAME 'VALUE'. Add the authority's certificate to the trusted ones of the operating system. "+
+		"Nextcloud repeats a password every few minutes, so the mode with-code does not work.",
+		"ldapHost", v.scheme+"://"+net.JoinHostPort(v.host, v.port), "ldapPort", v.port, "ldapTLS", v.byScheme("0", "1"),
 		"ldapAgentName", v.BindDN, "ldapAgentPassword", api.LDAPSecretPlaceholder,
 		"ldapBase", v.BaseDN, "ldapBaseUsers", v.PeopleDN, "ldapBaseGroups", v.GroupsDN,
 		"ldapUserFilter", v.UserFilter, "ldapLoginFilter", loginFilter("%uid"), "ldapGroupFilter", v.GroupFilter,
+		"ldapUserFilterMode", "1", "ldapLoginFilterMode", "1", "ldapGroupFilterMode", "1", // or Nextcloud's settings page writes its own filters
+		"ldapAttributesForUserSearch", "uid;displayName;sn;mail", "hasMemberOfFilterSupport", "1",
 		"ldapGroupMemberAssocAttr", "member", "ldapUserDisplayName", "displayName", "ldapEmailAttribute", "mail",
 		"ldapExpertUUIDUserAttr", "entryUUID", "ldapExpertUUIDGroupAttr", "entryUUID", "ldapConfigurationActive", "1")
 }
 
 func (v values) proxmox() api.LDAPApplication {
-	return application("proxmox", "Pass each as --NAME VALUE to pveum realm add keystone --type ldap, then run pveum realm sync keystone.",
+	return application("proxmox", "Save the authority's certificate as the file in capath. "+
+		"Pass each value as --NAME VALUE to pveum realm add keystone --type ldap, then run pveum realm sync keystone. "+
+		"Proxmox skips groups whose names have characters other than A to Z, digits, dots, hyphens and underscores.",
 		"server1", v.host, "port", v.port, "mode", v.byScheme("ldaps", "ldap+starttls"), "verify", "1", "capath", "/etc/pve/keystone-ca.pem",
 		"bind_dn", v.BindDN, "password", api.LDAPSecretPlaceholder,
 		"base_dn", v.PeopleDN, "user_attr", "uid", "user_classes", "inetOrgPerson",
-		"group_dn", v.GroupsDN, "group_classes", "groupOfNames", "group_name_attr", "cn", "sync_attributes", "email=mail")
+		"group_dn", v.GroupsDN, "group_classes", "groupOfNames", "group_name_attr", "cn", "sync_attributes", "email=mail,firstname=givenName,lastname=sn",
+		"sync-defaults-options", "scope=both") // a sync fails without a scope
 }
