@@ -13,22 +13,24 @@ import (
 
 func secretGenerateCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "generate client|webhook",
-		Short: "Print a new secret for a client or a webhook",
+		Use:   "generate client|radius|webhook",
+		Short: "Print a new secret for a client, a RADIUS client or a webhook",
 		Long:  "Prints a secret for a file of keystone apply to refer to. It needs no node, and changes nothing.",
 		Example: `  keystone secret generate client > wiki.secret
   keystone secret generate webhook > crm.secret`,
-		Args: cobra.ExactArgs(1), ValidArgs: []string{"client", "webhook"},
+		Args: cobra.ExactArgs(1), ValidArgs: []string{"client", "radius", "webhook"},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch args[0] {
 			case "client":
 				fmt.Fprintln(cmd.OutOrStdout(), secret.NewClientSecret())
+			case "radius":
+				fmt.Fprintln(cmd.OutOrStdout(), secret.NewSharedSecret(secret.SharedSecretLength))
 			case "webhook":
 				key := make([]byte, 32)
 				_, _ = rand.Read(key) // never fails
 				fmt.Fprintln(cmd.OutOrStdout(), "whsec_"+base64.StdEncoding.EncodeToString(key))
 			default:
-				return errors.New("say what the secret is for: client or webhook")
+				return errors.New("say what the secret is for: client, radius or webhook")
 			}
 			return nil
 		},

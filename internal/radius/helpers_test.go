@@ -78,7 +78,7 @@ func (b *accounts) SignIn(_ context.Context, a Attempt) (Verdict, error) {
 	case b.lockedDown.Load():
 	case a.Name == "grace" && right:
 		return Verdict{Challenge: "token"}, nil
-	case withoutDomain(a.Name) == "ada" && right, a.Challenge == "token" && a.Code == "123456":
+	case (withoutDomain(a.Name) == "ada" || a.Name == `OLD\imported`) && right, a.Challenge == "token" && a.Code == "123456":
 		attributes := append(VLAN(20), OfVendor(9, Attribute{1, []byte("shell:priv-lvl=15")}))
 		return Verdict{Grant: &Grant{Ticket: Ticket{User: [16]byte{1}}, Username: a.Name, Until: time.Now().Add(time.Hour), Attributes: attributes}}, nil
 	}

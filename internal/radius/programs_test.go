@@ -27,6 +27,7 @@ func TestEapolTest(t *testing.T) {
 			"small fragments":   {testradius.Phone{Name: "ada", Password: password, More: "fragment_size=100"}, true},
 			"offers TLS 1.3":    {testradius.Phone{Name: "ada", Password: password, More: `phase1="tls_disable_tlsv1_3=0"`}, true},
 			"domain":            {testradius.Phone{Name: `SHIP\ada`, Password: password}, true},
+			"name with domain":  {testradius.Phone{Name: `OLD\imported`, Password: password}, true},
 			"wrong password":    {testradius.Phone{Name: "ada", Password: "wrong"}, false},
 			"only outer name":   {testradius.Phone{Name: "eve", Password: password, More: `anonymous_identity="ada"`}, false},
 			"would need a code": {testradius.Phone{Name: "grace", Password: password}, false},

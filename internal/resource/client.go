@@ -101,7 +101,7 @@ func (s *Service) planClientRow(old, next iam.Client, secrets clientSecrets, sco
 			return &fsm.UpdateClient{Client: next, IfVersion: old.Version}, err
 		}
 		if needsSecret && err == nil {
-			p.Secret, next.SecretDigest = clientSecret(ownSecret)
+			p.Secret, next.SecretDigest = clientSecret(next, ownSecret)
 			next.SealedSecret, err = s.sealSharedSecret(ctx, next, p.Secret)
 		}
 		return &fsm.CreateClient{Client: next}, err
@@ -113,7 +113,7 @@ func (s *Service) planClientRow(old, next iam.Client, secrets clientSecrets, sco
 func checkClientCredentials(c iam.Client, ownSecret string) error {
 	switch method := c.AuthMethod(); {
 	case ownSecret != "" && method == iam.AuthBasic:
-		return secret.CheckClientSecret(ownSecret)
+		return secret.CheckForProtocol(c.Protocol, ownSecret)
 	case ownSecret != "" && method != iam.AuthNone:
 		return iam.Invalid("client_secret", "must be empty for a client that authenticates by %s", method)
 	case len(c.Keys) == 0:
@@ -124,8 +124,8 @@ func checkClientCredentials(c iam.Client, ownSecret string) error {
 }
 
 // clientSecret is the secret that the caller made, or a new one, and the digest under which it is kept.
-func clientSecret(own string) (text string, digest []byte) {
-	text = cmp.Or(own, secret.NewClientSecret())
+func clientSecret(c iam.Client, own string) (text string, digest []byte) {
+	text = cmp.Or(own, secret.NewForProtocol(c.Protocol))
 	sum := secret.DigestOf(text)
 	return text, sum[:]
 }
@@ -181,14 +181,25 @@ func (s *Service) LockDownClient(ctx context.Context, e Edit, clientID string) (
 	return ended, index, err
 }
 
+// rotationTo returns the command that replaces a client's secret. Every replacement needs it, or a RADIUS client would be left with a
+// digest and no secret.
+func (s *Service) rotationTo(ctx context.Context, c iam.Client, text string, grace int64) (fsm.Command, error) {
+	if err := secret.CheckForProtocol(c.Protocol, text); err != nil {
+		return nil, err
+	}
+	digest := secret.DigestOf(text)
+	sealed, err := s.sealSharedSecret(ctx, c, text)
+	return &fsm.RotateSecret{ID: c.ID, Digest: digest[:], Grace: grace, IfVersion: c.Version, Sealed: sealed}, err
+}
+
 // RotateSecret gives a client its own or a fresh secret; the old one is good for grace more seconds.
 func (s *Service) RotateSecret(ctx context.Context, e Edit, clientID, own string, grace int64) (*Plan[iam.Client], error) {
 	if own == "" {
 		e.Origin.RequestID = iam.ID{} // see Plan.freshSecret
-	} else if err := secret.CheckClientSecret(own); err != nil {
+	} else if err := secret.CheckClientSecret(own); err != nil && !secret.IsSharedSecret(own) {
 		return nil, err
 	}
-	text, digest := clientSecret(own)
+	var text string
 	res, err := s.editClient(ctx, e, clientID, access.RotateSecret, func(old iam.Client) (fsm.Command, error) {
 		if old.Workload != nil {
 			return nil, iam.Errorf(iam.Conflict, "The client has a workload identity, so it uses no secret. To give it a secret, remove the workload first.")
@@ -196,8 +207,8 @@ func (s *Service) RotateSecret(ctx context.Context, e Edit, clientID, own string
 		if method := old.AuthMethod(); method != iam.AuthBasic && method != iam.AuthNone {
 			return nil, iam.Errorf(iam.Conflict, "The client authenticates by %s and has no secret: change its keys or certificates instead.", method)
 		}
-		sealed, err := s.sealSharedSecret(ctx, old, text)
-		return &fsm.RotateSecret{ID: old.ID, Digest: digest, Grace: grace, IfVersion: old.Version, Sealed: sealed}, err
+		text = cmp.Or(own, secret.NewForProtocol(old.Protocol))
+		return s.rotationTo(ctx, old, text, grace)
 	})
 	if err != nil {
 		return nil, err

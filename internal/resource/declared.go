@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/keystone-auth/keystone/api"
@@ -24,7 +25,11 @@ func (s *Service) DeclaredClients() Kind[iam.Client, api.ClientSpec] {
 }
 
 func (s *Service) planDeclaredClient(ctx context.Context, by iam.Permissions, old iam.Client, spec api.ClientSpec) (*Plan[iam.Client], error) {
-	if spec.ClientSecret != "" && secret.CheckClientSecret(spec.ClientSecret) != nil {
+	protocol := cmp.Or(spec.Protocol.Value, old.Protocol)
+	if err := secret.CheckForProtocol(protocol, spec.ClientSecret); spec.ClientSecret != "" && err != nil {
+		if protocol == iam.ProtocolRADIUS {
+			return nil, err
+		}
 		return nil, iam.Invalid("client_secret", "must be a client secret from keystone secret generate client (ksc_, 43 characters and a checksum)")
 	}
 	p, err := s.planClient(ctx, by, old, spec)
@@ -33,20 +38,23 @@ func (s *Service) planDeclaredClient(ctx context.Context, by iam.Permissions, ol
 		return p, err
 	case p.Row.Type == iam.Public:
 		return nil, iam.Invalid("client_secret", "must be left out for a public client")
-	case digest.Equal(old.SecretDigest): // 256 random bits cannot be guessed by comparing
+	case digest.Equal(old.SecretDigest): // a random secret cannot be guessed by comparing
 		return p, nil
 	}
-	_, digest := clientSecret(spec.ClientSecret)
+	_, digest := clientSecret(p.Row, spec.ClientSecret)
 	if err := s.State.Read(func(r *store.Reader) error { return access.CheckNotLeaked(r, digest) }); err != nil || old.ID.IsZero() {
 		return p, err
 	}
 	if len(p.Differences) == 0 {
-		p.command = func(context.Context, fsm.Origin) (fsm.Command, error) {
-			return &fsm.RotateSecret{ID: old.ID, Digest: digest, IfVersion: old.Version}, nil
+		p.command = func(ctx context.Context, _ fsm.Origin) (fsm.Command, error) {
+			return s.rotationTo(ctx, old, spec.ClientSecret, 0)
 		}
 	} else {
 		p.finish = func(ctx context.Context, o fsm.Origin) error {
-			_, err := s.State.Propose(ctx, o, &fsm.RotateSecret{ID: old.ID, Digest: digest, IfVersion: p.Row.Version})
+			rotation, err := s.rotationTo(ctx, p.Row, spec.ClientSecret, 0)
+			if err == nil {
+				_, err = s.State.Propose(ctx, o, rotation)
+			}
 			return err
 		}
 	}

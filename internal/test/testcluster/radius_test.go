@@ -71,13 +71,14 @@ func (r *radiusCase) awaitCause(cause string) {
 }
 
 func TestRADIUS(t *testing.T) {
-	e := &entrance{Cluster: testcluster.StartWith(t, 3, func(c *node.Config) { c.Protocols.RADIUS = "127.0.0.1:0" })}
+	e := &entrance{Cluster: testcluster.StartWith(t, 3, func(c *node.Config) { c.Protocols.RADIUS, c.Protocols.RadSec = "127.0.0.1:0", "127.0.0.1:0" })}
 	if _, err := e.Leader().Operator().CreateRole(t.Context(), api.RoleRequest{Name: "auditor", Scopes: []string{"admin:audit"}}); err != nil {
 		t.Fatal(err)
 	}
 	for name, check := range map[string]func(*radiusCase){
 		"Wi-Fi": checkWiFi, "old password": checkOldDevicePassword, "attributes": checkRADIUSAttributes, "lock-down": checkRADIUSLockDown,
 		"revoked device password": checkDisconnectByItself, "secret": checkSharedSecret, "addresses": checkRADIUSAddresses,
+		"RadSec": checkRadSec, "applied secret": checkAppliedSharedSecret,
 	} {
 		t.Run(name, func(t *testing.T) { check(e.newRADIUSCase(t, "")) })
 	}

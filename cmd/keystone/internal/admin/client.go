@@ -240,7 +240,7 @@ func clientCreateCommand() *cobra.Command {
 		}
 		made, signIn := "", newSignIn(p) // here, so that it is known whatever becomes of the answer
 		if (iam.Client{Type: iam.ClientType(kind), SignIn: iam.SignInChange(signIn).SignIn()}).AuthMethod() == iam.AuthBasic && p.Workload.Value == nil {
-			made = secret.NewClientSecret()
+			made = secret.NewForProtocol(p.Protocol.Value)
 		}
 		created, err := c.CreateClient(ctx, api.CreateClientRequest{
 			ClientID: name, ClientSecret: made, Name: cmp.Or(p.Name.Value, name), Description: p.Description.Value, ClientType: kind, IsActive: p.IsActive.Value, IsTrusted: p.IsTrusted.Value,
@@ -320,7 +320,10 @@ func clientRotateCommand() *cobra.Command {
 		if err != nil || length < 0 || length > iam.MaxGrace*time.Second {
 			return errors.New("--grace must be a length of time of at most 720h, such as 30m or 24h")
 		}
-		fresh := secret.NewClientSecret()
+		fresh, err := nextClientSecret(ctx, cmd, c, name)
+		if err != nil {
+			return err
+		}
 		made, err := c.RotateSecret(ctx, name, api.RotateSecretRequest{ClientSecret: fresh, GraceSeconds: int64(length / time.Second)})
 		if client.MayBeDone(err) {
 			return fmt.Errorf("whether %s has a new secret is not known: %w If it has, that is %s", name, err, fresh)
@@ -343,6 +346,7 @@ func clientRotateCommand() *cobra.Command {
 		}
 		return "the present secret of " + args[0] + " is refused at once, and so is the client until it has the new one"
 	}).Flags().StringVar(&grace, "grace", "24h", "how long the old secret keeps working")
+	cmd.Flags().String("length", "", "RADIUS: the number of characters of the shared secret, from 16 to 32; 24 unless set")
 	cli.AskOnlyAtTerminal(cmd)
 	return cmd
 }
