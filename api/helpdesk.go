@@ -53,4 +53,6 @@ type Offboarding struct {
 	Kept []Credential `json:"kept"`
 	// The credentials that the person has made for others and may still know, up to 1,000. Review them.
 	MadeForOthers []Credential `json:"made_for_others"`
+	// The RADIUS devices that may still have the person connected. Absent if there are none, and in a preview.
+	UnconfirmedDevices *[]UnconfirmedDevice `json:"unconfirmed_devices,omitempty"`
 }

@@ -129,6 +129,6 @@ type SessionsEnded struct {
 	SessionsTerminated int    `json:"sessions_terminated"`
 	// MadeForOthers is only in the answer to a lock-down, and only if the user or client had made credentials for others.
 	MadeForOthers *MadeCredentials `json:"made_for_others,omitzero"`
-	// UnconfirmedDevices is only in the answer to the lock-down of a user. It lists the RADIUS devices that may still have them connected.
+	// UnconfirmedDevices is only in the answer to a lock-down or a block. It lists the RADIUS devices that may still have somebody connected.
 	UnconfirmedDevices *[]UnconfirmedDevice `json:"unconfirmed_devices,omitempty"`
 }

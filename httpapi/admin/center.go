@@ -119,7 +119,11 @@ func (a *API) blockUser(ctx context.Context, x *engine.Exchange, r api.BlockRequ
 		return api.SessionsEnded{}, err
 	}
 	ended, err := a.Follower.Block(ctx, x.Origin(), fsm.BlockUser{User: user.ID, Reason: r.Reason})
-	return api.SessionsEnded{Message: "User blocked successfully", SessionsTerminated: ended}, err
+	if err != nil {
+		return api.SessionsEnded{}, err
+	}
+	meta, err := a.State.Store.Meta()
+	return api.SessionsEnded{Message: "User blocked successfully", SessionsTerminated: ended, UnconfirmedDevices: a.unconfirmedDevices(ctx, user.ID, "", meta.Index)}, err
 }
 
 func (a *API) unblockUser(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.Message, error) {

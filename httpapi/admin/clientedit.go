@@ -91,7 +91,11 @@ func (a *API) lockDownClient(ctx context.Context, x *engine.Exchange, _ engine.N
 	}
 	ended, index, err := a.Resources.LockDownClient(ctx, editOf(x), x.Key("id"))
 	x.Reflects(index)
-	return api.SessionsEnded{Message: "Client locked down successfully", SessionsTerminated: ended, MadeForOthers: made}, err
+	done := api.SessionsEnded{Message: "Client locked down successfully", SessionsTerminated: ended, MadeForOthers: made}
+	if err == nil {
+		done.UnconfirmedDevices = a.unconfirmedDevices(ctx, iam.ID{}, x.Key("id"), index)
+	}
+	return done, err
 }
 
 // rotateSecret shows the new secret once.

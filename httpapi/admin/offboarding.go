@@ -108,7 +108,7 @@ func (a *API) offboardUser(ctx context.Context, x *engine.Exchange, _ engine.Not
 	}
 	x.Reflects(index)
 	out, err := a.describeOffboarding(x, ended)
-	out.Done = true
+	out.Done, out.UnconfirmedDevices = true, a.unconfirmedDevices(ctx, ended.User.ID, "", index)
 	return out, err
 }
 

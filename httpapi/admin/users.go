@@ -171,10 +171,8 @@ func (a *API) lockDownUser(ctx context.Context, x *engine.Exchange, _ engine.Not
 	ended, index, err := a.Accounts.LockDown(ctx, accounts.Target{Ref: x.Key("id"), By: by(x), Origin: x.Origin()})
 	x.Reflects(index)
 	done := api.SessionsEnded{Message: "User locked down successfully", SessionsTerminated: ended, MadeForOthers: made}
-	if err == nil && a.DisconnectUser != nil {
-		if left := a.DisconnectUser(ctx, user.ID, index); len(left) > 0 {
-			done.UnconfirmedDevices = &left
-		}
+	if err == nil {
+		done.UnconfirmedDevices = a.unconfirmedDevices(ctx, user.ID, "", index)
 	}
 	return done, err
 }

@@ -14,11 +14,20 @@ const (
 	radiusAmbiguous       code = "radius_ambiguous_address"
 	radiusClientUnusable  code = "radius_client_unusable"
 	radiusException       code = "radius_authenticator_optional"
+	radiusUnconfirmed     code = "radius_disconnect_unconfirmed"
 
 	pageRADIUS = "guides/radius.html"
 )
 
+// UnconfirmedDisconnect is the reason under which Local.RADIUSDrops lists connections whose end a device has not confirmed.
+const UnconfirmedDisconnect = "unconfirmed_disconnect"
+
 var (
+	radiusUnconfirmedText = text{
+		radiusUnconfirmed, warning, "RADIUS connections of people whose access has ended, and whose device has not confirmed the disconnect in the last day: %d.",
+		"End these connections on the devices, and turn on dynamic authorization (RFC 5176) there. If a device lacks it, set its client's disconnect port to none.",
+		"keystone client update CLIENT_ID --disconnect-port PORT", pageRADIUS,
+	}
 	radiusUnknownDeviceText = text{
 		radiusUnknownDevice, warning, "Addresses that sent RADIUS packets in the last hour, but belong to no RADIUS client: %d.",
 		"If they are your devices, add them to the allowed addresses of their client.", "keystone client update CLIENT_ID --allowed-ip NETWORK", pageRADIUS,
@@ -63,6 +72,7 @@ func (e *examination) checkRADIUS(clients []*iam.Client) {
 	e.reportEach(radiusCertificate, iam.ScopeReadClients, drops["wrong_certificate"])
 	e.reportEach(radiusAmbiguous, iam.ScopeReadClients, drops["ambiguous_address"])
 	e.reportEach(radiusClientUnusable, iam.ScopeReadClients, slices.Concat(drops["client_disabled"], drops["no_secret"]))
+	e.reportEach(radiusUnconfirmed, iam.ScopeReadClients, drops[UnconfirmedDisconnect])
 	var excepted []string
 	for _, c := range clients {
 		if c.Active && c.RADIUSSettings().AuthenticatorOptional {

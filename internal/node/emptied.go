@@ -71,7 +71,8 @@ func (n *Node) recreateFilesIfEmptied() (err error) {
 		err = store.Recreate(n.folder.statePath())
 	}
 	if err == nil {
-		err = errors.Join(cluster.RecreateLog(n.folder.path, n.config.Name, applied), os.RemoveAll(n.folder.snapshotPath()))
+		err = errors.Join(cluster.RecreateLog(n.folder.path, n.config.Name, applied), os.RemoveAll(n.folder.snapshotPath()),
+			os.RemoveAll(n.folder.join(connectionsName)))
 	}
 	if err == nil {
 		err = WriteFile(n.folder.join(emptiedName), []byte(emptiedMark(center)))

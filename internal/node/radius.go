@@ -2,8 +2,12 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -11,6 +15,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cluster"
+	"github.com/keystone-auth/keystone/internal/doctor"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/radius"
 	"github.com/keystone-auth/keystone/internal/radiusauth"
@@ -19,9 +24,14 @@ import (
 const (
 	disconnectPath    = "/radius/disconnect"
 	disconnectTimeout = 3 * time.Second
+	devicesTimeout    = 2 * time.Second // leaves a node time to say which devices were silent
+	maxUnconfirmed    = 200             // devices that one node lists
 	dropsPath         = "/radius/drops"
 	dropsTimeout      = time.Second
 )
+
+// connectionsName is the file in the data folder with the RADIUS connections that this node would have to end.
+const connectionsName = "radius-connections.json"
 
 // RADIUSBackend returns what a RADIUS server asks about this node's clients and accounts.
 func (n *Node) RADIUSBackend() radius.Backend {
@@ -29,7 +39,15 @@ func (n *Node) RADIUSBackend() radius.Backend {
 }
 
 func (n *Node) newRADIUSServer() radiusServer {
-	server := radius.New(radius.Config{Backend: n.RADIUSBackend(), EAP: n.authority.EAP(), RadSec: n.authority.TLS(), Log: n.config.Logger})
+	file := n.folder.join(connectionsName)
+	saved, err := os.ReadFile(file)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		n.config.Logger.Warn("can't read the RADIUS connections from before the restart", "error", err)
+	}
+	server := radius.New(radius.Config{
+		Backend: n.RADIUSBackend(), EAP: n.authority.EAP(), RadSec: n.authority.TLS(), Log: n.config.Logger,
+		Saved: saved, Save: func(connections []byte) error { return WriteFile(file, connections) },
+	})
 	n.radius.Store(server)
 	return server
 }
@@ -43,8 +61,9 @@ func (n *Node) RADIUSStats() radius.Stats {
 }
 
 type disconnectRequest struct {
-	User  iam.ID
-	Index uint64 // of the change that ended the access
+	User   iam.ID
+	Client string // in place of User
+	Index  uint64 // of the change that ended the access
 }
 
 // offerRADIUS lets the other nodes ask about this node's devices. It must be called after n.login is set.
@@ -61,20 +80,27 @@ func (n *Node) disconnectHere(ctx context.Context, r disconnectRequest) (left []
 	if err := n.login.State.Reach(ctx, r.Index); err != nil {
 		return nil, err
 	}
-	for _, u := range server.Disconnect(ctx, r.User) {
+	ctx, cancel := context.WithTimeout(ctx, devicesTimeout)
+	defer cancel()
+	all := server.Disconnect(ctx, r.User, r.Client)
+	for _, u := range all[:min(len(all), maxUnconfirmed)] {
 		left = append(left, api.UnconfirmedDevice{ClientID: u.ClientID, Address: u.Device.String(), Station: u.Station, Reason: u.Reason})
+	}
+	if more := len(all) - len(left); more > 0 {
+		left = append(left, api.UnconfirmedDevice{Reason: fmt.Sprintf("Further connections of the node %s whose end is not confirmed: %d.", n.config.Name, more)})
 	}
 	return left, nil
 }
 
-// disconnectUser has all nodes send Disconnect-Requests for a user whose access has ended, and returns the devices that did not confirm.
-func (n *Node) disconnectUser(ctx context.Context, user iam.ID, index uint64) []api.UnconfirmedDevice {
-	if len(n.tokens.View.RADIUSClients()) == 0 {
+// disconnectUser has all nodes send Disconnect-Requests for a user or a client whose access has ended, and returns the devices that did
+// not confirm.
+func (n *Node) disconnectUser(ctx context.Context, user iam.ID, clientID string, index uint64) []api.UnconfirmedDevice {
+	if !slices.ContainsFunc(n.tokens.View.RADIUSClients(), func(c *iam.Client) bool { return clientID == "" || c.ClientID == clientID }) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, disconnectTimeout)
 	defer cancel()
-	left, silent := askAllNodes(ctx, n, disconnectPath, disconnectRequest{user, index}, n.disconnectHere)
+	left, silent := askAllNodes(ctx, n, disconnectPath, disconnectRequest{user, clientID, index}, n.disconnectHere)
 	if silent > 0 {
 		left = append(left, api.UnconfirmedDevice{Reason: fmt.Sprintf("Nodes that could not be asked to disconnect their devices: %d.", silent)})
 	}
@@ -88,11 +114,15 @@ func (n *Node) dropsHere(context.Context, bool) (all []droppedDevice, _ error) {
 		for _, d := range server.RecentDrops() {
 			all = append(all, droppedDevice{d.Address.String(), string(d.Reason)})
 		}
+		unconfirmed := server.RecentlyUnconfirmed()
+		for _, u := range unconfirmed[:min(len(unconfirmed), maxUnconfirmed)] {
+			all = append(all, droppedDevice{strings.TrimSpace(u.Device.String() + " " + u.Station), doctor.UnconfirmedDisconnect})
+		}
 	}
 	return all, nil
 }
 
-// radiusDrops returns by reason the addresses whose packets any node has dropped lately.
+// radiusDrops returns by reason the addresses whose packets any node has dropped lately, or which have not confirmed a disconnect.
 func (n *Node) radiusDrops() map[string][]string {
 	if n.radius.Load() == nil && len(n.tokens.View.RADIUSClients()) == 0 {
 		return nil

@@ -25,6 +25,10 @@ type Config struct {
 	EAP     *tls.Config // has the certificate that phones and laptops see
 	RadSec  *tls.Config // has the certificate that devices see; only for ServeTLS
 	Log     *slog.Logger
+
+	// Save stores the open connections now and then, and at Shutdown. It may be nil. Saved is what it last stored before this start.
+	Save  func([]byte) error
+	Saved []byte
 }
 
 // The bounds of a server. A tunnel holds a goroutine and the buffers of TLS, so there are fewer of them than of other entries.
@@ -58,6 +62,7 @@ type Server struct {
 	openings, tunnels           recent[stateKey, *conversation]
 	sessions                    recent[sessionKey, *session]
 	sources                     recent[Dropped, Dropped]
+	saved                       savedSessions
 
 	accepted, rejected, confirmed, unconfirmed atomic.Uint64
 	dropped                                    map[Drop]*atomic.Uint64
@@ -86,6 +91,8 @@ func New(c Config) *Server {
 	s.tunnels.most, s.tunnels.lifetime, s.tunnels.evicted = maxTunnels, eapLifetime, (*conversation).close
 	s.sessions.most, s.sessions.lifetime = maxSessions, sessionLifetime
 	s.sources.most, s.sources.lifetime = maxDropSources, time.Hour
+	s.saved.write = c.Save
+	s.loadSessions(c.Saved)
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.running.Go(s.watchSessions)
 	return s
@@ -96,6 +103,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	s.mu.Lock()
 	s.stop()
 	s.mu.Unlock()
+	defer s.saveSessions()
 	done := make(chan struct{})
 	go func() {
 		s.running.Wait()

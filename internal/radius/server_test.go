@@ -139,12 +139,12 @@ func TestDisconnect(t *testing.T) {
 		port, requests := f.ListenForDisconnects(silent)
 		f.change(func(c *Client) { c.DisconnectPort = uint16(port) })
 		f.PAP(f.udp, "ada", password, station)
-		if left := f.server.Disconnect(t.Context(), [16]byte{1}); left != nil || len(requests) > 0 {
+		if left := f.server.Disconnect(t.Context(), [16]byte{1}, ""); left != nil || len(requests) > 0 {
 			t.Fatalf("somebody with access is disconnected: %v", left)
 		}
 		f.lockDown()
 		if silent {
-			left := f.server.Disconnect(t.Context(), [16]byte{1})
+			left := f.server.Disconnect(t.Context(), [16]byte{1}, "")
 			if len(left) != 1 || left[0].Station != "02-00-00-00-00-01" || !strings.Contains(left[0].Reason, "did not answer") {
 				t.Errorf("unconfirmed: %v", left)
 			}

@@ -20,6 +20,8 @@ const (
 	disconnectTries = 3
 	disconnectWait  = 500 * time.Millisecond
 	maxDisconnects  = 64 // at the same time
+
+	unconfirmedLifetime = 24 * time.Hour // for which RecentlyUnconfirmed lists a session
 )
 
 // session is a person whom a device may have connected. Only its atomic fields change.
@@ -28,6 +30,7 @@ type session struct {
 	client     *Client // as it was, because it may be deleted by the time that the session must end
 	ticket     Ticket
 	local      netip.Addr  // under which the device knows this node; may be invalid
+	noted      time.Time   // when it was accepted, or last reported by accounting
 	until      time.Time   // zero: unknown
 	identifier []Attribute // by which the device finds the session
 
@@ -49,7 +52,7 @@ func (k sessionKey) hasMAC() bool {
 }
 
 func newSession(r *request, t Ticket, name string, until time.Time) *session {
-	s := &session{client: r.client, ticket: t, local: r.local, until: until}
+	s := &session{client: r.client, ticket: t, local: r.local, noted: time.Now(), until: until}
 	s.key = sessionKey{client: r.client.ID, device: r.device, user: t.User, station: printable(r.value(attrStation))}
 	if name != "" {
 		s.identifier = []Attribute{{attrUserName, []byte(name)}}
@@ -120,6 +123,7 @@ func (s *Server) forget(key sessionKey, over Ticket) {
 func (s *Server) watchSessions() {
 	var revision uint64
 	var reviewed time.Time
+	saved := time.Now()
 	for pause := watchEvery; ; {
 		select {
 		case <-s.ctx.Done():
@@ -128,6 +132,11 @@ func (s *Server) watchSessions() {
 		}
 		now := time.Now()
 		s.tunnels.expire(now)
+		s.adoptSavedSessions(s.ctx)
+		if now.Sub(saved) >= reviewEvery {
+			saved = now
+			s.saveSessions()
+		}
 		if s.sessions.expire(now) == 0 {
 			continue
 		}
@@ -145,7 +154,8 @@ func (s *Server) watchSessions() {
 func (s *Server) endedSessions(chosen func(*session) bool) (ended []*session) {
 	now := time.Now()
 	for _, one := range s.sessions.values() {
-		if !one.until.IsZero() && now.Sub(one.until) > 2*reviewEvery { // the device has ended it, or was told to
+		timedOut := !one.until.IsZero() && now.Sub(one.until) > 2*reviewEvery // the device has ended it, or was told to
+		if timedOut || now.Sub(one.noted) > sessionLifetime {
 			s.forget(one.key, one.ticket)
 		} else if chosen(one) {
 			if over, err := s.backend.Ended(one.key.client, one.ticket); over && err == nil {
@@ -164,10 +174,23 @@ type Unconfirmed struct {
 	Reason   string
 }
 
-// Disconnect ends now those sessions of a user whose access has ended. A device that is silent is given up after 1.5 seconds, and is
-// asked again in the background.
-func (s *Server) Disconnect(ctx context.Context, user [16]byte) []Unconfirmed {
-	return s.disconnectAll(ctx, s.endedSessions(func(one *session) bool { return one.ticket.User == user }))
+// Disconnect ends now those sessions whose access has ended: of one client if clientID is set, and else of the user. A device that is
+// silent is given up after 1.5 seconds, and is asked again in the background.
+func (s *Server) Disconnect(ctx context.Context, user [16]byte, clientID string) []Unconfirmed {
+	s.adoptSavedSessions(ctx)
+	return s.disconnectAll(ctx, s.endedSessions(func(one *session) bool {
+		return one.key.client == clientID || (clientID == "" && one.ticket.User == user)
+	}))
+}
+
+// RecentlyUnconfirmed returns the sessions whose devices have not confirmed a Disconnect-Request of the last day. They have no Reason.
+func (s *Server) RecentlyUnconfirmed() (all []Unconfirmed) {
+	for _, one := range s.sessions.values() {
+		if at := one.failedAt.Load(); at != 0 && time.Since(time.Unix(0, at)) < unconfirmedLifetime {
+			all = append(all, Unconfirmed{ClientID: one.key.client, Device: one.key.device, Station: one.key.station})
+		}
+	}
+	return all
 }
 
 func (s *Server) disconnectAll(ctx context.Context, ended []*session) (unconfirmed []Unconfirmed) {
@@ -215,6 +238,9 @@ func (s *Server) disconnect(ctx context.Context, one *session) (reason string) {
 		s.confirmed.Add(1)
 		s.forget(one.key, one.ticket)
 		return ""
+	}
+	if ctx.Err() != nil { // which is no fault of the device
+		return "The device has not answered yet. Keystone goes on asking."
 	}
 	s.unconfirmed.Add(1)
 	one.failedAt.Store(time.Now().UnixNano())

@@ -98,6 +98,7 @@ func presentOffboarding(cmd *cobra.Command, o api.Offboarding) error {
 	if err := cli.Present(cmd, o, header, rows); err != nil {
 		return err
 	}
+	printUnconfirmedDevices(cmd, o.UnconfirmedDevices)
 	printMadeForOthers(cmd, o.MadeForOthers, false, "now", "still works: review it", "still works: review it")
 	if len(ownSessions) > 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "These applications may keep a session of their own, so check them too: %s.\n", cli.Visible(strings.Join(ownSessions, ", ")))

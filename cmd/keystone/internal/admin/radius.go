@@ -195,6 +195,6 @@ func printUnconfirmedDevices(cmd *cobra.Command, devices *[]api.UnconfirmedDevic
 	for _, d := range *devices {
 		rows = append(rows, table.Row{d.ClientID, d.Address, d.Station, d.Reason})
 	}
-	fmt.Fprintln(cmd.OutOrStdout(), "\nThese devices may still have the user connected. End the connection on the device.")
+	fmt.Fprintln(cmd.OutOrStdout(), "\nThese RADIUS devices have not confirmed the disconnect. End the connections on the devices.")
 	cli.Table(cmd.OutOrStdout(), table.Row{"client", "device", "station", "reason"}, rows)
 }

@@ -153,6 +153,7 @@ func siteBlockCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		defer printUnconfirmedDevices(s.cmd, done.UnconfirmedDevices)
 		return describe(s.cmd, done, table.Row{"blocked", s.args[0]}, table.Row{"sessions ended", done.SessionsTerminated})
 	})
 	cmd.Flags().StringVar(&reason, "reason", "", "why, in at most 200 bytes; the center sees it")

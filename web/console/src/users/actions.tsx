@@ -12,6 +12,7 @@ import { Picker } from "../ui/picker";
 import { Note, Receipt } from "../ui/state";
 import { counted } from "../ui/time";
 import { verifyAction } from "./addresses";
+import { UnconfirmedDevices } from "./unconfirmed";
 import { blockAction, liftAction } from "./block";
 import { lockAction, offboardAction } from "./helpdesk";
 import { inviteAction, isNewcomer } from "./links";
@@ -79,16 +80,7 @@ export function UserActions({ user, close }: { user: User; close: () => void }) 
 					<>
 						<Receipt effective={ended.effective}>{name} is locked out. {sessionsEnded(ended.sessions_terminated)}</Receipt>
 						<AfterLockDown made={ended.made_for_others?.credentials} />
-						{!!ended.unconfirmed_devices?.length && (
-							<Note tone="warn">
-								<p>These RADIUS devices have not confirmed that they disconnected {name}:</p>
-								<ul>
-									{ended.unconfirmed_devices.map(({ client_id, address, station, reason }) => (
-										<li key={[client_id, address, station, reason].join()}>{`${[client_id, address, station].filter(Boolean).join(" · ") || "Unknown device"}: ${reason}`}</li>
-									))}
-								</ul>
-							</Note>
-						)}
+						<UnconfirmedDevices devices={ended.unconfirmed_devices} />
 					</>
 				);
 			},

@@ -5,6 +5,7 @@ import { Secret } from "../ui/copy";
 import { Field } from "../ui/form";
 import { Note, Receipt } from "../ui/state";
 import { exactly } from "../ui/time";
+import { UnconfirmedDevices } from "./unconfirmed";
 import { type User, nameOf } from "./users";
 
 // These actions exist only at a site.
@@ -26,8 +27,13 @@ export const blockAction = (user: User): Action => ({
 	loss: { kind: "user", name: user.id, action: "block" },
 	fields: <Field label="Reason" name="reason" maxLength={200} hint="Optional. The center sees it." autoFocus />,
 	run: async (entered) => {
-		const { effective } = await must(call.POST("/api/v1/admin/users/{id}/block", { params: { path: { id: user.id } }, body: { reason: entered.text("reason") } }));
-		return <Receipt effective={effective}>{nameOf(user)} is blocked at this site.</Receipt>;
+		const { effective, unconfirmed_devices } = await must(call.POST("/api/v1/admin/users/{id}/block", { params: { path: { id: user.id } }, body: { reason: entered.text("reason") } }));
+		return (
+			<>
+				<Receipt effective={effective}>{nameOf(user)} is blocked at this site.</Receipt>
+				<UnconfirmedDevices devices={unconfirmed_devices} />
+			</>
+		);
 	},
 });
 

@@ -7,6 +7,7 @@ import { Select } from "../ui/form";
 import { Facts } from "../ui/sheet";
 import { Loaded, Note, Receipt } from "../ui/state";
 import { counted, duration, exactly } from "../ui/time";
+import { UnconfirmedDevices } from "./unconfirmed";
 import { type User, nameOf } from "./users";
 
 const pathOf = ({ id }: User) => ({ params: { path: { id } } });
@@ -53,6 +54,7 @@ export const offboardAction = (user: User): Action => ({
 			<div className="fields">
 				<Receipt effective={ended.effective}>{nameOf(user)} is off-boarded. This has ended:</Receipt>
 				<Ended of={ended} />
+				<UnconfirmedDevices devices={ended.unconfirmed_devices} />
 			</div>
 		);
 	},

@@ -1,0 +1,84 @@
+package radius
+
+import (
+	"context"
+	"encoding/json"
+	"net/netip"
+	"sync"
+	"time"
+)
+
+// savedSession is a session in the file that carries it over a restart. It has no secret.
+type savedSession struct {
+	Client        string
+	Device, Local netip.Addr
+	Station, Port []byte
+	Class         []byte
+	Noted, Until  time.Time
+	Identifier    []Attribute
+}
+
+// savedSessions keeps a server's sessions on disk. Without it, every upgrade would leave people connected whom nobody can disconnect.
+type savedSessions struct {
+	mu      sync.Mutex
+	write   func([]byte) error // nil: nothing is saved
+	waiting []savedSession     // from before the start, until the Backend can say whose devices they are
+	changes uint64             // of Server.sessions, when they were last written
+	stale   bool               // the file has sessions that were not taken over
+}
+
+func (s *Server) loadSessions(saved []byte) {
+	if len(saved) == 0 {
+		return
+	}
+	if s.saved.stale = true; json.Unmarshal(saved, &s.saved.waiting) != nil {
+		s.saved.waiting = nil
+		s.log.Warn("the file of RADIUS connections is damaged: those from before the restart are known again only from accounting")
+	}
+}
+
+// adoptSavedSessions takes over the sessions from before the start. It does nothing while the node has no lease.
+func (s *Server) adoptSavedSessions(ctx context.Context) {
+	s.saved.mu.Lock()
+	defer s.saved.mu.Unlock()
+	for ; len(s.saved.waiting) > 0; s.saved.waiting = s.saved.waiting[1:] {
+		old := s.saved.waiting[0]
+		client, drop := s.backend.Client(ctx, old.Device)
+		if drop == DropUnavailable {
+			return
+		}
+		ticket, found := packet{attributes: []Attribute{{attrClass, old.Class}}}.ticket()
+		if drop == "" && client.ID == old.Client && found {
+			key := sessionKey{client: old.Client, device: old.Device, user: ticket.User, station: string(old.Station), port: string(old.Port)}
+			s.sessions.putIfAbsent(key, &session{key: key, client: client, ticket: ticket, local: old.Local, noted: old.Noted, until: old.Until, identifier: old.Identifier})
+		}
+	}
+	s.saved.waiting = nil
+}
+
+// saveSessions writes the sessions if they have changed.
+func (s *Server) saveSessions() {
+	s.saved.mu.Lock()
+	defer s.saved.mu.Unlock()
+	changes := s.sessions.changeCount()
+	if s.saved.write == nil || len(s.saved.waiting) > 0 || (changes == s.saved.changes && !s.saved.stale) {
+		return
+	}
+	sessions := s.sessions.values()
+	all := make([]savedSession, len(sessions))
+	for i, one := range sessions {
+		all[i] = savedSession{
+			Client: one.key.client, Device: one.key.device, Local: one.local, Station: []byte(one.key.station), Port: []byte(one.key.port),
+			Class: one.ticket.class().Value, Noted: one.noted, Until: one.until, Identifier: one.identifier,
+		}
+	}
+	encoded, err := json.Marshal(all)
+	if err == nil {
+		err = s.saved.write(encoded)
+	}
+	if err != nil {
+		s.log.Warn("can't save the RADIUS connections, so a restart would forget them", "error", err)
+		return
+	}
+	s.saved.changes, s.saved.stale = changes, false
+}

@@ -1,0 +1,17 @@
+import type { Schemas } from "../api/client";
+import { Note } from "../ui/state";
+
+/** The RADIUS devices that may still have somebody connected whose access has ended. */
+export function UnconfirmedDevices({ devices }: { devices?: Schemas["UnconfirmedDevice"][] | null }) {
+	if (!devices?.length) return null;
+	return (
+		<Note tone="warn">
+			<p>These RADIUS devices have not confirmed the disconnect. End the connections on the devices.</p>
+			<ul>
+				{devices.map(({ client_id, address, station, reason }) => (
+					<li key={[client_id, address, station, reason].join()}>{`${[client_id, address, station].filter(Boolean).join(" · ") || "Unknown device"}: ${reason}`}</li>
+				))}
+			</ul>
+		</Note>
+	);
+}
