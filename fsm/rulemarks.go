@@ -272,7 +272,7 @@ func (k *marking) markClient(id iam.ID) {
 	k.edit(id, func(marks *iam.RuleMarks) {
 		k.set(&marks.KeyBound, old.BoundTokens != c.BoundTokens)
 		k.set(&marks.CertBound, old.CertBound != c.CertBound)
-		k.set(&marks.APIKeys, (old.SAML == nil) != (c.SAML == nil))
+		k.set(&marks.APIKeys, (old.SAML == nil) != (c.SAML == nil) || old.TakesDevicePasswords() != c.TakesDevicePasswords())
 		k.set(&marks.SetupLinks, managesUsers(k.before, old) != managesUsers(&k.tx.Reader, c))
 		if isSecretDigest(old.SecretDigest) && !bytes.Equal(old.SecretDigest, c.SecretDigest) {
 			replaced := append([][]byte{old.SecretDigest}, marks.ReplacedSecrets...)

@@ -80,7 +80,8 @@ func (a *API) explainAccess(ctx context.Context, x *engine.Exchange, _ engine.No
 	}
 	return api.AccessExplanation{
 		UserID: user.ID.String(), Username: user.Username, ClientID: client.ClientID, Restricted: client.Restricted(),
-		Allowed: e.Decision == access.Admitted, Decision: string(e.Decision), Reason: e.Decision.Reason(client), Remedy: e.Remedy, Paths: pathsOf(e.Standing),
+		Allowed: e.Decision == access.Admitted, Decision: string(e.Decision), Remedy: e.Remedy, Paths: pathsOf(e.Standing),
+		Reason:               strings.TrimSpace(e.Decision.Reason(client) + " " + e.Passwords),
 		SecondFactorRequired: e.NeedsSecondFactor, HasSecondFactor: e.HasSecondFactor,
 		Roles: e.Subject.RoleNames(), Groups: e.Subject.GroupNames(), Scopes: e.Scope, Claims: e.Claims,
 	}, err

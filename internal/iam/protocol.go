@@ -42,6 +42,23 @@ func (c Client) TakesDevicePasswords() bool {
 	return c.Protocol != "" && c.Passwords != PasswordsWithCode
 }
 
+// PasswordMode returns which of the PasswordModes applies to a sign-in.
+func (c *Client) PasswordMode(byEAP bool) string {
+	if byEAP {
+		return cmp.Or(c.Passwords, PasswordsDevice)
+	}
+	return cmp.Or(c.Passwords, PasswordsDefault)
+}
+
+// AcceptsFewerPasswords tells whether a change of passwords refuses a sign-in that the client accepted before.
+func AcceptsFewerPasswords(old, next *Client) bool {
+	return slices.ContainsFunc([]bool{false, old.Protocol == ProtocolRADIUS}, func(byEAP bool) bool {
+		was, is := old.PasswordMode(byEAP), next.PasswordMode(byEAP)
+		isWider := (was == PasswordsDevice && is == PasswordsDefault) || (was != PasswordsWithCode && is == PasswordsAlone)
+		return was != is && !isWider
+	})
+}
+
 // WaivesSecondFactor tells whether the client, which may be nil, accepts an account password in place of both factors.
 func (c *Client) WaivesSecondFactor() bool {
 	return c != nil && c.Protocol != "" && c.Passwords == PasswordsAlone

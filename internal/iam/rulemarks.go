@@ -8,7 +8,7 @@ type RuleMarks struct {
 	// Joined says when a user or group got those of its roles and groups that already had marks. Their earlier marks don't apply to it.
 	Joined []Joining `cbor:"4,keyasint,omitempty"`
 
-	APIKeys    uint64 `cbor:"5,keyasint,omitempty"` // of the settings or a client: personal API keys were not allowed
+	APIKeys    uint64 `cbor:"5,keyasint,omitempty"` // of the settings or a client: personal API keys, or the client's device passwords, were not allowed
 	KeyBound   uint64 `cbor:"6,keyasint,omitempty"` // of a client: DPoP was required
 	CertBound  uint64 `cbor:"7,keyasint,omitempty"` // of a client: its certificate was required
 	SetupLinks uint64 `cbor:"8,keyasint,omitempty"` // of a user or client: it could not create setup links

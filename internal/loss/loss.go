@@ -148,7 +148,7 @@ func (c *Comparison) Of(old iam.User) (l Loss) {
 	for _, pair := range c.clients {
 		switch was, is := pair[0], pair[1]; {
 		case !admits(c.before, old, was):
-		case !admits(c.after, next, is) || closesEntrance(was, is):
+		case !admits(c.after, next, is) || closesEntrance(was, is) || c.losesPasswords(old, next, was, is):
 			l.Applications = append(l.Applications, was.ClientID)
 		default:
 			needsFactor = needsFactor || (is.SecondFactor && !was.SecondFactor)
@@ -206,6 +206,19 @@ func admits(m access.Moment, u iam.User, client *iam.Client) bool {
 // closesEntrance tells whether a client loses the way by which people come in, whoever they are.
 func closesEntrance(was, is *iam.Client) bool {
 	return !servesPeople(is) || (len(was.RedirectURIs) > 0 && len(is.RedirectURIs) == 0) || (was.HasProxyCallback() && !is.HasProxyCallback())
+}
+
+// losesPasswords tells whether somebody has a password that an LDAP or RADIUS client accepts before the change, and none afterwards.
+func (c *Comparison) losesPasswords(old, next iam.User, was, is *iam.Client) bool {
+	return was.Passwords != is.Passwords && hasPasswordFor(c.before, old, was) && !hasPasswordFor(c.after, next, is)
+}
+
+func hasPasswordFor(m access.Moment, u iam.User, client *iam.Client) bool {
+	if !client.TakesDevicePasswords() {
+		return access.HasAuthenticatorApp(m.State, u.ID)
+	}
+	return access.AdmitsAccountPassword(m, u, client, access.PasswordSignIn{}) ||
+		slices.ContainsFunc(m.State.APIKeysOf(u.ID), func(k iam.APIKey) bool { return k.ClientID == client.ClientID && keyWorks(m, k.ID) })
 }
 
 func keyWorks(m access.Moment, id iam.ID) bool {

@@ -24,17 +24,20 @@ type Standing struct {
 type Explanation struct {
 	Standing
 	Remedy string // what would admit somebody who is refused
-	Scope  []string
-	Claims map[string]map[string]any // by destination; empty for somebody who is refused
+	// Passwords says with which ones somebody who is admitted signs in to an LDAP or RADIUS client.
+	Passwords string
+	Scope     []string
+	Claims    map[string]map[string]any // by destination; empty for somebody who is refused
 }
 
 func (s *Service) standing(r *store.Reader, u iam.User, client *iam.Client) Standing {
 	subject := access.Resolve(r, u)
 	has := access.HasSecondFactor(r, u.ID)
+	needs := has || client.SecondFactor || client.Passwords == iam.PasswordsWithCode || access.NeedsSecondFactor(r, u)
 	return Standing{
 		Subject: subject, Paths: subject.Paths(client), HasSecondFactor: has,
 		Decision:          access.AdmitWithStrongestLogin(s.moment(r), u, client),
-		NeedsSecondFactor: has || client.SecondFactor || access.NeedsSecondFactor(r, u),
+		NeedsSecondFactor: needs && !client.WaivesSecondFactor(),
 	}
 }
 
@@ -47,6 +50,9 @@ func (s *Service) Explain(ctx context.Context, user iam.ID, client *iam.Client, 
 		if e.Decision != access.Admitted {
 			e.Remedy = e.Decision.Remedy(r, u, client)
 			return nil
+		}
+		if client.Protocol != "" {
+			e.Passwords = access.DescribePasswords(s.moment(r), u, client)
 		}
 		if client.Protocol == iam.ProtocolRADIUS {
 			e.Claims["radius"] = claims.DescribeRADIUS(&e.Subject, client)

@@ -1,0 +1,57 @@
+package access
+
+import (
+	"slices"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// PasswordSignIn is how somebody signs in to an LDAP or RADIUS client with the account password.
+type PasswordSignIn struct {
+	ByEAP    bool
+	WithCode bool
+	Factor   iam.ID // that the code came from; zero for a help desk's one-time code
+}
+
+// AdmitsAccountPassword tells whether the client accepts such a sign-in at this moment, and so whether a connection that it opened may go
+// on. A lockout after typos doesn't count, or whoever guesses at an account's password would end its owner's connections.
+func AdmitsAccountPassword(m Moment, u iam.User, client *iam.Client, how PasswordSignIn) bool {
+	if !iam.LockHasNoEnd(u.LockedUntil) {
+		u.LockedUntil = 0
+	}
+	mode, strength := client.PasswordMode(how.ByEAP), Strength{ACR: iam.ACRPassword}
+	if mode == iam.PasswordsDevice || (mode == iam.PasswordsWithCode && !how.WithCode) {
+		return false
+	}
+	if !how.Factor.IsZero() {
+		if _, exists := m.State.Factor(u.ID, how.Factor); !exists {
+			return false
+		}
+	}
+	if how.WithCode || mode == iam.PasswordsAlone {
+		strength.ACR = iam.ACRSecondFactor
+	}
+	return Admit(m, Entry{Occasion: NewLogin, User: u, Client: client, Strength: strength}) == Admitted
+}
+
+// HasAuthenticatorApp tells whether the user can sign in to a client whose passwords are iam.PasswordsWithCode.
+func HasAuthenticatorApp(r *store.Reader, user iam.ID) bool {
+	return slices.ContainsFunc(r.FactorsOf(user), func(f iam.Factor) bool { return f.Kind == iam.FactorTOTP })
+}
+
+// DescribePasswords tells administrators with which passwords somebody whom an LDAP or RADIUS client admits can sign in.
+func DescribePasswords(m Moment, u iam.User, client *iam.Client) string {
+	byPassword := func(byEAP bool) bool { return AdmitsAccountPassword(m, u, client, PasswordSignIn{ByEAP: byEAP}) }
+	switch {
+	case !client.TakesDevicePasswords() && HasAuthenticatorApp(m.State, u.ID):
+		return "They sign in with their account password and the code from their authenticator app."
+	case !client.TakesDevicePasswords():
+		return "They can't sign in until they set up an authenticator app, because the application needs its code."
+	case !byPassword(false):
+		return "They need a device password: the application doesn't accept their account password."
+	case client.Protocol == iam.ProtocolRADIUS && !byPassword(true):
+		return "They can use a device password, or their account password except for Wi-Fi (EAP)."
+	}
+	return "They can use a device password or their account password."
+}
