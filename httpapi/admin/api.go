@@ -64,8 +64,8 @@ type API struct {
 	Local func() doctor.Local
 	// ProbeBackups says why the node could not write a scheduled backup. Nil: it makes none.
 	ProbeBackups func() error
-	// DisconnectUser ends the RADIUS connections of a user, or through a client, whose access ended at that log index. Nil: there are none.
-	DisconnectUser func(ctx context.Context, user iam.ID, clientID string, index uint64) []api.UnconfirmedDevice
+	// DisconnectDevices ends the RADIUS connections of a user, or through a client, whose access ended at that log index. Nil: there are none.
+	DisconnectDevices func(ctx context.Context, user iam.ID, clientID string, index uint64) []api.UnconfirmedDevice
 
 	counted counted
 }

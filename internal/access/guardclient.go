@@ -18,11 +18,15 @@ func clientNotAbove(a *Actor, t Target) *obstacle { return a.outrankedBy("it", a
 
 // holdsAllOfClient refuses an actor who would gain a scope by acting as the client, or by creating another one of its name.
 func holdsAllOfClient(a *Actor, t Target) *obstacle {
-	o := cmp.Or(a.cannotGive("it has", a.rightsOf(t.client)), a.cannotGetServiceRoles(t.client))
-	if t.client.Protocol != "" {
-		o = cmp.Or(o, a.lacksClientsOrUsers("anybody with its secret can check people's passwords and read their profiles"))
+	return cmp.Or(a.cannotGive("it has", a.rightsOf(t.client)), a.cannotGetServiceRoles(t.client), a.cannotCheckPasswords(t.client))
+}
+
+// cannotCheckPasswords guards the secret of an LDAP or RADIUS client.
+func (a *Actor) cannotCheckPasswords(c iam.Client) *obstacle {
+	if c.Protocol == "" {
+		return nil
 	}
-	return o
+	return a.lacksClientsOrUsers("anybody with its secret can check people's passwords and read their profiles")
 }
 
 // cannotGetServiceRoles refuses an actor who could not have given the client the roles in its own tokens.
@@ -140,6 +144,9 @@ func givenToClient(a *Actor, t Target) *obstacle {
 	}
 	if reopened || changesKeys(old, next) {
 		o = cmp.Or(o, a.cannotGetServiceRoles(next))
+	}
+	if reopened && !old.ID.IsZero() {
+		o = cmp.Or(o, a.cannotCheckPasswords(next))
 	}
 	for _, effect := range clientEffects {
 		if o == nil && effect.has(&old, &next) {

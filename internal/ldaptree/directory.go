@@ -65,12 +65,13 @@ func (d *Directory) Bind(ctx context.Context, from netip.Addr, name ldapserver.D
 		return d.bindService(ctx, from, client, password)
 	}
 	began := d.State.Applied()
-	user, err := d.authenticate(ctx, from, client, name, password)
+	var how access.PasswordSignIn
+	user, err := d.authenticate(ctx, from, client, name, login.Attempt{Password: password, UsedCode: func(factor iam.ID) { how.WithCode, how.Factor = true, factor }})
 	if err != nil {
 		return nil, refusalOfBind(err)
 	}
 	s := d.newSession(from, client)
-	if s.person = bindingOf(user, password, began); client.Linux {
+	if s.person = bindingOf(user, password, how, began); client.Linux {
 		s.person.username = ldapserver.Normal(name[0].Value)
 	}
 	return s, nil
@@ -120,12 +121,12 @@ func (d *Directory) bindService(ctx context.Context, from netip.Addr, client *ia
 }
 
 // authenticate signs in the person whom a name in the client's tree stands for.
-func (d *Directory) authenticate(ctx context.Context, from netip.Addr, client *iam.Client, name ldapserver.DN, password string) (iam.User, error) {
+func (d *Directory) authenticate(ctx context.Context, from netip.Addr, client *iam.Client, name ldapserver.DN, a login.Attempt) (iam.User, error) {
 	if len(name) != 4 || name[0].Type != "uid" || !name[1].Is("ou", "people") {
 		return iam.User{}, errCredentials
 	}
 	if client.Linux {
-		return d.authenticateByPosixName(ctx, from, client, name[0].Value, password)
+		return d.authenticateByPosixName(ctx, from, client, name[0].Value, a)
 	}
 	// A sign-in also finds people by their address, or by their name in another directory. An application would take the bind for proof
 	// of this very name.
@@ -136,7 +137,8 @@ func (d *Directory) authenticate(ctx context.Context, from netip.Addr, client *i
 			return iam.User{}, cmp.Or(err, error(errCredentials))
 		}
 	}
-	subject, err := d.Login.Authenticate(ctx, login.Attempt{Name: name[0].Value, Password: password, Client: client.ClientID, Origin: originOf(from)})
+	a.Name, a.Client, a.Origin = name[0].Value, client.ClientID, originOf(from)
+	subject, err := d.Login.Authenticate(ctx, a)
 	if iam.CodeOf(err) == iam.PasswordExpired {
 		return d.ownerOfExpiredPassword(client, name[0].Value, err)
 	}
@@ -147,7 +149,7 @@ func (d *Directory) authenticate(ctx context.Context, from netip.Addr, client *i
 }
 
 // authenticateByPosixName is authenticate for the tree of a Linux client, in which a username is no name.
-func (d *Directory) authenticateByPosixName(ctx context.Context, from netip.Addr, client *iam.Client, name, password string) (iam.User, error) {
+func (d *Directory) authenticateByPosixName(ctx context.Context, from netip.Addr, client *iam.Client, name string, a login.Attempt) (iam.User, error) {
 	owner, exists, err := state.Find(ctx, d.State, func(r *store.Reader) (iam.User, bool) {
 		p, _ := r.PosixUserByName(ldapserver.Normal(name))
 		return r.User(p.Owner)
@@ -158,7 +160,8 @@ func (d *Directory) authenticateByPosixName(ctx context.Context, from netip.Addr
 	if !exists { // it takes as long as a wrong password, and does not count against a person who has this name as a username
 		owner.Username = ":" + name
 	}
-	subject, err := d.Login.Authenticate(ctx, login.Attempt{Name: owner.Username, Password: password, Client: client.ClientID, Origin: originOf(from)})
+	a.Name, a.Client, a.Origin = owner.Username, client.ClientID, originOf(from)
+	subject, err := d.Login.Authenticate(ctx, a)
 	found := subject.User
 	if iam.CodeOf(err) == iam.PasswordExpired {
 		found, err = d.ownerOfExpiredPassword(client, owner.Username, err)
@@ -174,7 +177,7 @@ func (d *Directory) authenticateByPosixName(ctx context.Context, from netip.Addr
 func (d *Directory) ownerOfExpiredPassword(client *iam.Client, username string, expired error) (user iam.User, err error) {
 	err = d.State.Read(func(r *store.Reader) error {
 		user, _ = login.Named(r.UserByUsername, username)
-		if !passwordSuffices(d.moment(r), user, client) {
+		if !access.AdmitsAccountPassword(d.moment(r), user, client, access.PasswordSignIn{}) {
 			return errCredentials
 		}
 		return expired

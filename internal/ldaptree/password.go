@@ -9,6 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/accounts"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ldapserver"
+	"github.com/keystone-auth/keystone/internal/login"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -48,7 +49,7 @@ func (d *Directory) ChangePassword(ctx context.Context, from netip.Addr, bound l
 	return d.State.ReadLatest(ctx, func(r *store.Reader) error { // the connection that made the change goes on
 		u, _ := r.User(user)
 		u.Username = s.person.username // as this tree names the person
-		s.person = bindingOf(u, change.New, lastRevoked(r, user))
+		s.person = bindingOf(u, change.New, s.person.how, lastRevoked(r, user))
 		return nil
 	})
 }
@@ -58,7 +59,7 @@ func (d *Directory) proveOldPassword(ctx context.Context, from netip.Addr, clien
 	if client.Passwords == iam.PasswordsWithCode {
 		return iam.ID{}, notAllowed("Bind with your password and code first, or change the password on your account page.")
 	}
-	user, err := d.authenticate(ctx, from, client, change.User, change.Old)
+	user, err := d.authenticate(ctx, from, client, change.User, login.Attempt{Password: change.Old})
 	if err != nil && iam.CodeOf(err) != iam.PasswordExpired {
 		return iam.ID{}, refusalOfBind(err)
 	}

@@ -33,6 +33,7 @@ type binding struct {
 	byDevice       bool
 	devicePassword secret.Digest
 
+	how               access.PasswordSignIn
 	passwordChangedAt iam.Time
 	index             uint64 // of the log: a later revocation of the user's access ends the bind
 }
@@ -41,8 +42,8 @@ func (d *Directory) newSession(from netip.Addr, client *iam.Client) *session {
 	return &session{directory: d, from: from, client: client, base: BaseDN(client.ClientID)}
 }
 
-func bindingOf(u iam.User, password string, index uint64) *binding {
-	b := &binding{user: u.ID, username: u.Username, byDevice: iam.LooksLikeDevicePassword(password), passwordChangedAt: u.PasswordChangedAt, index: index}
+func bindingOf(u iam.User, password string, how access.PasswordSignIn, index uint64) *binding {
+	b := &binding{user: u.ID, username: u.Username, byDevice: iam.LooksLikeDevicePassword(password), how: how, passwordChangedAt: u.PasswordChangedAt, index: index}
 	if b.byDevice {
 		b.devicePassword = secret.DigestOf(password)
 	}
@@ -68,20 +69,7 @@ func (b *binding) holds(m access.Moment, client *iam.Client) bool {
 	if u.PasswordChangedAt != b.passwordChangedAt || lastRevoked(m.State, u.ID) > b.index {
 		return false
 	}
-	u.LockedUntil = 0 // isShown has refused a lock without an end
-	return client.Passwords == iam.PasswordsWithCode || passwordSuffices(m, u, client)
-}
-
-// passwordSuffices tells whether the client admits a user who shows the account password and nothing else.
-func passwordSuffices(m access.Moment, u iam.User, client *iam.Client) bool {
-	entry := access.Entry{Occasion: access.NewLogin, User: u, Client: client, Strength: access.Strength{ACR: iam.ACRPassword}}
-	switch client.Passwords {
-	case iam.PasswordsDevice, iam.PasswordsWithCode:
-		return false
-	case iam.PasswordsAlone:
-		entry.Strength.ACR = iam.ACRSecondFactor
-	}
-	return access.Admit(m, entry) == access.Admitted
+	return access.AdmitsAccountPassword(m, u, client, b.how)
 }
 
 // Name implements ldapserver.Session.

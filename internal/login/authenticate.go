@@ -35,6 +35,10 @@ type Attempt struct {
 	ByEAP bool
 	// UsedDevicePassword is told which device password was accepted. It may be nil.
 	UsedDevicePassword func(iam.APIKey)
+	// UsedCode is told that an LDAP or RADIUS client has accepted a code, and of which second factor. It may be nil.
+	UsedCode func(factor iam.ID)
+	// CanAskForCode says that the protocol can go on after a SecondFactorNeeded, as RADIUS does with a challenge.
+	CanAskForCode bool
 
 	// OnPage says that the person is on the sign-in page, which can ask for a new password afterwards.
 	OnPage bool
@@ -43,8 +47,10 @@ type Attempt struct {
 	// call was refused. Nil means a sign-in without a session, as for LDAP and RADIUS.
 	Open func(ctx context.Context, user iam.ID, proofs []fsm.Proof) error
 
-	byProtocol bool // the client has an iam.Client.Protocol
-	mayRecall  bool // see rememberedPasswords
+	byProtocol   bool // the client has an iam.Client.Protocol
+	mayRecall    bool // see rememberedPasswords
+	endsInCode   bool // Code was split off the end of Password, and may be a part of it
+	waivesFactor bool // the client admits people without the second factor that they have
 }
 
 // Resumed is a sign-in on the hosted pages that has come to the second factor.
@@ -99,6 +105,9 @@ func (s *Service) authenticateThrottled(ctx context.Context, a Attempt) (access.
 		} else if subject != nil {
 			return *subject, nil
 		}
+	}
+	if a.endsInCode && s.isWholePassword(ctx, a) {
+		a.Password, a.Code = a.Password+a.Code, ""
 	}
 	began := s.State.Stamp(s.Now())
 	user, proofs, err := s.proveAndOpen(ctx, a, guess)

@@ -45,6 +45,5 @@ func (s *Service) admitInBurst(ctx context.Context, a Attempt, guess Guess) (*ac
 	if err := guess.Allow(); err != nil {
 		return nil, err
 	}
-	s.ForgetFailures(subject.User)
-	return subject, nil
+	return subject, s.forgivePassword(a, subject.User)
 }

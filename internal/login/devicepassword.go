@@ -31,7 +31,9 @@ func (s *Service) authenticateDevice(ctx context.Context, a Attempt, client *iam
 		}
 	}
 	if err == nil && found.linked {
-		err = s.FollowDirectory(ctx, found.password.Owner)
+		if err = s.FollowDirectory(ctx, found.password.Owner); err == nil { // which may have changed the person's groups
+			found, err = s.checkDevicePassword(ctx, a, client)
+		}
 	}
 	if err == nil {
 		err = s.recordDeviceSignIn(ctx, a, found.password)
@@ -66,7 +68,7 @@ func (s *Service) checkDevicePassword(ctx context.Context, a Attempt, client *ia
 		case user.ID.IsZero():
 			return wrongCredentials(iam.CauseUnknownUser)
 		case !exists || !k.Device || k.Owner != user.ID || k.ClientID != client.ClientID || access.APIKeyEnded(m, k) || access.APIKeySuspended(r, k):
-			return wrongCredentials(iam.CauseWrongDevicePassword)
+			return wrongCredentials(wrongDevicePasswordCause(m, user, client))
 		default:
 			found = &deviceSignIn{password: k, subject: access.Resolve(r, user), linked: len(r.LinksOf(user.ID)) > 0}
 		}
@@ -81,6 +83,17 @@ func (s *Service) checkDevicePassword(ctx context.Context, a Attempt, client *ia
 		return nil
 	})
 	return found, err
+}
+
+// wrongDevicePasswordCause names what would keep the person out with a new password too. Whatever that is has ended the old one.
+func wrongDevicePasswordCause(m access.Moment, u iam.User, client *iam.Client) iam.Cause {
+	if !iam.LockHasNoEnd(u.LockedUntil) {
+		u.LockedUntil = 0
+	}
+	if decision := access.AdmitWithStrongestLogin(m, u, client); decision != access.Admitted {
+		return iam.Cause(decision)
+	}
+	return iam.CauseWrongDevicePassword
 }
 
 // matchNTHash returns the digest of the device password that a caller of MS-CHAPv2 knows.

@@ -3,6 +3,8 @@ package login
 import (
 	"cmp"
 	"context"
+	"errors"
+	"slices"
 	"strings"
 
 	"github.com/keystone-auth/keystone/fsm"
@@ -14,10 +16,7 @@ import (
 
 // authenticateByProtocol is a sign-in to an LDAP or RADIUS client, whose Passwords say what it accepts.
 func (s *Service) authenticateByProtocol(ctx context.Context, a Attempt, client *iam.Client) (access.Subject, error) {
-	mode := cmp.Or(client.Passwords, iam.PasswordsDefault)
-	if a.ByEAP && client.Passwords == "" {
-		mode = iam.PasswordsDevice
-	}
+	mode := client.PasswordMode(a.ByEAP)
 	switch isDevice := a.KnowsNTHash != nil || iam.LooksLikeDevicePassword(a.Password); {
 	case isDevice && client.TakesDevicePasswords():
 		return s.authenticateDevice(ctx, a, client)
@@ -29,19 +28,34 @@ func (s *Service) authenticateByProtocol(ctx context.Context, a Attempt, client 
 		a.Code, a.Token = "", ""
 	case a.Code == "" && a.Token == "":
 		a.Password, a.Code = s.splitCode(a.Name, a.Password)
+		a.endsInCode = a.Code != ""
 	}
-	a.byProtocol, a.mayRecall = true, mode != iam.PasswordsWithCode
+	a.byProtocol, a.mayRecall, a.waivesFactor = true, mode != iam.PasswordsWithCode, mode == iam.PasswordsAlone
 	a.Open = func(ctx context.Context, user iam.ID, proofs []fsm.Proof) error {
+		signIn := &fsm.RecordSignIn{User: user, Proofs: proofs, Client: a.Client}
 		if mode == iam.PasswordsWithCode && len(proofs) == 1 {
-			return s.demandCode(user)
+			return s.demandCode(ctx, a, signIn)
 		}
-		err := s.admitWithoutSession(ctx, a, &fsm.RecordSignIn{User: user, Proofs: proofs, Client: a.Client})
+		err := s.admitWithoutSession(ctx, a, signIn)
 		if first := proofs[0]; err == nil && a.mayRecall && first.Method == fsm.ByPassword && first.Rehashed == "" {
 			s.remembered.add(first.Hash, a.Password, s.Now())
+		}
+		if err == nil && len(proofs) > 1 && a.UsedCode != nil {
+			a.UsedCode(proofs[1].Factor)
 		}
 		return err
 	}
 	return s.authenticateThrottled(ctx, a)
+}
+
+// forgivePassword resets the count of failures after a sign-in with the password alone. It reads the user's factors only if they can have
+// any; see forgive.
+func (s *Service) forgivePassword(a Attempt, user iam.User) error {
+	if a.waivesFactor {
+		return s.forgive(user)
+	}
+	s.ForgetFailures(user)
+	return nil
 }
 
 // splitCode takes the code of an authenticator app off the end of a password, if it ends in so many digits.
@@ -61,15 +75,45 @@ func (s *Service) splitCode(name, typed string) (password, code string) {
 	return typed, ""
 }
 
-// demandCode refuses a right password that came without a code.
-func (s *Service) demandCode(id iam.ID) error {
-	return s.State.Read(func(r *store.Reader) error {
-		user, _ := r.User(id)
-		if access.HasSecondFactor(r, id) {
+// isWholePassword tells whether the digits that splitCode took for a code are the end of the account's password. It costs a hash, also
+// for a name that nobody has. A directory's password is not tried, because the directory would count each right sign-in as a failure.
+func (s *Service) isWholePassword(ctx context.Context, a Attempt) bool {
+	user, known, err := s.FindByName(s.MeantName(a.Name))
+	if err != nil {
+		return false // the sign-in meets the error too
+	}
+	right, err := s.verify(ctx, user, known, a.Password+a.Code)
+	return err == nil && right.Fits
+}
+
+// ChallengeOf returns the Attempt.Token with which a sign-in goes on if the client may now ask for a code, and "" after any other
+// outcome. Only a client that takes codes may tell the caller that the password was right.
+func ChallengeOf(outcome error, client *iam.Client) string {
+	var needed *SecondFactorNeeded
+	if errors.As(outcome, &needed) && client.Passwords == iam.PasswordsWithCode && slices.Contains(needed.Methods, MethodOTP) {
+		return needed.Token
+	}
+	return ""
+}
+
+// demandCode refuses a right password that came without a code. If a challenge follows, the log records that the sign-in waits, as it
+// does for the sign-in page. The history shows that entry only if no code arrives.
+func (s *Service) demandCode(ctx context.Context, a Attempt, signIn *fsm.RecordSignIn) (refusal error) {
+	var hasApp bool
+	refusal = s.State.Read(func(r *store.Reader) error {
+		user, _ := r.User(signIn.User)
+		if hasApp = access.HasAuthenticatorApp(r, user.ID); access.HasSecondFactor(r, user.ID) {
 			return access.SecondFactorRequired.Refusal(user)
 		}
 		return access.SecondFactorUnset.Refusal(user)
 	})
+	if !hasApp || !a.CanAskForCode {
+		return refusal
+	}
+	origin := a.Origin
+	origin.Actor = signIn.User.String()
+	_, err := s.State.Propose(ctx, origin, signIn)
+	return cmp.Or(err, refusal) // the command succeeds only if the app was removed a moment ago, which admits nobody here
 }
 
 // guessByProtocol counts failures by application and name. One device is one address for all its users.

@@ -32,7 +32,7 @@ func (s *Service) authenticateWithoutSession(ctx context.Context, a Attempt) (ac
 		}
 		subject, err = s.authenticateThrottled(ctx, a)
 	}
-	if err != nil && !d.Recorded {
+	if err != nil && !d.Recorded && (!a.CanAskForCode || ChallengeOf(err, client) == "") { // see demandCode
 		code, cause := iam.CodeOf(err), iam.CauseOf(err)
 		if code == iam.AccessDenied { // which only the application's access rules say
 			cause = cmp.Or(cause, iam.CauseNotAssigned)
@@ -59,7 +59,7 @@ func (s *Service) checkApplication(ctx context.Context, a Attempt) (*iam.Client,
 	}
 	a.Origin.Diagnosis.At(client.ClientID)
 	if !client.AllowsAddress(a.address()) {
-		return nil, iam.Errorf(iam.Forbidden, "The application does not allow sign-ins from this address.")
+		return nil, iam.Errorf(iam.Forbidden, "The application does not allow sign-ins from this address.").Because(iam.CauseClientAddress)
 	}
 	return client, nil
 }
@@ -87,8 +87,7 @@ func (s *Service) admitWithoutSession(ctx context.Context, a Attempt, signIn *fs
 			return err
 		}
 		if !s.isRecordDue(user) {
-			s.ForgetFailures(user)
-			return nil
+			return s.forgivePassword(a, user)
 		}
 		// Of sign-ins that arrive together, one writes the entry. The others are decided again afterwards.
 		recorded := false

@@ -80,7 +80,7 @@ func (n *Node) api(memory *view.View, sealer *secret.Sealer, web *secret.WebSeal
 			Leased: n.cluster.Leased, PendingSites: n.center.Pending,
 		},
 		Resources: tokens.Resources, Hasher: hasher, Site: site, Events: &n.events, Streams: tokens.Resources.Streams, Backup: n.openBackup, CopyLog: n.cluster.CopyLog,
-		Center: n.center, Follower: n.follower, Callers: n.callers, DisconnectUser: n.disconnectUser,
+		Center: n.center, Follower: n.follower, Callers: n.callers, DisconnectDevices: n.disconnectDevices,
 		Stated: n.agreement.stated, Local: n.localFacts, ProbeBackups: n.probeBackups, WithoutLease: clusterView{Node: n.cluster, memory: memory}.WithoutLease, MetricsToken: c.MetricsToken, Version: c.Version, Node: c.Name,
 	}
 	if !c.NoLimits {

@@ -92,9 +92,9 @@ func (n *Node) disconnectHere(ctx context.Context, r disconnectRequest) (left []
 	return left, nil
 }
 
-// disconnectUser has all nodes send Disconnect-Requests for a user or a client whose access has ended, and returns the devices that did
+// disconnectDevices has all nodes send Disconnect-Requests for a user or a client whose access has ended, and returns the devices that did
 // not confirm.
-func (n *Node) disconnectUser(ctx context.Context, user iam.ID, clientID string, index uint64) []api.UnconfirmedDevice {
+func (n *Node) disconnectDevices(ctx context.Context, user iam.ID, clientID string, index uint64) []api.UnconfirmedDevice {
 	if !slices.ContainsFunc(n.tokens.View.RADIUSClients(), func(c *iam.Client) bool { return clientID == "" || c.ClientID == clientID }) {
 		return nil
 	}

@@ -117,7 +117,7 @@ func TestDisconnectAfterRoaming(t *testing.T) {
 				t.Fatalf("%d sessions", sessions)
 			}
 			f.lockDown()
-			if f.server.Disconnect(t.Context(), [16]byte{1}); test.sessions > 0 {
+			if f.server.Disconnect(t.Context(), [16]byte{1}, ""); test.sessions > 0 {
 				wantDisconnect(t, ended, test.want)
 			}
 		})

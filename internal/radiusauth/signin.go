@@ -3,9 +3,7 @@ package radiusauth
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"hash/fnv"
-	"slices"
 	"strings"
 	"time"
 
@@ -21,10 +19,12 @@ import (
 
 // signedIn is the Detail of a radius.Ticket.
 type signedIn struct {
-	Password   iam.ID // zero for the account password
+	Credential iam.ID // the device password, or the second factor that the code came from
 	At         iam.Time
 	Index      uint64 // that the node had applied
-	Attributes uint64 // the digest of what the device was told
+	Attributes uint32 // the digest of what the device was told
+
+	ByDevicePassword, ByEAP, WithCode bool
 }
 
 // endKey is what the end of an access depends on, besides the state and the time.
@@ -44,36 +44,36 @@ func originOf(a radius.Attempt) fsm.Origin {
 
 // SignIn implements radius.Backend.
 func (b *Backend) SignIn(ctx context.Context, a radius.Attempt) (radius.Verdict, error) {
-	var password iam.APIKey
+	var used struct {
+		signedIn
+		password iam.APIKey
+	}
 	subject, err := b.Login.Authenticate(ctx, login.Attempt{
-		Name: a.Name, Password: a.Password, KnowsNTHash: a.KnowsNTHash, Token: a.Challenge, Code: a.Code, ByEAP: a.ByEAP,
-		Client: a.ClientID, Origin: originOf(a), UsedDevicePassword: func(k iam.APIKey) { password = k },
+		Name: a.Name, Password: a.Password, KnowsNTHash: a.KnowsNTHash, Token: a.Challenge, Code: a.Code, ByEAP: a.ByEAP, CanAskForCode: !a.ByEAP,
+		Client: a.ClientID, Origin: originOf(a),
+		UsedDevicePassword: func(k iam.APIKey) { used.password, used.Credential, used.ByDevicePassword = k, k.ID, true },
+		UsedCode:           func(factor iam.ID) { used.Credential, used.WithCode = factor, true },
 	})
 	client, exists := b.View.Client(a.ClientID)
-	var needed *login.SecondFactorNeeded
 	switch {
 	case !exists:
 		return radius.Verdict{}, nil
-	case errors.As(err, &needed):
-		// Only a client that takes codes may tell the caller that the password was right.
-		if client.Passwords == iam.PasswordsWithCode && slices.Contains(needed.Methods, login.MethodOTP) {
-			return radius.Verdict{Challenge: needed.Token}, nil
-		}
-		return radius.Verdict{}, nil
 	case err == nil:
-		grant, err := b.grant(&subject, client, password)
+		used.ByEAP = a.ByEAP
+		grant, err := b.grant(&subject, client, used.signedIn, used.password)
 		return radius.Verdict{Grant: grant}, err
 	case iam.CodeOf(err) == iam.TemporarilyUnavailable, iam.CodeOf(err) == iam.InternalError:
 		return radius.Verdict{}, err
 	}
-	return radius.Verdict{}, nil
+	return radius.Verdict{Challenge: login.ChallengeOf(err, client)}, nil
 }
 
-func (b *Backend) grant(subject *access.Subject, client *iam.Client, password iam.APIKey) (*radius.Grant, error) {
+func (b *Backend) grant(subject *access.Subject, client *iam.Client, how signedIn, password iam.APIKey) (*radius.Grant, error) {
 	now, given := b.Login.Now(), claims.RADIUSAttributes(subject, client)
 	b.Used(client, now)
 	grant := &radius.Grant{Ticket: radius.Ticket{User: subject.User.ID}, Username: subject.User.Username, Attributes: encodeAttributes(given)}
-	if _, err := binary.Encode(grant.Ticket.Detail[:], binary.BigEndian, signedIn{password.ID, now, b.Applied(), digestOf(given)}); err != nil {
+	how.At, how.Index, how.Attributes = now, b.Applied(), digestOf(given)
+	if _, err := binary.Encode(grant.Ticket.Detail[:], binary.BigEndian, how); err != nil {
 		return nil, err
 	}
 	end, err := b.endOfAccess(now, subject, client, password)
@@ -120,12 +120,12 @@ func encodeAttributes(given []iam.RADIUSAttribute) (all []radius.Attribute) {
 	return all
 }
 
-func digestOf(given []iam.RADIUSAttribute) uint64 {
-	hash := fnv.New64a()
+func digestOf(given []iam.RADIUSAttribute) uint32 {
+	hash := fnv.New32a()
 	for _, a := range given {
 		hash.Write([]byte(a.String() + "\n"))
 	}
-	return hash.Sum64()
+	return hash.Sum32()
 }
 
 var causes = map[radius.Failure]iam.Cause{
@@ -161,16 +161,16 @@ func (b *Backend) Ended(clientID string, t radius.Ticket) (ended bool, err error
 }
 
 func (s signedIn) stillAdmits(m access.Moment, u iam.User, client *iam.Client) bool {
-	if s.Password.IsZero() {
-		isLocked := u.LockedAt(m.Now) && iam.LockHasNoEnd(u.LockedUntil)
-		// Nodes' clocks differ, so a change that the signing node had already applied never counts.
-		hasNewPassword := u.Version > s.Index && u.PasswordChangedAt > s.At
-		revocation, _ := m.State.Revocation(iam.RevokedUser, u.ID.String())
-		epoch, _ := m.State.Epoch()
-		isRevoked := max(revocation.Index, epoch.APIKeysFrom(), client.SessionsFrom) > s.Index
-		return !isLocked && !hasNewPassword && !isRevoked && access.Admit(m, access.Entry{Occasion: access.TokenUse, User: u, Client: client}) == access.Admitted
+	if s.ByDevicePassword {
+		k, exists := m.State.APIKey(s.Credential)
+		return exists && client.TakesDevicePasswords() && !access.APIKeyEnded(m, k) && !access.APIKeySuspended(m.State, k) &&
+			access.AdmitDevicePassword(m, k, u, client) == access.Admitted
 	}
-	k, exists := m.State.APIKey(s.Password)
-	return exists && client.TakesDevicePasswords() && !access.APIKeyEnded(m, k) && !access.APIKeySuspended(m.State, k) &&
-		access.AdmitDevicePassword(m, k, u, client) == access.Admitted
+	// Nodes' clocks differ, so a change that the signing node had already applied never counts.
+	hasNewPassword := u.Version > s.Index && u.PasswordChangedAt > s.At
+	revocation, _ := m.State.Revocation(iam.RevokedUser, u.ID.String())
+	epoch, _ := m.State.Epoch()
+	isRevoked := max(revocation.Index, epoch.APIKeysFrom(), client.SessionsFrom) > s.Index
+	how := access.PasswordSignIn{ByEAP: s.ByEAP, WithCode: s.WithCode, Factor: s.Credential}
+	return !hasNewPassword && !isRevoked && access.AdmitsAccountPassword(m, u, client, how)
 }

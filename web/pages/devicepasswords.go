@@ -56,8 +56,8 @@ type wifiTexts struct {
 
 // refusalTexts say why an LDAP or RADIUS application refused a sign-in.
 type refusalTexts struct {
-	WrongPassword, WrongDevicePassword, DevicePasswordRequired, CodeRequired, WrongCode, SecondFactor, NoPassword, PasswordExpired string
-	Locked, Disabled, Expired, NotAssigned, TooMany, Unfinished, Directory, ApplicationOff, Handshake, Method, OldDevice, Other    string
+	WrongPassword, WrongDevicePassword, DevicePasswordRequired, CodeRequired, WrongCode, SecondFactor, NoPassword, PasswordExpired       string
+	Locked, Disabled, Expired, NotAssigned, TooMany, Unfinished, Directory, ApplicationOff, Address, Handshake, Method, OldDevice, Other string
 }
 
 func (p DevicePasswords) title(t *texts) string {
@@ -103,7 +103,7 @@ func (e Event) refusal(t *texts) string {
 		"user_locked": r.Locked, "user_disabled": r.Disabled, "left_directory": r.Disabled, "provider_withdrawn": r.Disabled, "owner_withdrawn": r.Disabled,
 		"user_expired": r.Expired, "not_assigned": r.NotAssigned, "access_lapsed": r.NotAssigned, "too_many_attempts": r.TooMany,
 		"sign_in_unfinished": r.Unfinished, "address_unconfirmed": r.Unfinished, "directory_unreachable": r.Directory, "client_disabled": r.ApplicationOff,
-		"eap_handshake": r.Handshake, "eap_method": r.Method, "no_extended_master_secret": r.OldDevice,
+		"client_address": r.Address, "eap_handshake": r.Handshake, "eap_method": r.Method, "no_extended_master_secret": r.OldDevice,
 		"user_blocked": t.Site.Blocked, "feed_expired": t.Site.FeedExpired, "clock_behind_feed": t.Site.ClockBehind,
 	}[e.Cause], fill(r.Other, "cause", e.Cause))
 }
