@@ -109,6 +109,8 @@ type Node struct {
 	Trouble string `json:"trouble,omitempty"`
 	// DamagedCopies are the subfolders of its data folder in which the node keeps data that it found damaged.
 	DamagedCopies []string `json:"damaged_copies,omitempty"`
+	// LDAPURLs are the addresses at which the node answers LDAP.
+	LDAPURLs []string `json:"ldap_urls,omitempty"`
 	// Callers is how many services cache introspection answers under a lease from this node.
 	Callers int `json:"callers,omitempty"`
 	// SlowCallers are those that have delayed this node's confirmations lately, at most 20.

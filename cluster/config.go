@@ -72,6 +72,8 @@ type Config struct {
 	HoldCommands uint64
 	// OtherSettings names what this node is configured with and the cluster is not, for its status. Nil: nothing.
 	OtherSettings func() []string
+	// LDAPURLs returns the addresses at which this node answers LDAP, for its status. Nil: there are none.
+	LDAPURLs func() []string
 	// Callers get leases from this node; nil: it has none. CacheLeases says that a client in the stored state has the option for that.
 	Callers     *Callers
 	CacheLeases bool

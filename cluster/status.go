@@ -42,6 +42,7 @@ type NodeStatus struct {
 	Secrets                 []string // fingerprints of the cluster secrets that it takes, the one that counts first
 	Trouble                 string   // what keeps it from its work, such as a full disk; "": nothing
 	OtherSettings           []string // names of settings that its configuration has and the cluster does not
+	LDAPURLs                []string // see Config
 	DamagedCopies           []string // see Node.DamagedCopies
 	HasLease                bool     // it may answer from its own state
 	DiskFree                uint64   // bytes; 0: not known
@@ -110,6 +111,8 @@ type report struct {
 
 	Callers     int          `cbor:"460,keyasint,omitempty"`
 	SlowCallers []SlowCaller `cbor:"461,keyasint,omitempty"`
+
+	LDAPURLs []string `cbor:"630,keyasint,omitempty"` // see Config
 }
 
 // statusPoller asks the members how they are.
@@ -136,6 +139,9 @@ func (s statusPoller) receive(_ context.Context, _ caller, request reportRequest
 	r.DiskFree, _ = freeBytes(n.disk.folder)
 	if n.config.OtherSettings != nil {
 		r.OtherSettings = n.config.OtherSettings()
+	}
+	if n.config.LDAPURLs != nil {
+		r.LDAPURLs = n.config.LDAPURLs()
 	}
 	if trouble := n.Trouble(); trouble != nil {
 		r.Trouble = trouble.Error()
@@ -212,7 +218,7 @@ func (s statusPoller) present(m raft.Server, r report) NodeStatus {
 		Role: r.Role, State: "alive", Version: r.Version, Applied: r.Applied, Secrets: r.Secrets,
 		Commands: max(1, r.Commands), Format: max(1, r.Format), Trouble: r.Trouble, DamagedCopies: r.DamagedCopies,
 		OtherSettings: r.OtherSettings, HasLease: r.HasLease, DiskFree: r.DiskFree, StartedAt: r.StartedAt, HoldCommands: r.HoldCommands,
-		Callers: r.Callers, SlowCallers: r.SlowCallers,
+		Callers: r.Callers, SlowCallers: r.SlowCallers, LDAPURLs: r.LDAPURLs,
 	}
 	if len(r.Hash) == 0 {
 		return status

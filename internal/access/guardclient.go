@@ -66,8 +66,8 @@ var clientEffects = []struct {
 	{"the radius settings and allowed_ips decide which networks and devices people reach, and what they may do there", func(old, next *iam.Client) bool {
 		return !reflect.DeepEqual(old.RADIUS, next.RADIUS) || (next.Protocol == iam.ProtocolRADIUS && len(iam.Without(next.AllowedIPs, old.AllowedIPs)) > 0)
 	}},
-	{"the members of sudo_group become root on the client's Linux hosts", func(old, next *iam.Client) bool {
-		return !next.SudoGroup.IsZero() && next.SudoGroup != old.SudoGroup
+	{"the members of sudo_group become root on the client's Linux hosts, and are protected from the help desk", func(old, next *iam.Client) bool {
+		return next.SudoGroup != old.SudoGroup
 	}},
 	{"open_paths admit everybody without a sign-in", func(old, next *iam.Client) bool { return len(iam.Without(next.OpenPaths, old.OpenPaths)) > 0 }},
 	{"turning second_factor off would admit people with a password alone", func(old, next *iam.Client) bool { return old.SecondFactor && !next.SecondFactor }},

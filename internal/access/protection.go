@@ -12,6 +12,7 @@ import (
 // or be shared between goroutines.
 type Protection struct {
 	siteAdministrators Holdings // the administrator groups of all sites; nil until it is needed
+	sudoGroups         Holdings // the answers of isSudoGroup
 
 	r *store.Reader
 }
@@ -78,7 +79,7 @@ func (p *Protection) protectedGroup(direct []iam.ID) (name string, manages bool)
 	for next := direct; len(next) > 0; manages = true {
 		reached := slices.DeleteFunc(Memberships(p.r, next), func(m Membership) bool { return seen[m.ID] })
 		for _, m := range reached {
-			if m.Protected || p.protectedRole(m.Roles) != "" || p.administersSite(m.Group) {
+			if m.Protected || p.protectedRole(m.Roles) != "" || p.administersSite(m.Group) || p.isSudoGroup(m.ID) {
 				return m.Name, manages
 			}
 		}
@@ -100,6 +101,22 @@ func (p *Protection) GivesAdministration(group iam.ID) bool {
 			return exists && roleAdministers(p.r, role)
 		})
 	})
+}
+
+// isSudoGroup tells whether the group is the sudo group of some Linux hosts. Whoever can take over one of its members is root there.
+func (p *Protection) isSudoGroup(group iam.ID) bool {
+	is, known := p.sudoGroups[group]
+	if !known {
+		is = slices.ContainsFunc(p.r.ClientsNaming(group, math.MaxInt32), func(id iam.ID) bool {
+			c, _ := p.r.Client(id)
+			return c.SudoGroup == group
+		})
+		if p.sudoGroups == nil {
+			p.sudoGroups = Holdings{}
+		}
+		p.sudoGroups[group] = is
+	}
+	return is
 }
 
 // administersSite tells whether the group is an administrator group of a site. The first call reads all sites. Retired sites do

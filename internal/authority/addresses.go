@@ -23,6 +23,26 @@ func (s *Service) Reachable() Addresses {
 	return Addresses{LDAP: s.reachable(b.LDAP, true), LDAPS: s.reachable(b.LDAPS, true), RADIUS: s.reachable(b.RADIUS, false), RadSec: s.reachable(b.RadSec, true)}
 }
 
+// LDAPURLs returns the address of one of the node's LDAP listeners, with LDAPS if it has that. All nodes may share the host name in it,
+// so the node's own address follows, unless the operator has chosen the names or the certificate lacks it.
+func (s *Service) LDAPURLs() []string {
+	scheme, bound := "ldaps://", s.Bound.LDAPS
+	if bound == "" {
+		scheme, bound = "ldap://", s.Bound.LDAP
+	}
+	host, port, err := net.SplitHostPort(bound)
+	if err != nil {
+		return nil
+	}
+	urls := []string{scheme + s.reachable(bound, true)}
+	leaf := s.ownLeaf()
+	isCertified := leaf == nil || leaf.VerifyHostname(s.Advertised) == nil
+	if len(s.Hosts) == 0 && isNoHost(host) && IsHost(s.Advertised) && isCertified {
+		urls = append(urls, scheme+net.JoinHostPort(s.Advertised, port))
+	}
+	return slices.Compact(urls)
+}
+
 func (s *Service) reachable(bound string, checksName bool) string {
 	host, port, err := net.SplitHostPort(bound)
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"sync/atomic"
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/authority"
@@ -32,10 +33,18 @@ type protocols struct {
 	radius              *net.UDPConn
 	bound               authority.Addresses
 	endAuthority        func()
+	started             atomic.Pointer[authority.Service] // nil until the servers run; other nodes ask for this one's status earlier
 }
 
 // Protocols returns the addresses at which the node listens for LDAP and RADIUS.
 func (n *Node) Protocols() authority.Addresses { return n.protocols.bound }
+
+func (n *Node) ldapURLs() []string {
+	if s := n.protocols.started.Load(); s != nil {
+		return s.LDAPURLs()
+	}
+	return nil
+}
 
 // openProtocols opens the sockets for LDAP and RADIUS. Their servers are added in startProtocols.
 func (n *Node) openProtocols() (err error) {
@@ -90,6 +99,7 @@ func (n *Node) startProtocols() {
 	if !p.bound.Any() {
 		return
 	}
+	p.started.Store(n.authority)
 	serve := func(serve func(net.Listener) error, socket net.Listener) {
 		if socket != nil {
 			go n.serve(serve, n.server.Bound(socket))
