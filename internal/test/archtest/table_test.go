@@ -277,6 +277,10 @@ var table = append([]rule{
 		why: "it writes the names of a tree in the terms of other applications",
 	},
 	{
+		name: "internal/linuxsettings", packages: []string{"api", "internal/iam", "internal/ldapsettings"},
+		why: "it writes the files of a Linux host, and reads no state",
+	},
+	{
 		name: "internal/hosted", packages: []string{"api", "internal/authority", "internal/site", "internal/access", "internal/typed", "internal/state", "internal/iam", "store", "fsm", "internal/login", "internal/accounts", "internal/mfa", "internal/oauth", "internal/signin", "internal/federation", "internal/saml", "internal/audit", "web", "web/pages"},
 		libs: []string{"golang.org/x/text/unicode/norm"},
 		why:  "forms and cookies in, pages out, whatever serves HTTP",
@@ -310,7 +314,7 @@ var table = append([]rule{
 		why:  "a mount knows its use cases and no other mount; what browsers say about passkeys is JSON",
 	},
 	{
-		name: "httpapi/admin", packages: append(mounts, "internal/ldaptree", "internal/ldapsettings", "internal/authority", "internal/proxyconfig", "internal/site", "internal/importmerge", "internal/apply", "internal/doctor", "internal/importfile", "internal/textfile", "httpapi/openapi", "internal/signin", "internal/saml", "internal/streams", "internal/audit", "internal/secret", "internal/settings", "internal/view"),
+		name: "httpapi/admin", packages: append(mounts, "internal/ldaptree", "internal/ldapsettings", "internal/linuxsettings", "internal/authority", "internal/proxyconfig", "internal/site", "internal/importmerge", "internal/apply", "internal/doctor", "internal/importfile", "internal/textfile", "httpapi/openapi", "internal/signin", "internal/saml", "internal/streams", "internal/audit", "internal/secret", "internal/settings", "internal/view"),
 		libs: []string{"github.com/go-json-experiment/json"},
 		why:  "a mount knows its use cases and no other mount",
 	},

@@ -1,0 +1,116 @@
+// Package linuxsettings writes the files that connect a Linux host to Keystone: the settings of SSSD, sshd, PAM and sudo.
+package linuxsettings
+
+import (
+	"embed"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/ldapsettings"
+)
+
+// Cluster is what a host must know about the cluster that it uses.
+type Cluster struct {
+	URL           string // the public one
+	Nodes         []api.Node
+	CACertificate string // of the LDAP listeners, in PEM; empty if it is not known
+	SSHAuthority  string // public keys, one in a line
+}
+
+//go:embed files
+var templates embed.FS
+
+// hostFiles are the files of a host. A template has @NAME@ in place of each value.
+var hostFiles = []struct{ path, mode, template, purpose string }{
+	{"/etc/sssd/sssd.conf", "0600", "sssd.conf", "Users, groups, passwords and SSH keys come from Keystone."},
+	{"/etc/ssh/sshd_config.d/10-keystone.conf", "0644", "sshd.conf", "sshd asks the script below about keys and certificates."},
+	{"/usr/libexec/keystone-host/authorized-keys", "0755", "authorized-keys.sh", "Accepts keys and certificates, except for local accounts."},
+	{"/usr/share/pam-configs/keystone-host", "0644", "pam-config", "Keystone passwords don't open local accounts (Debian and Ubuntu)."},
+	{"/etc/sudoers.d/keystone", "0440", "sudoers", "The members of the client's sudo group may use sudo."},
+	{"/etc/keystone-host/ca.pem", "0644", "@CA_CERTIFICATE@", "The certificate authority of the LDAP servers."},
+	{"/etc/keystone-host/ssh-authority.pub", "0644", "@SSH_AUTHORITY@", "The authority that signs people's SSH certificates."},
+	{"/etc/keystone-host/urls", "0644", "@HTTP_URLS@", "Where the host downloads the list of revoked certificates."},
+	{"/usr/libexec/keystone-host/refresh", "0755", "refresh.sh", "Downloads that list, and hides users and groups that match local ones."},
+	{"/etc/systemd/system/keystone-host-refresh.service", "0644", "refresh.service", "Runs that script."},
+	{"/etc/systemd/system/keystone-host-refresh.timer", "0644", "refresh.timer", "Starts that service every minute."},
+}
+
+// For returns the settings for the hosts of a Linux client. Its client_id needs no quoting in any of the files.
+func For(clientID string, c Cluster) api.LinuxSettings {
+	s := api.LinuxSettings{LDAPURLs: []string{}, Warnings: warnings(c)}
+	for _, n := range c.Nodes {
+		s.LDAPURLs = appendNew(s.LDAPURLs, n.LDAPURLs...)
+	}
+	var list []string
+	for _, f := range hostFiles {
+		list = append(list, f.mode+" "+f.path)
+	}
+	trust := "ldap_tls_cacert = /etc/keystone-host/ca.pem"
+	if c.CACertificate == "" {
+		trust = "# The host's own list of certificate authorities applies."
+	}
+	uris := strings.Join(s.LDAPURLs, ", ")
+	if uris == "" { // an empty value would make SSSD look for servers in DNS
+		uris = "ldaps://keystone.invalid"
+	}
+	tree := ldapsettings.For(clientID, api.Listeners{})
+	values := strings.NewReplacer(
+		"@CLIENT_ID@", clientID, "@LDAP_URLS@", uris, "@LDAP_TRUST@", trust,
+		"@BASE_DN@", tree.BaseDN, "@BIND_DN@", tree.BindDN, "@PEOPLE_DN@", tree.PeopleDN, "@GROUPS_DN@", tree.GroupsDN,
+		"@SUDO_GROUP@", iam.HostSudoGroupName, "@PRINCIPAL_PREFIX@", iam.SSHPrincipal(clientID, ""), "@FILES@", strings.Join(list, "\n"),
+		"@CA_CERTIFICATE@", c.CACertificate, "@SSH_AUTHORITY@", strings.TrimSpace(c.SSHAuthority)+"\n", "@HTTP_URLS@", strings.Join(httpURLs(c), "\n")+"\n",
+	)
+	for _, f := range hostFiles {
+		s.Files = append(s.Files, api.HostFile{Path: f.path, Mode: f.mode, Purpose: f.purpose, Content: values.Replace(templateText(f.template))})
+	}
+	s.InstallScript = values.Replace(templateText("install.sh"))
+	return s
+}
+
+// templateText returns the text of an embedded file. A name that begins with @ is its own text.
+func templateText(name string) string {
+	if strings.HasPrefix(name, "@") {
+		return name
+	}
+	text, _ := templates.ReadFile("files/" + name) // the tests find a missing one
+	return string(text)
+}
+
+// httpURLs returns the public URL, and then those of the nodes. If the public one has TLS, a host never falls back to one without.
+func httpURLs(c Cluster) (all []string) {
+	all = appendNew(all, c.URL)
+	for _, n := range c.Nodes {
+		switch {
+		case strings.HasPrefix(n.HTTP, "https://"):
+			all = appendNew(all, n.HTTP)
+		case n.HTTP != "" && !strings.HasPrefix(c.URL, "https://"):
+			all = appendNew(all, "http://"+n.HTTP)
+		}
+	}
+	return all
+}
+
+func appendNew(list []string, more ...string) []string {
+	for _, one := range more {
+		if one != "" && !slices.Contains(list, one) {
+			list = append(list, one)
+		}
+	}
+	return list
+}
+
+func warnings(c Cluster) []string {
+	all := []string{}
+	for _, n := range c.Nodes {
+		switch {
+		case n.State != "alive":
+			all = append(all, fmt.Sprintf("The node %s does not answer, so these settings don't list it. Get them again when it is back.", n.Name))
+		case len(n.LDAPURLs) == 0:
+			all = append(all, fmt.Sprintf("The node %s does not listen for LDAP. Set KEYSTONE_LDAPS=:636 on it, restart it, and get these settings again.", n.Name))
+		}
+	}
+	return all
+}
