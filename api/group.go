@@ -25,6 +25,7 @@ type Group struct {
 	UpdatedAt   time.Time `json:"updated_at"`
 	// Fed says that this is a site, and the group comes from its center and is changed there.
 	Fed bool `json:"fed,omitzero"`
+	Posix
 
 	// The actions that the caller may take on this group, such as add_members. Only in responses of the administration API.
 	AllowedActions []string `json:"allowed_actions,omitzero"`
@@ -53,6 +54,10 @@ type GroupSpec struct {
 	ManagedBy Patch[[]string] `json:"managed_by,omitzero"`
 	// People whom an application refuses can ask the managers to add them to this group.
 	AllowRequests Patch[bool] `json:"allow_requests,omitzero"`
+	// The name of the group on Linux hosts. No other group may ever have had it. Choosing it needs all administrative scopes.
+	PosixName Patch[string] `json:"posix_name,omitzero"`
+	// Its number there, from 1000 to 59999 or from 65536 to 2147352574. The same rules apply. Null leaves both as they are.
+	GIDNumber Patch[*int64] `json:"gid_number,omitzero"`
 }
 
 // MaxMemberChanges is how many people one MembersRequest can name.
@@ -107,4 +112,5 @@ type ImportGroup struct {
 	Provisioned   bool      `json:"provisioned,omitempty"` // a directory has created it by SCIM
 	CreatedAt     time.Time `json:"created_at,omitzero"`
 	UpdatedAt     time.Time `json:"updated_at,omitzero"`
+	Posix
 }

@@ -87,6 +87,7 @@ type ImportUser struct {
 	// Memberships are the sources and ends of some of the roles and groups. The others get the source import, or their group's provider.
 	Memberships []ImportMembership `json:"memberships,omitzero"`
 	UserDetails
+	Posix
 }
 
 // ImportIdentity is the account of a user at an identity provider.

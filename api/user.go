@@ -55,6 +55,8 @@ type User struct {
 	// Who gave each direct role and group, and until when. It also lists those that do not count now, which roles and groups leave out.
 	Memberships []Membership `json:"memberships,omitzero"`
 
+	Posix // only in responses of the administration API
+
 	NoPassword         bool       `json:"no_password,omitzero"`           // Keystone has no password for the account
 	MustChangePassword bool       `json:"must_change_password,omitzero"`  // the person has to choose another password on the sign-in page
 	ExpiresAt          *time.Time `json:"expires_at,omitzero"`            // when the account stops working; absent: never

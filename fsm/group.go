@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -15,6 +16,8 @@ import (
 type PutGroup struct {
 	Group     iam.Group `cbor:"1,keyasint"`
 	IfVersion uint64    `cbor:"2,keyasint,omitempty"` // as of UpdateUser
+	// Posix is as of SetPosix.
+	Posix iam.PosixChoice `cbor:"600,keyasint,omitzero"`
 }
 
 // Kind implements Command.
@@ -24,7 +27,7 @@ func (*PutGroup) Kind() Kind { return kindPutGroup }
 func (c *PutGroup) Revokes() bool { return c.IfVersion != 0 }
 
 func (c *PutGroup) needsVersion() uint64 {
-	return withField(c.Group.Protected || len(c.Group.ManagedBy) > 0 || c.Group.AllowRequests, iam.DelegationSince)
+	return withField(c.Group.Protected || len(c.Group.ManagedBy) > 0 || c.Group.AllowRequests || !c.Posix.IsZero(), iam.DelegationSince)
 }
 
 func (c *PutGroup) event() Event { return Event{"group.saved", c.Group.ID.String()} }
@@ -34,7 +37,7 @@ func (c *PutGroup) Validate() error {
 	if c.Group.ID.IsZero() {
 		return iam.Errorf(iam.InternalError, "A group needs an id.")
 	}
-	return c.Group.Check()
+	return cmp.Or(c.Group.Check(), c.Posix.Check(true))
 }
 
 func (c *PutGroup) apply(tx *store.Tx, m Meta) (any, error) {
@@ -43,7 +46,7 @@ func (c *PutGroup) apply(tx *store.Tx, m Meta) (any, error) {
 	if exists && c.IfVersion == 0 {
 		return nil, iam.Errorf(iam.Conflict, "A group with this id exists.")
 	}
-	if err := unchanged(c.IfVersion, old.Version); err != nil {
+	if err := cmp.Or(unchanged(c.IfVersion, old.Version), checkPosixChoice(tx, posixOwnerOfGroup(g), c.Posix)); err != nil {
 		return nil, err
 	}
 	g.Roles, g.Parents, g.ManagedBy = iam.SortedIDs(g.Roles), iam.SortedIDs(g.Parents), iam.SortedIDs(g.ManagedBy)
@@ -53,6 +56,9 @@ func (c *PutGroup) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	if err := replaceGroup(tx, m, old, g); err != nil {
 		return nil, err
+	}
+	if !c.Posix.IsZero() {
+		choosePosix(tx, m, posixOwnerOfGroup(g), c.Posix)
 	}
 	if exists {
 		advanceReviews(tx, m)

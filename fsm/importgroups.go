@@ -16,6 +16,8 @@ type ImportedGroup struct {
 	Roles    []string  `cbor:"2,keyasint,omitempty"`
 	Parents  []string  `cbor:"3,keyasint,omitempty"`
 	Provider string    `cbor:"4,keyasint,omitempty"`
+
+	Posix iam.PosixChoice `cbor:"600,keyasint,omitzero"`
 }
 
 // StandIn is the id by which an imported row refers to a role or a group until the batch has looked its name up.
@@ -97,7 +99,7 @@ func (b *importing) group(row ImportedGroup) {
 	rec = adopt(rec, iam.ImportGroup, theirs.ID, here.ID, known, exists)
 	rec.Marks = p.marks
 	b.remember(rec)
-	b.done(iam.ImportGroup, theirs.ID, outcome)
+	b.done(iam.ImportGroup, theirs.ID, b.takePosix(posixOwnerOfGroup(g), row.Posix, outcome))
 }
 
 // mergedGroup is the stored group, which may be zero, with the parts that the source has changed. A group that was here before the import

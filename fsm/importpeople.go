@@ -56,7 +56,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	row.User.Groups = groupStandIns(row.Groups)
 	marks := userDetails.marks(b.m, &row.User)
 	same := p.same(rec.Marks) && bytes.Equal(marks, rec.Details) && sameApps(rec, row) && sameLinks(rec, row) && len(row.Factors)+len(rec.Factors) == 0 &&
-		slices.Equal(b.termsAtSource(row), rec.Memberships)
+		slices.Equal(b.termsAtSource(row), rec.Memberships) && b.samePosix(id, row.Posix)
 	switch {
 	case exists && known && same && !b.mends(old.PasswordHash, row.User.PasswordHash):
 		b.done(iam.ImportUser, id, iam.ImportUnchanged)
@@ -94,7 +94,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	if exists && keepAnAdmin(b.tx, old, u) != nil {
 		return refuse("is_active", "this is the last active administrator here: appoint another one first")
 	}
-	outcome := b.putUser(old, u, exists)
+	outcome := b.takePosix(posixOwnerOfUser(u), row.Posix, b.putUser(old, u, exists))
 	apps, factors, links := b.apps(row, &rec), b.factors(row, &rec), b.links(row, &rec)
 	if (apps || factors || links) && outcome == iam.ImportUnchanged {
 		outcome = iam.ImportUpdated

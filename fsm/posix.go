@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strconv"
 
@@ -16,7 +17,8 @@ type SetPosix struct {
 	IsGroup bool            `cbor:"2,keyasint,omitempty"`
 	Choice  iam.PosixChoice `cbor:"3,keyasint"`
 	// FromSource says that a directory has made the choice; see iam.PosixIdentity.SourceMark.
-	FromSource bool `cbor:"4,keyasint,omitempty"`
+	FromSource bool   `cbor:"4,keyasint,omitempty"`
+	IfVersion  uint64 `cbor:"5,keyasint,omitempty"` // of a user, as of UpdateUser
 }
 
 // Kind implements Command.
@@ -30,8 +32,11 @@ func (*SetPosix) event() Event { return Event{} }
 
 // Validate implements Command.
 func (c *SetPosix) Validate() error {
-	if c.Choice == (iam.PosixChoice{}) {
+	if c.Choice.IsZero() {
 		return iam.Errorf(iam.InvalidRequest, "Give a POSIX name or a number.")
+	}
+	if c.FromSource { // which is checked field by field
+		return nil
 	}
 	return c.Choice.Check(c.IsGroup)
 }
@@ -44,12 +49,14 @@ func (c *SetPosix) apply(tx *store.Tx, m Meta) (any, error) {
 	case owner.fed:
 		return nil, refuseIfFed(true, owner.kind())
 	}
-	choose := choosePosix
 	if c.FromSource {
-		choose = takePosixOfSource
-	}
-	if _, err := choose(tx, m, owner, c.Choice); err != nil {
-		return nil, err
+		takePosixOfSource(tx, m, owner, c.Choice)
+	} else {
+		u, _ := tx.User(c.Owner)
+		if err := cmp.Or(unchanged(c.IfVersion, u.Version), checkPosixChoice(tx, owner, c.Choice)); err != nil {
+			return nil, err
+		}
+		choosePosix(tx, m, owner, c.Choice)
 	}
 	p, _ := tx.Posix(c.Owner)
 	return p, nil
@@ -95,37 +102,51 @@ func (o posixOwner) row(tx *store.Tx) (iam.PosixIdentity, bool) {
 	return iam.PosixIdentity{Owner: o.id, IsGroup: o.isGroup}, true
 }
 
-// choosePosix gives an owner what was chosen, and assigns what it then still lacks. It refuses before its first write.
-func choosePosix(tx *store.Tx, m Meta, owner posixOwner, choice iam.PosixChoice) (changed bool, err error) {
-	old, usable := owner.row(tx)
-	if !usable {
-		return false, iam.Errorf(iam.Conflict, "A user and a group have the same id, and only one of them can have a POSIX name.")
-	}
+// choosePosix gives an owner a choice that checkPosixChoice has passed, and assigns what the owner then still lacks.
+func choosePosix(tx *store.Tx, m Meta, owner posixOwner, choice iam.PosixChoice) (changed bool) {
+	old, _ := owner.row(tx)
 	p := withPosixChoice(old, choice)
-	if err := cmp.Or(choice.Check(owner.isGroup), checkPosixChange(tx, owner, old, p)); err != nil {
-		return false, err
-	}
 	if sameRow(old, p) && p.Name != "" {
-		return false, nil
+		return false
 	}
 	notePosixNumber(tx, p.Number)
-	if p = putPosix(tx, owner, p); old.Name != "" || !owner.isNew {
+	if p = putPosix(tx, owner, p); !owner.isNew {
 		recordPosixChange(tx, m, owner, old, p)
 	}
-	return true, nil
+	return true
 }
 
-// takePosixOfSource is choosePosix for an import or a directory. It leaves the identity alone while the source says what it said before.
-func takePosixOfSource(tx *store.Tx, m Meta, owner posixOwner, choice iam.PosixChoice) (changed bool, err error) {
-	if p, _ := tx.Posix(owner.id); p.SourceMark == choice.Mark() {
+// takePosixOfSource is choosePosix for an import or a directory. It leaves out the fields that are refused, and leaves the identity alone
+// while the source says what it said before.
+func takePosixOfSource(tx *store.Tx, m Meta, owner posixOwner, theirs iam.PosixChoice) (changed bool, refused []iam.FieldError) {
+	if p, usable := owner.row(tx); !usable || (p.Name != "" && p.SourceMark == theirs.Mark()) {
 		return false, nil
 	}
-	if changed, err = choosePosix(tx, m, owner, choice); err == nil {
-		p, _ := tx.PosixRow(owner.id)
-		p.SourceMark = choice.Mark()
-		tx.PutPosix(p)
+	passes := func(part iam.PosixChoice) bool {
+		var refusal *iam.Error
+		if errors.As(checkPosixChoice(tx, owner, part), &refusal) {
+			refused = append(refused, refusal.Fields...)
+		}
+		return refusal == nil
 	}
-	return changed, err
+	var choice iam.PosixChoice
+	if passes(iam.PosixChoice{Name: theirs.Name}) {
+		choice.Name = theirs.Name
+	}
+	if passes(iam.PosixChoice{Number: theirs.Number}) {
+		choice.Number = theirs.Number
+	}
+	// The primary group is often the user's private one, which must not be shared with whoever has the number.
+	if choice.Number == theirs.Number || theirs.PrimaryGroup != theirs.Number {
+		if passes(iam.PosixChoice{PrimaryGroup: theirs.PrimaryGroup}) {
+			choice.PrimaryGroup = theirs.PrimaryGroup
+		}
+	}
+	changed = choosePosix(tx, m, owner, choice)
+	p, _ := tx.PosixRow(owner.id)
+	p.SourceMark = theirs.Mark()
+	tx.PutPosix(p)
+	return changed, refused
 }
 
 // withPosixChoice keeps what it replaces among the former names and numbers.
@@ -157,8 +178,15 @@ func allBut[T comparable](all []T, one T) []T {
 	return slices.DeleteFunc(slices.Clone(all), func(other T) bool { return other == one })
 }
 
-func checkPosixChange(tx *store.Tx, owner posixOwner, old, p iam.PosixIdentity) error {
-	field := iam.PosixNumberField(owner.isGroup)
+func checkPosixChoice(tx *store.Tx, owner posixOwner, choice iam.PosixChoice) error {
+	if err := choice.Check(owner.isGroup); err != nil || choice.IsZero() {
+		return err
+	}
+	old, usable := owner.row(tx)
+	if !usable {
+		return iam.Errorf(iam.Conflict, "A user and a group have the same id, and only one of them can have a POSIX name.")
+	}
+	p, field := withPosixChoice(old, choice), iam.PosixNumberField(owner.isGroup)
 	taken := func(field, what string, isCurrent bool) error {
 		text := "belonged to another " + owner.kind() + ", and is never used again because files or rules on hosts may still refer to it"
 		if isCurrent {
@@ -180,8 +208,10 @@ func checkPosixChange(tx *store.Tx, owner posixOwner, old, p iam.PosixIdentity) 
 		return iam.Invalid(field, "must not be from %d to %d at a site, because the center assigns these numbers", iam.PosixSharedGroupNumber, iam.FirstSitePosixNumber-1)
 	case isNew && tx.SiteCount() > 0 && isOfSites:
 		return iam.Invalid(field, "must be below %d at a center, because sites assign the higher numbers", iam.FirstSitePosixNumber)
-	case len(p.FormerNames) > iam.MaxPosixChanges || len(p.FormerNumbers) > iam.MaxPosixChanges:
-		return iam.Errorf(iam.Conflict, "This %s has had %d POSIX names or numbers, which is the limit. Choose one that it had before.", owner.kind(), iam.MaxPosixChanges)
+	case choice.Name != "" && len(p.FormerNames) > iam.MaxPosixChanges:
+		return iam.Invalid("posix_name", "must be one that the %s had before, because it has had %d names already", owner.kind(), iam.MaxPosixChanges)
+	case len(p.FormerNumbers) > iam.MaxPosixChanges:
+		return iam.Invalid(field, "must be one that the %s had before, because it has had %d numbers already", owner.kind(), iam.MaxPosixChanges)
 	}
 	return nil
 }

@@ -182,7 +182,7 @@ func (e *exporter) export(ctx context.Context, now, before *side) error {
 		return err
 	}
 	// Of clients the copy shows what the cluster's settings make of them, so that a change of those is one of all.
-	if before != nil && known == before.index && before.settings == now.settings && now.keepsNames(before) && now.keepsMemberships(before) {
+	if before != nil && known == before.index && before.settings == now.settings && now.keepsNames(before) && now.keepsMemberships(before) && now.keepsPosix(before) {
 		e.change.before = before
 	}
 	if err := e.write(ctx); err != nil {

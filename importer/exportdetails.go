@@ -8,6 +8,7 @@ import (
 // exportedUser is the JSON in keystone_users.details.
 type exportedUser struct {
 	api.UserDetails
+	api.Posix
 	Email       string                 `json:"email,omitempty"`  // as it was typed, if the domain is not in lower case
 	Groups      []string               `json:"groups,omitempty"` // names
 	Memberships []api.ImportMembership `json:"memberships,omitempty"`

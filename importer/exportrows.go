@@ -182,7 +182,7 @@ func userRows(s *side, t *target, u *iam.User) [][]any {
 	if name != u.Username {
 		typed = u.Username
 	}
-	more := exportedUser{UserDetails: userDetails(u), Groups: sortedNames(u.Groups, s.groupName), Memberships: s.exportedMemberships(u)}
+	more := exportedUser{UserDetails: userDetails(u), Posix: s.posix(u.ID), Groups: sortedNames(u.Groups, s.groupName), Memberships: s.exportedMemberships(u)}
 	if u.Email != lowerDomain(u.Email) {
 		more.Email = u.Email
 	}

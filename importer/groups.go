@@ -100,7 +100,7 @@ func (s *side) groupRows(yield func([]any) bool) {
 		details := jsonText(api.ImportGroup{
 			ID: g.ID.String(), Name: g.Name, Description: g.Description, Roles: sortedNames(g.Roles, s.roleName), Parents: sortedNames(g.Parents, s.groupName),
 			Provider: provider.Name, ExternalID: g.ExternalID, Protected: g.Protected, Provisioned: g.Provisioned, CreatedAt: g.CreatedAt.Std(), UpdatedAt: g.UpdatedAt.Std(),
-			ManagerIDs: s.managerIDs(g), AllowRequests: g.AllowRequests,
+			ManagerIDs: s.managerIDs(g), AllowRequests: g.AllowRequests, Posix: s.posix(g.ID),
 		})
 		if !yield([]any{[16]byte(g.ID), g.Name, depthOf(g.ID), details}) {
 			return

@@ -25,6 +25,7 @@ func (v *verifier) group(s *api.ImportGroup, here *iam.Group) (f findings) {
 	differ("allow_requests", !s.AllowRequests, s.AllowRequests != here.AllowRequests)
 	differ("provider", s.Provider == "", s.Provider != provider.Name)
 	differ("external_id", s.ExternalID == "", s.ExternalID != here.ExternalID)
+	v.posix(&f, s.Posix, here.ID)
 	v.stamps(&f, createdUnless(record.Adopted && !v.o.Strict, s.CreatedAt), s.UpdatedAt, here.CreatedAt, here.UpdatedAt)
 	return f
 }

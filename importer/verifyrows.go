@@ -86,6 +86,7 @@ func (v *verifier) user(s *api.ImportUser, here *iam.User) (f findings) {
 	details := userDetails(here)
 	details.PreviousHashes = s.PreviousHashes // they move on with the password
 	f.details(s.UserDetails, details, v.detailed)
+	v.posix(&f, s.Posix, here.ID)
 	v.waysToSignIn(&f, s, here.ID)
 	v.password(&f, s, here)
 	v.moves(&f, "last_login", s.LastLogin, here.LastLogin)

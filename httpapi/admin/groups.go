@@ -82,6 +82,7 @@ func describeGroup(r *store.Reader, g iam.Group) api.Group {
 		ID: g.ID.String(), Name: g.Name, Description: g.Description, Roles: spec.Roles.Value, Parents: spec.Parents.Value,
 		Provider: spec.Provider.Value, ExternalID: g.ExternalID, MemberCount: access.CountMembers(r, g, maxUserCount),
 		CreatedAt: g.CreatedAt.Std(), UpdatedAt: g.UpdatedAt.Std(), Fed: g.Fed, Protected: g.Protected, ManagedBy: spec.ManagedBy.Value, AllowRequests: g.AllowRequests,
+		Posix: describePosix(r, g.ID),
 	}
 }
 

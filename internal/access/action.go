@@ -38,6 +38,7 @@ const (
 	CreateOneTimeCode Action = "create_one_time_code"
 	LockUser          Action = "lock_user"
 	OffboardUser      Action = "offboard_user"
+	ChangeUserPosix   Action = "change_user_posix"
 )
 
 // Actions on a client.
@@ -64,6 +65,8 @@ const (
 	ChangeMembers   Action = "change_members" // removing members; also what AddMembers needs first
 	AddMembers      Action = "add_members"
 	InviteMembers   Action = "invite_members" // creating an invitation with which anybody can join
+
+	ChangeGroupPosix Action = "change_group_posix"
 )
 
 // Actions on any number of people, clients and groups. Their target is Everybody.
@@ -129,6 +132,8 @@ func init() {
 		{CreateOneTimeCode, aUser, users, "create a one-time code for %s", opensAccount},
 		{LockUser, aUser, users, "lock the account of %s", []check{notOwnTerms, userNotAbove}},
 		{OffboardUser, aUser, users, "off-board %s", []check{notOwnTerms, userNotAbove, couldRemoveAllMemberships}},
+		// A name or number can be that of a host's own administrator, whom no role or group of Keystone describes.
+		{ChangeUserPosix, aUser, users, "change the POSIX name or numbers of %s", []check{notOwnTerms, holdsAllOfUser, holdsEverything}},
 
 		{CreateClient, newRow, iam.ScopeWriteClients, "create %s", []check{givenToClient}},
 		{UpdateClient, aClient, iam.ScopeWriteClients, "change %s", []check{clientNotAbove, givenToClient}},
@@ -149,6 +154,7 @@ func init() {
 		{ChangeMembers, aGroup, users, "change the members of %s", []check{memberNotAbove, memberNotProvided}},
 		{AddMembers, aGroup, users, "add members to %s", []check{holdsAllOfGroup, memberNotAbove}},
 		{InviteMembers, aGroup, users, "invite people to %s", []check{invitesNoAdministrators, holdsAllOfGroup, givesDefaultRole}},
+		{ChangeGroupPosix, aGroup, roles, "choose the POSIX name or number of %s", []check{holdsEverything}},
 
 		{Import, newRow, iam.ScopeAdminImport, "import %s", []check{holdsEverything}},
 		{ImportSuperusers, newRow, iam.ScopeAdminImport, "import %s that are superusers", []check{isSuperuser}},

@@ -19,7 +19,7 @@ func groups(s *resource.Service) section {
 		delete:    s.DeleteGroup,
 		keyMember: "name", key: func(spec api.GroupSpec) string { return spec.Name.Value }, fold: foldGroup,
 		order: parentsFirst, postpone: withoutLaterManagers, identify: checkGroupIdentity,
-		stays: []string{"provider", "external_id"},
+		stays: []string{"provider", "external_id", "posix_name", "gid_number"},
 		spared: func(r *store.Reader, _ Caller, g iam.Group) string {
 			switch _, filled := r.Provider(g.Provider); {
 			case g.Provisioned:

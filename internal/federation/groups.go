@@ -14,6 +14,8 @@ import (
 type Group struct {
 	Key  string `cbor:"1,keyasint"`           // by which the provider names it
 	Name string `cbor:"2,keyasint,omitempty"` // "" if that is the key
+	// Number is the gidNumber of a group in a directory, or 0.
+	Number uint32 `cbor:"-"`
 }
 
 // maxGroups bounds the groups of a person.

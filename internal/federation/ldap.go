@@ -43,6 +43,7 @@ type Found struct {
 	// Emails and Usernames are all that the entry has. Identity has the first of each, but servers may list them in any order.
 	Emails, Usernames []string
 	Stamp             iam.PasswordStamp
+	Posix             iam.PosixChoice // its uidNumber and gidNumber
 	// Cause says why a password was not accepted, if more is known than that it is wrong.
 	Cause iam.Cause
 }
@@ -118,7 +119,7 @@ var attributeNames = []string{"uid", "sAMAccountName", "userPrincipalName", "mai
 
 // personAttributes are all that are read of a person.
 var personAttributes = slices.Concat(attributeNames, membershipAttributes, accountstate.Attributes(), passwordTimes, entryTimes,
-	[]string{attributeGUID, attributeUUID, "givenName", "sn", "displayName", "cn"})
+	[]string{attributeGUID, attributeUUID, "givenName", "sn", "displayName", "cn", "uidNumber"})
 
 // maxNamesakes bounds the entries that are read for one name.
 const maxNamesakes = 5
@@ -197,6 +198,7 @@ func identityOf(e *ldap.Entry) (Identity, error) {
 // describe reads an entry, and looks for the person's groups if they count for anything.
 func (d *directory) describe(e *ldap.Entry) (found Found, err error) {
 	found.Stamp = passwordStamp(e)
+	found.Posix = iam.PosixChoice{Number: posixNumber(e, "uidNumber"), PrimaryGroup: posixNumber(e, attributeGID)}
 	found.Emails = e.GetEqualFoldAttributeValues("mail")
 	found.Usernames = slices.Concat(e.GetEqualFoldAttributeValues("uid"), e.GetEqualFoldAttributeValues("sAMAccountName"))
 	if found.Identity, err = identityOf(e); err != nil || !d.needsGroups() {

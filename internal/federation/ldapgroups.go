@@ -44,6 +44,8 @@ func (set groupSet) add(groups []*ldap.Entry) (added []string) {
 	for _, g := range groups {
 		if key, err := normalDN(g.DN); err == nil && set[key] == nil {
 			set[key], added = g, append(added, g.DN)
+		} else if err == nil && len(set[key].Attributes) == 0 { // it was only named so far
+			set[key] = g
 		}
 		added = append(added, set.add(namedGroups(g))...)
 	}
@@ -113,10 +115,17 @@ func posixMembership(person *ldap.Entry) (terms string) {
 	return terms
 }
 
+// posixNumber returns a uidNumber or gidNumber, and 0 for none and for that of a system account.
+func posixNumber(e *ldap.Entry, attribute string) uint32 {
+	value, _ := strconv.ParseInt(e.GetEqualFoldAttributeValue(attribute), 10, 64) // what is not a number is out of range below
+	n, _ := iam.PosixNumber(attribute, value)
+	return n
+}
+
 // searchGroups returns the groups that fit one of the terms.
 func (d *directory) searchGroups(terms string) ([]*ldap.Entry, error) {
 	result, err := d.conn.Search(ldap.NewSearchRequest(d.groupBase(), ldap.ScopeWholeSubtree, ldap.NeverDerefAliases, maxGroups, int(ldapPatience.Seconds()), false,
-		"(|"+terms+")", []string{attributeMemberOf}, nil))
+		"(|"+terms+")", []string{attributeMemberOf, attributeGID}, nil))
 	switch {
 	case ldap.IsErrorWithCode(err, ldap.LDAPResultNoSuchObject):
 		return nil, errNoGroupBase
@@ -186,7 +195,7 @@ func (d *directory) rolesFor(groups groupSet) (roles []iam.ID, err error) {
 func (d *directory) synced(groups groupSet) (all []Group) {
 	for _, key := range slices.Sorted(maps.Keys(groups)) {
 		if dn := groups[key].DN; d.belowGroupBase(dn) {
-			all = append(all, Group{Key: dn, Name: firstValue(dn)})
+			all = append(all, Group{Key: dn, Name: firstValue(dn), Number: posixNumber(groups[key], attributeGID)})
 		}
 	}
 	return all

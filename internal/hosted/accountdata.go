@@ -93,6 +93,7 @@ func (s *Site) Data(ctx context.Context, q *Request, b *iam.Browser) (*Reply, er
 // ownData is what somebody downloads about themselves. Times are in RFC 3339.
 type ownData struct {
 	Account         ownAccount          `json:"account"`
+	Posix           ownPosix            `json:"linux_account,omitzero"`
 	Identities      []ownIdentity       `json:"identities"` // at other services
 	Factors         []ownFactor         `json:"second_factors"`
 	Browsers        []ownBrowser        `json:"browsers"`
@@ -114,6 +115,11 @@ type ownAccount struct {
 	Attributes map[string]string `json:"attributes"`
 	Created    time.Time         `json:"created_at"`
 	LastLogin  time.Time         `json:"last_login"`
+}
+
+type ownPosix struct {
+	Name   string `json:"posix_name"`
+	Number uint32 `json:"uid_number"`
 }
 
 type ownIdentity struct {
@@ -184,6 +190,11 @@ func (s *Site) download(ctx context.Context, id iam.ID) (*Reply, error) {
 	data := ownData{Account: ownAccount{
 		id.String(), user.Username, user.Email, user.FirstName, user.LastName, user.Phone, user.Locale, user.Attributes, user.CreatedAt.Std(), user.LastLogin.Std(),
 	}}
+	posix, err := s.Accounts.Posix(id)
+	if err != nil {
+		return nil, err
+	}
+	data.Posix = ownPosix{posix.Name, posix.Number}
 	identities, err := s.identities(ctx, id)
 	if err != nil {
 		return nil, err

@@ -82,22 +82,31 @@ func PosixNumberField(isGroup bool) string {
 	return "uid_number"
 }
 
-// CheckPosixNumber refuses the numbers that hosts use for system accounts, such as 0 for root and 65534 for nobody.
-func CheckPosixNumber(field string, n int64) error {
-	return when(n < 1000 || (n >= 60000 && n <= 65535) || n > int64(LastPosixNumber), field,
-		"must be from 1000 to 59999 or from 65536 to %d, because hosts use the other numbers for system accounts", LastPosixNumber)
+// PosixNumber refuses the numbers that hosts use for system accounts, such as 0 for root and 65534 for nobody, and then returns 0.
+func PosixNumber(field string, n int64) (uint32, error) {
+	if n < 1000 || (n >= 60000 && n <= 65535) || n > int64(LastPosixNumber) {
+		return 0, Invalid(field, "must be from 1000 to 59999 or from 65536 to %d, because hosts use the other numbers for system accounts", LastPosixNumber)
+	}
+	return uint32(n), nil
 }
 
+// IsZero tells whether nothing is chosen.
+func (c PosixChoice) IsZero() bool { return c == PosixChoice{} }
+
 // Check says what is wrong with the fields that are set.
-func (c PosixChoice) Check(isGroup bool) (err error) {
+func (c PosixChoice) Check(isGroup bool) error {
+	var badName, badNumber, badGroup error
+	field := PosixNumberField(isGroup)
 	if c.Name != "" {
-		err = CheckPosixName(c.Name)
+		badName = CheckPosixName(c.Name)
 	}
-	if field := PosixNumberField(isGroup); c.Number != 0 {
-		err = cmp.Or(err, CheckPosixNumber(field, int64(c.Number)), when(c.Number == PosixSharedGroupNumber, field, "is the number of the group %s", PosixSharedGroup))
+	if c.Number != 0 {
+		_, badNumber = PosixNumber(field, int64(c.Number))
 	}
 	if c.PrimaryGroup != 0 {
-		err = cmp.Or(err, when(isGroup, "gid_number", "can be given only once for a group"), CheckPosixNumber("gid_number", int64(c.PrimaryGroup)))
+		_, badGroup = PosixNumber("gid_number", int64(c.PrimaryGroup))
 	}
-	return err
+	return cmp.Or(badName, badNumber, badGroup,
+		when(c.Number == PosixSharedGroupNumber, field, "is the number of the group %s", PosixSharedGroup),
+		when(isGroup && c.PrimaryGroup != 0, "gid_number", "can be given only once for a group"))
 }

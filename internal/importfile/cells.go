@@ -115,6 +115,12 @@ func (r *row) set(field, value string) {
 		r.setHash(value)
 	case fieldPassword:
 		r.setPassword(value)
+	case fieldPosixName:
+		u.PosixName = value
+	case fieldUIDNumber:
+		u.UIDNumber = r.posixNumber(field, value)
+	case fieldGIDNumber:
+		u.GIDNumber = r.posixNumber(field, value)
 	case fieldID:
 		r.setID(value)
 	default:

@@ -35,6 +35,9 @@ const (
 	fieldPassword    = "password"
 	fieldMustChange  = "must_change_password"
 	fieldExpires     = "expires_at"
+	fieldPosixName   = "posix_name"
+	fieldUIDNumber   = "uid_number"
+	fieldGIDNumber   = "gid_number"
 	fieldID          = "id"
 	fieldAttributes  = "attributes"
 )
@@ -71,6 +74,9 @@ var synonyms = []struct{ field, clear, vague string }{
 	{fieldPassword, "password userpassword initialpassword passwd pwd passwort kennwort motdepasse contrasena", ""},
 	{fieldMustChange, "mustchangepassword changepasswordatnextsignin changepasswordatnextlogon forcepasswordchange", ""},
 	{fieldExpires, "expiresat expires expiry expirydate expirationdate accountexpires accountexpirationdate validuntil gultigbis ablaufdatum", ""},
+	{fieldPosixName, "posixname", ""},
+	{fieldUIDNumber, "uidnumber", ""},
+	{fieldGIDNumber, "gidnumber", ""},
 	{fieldID, "id uuid", "userid externalid"},
 }
 

@@ -42,7 +42,7 @@ const attributeSID = "objectsid"
 var knownAttributes = strings.Fields(`dn changetype uid samaccountname userprincipalname mail givenname sn cn displayname mobile
 	telephonenumber preferredlanguage userpassword memberof entryuuid ipauniqueid structuralobjectclass entrycsn entrydn
 	creatorsname createtimestamp modifiersname modifytimestamp subschemasubentry hassubordinates distinguishedname instancetype usncreated
-	usnchanged whencreated whenchanged name objectsid primarygroupid`)
+	usnchanged whencreated whenchanged name objectsid primarygroupid uidnumber gidnumber`)
 
 func (e *entry) hasClass(fits func(class string) bool) bool {
 	return slices.ContainsFunc(e.values["objectclass"], func(class string) bool { return fits(clean(class)) })
@@ -211,6 +211,7 @@ func (d *directory) parse(text io.Reader, emit func(*row) error) error {
 			d.readPerson(r, e)
 		case e.hasClass(accountstate.IsGroupClass):
 			r.kind, r.name, r.description, r.groups = kindGroup, d.nameOf(d.group(e.first("dn"))), e.first("description"), d.groupsOf(e)
+			r.gidNumber = r.posixNumber(fieldGIDNumber, e.first("gidnumber"))
 		default:
 			r.leave(notPeople)
 		}
@@ -230,6 +231,11 @@ func (d *directory) readPerson(r *row, e *entry) {
 	u.FirstName, u.LastName, u.DisplayName = optional(e.first("givenname")), optional(e.first("sn")), optional(e.first("displayname", "cn"))
 	r.setPhone(e.first("mobile", "telephonenumber"))
 	r.setLocale(e.first("preferredlanguage"))
+	for _, number := range [][2]string{{"uidnumber", fieldUIDNumber}, {"gidnumber", fieldGIDNumber}} {
+		if _, isChosen := chosenField(number[0], d.chosen); !isChosen {
+			r.set(number[1], e.first(number[0]))
+		}
+	}
 	if hash := e.first("userpassword"); strings.HasPrefix(hash, "{") || lockedHash.MatchString(hash) {
 		r.setHash(hash)
 	} else if hash != "" {

@@ -35,6 +35,7 @@ type row struct {
 	id      string // in the cluster
 
 	description string   // of a role or group
+	gidNumber   int64    // of a group
 	roles       []string // of a user or group
 	groups      []string // that a user or group is in
 	memberOf    []string // distinguished names of further groups, in a table

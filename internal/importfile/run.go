@@ -201,6 +201,7 @@ func (r *run) add(one *row) (any, error) {
 		return role, nil
 	case kindGroup:
 		group := api.ImportGroup{ID: one.id, Name: one.name, Description: one.description, Roles: one.roles, Parents: one.groups}
+		group.GIDNumber = one.gidNumber
 		r.request.Groups = append(r.request.Groups, group)
 		return group, nil
 	case kindClient:

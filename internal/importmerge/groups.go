@@ -22,7 +22,7 @@ func (in *importIn) group(id iam.ID, g api.ImportGroup) fsm.ImportedGroup {
 		}
 	}
 	in.tidied(iam.ImportGroup, id, iam.TidyWords(&row.Description, &none, &row.CreatedAt, &row.UpdatedAt, iam.Now()))
-	return fsm.ImportedGroup{Group: row, Roles: g.Roles, Parents: groupNames(g.Parents), Provider: g.Provider}
+	return fsm.ImportedGroup{Group: row, Roles: g.Roles, Parents: groupNames(g.Parents), Provider: g.Provider, Posix: in.posix(iam.ImportGroup, id, g.Posix)}
 }
 
 // groupNames returns names as they are stored; nil for none.

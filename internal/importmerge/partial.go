@@ -90,6 +90,9 @@ func (p *partialBatch) keepsGroup(theirs api.ImportGroup, defined bool) bool {
 		return false
 	}
 	p.unchanged++
+	if theirs.GIDNumber != 0 {
+		p.notes = append(p.notes, api.ImportNote{Kind: "group", ID: theirs.ID, Outcome: api.ImportKept, Field: "gid_number", Reason: "was left out, because the group exists here"})
+	}
 	if len(theirs.Roles)+len(theirs.Parents) > 0 {
 		p.notes = append(p.notes, api.ImportNote{Kind: "group", ID: theirs.ID, Outcome: api.ImportKept, Field: "name", Reason: "exists here, and keeps its roles and parents"})
 	}

@@ -35,6 +35,9 @@ func (s Service) Import(ctx context.Context, t accounts.Target, r api.ImportRequ
 	if err := s.link(in); err != nil {
 		return api.ImportResponse{}, 0, err
 	}
+	if err := s.postponePosix(in); err != nil {
+		return api.ImportResponse{}, 0, err
+	}
 	out, index, err := s.Accounts.Import(ctx, t, &in.batch, r.DryRun)
 	if err != nil {
 		return api.ImportResponse{}, 0, err

@@ -22,10 +22,11 @@ func usableEmail(text string) string {
 	return text
 }
 
-// takeNames gives an account the name, username and email address that its directory has now. What the entry lacks stays, and so
+// takeNames gives an account the names, email address and POSIX numbers that its directory has now. What the entry lacks stays, and so
 // does what another account has: neither keeps anybody from signing in.
 func (s *Service) takeNames(ctx context.Context, o fsm.Origin, was iam.User, p iam.Provider, entry federation.Found) (iam.User, error) {
 	next := was
+	s.takePosix(ctx, o, p, was.ID, false, entry.Posix)
 	if refusal := s.renameAfter(entry, &next); refusal != nil {
 		s.Federation.Log.Warn("can't apply a change from an LDAP directory", "provider", p.Name, "user", was.ID, "error", refusal)
 	}

@@ -73,6 +73,9 @@ func (s *Service) providerGroups(ctx context.Context, o fsm.Origin, p iam.Provid
 		}
 	}
 	err := all.Wait()
+	for i := 0; i < len(named) && err == nil; i++ {
+		s.takePosix(ctx, o, p, ids[i], true, iam.PosixChoice{Number: named[i].Number})
+	}
 	return slices.DeleteFunc(ids, iam.ID.IsZero), err
 }
 

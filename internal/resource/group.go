@@ -30,25 +30,29 @@ func GroupByKey(r *store.Reader, key string) (iam.Group, bool) {
 // GroupSpec describes a group.
 func GroupSpec(r *store.Reader, g iam.Group) api.GroupSpec {
 	provider, _ := r.Provider(g.Provider)
-	return api.GroupSpec{
+	return withChosenPosix(r, g, api.GroupSpec{
 		Name: api.To(g.Name), Description: api.To(g.Description), Provider: api.To(provider.Name), ExternalID: api.To(g.ExternalID),
 		Roles: api.To(access.RoleNames(r, g.Roles)), Parents: api.To(access.GroupNames(r, g.Parents)),
 		Protected: api.To(g.Protected), ManagedBy: api.To(access.GroupNames(r, g.ManagedBy)), AllowRequests: api.To(g.AllowRequests),
-	}
+	})
 }
 
 func (s *Service) planGroup(ctx context.Context, by iam.Permissions, old iam.Group, spec api.GroupSpec) (*Plan[iam.Group], error) {
 	p := new(Plan[iam.Group])
+	var posix iam.PosixChoice
 	err := s.readReferences(ctx, func(r *store.Reader) (err error) {
 		if p.Row, err = mergeGroup(r, old, spec); err != nil {
 			return err
 		}
-		p.Differences = iam.GroupFields.Differences(&old, &p.Row)
+		if posix, p.Differences, err = posixOfSpec(r, p.Row.ID, spec); err == nil && !posix.IsZero() {
+			err = access.MayActFor(s.actor(r, by), access.ChangeGroupPosix, access.OfGroup(p.Row))
+		}
+		p.Differences = append(iam.GroupFields.Differences(&old, &p.Row), p.Differences...)
 		action := createOrUpdate(old.ID, access.CreateGroup, access.UpdateGroup)
-		return cmp.Or(p.Row.Check(), access.MayActFor(s.actor(r, by), action, access.OfGroupChange(old, p.Row)))
+		return cmp.Or(p.Row.Check(), err, access.MayActFor(s.actor(r, by), action, access.OfGroupChange(old, p.Row)))
 	})
 	p.command = func(context.Context, fsm.Origin) (fsm.Command, error) {
-		return &fsm.PutGroup{Group: p.Row, IfVersion: old.Version}, nil
+		return &fsm.PutGroup{Group: p.Row, IfVersion: old.Version, Posix: posix}, nil
 	}
 	return p, err
 }

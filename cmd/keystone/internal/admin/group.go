@@ -66,7 +66,7 @@ func printGroup(cmd *cobra.Command, g api.Group) error {
 		{"managed by", strings.Join(g.ManagedBy, "\n")},
 		{"allows requests", yes(g.AllowRequests)},
 	}
-	return describe(cmd, g, append(rows, fedRows(g.Fed)...)...)
+	return describe(cmd, g, slices.Concat(rows, posixRows(g.Posix), fedRows(g.Fed))...)
 }
 
 func groupFlags(f *pflag.FlagSet) {
@@ -76,6 +76,8 @@ func groupFlags(f *pflag.FlagSet) {
 	f.StringArray("managed-by", nil, "group whose members may add and remove the members of this one; can be repeated")
 	f.Bool("allow-requests", false, "let people whom an application refuses ask the managers for a membership")
 	f.Bool("protected", false, "the help desk can't act for its members and managers")
+	f.String("posix-name", "", "name of the group on Linux hosts")
+	f.Int64("gid-number", 0, "number of the group on Linux hosts, 1000 or higher")
 	f.String("provider", "", "identity provider that decides who is a member")
 	f.String("external-id", "", "what the provider calls the group, such as a value of its groups claim or a DN")
 }
@@ -90,7 +92,9 @@ func groupNames(f *pflag.FlagSet, flag string) api.Patch[[]string] {
 }
 
 func groupChange(f *pflag.FlagSet) (spec api.GroupSpec) {
-	for flag, member := range map[string]*api.Patch[string]{"name": &spec.Name, "description": &spec.Description, "provider": &spec.Provider, "external-id": &spec.ExternalID} {
+	for flag, member := range map[string]*api.Patch[string]{
+		"name": &spec.Name, "description": &spec.Description, "provider": &spec.Provider, "external-id": &spec.ExternalID, "posix-name": &spec.PosixName,
+	} {
 		if f.Changed(flag) {
 			*member = api.To(f.Lookup(flag).Value.String())
 		}
@@ -101,6 +105,9 @@ func groupChange(f *pflag.FlagSet) (spec api.GroupSpec) {
 	}
 	spec.Parents, spec.Protected = groupNames(f, "parent"), protectedFlag(f)
 	spec.ManagedBy = groupNames(f, "managed-by")
+	if n, _ := f.GetInt64("gid-number"); f.Changed("gid-number") {
+		spec.GIDNumber = api.To(&n)
+	}
 	if f.Changed("allow-requests") {
 		allow, _ := f.GetBool("allow-requests")
 		spec.AllowRequests = api.To(allow)

@@ -23,7 +23,7 @@ func userCommand() *cobra.Command {
 		userSwitchCommand("disable", "Disable a user and end all sessions", false),
 		userSwitchCommand("enable", "Enable a disabled user", true),
 		userDeleteCommand(), userLockDownCommand(), userUnlockCommand(), userRolesCommand(), userPasswordCommand(), userInviteCommand(), userUnsentEmailsCommand(),
-		userLockCommand(), userOneTimeCodeCommand(), userApplicationsCommand(), userOffboardCommand(),
+		userLockCommand(), userOneTimeCodeCommand(), userApplicationsCommand(), userOffboardCommand(), userPosixCommand(),
 		userCredentialsCommand(), userFactorsCommand(), userRemoveFactorCommand(), userResetFactorsCommand())
 }
 
@@ -183,6 +183,7 @@ func showUser(cmd *cobra.Command, u api.User) error {
 	}
 	rows = append(rows, userGroupRows(u)...)
 	rows = append(rows, profileRows(u.Profile)...)
+	rows = append(rows, posixRows(u.Posix)...)
 	if u.ExpiresAt != nil {
 		rows = append(rows, table.Row{"expires", shownExpiry(*u.ExpiresAt)})
 	}

@@ -144,6 +144,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"one_time_code.created": "created a one-time code for {}",
 	"one_time_code.revoked": "ended the one-time code of {}",
 	"one_time_code.used": "signed in with a one-time code",
+	"group.posix_changed": "changed the POSIX name or number of the group {}",
 	"group.protection_changed": "changed the protection of the group {}",
 	"role.protection_changed": "changed the protection of the role {}",
 	"user.locked_by_administrator": "locked {}",
@@ -223,6 +224,7 @@ const own: Record<string, string> = {
 	"session.limit_reached": "reached the limit of sign-ins, so the oldest ended",
 	"user.created": "registered",
 	"user.email_changed": "changed their email address",
+	"user.posix_changed": "changed the POSIX name or numbers of {}",
 	"user.revoked": "revoked all their tokens",
 	"user.updated": "changed their profile",
 };

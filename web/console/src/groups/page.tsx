@@ -94,6 +94,19 @@ function Rights({ group }: { group: Editable<Group> }) {
 	);
 }
 
+function Posix({ group }: { group: Editable<Group> }) {
+	return (
+		<EditCard title="Linux group" of={group} read={(entered) => ({ posix_name: entered.text("posix_name"), gid_number: entered.number("gid_number") })}>
+			{(group) => (
+				<>
+					<Field label="POSIX name" name="posix_name" defaultValue={group.posix_name} maxLength={32} required hint="On Linux hosts, the members get the files and sudo rules of this name and number." />
+					<Field label="Group number (gid)" name="gid_number" type="number" min={1000} defaultValue={group.gid_number} required hint="Existing files keep the old number." />
+				</>
+			)}
+		</EditCard>
+	);
+}
+
 const readSettings = (entered: Entered) => ({
 	name: entered.text("name"),
 	description: entered.text("description"),
@@ -120,6 +133,7 @@ function Settings({ group, close }: { group: Editable<Group>; close: () => void 
 					</>
 				)}
 			</EditCard>
+			{group.row.posix_name && <Posix group={{ ...group, allowed: allows(group.row, "change_group_posix") && !group.row.fed }} />}
 			{allows(group.row, "delete_group") && !group.row.fed && (
 				<Card title="Delete this group">
 					<p>The members keep their accounts, and lose what the group gave them. No application may name it, and no group may be inside it.</p>

@@ -7,6 +7,7 @@ import { Pairs } from "../ui/pairs";
 import { Facts } from "../ui/sheet";
 import { Badges } from "../ui/state";
 import { exactly } from "../ui/time";
+import { UserPosix } from "./posix";
 import type { User } from "./users";
 
 const read = (entered: Entered) => ({
@@ -33,20 +34,23 @@ export function Profile({ user }: { user: Editable<User> }) {
 			<EditCard title="Profile" of={{ ...user, save }} read={read}>
 				{(user) => <ProfileFields user={user} />}
 			</EditCard>
-			<Card title="Account">
-				<Facts
-					facts={[
-						["Groups", <Badges key="groups" names={row.groups} empty="none" />],
-						["Roles", <Badges key="roles" names={row.roles} empty="none" />],
-						["New email", row.pending_email && `${row.pending_email} (not confirmed yet)`],
-						["Hold", row.hold && `${row.hold === "locked_down" ? "Locked down" : "Disabled"} until an administrator enables the account`],
-						["Expires", row.expires_at && expiry(row.expires_at)],
-						["Created", exactly(row.created_at)],
-						["ID", row.id],
-						["External ID", row.external_id],
-					]}
-				/>
-			</Card>
+			<div className="fields">
+				<Card title="Account">
+					<Facts
+						facts={[
+							["Groups", <Badges key="groups" names={row.groups} empty="none" />],
+							["Roles", <Badges key="roles" names={row.roles} empty="none" />],
+							["New email", row.pending_email && `${row.pending_email} (not confirmed yet)`],
+							["Hold", row.hold && `${row.hold === "locked_down" ? "Locked down" : "Disabled"} until an administrator enables the account`],
+							["Expires", row.expires_at && expiry(row.expires_at)],
+							["Created", exactly(row.created_at)],
+							["ID", row.id],
+							["External ID", row.external_id],
+						]}
+					/>
+				</Card>
+				<UserPosix user={row} />
+			</div>
 		</div>
 	);
 }

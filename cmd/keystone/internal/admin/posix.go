@@ -1,0 +1,51 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
+)
+
+func userPosixCommand() *cobra.Command {
+	var name string
+	var uid, gid int64
+	cmd := aboutUser("set-posix", "Choose a user's name or numbers on Linux hosts", "  keystone user set-posix ada --posix-name alovelace --uid-number 5001",
+		func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
+			var r api.PosixRequest
+			if cmd.Flags().Changed("posix-name") {
+				r.PosixName = &name
+			}
+			if cmd.Flags().Changed("uid-number") {
+				r.UIDNumber = &uid
+			}
+			if cmd.Flags().Changed("gid-number") {
+				r.GIDNumber = &gid
+			}
+			u, err := c.SetUserPosix(ctx, ref, r)
+			if err != nil {
+				return fmt.Errorf("the user was not changed: %w", err)
+			}
+			return showUser(cmd, u)
+		})
+	cmd.Flags().StringVar(&name, "posix-name", "", "login name on Linux hosts; the home directory changes with it")
+	cmd.Flags().Int64Var(&uid, "uid-number", 0, "number of the user, 1000 or higher")
+	cmd.Flags().Int64Var(&gid, "gid-number", 0, "number of the user's primary group, 1000 or higher")
+	cmd.MarkFlagsOneRequired("posix-name", "uid-number", "gid-number")
+	return cmd
+}
+
+func posixRows(p api.Posix) []table.Row {
+	if p.PosixName == "" {
+		return nil
+	}
+	rows := []table.Row{{"POSIX name", p.PosixName}}
+	if p.UIDNumber != 0 {
+		rows = append(rows, table.Row{"uid number", p.UIDNumber})
+	}
+	return append(rows, table.Row{"gid number", p.GIDNumber})
+}

@@ -1,0 +1,25 @@
+package importfile
+
+import (
+	"strconv"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// posixNumber reads a uidNumber or gidNumber. It returns 0 for none, and for one that hosts use for a system account.
+func (r *row) posixNumber(field, text string) int64 {
+	n, err := strconv.ParseInt(text, 10, 64)
+	_, refusal := iam.PosixNumber(field, n)
+	switch {
+	case text == "":
+	case err != nil:
+		r.note(field, "was left out: it is not a whole number")
+	case refusal != nil && field == fieldGIDNumber && r.kind != kindGroup: // everybody in the file may have the same
+		r.leave("primary groups with a system number, such as one below 1000")
+	case refusal != nil:
+		r.note(field, "was left out: hosts use this number for a system account, or it is too large")
+	default:
+		return n
+	}
+	return 0
+}

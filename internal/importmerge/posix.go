@@ -1,0 +1,48 @@
+package importmerge
+
+import (
+	"errors"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// posix reads the identity of a row. It leaves out numbers that are out of range, with a note, and the batch checks the rest.
+func (in *importIn) posix(kind iam.ImportKind, id iam.ID, theirs api.Posix) iam.PosixChoice {
+	number := func(field string, value int64) uint32 {
+		n, err := iam.PosixNumber(field, value)
+		if refusal := new(iam.Error); value != 0 && errors.As(err, &refusal) {
+			in.tidied(kind, id, []iam.FieldError{{Field: field, Message: "was left out: it " + refusal.Fields[0].Message}})
+		}
+		return n
+	}
+	if kind == iam.ImportGroup {
+		return iam.PosixChoice{Name: theirs.PosixName, Number: number("gid_number", theirs.GIDNumber)}
+	}
+	return iam.PosixChoice{Name: theirs.PosixName, Number: number("uid_number", theirs.UIDNumber), PrimaryGroup: number("gid_number", theirs.GIDNumber)}
+}
+
+// postponePosix leaves identities out while the cluster can't store them, so that the rest of the batch is still imported.
+func (s Service) postponePosix(in *importIn) error {
+	return s.State.Read(func(r *store.Reader) error {
+		if r.ActiveCommands() >= 5 {
+			return nil
+		}
+		drop := func(kind iam.ImportKind, id iam.ID, choice *iam.PosixChoice) {
+			if !choice.IsZero() {
+				*choice = iam.PosixChoice{}
+				in.tidied(kind, id, []iam.FieldError{{
+					Field: iam.PosixNumberField(kind == iam.ImportGroup), Message: "was left out, because it needs command version 5: import again after the upgrade",
+				}})
+			}
+		}
+		for i := range in.batch.Users {
+			drop(iam.ImportUser, in.batch.Users[i].User.ID, &in.batch.Users[i].Posix)
+		}
+		for i := range in.batch.Groups {
+			drop(iam.ImportGroup, in.batch.Groups[i].Group.ID, &in.batch.Groups[i].Posix)
+		}
+		return nil
+	})
+}
