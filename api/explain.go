@@ -25,7 +25,7 @@ type AccessExplanation struct {
 	Roles           []string `json:"roles"`  // all that the person holds, also through groups
 	Groups          []string `json:"groups"` // all that the person is in, also through nesting
 	Scopes          []string `json:"scopes"` // for which the claims are shown
-	// What the application learns about the person, by destination: access_token, id_token and userinfo, or saml, or ldap. Introspection and
+	// What the application learns about the person, by destination: access_token, id_token and userinfo, or saml, or ldap and ssh. Introspection and
 	// proxy headers say what the access token says. Empty if the person is refused.
 	Claims map[string]map[string]any `json:"claims"`
 }

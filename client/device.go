@@ -22,19 +22,24 @@ func (c *Client) StartDevice(ctx context.Context, clientID string) (out api.Devi
 // AwaitDevice polls until somebody has allowed or refused the login, or until its codes have expired (RFC 8628 §3.4).
 func (c *Client) AwaitDevice(ctx context.Context, clientID string, d api.DeviceResponse) (out api.TokenResponse, err error) {
 	form := url.Values{"grant_type": {grantDeviceCode}, "client_id": {clientID}, "device_code": {d.DeviceCode}}
+	err = pollDevice(ctx, d, func() error { return c.form(ctx, "/oauth2/token", form, &out) })
+	return out, err
+}
+
+// pollDevice repeats a request at the interval that the server asks for, until it has a final answer.
+func pollDevice(ctx context.Context, d api.DeviceResponse, ask func() error) error {
 	for interval := time.Duration(d.Interval) * time.Second; ; {
 		select {
 		case <-ctx.Done():
-			return out, ctx.Err()
+			return ctx.Err()
 		case <-time.After(interval):
 		}
-		err = c.form(ctx, "/oauth2/token", form, &out)
-		switch CodeOf(err) {
+		switch err := ask(); CodeOf(err) {
 		case "authorization_pending", "temporarily_unavailable":
 		case "slow_down":
 			interval += 5 * time.Second
 		default:
-			return out, err
+			return err
 		}
 	}
 }

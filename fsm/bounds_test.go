@@ -50,6 +50,7 @@ func crowded(t *testing.T) *machine {
 	m.do(login(m, ann, 1))
 	m.do(waiting(1, 1))
 	m.do(putSSHAuthority(1, iam.ID{}))
+	m.do(&CreateClient{Client: linuxHosts()})
 	end := m.now.Add(time.Hour)
 	session := func(tx *store.Tx, kind byte, n int, user iam.ID) {
 		tx.PutSession(iam.Session{ID: nth(kind, n), UserID: user, ClientID: "app", Family: digest(n), Refresh: digest(n), ExpiresAt: end, Index: m.index})
@@ -112,6 +113,7 @@ func crowded(t *testing.T) *machine {
 		for n := range iam.MaxSAMLKeys {
 			tx.PutSAMLKey(iam.SAMLKey{ID: id('x', n+1), SignFrom: iam.Time(n + 1)})
 		}
+		tx.PutDeviceRequest(iam.DeviceRequest{ID: id('q', 20), UserCode: digest(20), ClientID: "servers", ExpiresAt: end, User: ann, Browser: nth('W', 1), Index: m.index})
 		crowdGroups(tx)
 		tx.PutPosixState(iam.PosixState{Assigns: true, UsersPending: true})
 		for n := range iam.MaxSSHKeys {
@@ -212,7 +214,7 @@ func heaviest(t *testing.T, m *machine) map[Kind]Command {
 		kindResumeAPIKeys:      &ResumeAPIKeys{IDs: []iam.ID{id('k', 1)}},
 
 		kindAddSSHKey: &AddSSHKey{Key: sshKey(ann, 1), Caller: nth('W', 1)}, kindRemoveSSHKey: &RemoveSSHKey{User: bob, ID: id('y', 1)},
-		kindPutSSHAuthority: putSSHAuthority(2, id('x', 1)),
+		kindPutSSHAuthority: putSSHAuthority(2, id('x', 1)), kindIssueSSHCertificate: sshLogin(ann, nth('W', 1), 20)[2],
 
 		kindSuspendCacheLease: &SuspendCacheLease{ID: id('c', 1)},
 		kindRevokeAPIKey:      &RevokeAPIKey{Owner: bob, ID: id('k', 1)}, kindRecordKeyUse: &RecordKeyUse{Uses: []Use{{ID: id('k', 1), Last: 1}}},

@@ -109,9 +109,10 @@ const (
 
 	kindPutAuthority Kind = 490
 
-	kindAddSSHKey       Kind = 610
-	kindRemoveSSHKey    Kind = 611
-	kindPutSSHAuthority Kind = 612
+	kindAddSSHKey           Kind = 610
+	kindRemoveSSHKey        Kind = 611
+	kindPutSSHAuthority     Kind = 612
+	kindIssueSSHCertificate Kind = 613
 
 	kindSuspendCacheLease Kind = 460
 

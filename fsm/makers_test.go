@@ -88,6 +88,12 @@ var giveCredential = func() map[iam.CredentialType]func(*machine, string) iam.ID
 			m.doAs(actor, &CreateAPIKey{Key: iam.APIKey{ID: id('k', 3), Owner: bob, ClientID: "nas", Name: "Phone", Digest: digest(73), Device: true}, Days: 1})
 			return bob
 		},
+		iam.TypeSSHCertificate: func(m *machine, actor string) iam.ID {
+			for _, cmd := range append([]Command{&CreateClient{Client: linuxHosts()}, putSSHAuthority(1, iam.ID{}), signIn(m, bob, 1)}, sshLogin(bob, id('w', 1), 20)...) {
+				m.doAs(actor, cmd)
+			}
+			return bob
+		},
 		iam.TypeSSHKey:       written(func(tx *store.Tx, _ Meta) { tx.PutSSHKey(sshKey(bob, 1)) }),
 		iam.TypeAPIKey:       by(bob, scriptKey(1, bob)),
 		iam.TypeClientSecret: by(app, &RotateSecret{ID: app, Digest: digest(9)}),

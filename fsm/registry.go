@@ -115,9 +115,10 @@ var registry = map[Kind]func() Command{
 
 	kindPutAuthority: func() Command { return new(PutAuthority) },
 
-	kindAddSSHKey:       func() Command { return new(AddSSHKey) },
-	kindRemoveSSHKey:    func() Command { return new(RemoveSSHKey) },
-	kindPutSSHAuthority: func() Command { return new(PutSSHAuthority) },
+	kindAddSSHKey:           func() Command { return new(AddSSHKey) },
+	kindRemoveSSHKey:        func() Command { return new(RemoveSSHKey) },
+	kindPutSSHAuthority:     func() Command { return new(PutSSHAuthority) },
+	kindIssueSSHCertificate: func() Command { return new(IssueSSHCertificate) },
 
 	kindSuspendCacheLease: func() Command { return new(SuspendCacheLease) },
 

@@ -20,6 +20,7 @@ func applyAndFollow(tx *store.Tx, m Meta, cmd Command) (value any, err error) {
 		recordMakers(tx, m, cmd, before, changes)
 		followAtSites(tx, m, cmd, before, changes)
 		endOutdatedInvitations(tx, m, before, changes)
+		endRenamedCertificates(tx, changes)
 		dropSettledRequests(tx, changes)
 		followPosix(tx, changes)
 		return nil // so Inspect returns no error

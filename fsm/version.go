@@ -66,9 +66,10 @@ var needs = map[Kind]uint64{
 
 	kindPutAuthority: 5,
 
-	kindAddSSHKey:       5,
-	kindRemoveSSHKey:    5,
-	kindPutSSHAuthority: 5,
+	kindAddSSHKey:           5,
+	kindRemoveSSHKey:        5,
+	kindPutSSHAuthority:     5,
+	kindIssueSSHCertificate: 5,
 
 	kindSuspendCacheLease: 5,
 

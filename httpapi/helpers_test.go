@@ -43,6 +43,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/settings"
 	"github.com/keystone-auth/keystone/internal/signin"
 	"github.com/keystone-auth/keystone/internal/site"
+	"github.com/keystone-auth/keystone/internal/sshca"
 	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/internal/streams"
 	"github.com/keystone-auth/keystone/internal/vault"
@@ -228,6 +229,7 @@ func (s *stack) build(dir string) httpapi.Config {
 			State: replica, View: v, Web: outbound.New(outbound.Config{}), Now: iam.Now, Log: slog.New(slog.DiscardHandler),
 			Keys: vault.Keys{State: replica, Sealer: sealer},
 		},
+		SSH: &sshca.Service{Keys: vault.Keys{State: replica, Sealer: sealer}, OAuth: tokens, Now: iam.Now},
 		Site: &hosted.Site{
 			Authority: &authority.Service{Keys: vault.Keys{State: replica, Sealer: sealer}, Now: iam.Now, Settings: v.Settings},
 			SignIn: &signin.Service{

@@ -19,6 +19,7 @@ import (
 	"github.com/keystone-auth/keystone/httpapi/platform"
 	"github.com/keystone-auth/keystone/httpapi/scimapi"
 	"github.com/keystone-auth/keystone/httpapi/signalapi"
+	"github.com/keystone-auth/keystone/httpapi/sshapi"
 	"github.com/keystone-auth/keystone/httpapi/tokenapi"
 	"github.com/keystone-auth/keystone/internal/doctor"
 	"github.com/keystone-auth/keystone/internal/events"
@@ -29,6 +30,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/scim"
 	"github.com/keystone-auth/keystone/internal/secret"
 	"github.com/keystone-auth/keystone/internal/site"
+	"github.com/keystone-auth/keystone/internal/sshca"
 	"github.com/keystone-auth/keystone/internal/streams"
 )
 
@@ -47,6 +49,7 @@ type Config struct {
 	Streams   *streams.Service
 	Center    *site.Center
 	Follower  *site.Follower
+	SSH       *sshca.Service
 	Callers   tokenapi.Callers // nil: no cache leases are granted
 	// Backup copies the state, and tells how many bytes the copy has. It refuses more than one at a time. A passphrase encrypts it;
 	// "" leaves it in the clear.
@@ -110,15 +113,16 @@ func (c Config) routes() []engine.Route {
 	people := &account.API{State: c.State, Accounts: c.Site.Accounts, OAuth: c.OAuth, SignIn: c.Site.SignIn, Store: c.Store}
 	admins := &admin.API{
 		State: c.State, Login: c.Login, Accounts: c.Site.Accounts, OAuth: c.OAuth, SignIn: c.Site.SignIn, Audit: c.Audit, View: c.View, Store: c.Store, Resources: c.Resources, Cluster: c.Cluster, Streams: c.Streams,
-		Center: c.Center, Follower: c.Follower, Authority: c.Site.Authority, DisconnectDevices: c.DisconnectDevices,
+		Center: c.Center, Follower: c.Follower, Authority: c.Site.Authority, SSH: c.SSH, DisconnectDevices: c.DisconnectDevices,
 		Backup: c.Backup, CopyLog: c.CopyLog, Stated: c.Stated, Local: c.Local, ProbeBackups: c.ProbeBackups, Logger: c.Logger, Node: c.Node, Version: c.Version, Started: time.Now(),
 	}
 	directories := &scimapi.API{SCIM: &scim.Service{State: c.State, Login: c.Login, Accounts: c.Site.Accounts, Resources: c.Resources}}
 	receivers := &signalapi.API{Streams: c.Streams, View: c.View}
+	hosts := &sshapi.API{OAuth: c.OAuth, SSH: c.SSH}
 	followers := &live.API{Audit: c.Audit, Hub: c.Events, Store: c.Store}
 	monitors := &platform.API{
 		Cluster: c.Cluster, Hasher: c.Hasher, Registry: c.Registry, WithoutLease: c.WithoutLease, MetricsToken: c.MetricsToken, Node: c.Node, Version: c.Version,
 		OpenAPI: func() []byte { return OpenAPI(c.Version) },
 	}
-	return slices.Concat(tokens.Routes(), browsers.Routes(), people.Routes(), admins.Routes(), directories.Routes(), followers.Routes(), receivers.Routes(), monitors.Routes())
+	return slices.Concat(tokens.Routes(), browsers.Routes(), people.Routes(), admins.Routes(), directories.Routes(), followers.Routes(), receivers.Routes(), hosts.Routes(), monitors.Routes())
 }

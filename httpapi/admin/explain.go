@@ -78,6 +78,9 @@ func (a *API) explainAccess(ctx context.Context, x *engine.Exchange, _ engine.No
 		e.Scope = nil
 		e.Claims, err = a.explainLDAP(e.Subject.User, client)
 	}
+	if err == nil && client.Linux && e.Decision == access.Admitted {
+		e.Claims["ssh"], err = a.explainSSH(e.Subject.User, client)
+	}
 	return api.AccessExplanation{
 		UserID: user.ID.String(), Username: user.Username, ClientID: client.ClientID, Restricted: client.Restricted(),
 		Allowed: e.Decision == access.Admitted, Decision: string(e.Decision), Remedy: e.Remedy, Paths: pathsOf(e.Standing),

@@ -22,6 +22,7 @@ var tags = []tag{
 	{"Import", "Bring in users, roles and clients of another system, in batches that no crash can lose or double."},
 	{"Audit", "What happened, in a chain in which nothing can be changed unseen."},
 	{"Keys", "The keys that sign tokens."},
+	{"SSH", "Public keys and certificates for Linux hosts."},
 	{"Identity providers", "Other services with which people can sign in, such as Google and Microsoft."},
 	{"Webhooks", "Addresses that Keystone sends the events of the audit log to."},
 	{"Sites", "Clusters that follow a feed of this one, and sign people in without a link."},

@@ -183,6 +183,11 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"APIKeyRequest.name": "Nightly export", "APIKeyRequest.scopes": []string{"read:orders"}, "APIKeyRequest.expires_in_days": 90, "APIKeyRequest.application": leftOut{},
 	"Credential.type": "api_key", "Credential.title": "API key", "Credential.name": "Nightly export", "CredentialParty.kind": "user", "CredentialParty.name": "ada",
 	"SuspendedAPIKeys.warning": leftOut{}, "SuspendedAPIKeysRequest.ids": leftOut{}, "SuspendedAPIKeysRequest.all": true, "SessionsEnded.made_for_others": leftOut{},
+	"SSHKeyRequest.public_key": sampleSSHKey, "SSHKey.public_key": sampleSSHKey, "SSHCertificateRequest.public_key": sampleSSHKey, "SSHAuthority.public_key": sampleSSHKey,
+	"SSHKey.fingerprint": sampleSSHFingerprint, "SSHCertificate.fingerprint": sampleSSHFingerprint, "SSHAuthority.fingerprint": sampleSSHFingerprint,
+	"SSHKeyRequest.name": "Work laptop", "SSHKey.name": "Work laptop", "SSHKey.suspended": leftOut{}, "SSHKey.fed": leftOut{},
+	"SSHLoginRequest.client_id": "servers", "SSHCertificate.client_id": "servers", "SSHCertificate.serial": 4711, "SSHCertificate.posix_name": "ada",
+	"SSHCertificate.principal": "keystone:servers:ada", "SSHCertificate.certificate": "ssh-ed25519-cert-v01@openssh.com AAAA…", "SSHCertificateRequest.device_code": "ksd_AQAHm8k",
 	"Listeners.ldap": "ldap://auth.example.com:389", "Listeners.ldaps": "ldaps://auth.example.com:636", "Listeners.radius": "auth.example.com:1812",
 	"Listeners.radsec": "auth.example.com:2083", "Listeners.server_name": "keystone.internal", "Listeners.cluster_authority": true,
 	"Listeners.ca_certificate": "-----BEGIN CERTIFICATE-----\n…", "Listeners.ca_fingerprint": "14:6D:E9:83:…",
@@ -326,3 +331,8 @@ var refusalSamples = map[iam.Code]string{
 	iam.InternalError:          "An unexpected error occurred. Search the server's log for the request_id.",
 	iam.TemporarilyUnavailable: "There is no leader that could make the change now.",
 }
+
+const (
+	sampleSSHKey         = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI…"
+	sampleSSHFingerprint = "SHA256:uNiVztksCsDhcc0u9e8B…"
+)

@@ -8,7 +8,9 @@ import (
 )
 
 // LoginOfAPIKey returns the login in which a person has made a key.
-func LoginOfAPIKey(k iam.APIKey) Login { return Login{Strength{ACR: k.ACR}, k.AMR, k.OpenedBy} }
+func LoginOfAPIKey(k iam.APIKey) Login {
+	return Login{Strength{ACR: k.ACR, KnownDevice: k.SSH != nil && k.SSH.KnownDevice}, k.AMR, k.OpenedBy}
+}
 
 // WithRemainingFactors returns a key that is only as strong as those factors of its sign-in which still exist. A session goes on when
 // its user removes the factor that opened it, and must not pass that factor's strength on to a key.
@@ -32,6 +34,9 @@ func WithRemainingFactors(m Moment, k iam.APIKey) iam.APIKey {
 // APIKeyEnded tells whether a key that is still stored can never work again.
 func APIKeyEnded(m Moment, k iam.APIKey) bool {
 	if epoch, _ := m.State.Epoch(); k.ExpiresAt <= m.Now || k.Index < epoch.APIKeysFrom() {
+		return true
+	}
+	if k.SSH != nil && sshCertificateEnded(m.State, k) {
 		return true
 	}
 	if k.Service {
@@ -83,6 +88,9 @@ func APIKeysOf(m Moment, owner iam.ID) []iam.APIKey {
 func AdmitAPIKey(m Moment, k iam.APIKey) error {
 	if k.Device {
 		return admitNewDevicePassword(m, k)
+	}
+	if k.SSH != nil {
+		return admitSSHCertificate(m, k)
 	}
 	client := ClientNamed(m.State, k.ClientID)
 	if err := takesAPIKeys(client, k.Service); err != nil || k.Service {

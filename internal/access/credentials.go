@@ -119,6 +119,7 @@ var credentialKinds = []CredentialKind{
 		ownerIn: ownerOfKeyRow, list: listDevicePasswords, count: countKeys(iam.TypeDevicePassword),
 	},
 	sshKeyKind,
+	sshCertificateKind,
 	{
 		Type: iam.TypeClientSecret, Title: "Client secret", Plural: "client secrets", ForClients: RotateSecret, Strength: ProvesClient, MakerLockDown: ListedForReview,
 		Restore: RestoreKeeps, Exported: true, ownerIn: ownerOfClientRow, list: listClientSecret,

@@ -60,6 +60,7 @@ func consequences(s *store.Store, foreign bool) (out Consequences, err error) {
 var credentialRemedies = map[iam.CredentialType]string{
 	iam.TypeAPIKey:         "Review them with keystone api-key suspended, because revoked keys may be among them. Then run keystone api-key resume with their IDs, or with --all.",
 	iam.TypeDevicePassword: "They are reviewed and resumed together with the API keys: keystone api-key suspended.",
+	iam.TypeSSHCertificate: "Users run keystone ssh login again.",
 	iam.TypeSetupLink:      "Create new links with keystone user invite or keystone user reset-link.",
 	iam.TypeOneTimeCode:    "Create new codes with keystone user one-time-code.",
 	iam.TypeSetupCode:      "Create new codes with keystone site setup-code.",
@@ -95,6 +96,7 @@ func sealedLosses(r *store.Reader, c store.Census) []Loss {
 	source, _ := r.FeedSource()
 	center, _ := r.Center()
 	_, hasAuthority := r.Authority()
+	_, hasSSHAuthority := r.SSHAuthority()
 	providers, webhooks, receivers := 0, 0, 0
 	for _, p := range r.Providers() {
 		providers += oneIf(len(p.Secret) > 0)
@@ -116,6 +118,7 @@ func sealedLosses(r *store.Reader, c store.Census) []Loss {
 		{"signal_authorization", "authorization headers for shared signals", receivers, Lost, "Each receiver updates its stream with the header."},
 		{"saml_key", "SAML signing keys", len(r.SAMLKeys()), Lost, "Run keystone saml rotate, and give each SAML application the new certificate."},
 		{"authority_key", "certificate authority for LDAP and RADIUS", oneIf(hasAuthority), Lost, "The cluster creates a new one. Give each application and device the output of keystone authority export."},
+		{"ssh_authority_key", "SSH authority", oneIf(hasSSHAuthority), Lost, "The cluster creates a new one. Hosts that don't fetch it themselves need the output of keystone ssh authority export."},
 		{"acme_account", "ACME account and certificates", len(r.ACMEItems("", 1)), Lost, "Nothing: the nodes order new certificates."},
 		{"feed_key", "key that signs site feeds", oneIf(len(source.Sealed) > 0), Lost, "Run keystone site rotate-key, and have each site join again."},
 		{"site_key", "key of this site", oneIf(len(center.Keys.Sealed) > 0), Lost, "Run keystone site request, and enroll the site again."},

@@ -74,7 +74,7 @@ func CheckSSHKeyName(name string) error {
 // the certificate is revoked as soon as the row is gone.
 type SSHCertificate struct {
 	Authority   ID     `cbor:"1,keyasint"`
-	POSIXName   string `cbor:"2,keyasint"`
+	PosixName   string `cbor:"2,keyasint"`
 	KnownDevice bool   `cbor:"3,keyasint,omitempty"` // as in the browser session that approved it
 }
 

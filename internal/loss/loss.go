@@ -164,7 +164,7 @@ func (c *Comparison) Of(old iam.User) (l Loss) {
 		switch stops := keyWorks(c.before, key.ID) && !keyWorks(c.after, key.ID); {
 		case stops && key.Device:
 			l.DevicePasswords++
-		case stops:
+		case stops && key.SSH == nil: // certificates are short-lived, and the lost application is listed
 			l.APIKeys++
 		}
 	}

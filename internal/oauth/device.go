@@ -57,25 +57,29 @@ func (s *Service) StartDevice(ctx context.Context, d DeviceStart) (Device, error
 	if err != nil {
 		return Device{}, err
 	}
-	scope = client.WithDefaultScopes(scope)
-	if meta, err := s.State.Store.Meta(); err != nil || meta.Rows["devices"] >= maxWaiting {
-		return Device{}, cmp.Or(err, error(iam.Unavailable(time.Minute, "Too many devices are waiting: try again in a few minutes.")))
-	}
-	r := iam.DeviceRequest{ID: iam.NewID(), ClientID: client.ClientID, Scope: scope, IP: d.Origin.IP}
+	r := iam.DeviceRequest{ClientID: client.ClientID, Scope: client.WithDefaultScopes(scope)}
 	if len(d.Audience) > 0 {
 		if r.Audience, err = access.GrantAudience(s.View.Settings(), client, d.Audience); err != nil {
 			return Device{}, err
 		}
 	}
-	origin := d.Origin
-	origin.Actor, origin.RequestID = client.ClientID, iam.ID{}
+	return s.openDevice(ctx, d.Origin, r, devicePurpose)
+}
+
+// openDevice stores a request, and returns its codes. The device code is good only for that purpose.
+func (s *Service) openDevice(ctx context.Context, origin fsm.Origin, r iam.DeviceRequest, purpose string) (Device, error) {
+	if meta, err := s.State.Store.Meta(); err != nil || meta.Rows["devices"] >= maxWaiting {
+		return Device{}, cmp.Or(err, error(iam.Unavailable(time.Minute, "Too many devices are waiting: try again in a few minutes.")))
+	}
+	r.ID, r.IP = iam.NewID(), origin.IP
+	origin.Actor, origin.RequestID = r.ClientID, iam.ID{}
 	userCode, res, err := s.proposeDevice(ctx, origin, r)
 	if err != nil {
 		return Device{}, err
 	}
-	code := Code{ID: r.ID, IssuedAt: s.Now(), Index: res.Index, Grant: Grant{Client: client.ClientID}}
+	code := Code{ID: r.ID, IssuedAt: s.Now(), Index: res.Index, Grant: Grant{Client: r.ClientID}}
 	return Device{
-		Code:     devicePrefix + s.Web.Seal(devicePurpose, store.Encode(code), nil, code.IssuedAt),
+		Code:     devicePrefix + s.Web.Seal(purpose, store.Encode(code), nil, code.IssuedAt),
 		UserCode: iam.ShowUserCode(userCode), ExpiresIn: iam.DeviceLifetime, Interval: deviceInterval, Index: res.Index,
 	}, nil
 }
@@ -139,24 +143,33 @@ func (s *Service) deviceCode(ctx context.Context, r request) (authorization, err
 	if !ok || code.Grant.Client != r.client.ClientID {
 		return authorization{}, iam.Errorf(iam.InvalidGrant, "The device code is not valid, or belongs to another client.")
 	}
-	if err := s.State.Reach(ctx, code.Index); err != nil {
+	asked, err := s.approvedDevice(ctx, code)
+	if err != nil {
 		return authorization{}, err
-	}
-	asked, known, err := state.Get(s.State, func(tx *store.Reader) (iam.DeviceRequest, bool) { return tx.DeviceRequest(code.ID) })
-	switch {
-	case err != nil:
-		return authorization{}, err
-	case asked.Denied:
-		return authorization{}, iam.Errorf(iam.AccessDenied, "The user denied access.")
-	case !known || asked.ExpiresAt <= s.Now():
-		return authorization{}, iam.Errorf(iam.ExpiredToken, "The device code has expired: start again.")
-	case !asked.Answered():
-		return authorization{}, s.pending(code.ID)
 	}
 	code.User, code.Browser, code.Index = asked.User, asked.Browser, asked.Index
 	code.Grant.Scope, code.Grant.Audience = asked.Scope, asked.Audience
 	// The device goes on when the person signs out of the browser in which it was allowed.
 	return s.authorizeCode(ctx, r, code, r.DeviceCode, true)
+}
+
+// approvedDevice returns the request of a device code if somebody has allowed it, and else the answer to the poll.
+func (s *Service) approvedDevice(ctx context.Context, code Code) (iam.DeviceRequest, error) {
+	if err := s.State.Reach(ctx, code.Index); err != nil {
+		return iam.DeviceRequest{}, err
+	}
+	asked, known, err := state.Get(s.State, func(tx *store.Reader) (iam.DeviceRequest, bool) { return tx.DeviceRequest(code.ID) })
+	switch {
+	case err != nil:
+		return iam.DeviceRequest{}, err
+	case asked.Denied:
+		return iam.DeviceRequest{}, iam.Errorf(iam.AccessDenied, "The user denied access.")
+	case !known || asked.ExpiresAt <= s.Now():
+		return iam.DeviceRequest{}, iam.Errorf(iam.ExpiredToken, "The device code has expired: start again.")
+	case !asked.Answered():
+		return iam.DeviceRequest{}, s.pending(code.ID)
+	}
+	return asked, nil
 }
 
 // pending tells a device to go on polling, and one that polls too often to wait longer (RFC 8628 §3.5).

@@ -28,6 +28,7 @@ type mailTexts struct {
 	PasskeyRemoved, AppRemoved, EmailCodesRemoved, PhoneRemoved, RecoveryRemoved Letter
 	ResetLinkCreated, OneTimeCodeCreated, LockedUntilUnlocked                    Letter
 	FactorRemovedByAdmin, FactorsReset, APIKeyByAdmin, DevicePasswordByAdmin     Letter
+	SSHKeyAdded                                                                  Letter
 }
 
 var pluralForms = map[plural.Form]string{plural.Zero: "zero", plural.One: "one", plural.Two: "two", plural.Few: "few", plural.Many: "many"}

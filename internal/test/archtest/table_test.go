@@ -75,6 +75,10 @@ var table = append([]rule{
 		why:  "certificates and keys come in the same forms, whatever they are for",
 	},
 	{
+		name: "internal/sshkey", packages: []string{"internal/iam", "internal/textfile"}, libs: []string{"golang.org/x/crypto/ssh"},
+		why: "the server and the command line read keys and revocation lists alike",
+	},
+	{
 		name: "internal/accountstate", libs: []string{"github.com/go-asn1-ber/asn1-ber"},
 		why: "files and live directories must keep out the same people",
 	},
@@ -192,7 +196,7 @@ var table = append([]rule{
 		why:  "proving who somebody is needs a proposer and readers, but neither HTTP nor the cluster; its emails are worded in the catalog of the pages",
 	},
 	{
-		name: "internal/accounts", packages: append(useCases, "internal/login", "internal/mail", "internal/mfa", "internal/federation", "web/pages"),
+		name: "internal/accounts", packages: append(useCases, "internal/sshkey", "internal/login", "internal/mail", "internal/mfa", "internal/federation", "web/pages"),
 		libs: []string{"github.com/FastFilter/xorfilter", "golang.org/x/text/unicode"},
 		why:  "accounts change by the same rules whatever the protocol; passwords are checked by login",
 	},
@@ -238,6 +242,10 @@ var table = append([]rule{
 		why:  "the grants run without HTTP and without a cluster; a password grant is a login; signed introspection answers hold JSON",
 	},
 	{
+		name: "internal/sshca", packages: append(useCases, "internal/oauth", "internal/sshkey", "internal/vault"), libs: []string{"golang.org/x/crypto/ssh"},
+		why: "it signs what the state machine has admitted after a device grant, and knows no HTTP",
+	},
+	{
 		name: "internal/signin", packages: append(useCases, "internal/login", "internal/accounts", "internal/oauth", "internal/federation", "internal/saml", "internal/vault"),
 		libs: []string{"github.com/go-json-experiment/json", "golang.org/x/net/publicsuffix"},
 		why:  "what comes next in a login is decided without HTML and HTTP; the parameter claims is JSON",
@@ -281,7 +289,7 @@ var table = append([]rule{
 		why: "it writes the files of a Linux host, and reads no state",
 	},
 	{
-		name: "internal/hosted", packages: []string{"api", "internal/authority", "internal/site", "internal/access", "internal/typed", "internal/state", "internal/iam", "store", "fsm", "internal/login", "internal/accounts", "internal/mfa", "internal/oauth", "internal/signin", "internal/federation", "internal/saml", "internal/audit", "web", "web/pages"},
+		name: "internal/hosted", packages: []string{"api", "internal/sshkey", "internal/authority", "internal/site", "internal/access", "internal/typed", "internal/state", "internal/iam", "store", "fsm", "internal/login", "internal/accounts", "internal/mfa", "internal/oauth", "internal/signin", "internal/federation", "internal/saml", "internal/audit", "web", "web/pages"},
 		libs: []string{"golang.org/x/text/unicode/norm"},
 		why:  "forms and cookies in, pages out, whatever serves HTTP",
 	},
@@ -300,7 +308,7 @@ var table = append([]rule{
 		why:  "the document follows from routes and types",
 	},
 	{
-		name: "httpapi/render", packages: []string{"api", "internal/access", "internal/iam", "store", "fsm", "internal/login", "internal/oauth", "internal/signin", "httpapi/engine"},
+		name: "httpapi/render", packages: []string{"api", "internal/accounts", "internal/access", "internal/iam", "store", "fsm", "internal/login", "internal/oauth", "internal/signin", "httpapi/engine"},
 		why: "rows in, wire types out, for several mounts",
 	},
 	{
@@ -314,7 +322,7 @@ var table = append([]rule{
 		why:  "a mount knows its use cases and no other mount; what browsers say about passkeys is JSON",
 	},
 	{
-		name: "httpapi/admin", packages: append(mounts, "internal/ldaptree", "internal/ldapsettings", "internal/linuxsettings", "internal/authority", "internal/proxyconfig", "internal/site", "internal/importmerge", "internal/apply", "internal/doctor", "internal/importfile", "internal/textfile", "httpapi/openapi", "internal/signin", "internal/saml", "internal/streams", "internal/audit", "internal/secret", "internal/settings", "internal/view"),
+		name: "httpapi/admin", packages: append(mounts, "internal/sshca", "internal/ldaptree", "internal/ldapsettings", "internal/linuxsettings", "internal/authority", "internal/proxyconfig", "internal/site", "internal/importmerge", "internal/apply", "internal/doctor", "internal/importfile", "internal/textfile", "httpapi/openapi", "internal/signin", "internal/saml", "internal/streams", "internal/audit", "internal/secret", "internal/settings", "internal/view"),
 		libs: []string{"github.com/go-json-experiment/json"},
 		why:  "a mount knows its use cases and no other mount",
 	},
@@ -322,6 +330,10 @@ var table = append([]rule{
 		name: "httpapi/signalapi", packages: append(mounts, "internal/streams", "internal/token", "internal/view"),
 		libs: []string{"github.com/valyala/fasthttp", "github.com/go-json-experiment/json"},
 		why:  "a mount knows its use cases and no other mount; receivers may send members that nobody knows",
+	},
+	{
+		name: "httpapi/sshapi", packages: append(mounts, "internal/hosted", "internal/sshca"),
+		why: "a mount knows its use cases and no other mount",
 	},
 	{
 		name: "httpapi/scimapi", packages: append(mounts, "internal/scim"),
@@ -356,7 +368,7 @@ var table = append([]rule{
 		name: "httpapi",
 		packages: []string{
 			"api", "internal/iam", "internal/secret", "internal/ratelimit", "fsm", "internal/doctor", "internal/hosted", "internal/events", "internal/streams",
-			"httpapi/engine", "httpapi/openapi", "httpapi/tokenapi", "httpapi/account", "httpapi/admin", "httpapi/pages", "httpapi/live", "httpapi/platform", "httpapi/scimapi", "httpapi/signalapi", "internal/scim", "internal/resource", "internal/site",
+			"httpapi/engine", "httpapi/openapi", "httpapi/tokenapi", "httpapi/account", "httpapi/admin", "httpapi/pages", "httpapi/live", "httpapi/platform", "httpapi/scimapi", "httpapi/signalapi", "httpapi/sshapi", "internal/sshca", "internal/scim", "internal/resource", "internal/site",
 		},
 		libs: []string{"github.com/prometheus"},
 		why:  "it lists the mounts",
