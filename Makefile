@@ -251,4 +251,4 @@ need-browser: need-node
 	npm ci --silent --no-audit --no-fund --prefix web/pages/check
 
 need-tools: need-cc need-node need-postgres ## Install every program that `make check` uses
-	@$(NEED) buildah caddy chromedriver dpkg-deb etcd gitea helm ip kube-apiserver ldapsearch nginx perl-ldap python3 radius-files rpm rsyslogd slapd ssh-keygen systemd-analyze traefik
+	@$(NEED) buildah caddy chromedriver dpkg-deb etcd gitea helm ip kube-apiserver ldapsearch linux-files nginx perl-ldap python3 radius-files rpm rsyslogd slapd ssh-keygen systemd-analyze traefik

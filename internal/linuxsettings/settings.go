@@ -59,7 +59,7 @@ func For(clientID string, c Cluster) api.LinuxSettings {
 	tree := ldapsettings.For(clientID, api.Listeners{})
 	values := strings.NewReplacer(
 		"@CLIENT_ID@", clientID, "@LDAP_URLS@", uris, "@LDAP_TRUST@", trust,
-		"@BASE_DN@", tree.BaseDN, "@BIND_DN@", tree.BindDN, "@PEOPLE_DN@", tree.PeopleDN, "@GROUPS_DN@", tree.GroupsDN,
+		"@BASE_DN@", tree.BaseDN, "@BIND_DN@", tree.BindDN, "@PEOPLE_DN@", tree.PeopleDN,
 		"@SUDO_GROUP@", iam.HostSudoGroupName, "@PRINCIPAL_PREFIX@", iam.SSHPrincipal(clientID, ""), "@FILES@", strings.Join(list, "\n"),
 		"@CA_CERTIFICATE@", c.CACertificate, "@SSH_AUTHORITY@", strings.TrimSpace(c.SSHAuthority)+"\n", "@HTTP_URLS@", strings.Join(httpURLs(c), "\n")+"\n",
 	)

@@ -21,7 +21,7 @@ hide_local_accounts() {
 filter_users = $(names /etc/passwd | paste -s -d ,)
 filter_groups = $(names /etc/group | paste -s -d ,)
 ldap_user_search_base = @PEOPLE_DN@?subtree?(!(|$users$gids))
-ldap_group_search_base = @GROUPS_DN@?subtree?(!(|$groups$gids))"
+ldap_group_search_base = @BASE_DN@?subtree?(!(|$groups$gids))"
   [ "$settings" != "$(cat "$snippet" 2>/dev/null)" ] || return 0
   (umask 077 && printf '%s\n' "$settings" >"$snippet.new")
   mv "$snippet.new" "$snippet"
