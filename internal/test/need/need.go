@@ -16,12 +16,12 @@ func Program(t testing.TB, name string) string {
 			return path
 		}
 	}
-	missing(t, "%s is not installed: run make need-tools", name)
+	Missing(t, "%s is not installed: run make need-tools", name)
 	return ""
 }
 
-// missing ends a test that lacks something.
-func missing(t testing.TB, format string, args ...any) {
+// Missing ends a test that lacks something.
+func Missing(t testing.TB, format string, args ...any) {
 	t.Helper()
 	if os.Getenv("REQUIRE_TOOLS") != "" {
 		t.Fatalf(format, args...)

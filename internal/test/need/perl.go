@@ -11,7 +11,7 @@ func Perl(t testing.TB, modules ...string) string {
 	perl := Program(t, "perl")
 	for _, module := range modules {
 		if exec.CommandContext(t.Context(), perl, "-M"+module, "-e", "").Run() != nil {
-			missing(t, "the Perl module %s is not installed: run make need-tools", module)
+			Missing(t, "the Perl module %s is not installed: run make need-tools", module)
 		}
 	}
 	return perl

@@ -20,7 +20,7 @@ func Python(t testing.TB) string {
 	script.Stderr = &complaints
 	path, err := script.Output()
 	if err != nil {
-		missing(t, "sdk/python/env.sh cannot install the Python packages: %v: %s", err, &complaints)
+		Missing(t, "sdk/python/env.sh cannot install the Python packages: %v: %s", err, &complaints)
 	}
 	return strings.TrimSpace(string(path))
 }
