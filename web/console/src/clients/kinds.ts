@@ -2,12 +2,12 @@ import { AppWindow, FileBadge, FolderTree, type LucideIcon, Server, ShieldCheck,
 import type { Client } from "./clients";
 
 export interface Kind {
-	id: "web" | "spa" | "proxy" | "android" | "ios" | "native" | "saml" | "ldap" | "radius" | "service";
+	id: "web" | "spa" | "proxy" | "android" | "ios" | "native" | "saml" | "ldap" | "linux" | "radius" | "service";
 	title: string;
 	about: string;
 	icon: LucideIcon;
 	redirect?: string; // what an address looks like to which people are sent back
-	settings?: Pick<Client, "client_type" | "grant_types" | "require_pkce" | "protocol">;
+	settings?: Pick<Client, "client_type" | "grant_types" | "require_pkce" | "protocol" | "linux">;
 }
 
 const installed: Pick<Kind, "icon" | "redirect" | "settings"> = {
@@ -57,6 +57,13 @@ export const kinds: Kind[] = [
 		settings: { client_type: "confidential", grant_types: [], require_pkce: false, protocol: "ldap" },
 	},
 	{
+		id: "linux",
+		title: "Linux hosts",
+		about: "People log in to a group of servers with a password, an SSH key or an SSH certificate.",
+		icon: Server,
+		settings: { client_type: "confidential", grant_types: [], require_pkce: false, protocol: "ldap", linux: true },
+	},
+	{
 		id: "radius",
 		title: "RADIUS application",
 		about: "People sign in to Wi-Fi, a VPN or a switch.",
@@ -82,7 +89,7 @@ export function kindOf(client: Client): Kind {
 		return find("saml");
 	}
 	if (client.protocol) {
-		return find(client.protocol === "ldap" ? "ldap" : "radius");
+		return find(client.linux ? "linux" : client.protocol === "ldap" ? "ldap" : "radius");
 	}
 	if (client.redirect_uris.length === 0) {
 		return find("service");

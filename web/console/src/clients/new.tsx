@@ -23,7 +23,7 @@ export function NewClient({ close }: { close: () => void }) {
 	}
 	if (kind) {
 		return (
-			<Sheet key={kind.id} title={`New ${["saml", "ldap", "radius", "android", "ios"].includes(kind.id) ? kind.title : kind.title.toLowerCase()}`} close={close}>
+			<Sheet key={kind.id} title={`New ${["saml", "ldap", "linux", "radius", "android", "ios"].includes(kind.id) ? kind.title : kind.title.toLowerCase()}`} close={close}>
 				{kind.id === "saml" ? <NewSAML back={() => choose(undefined)} done={setMade} /> : <Details kind={kind} back={() => choose(undefined)} done={setMade} />}
 			</Sheet>
 		);
@@ -83,7 +83,7 @@ function Details({ kind, back, done }: { kind: Kind; back: () => void; done: (cl
 								: kind.id === "proxy"
 									? readWebsites(entered)
 									: protocol
-										? { ...readProtocol(entered, protocol), ...readAccess(entered), first_party: true }
+										? { ...readProtocol(entered, protocol, kind.id === "linux"), ...readAccess(entered), first_party: true }
 										: { scopes: entered.all("scopes") }),
 						},
 					}),
@@ -111,7 +111,7 @@ function Details({ kind, back, done }: { kind: Kind; back: () => void; done: (cl
 			) : protocol ? (
 				<>
 					<AccessFields />
-					<ProtocolFields protocol={protocol} />
+					<ProtocolFields protocol={protocol} linux={kind.id === "linux"} />
 				</>
 			) : (
 				<Picker legend="Scopes" name="scopes" source={scopeSource} hint="What the service may do." />

@@ -68,7 +68,7 @@ export function ClientPage({ id, close }: { id: string; close: () => void }) {
 									["access", "Access", <ClientAccess key="access" client={rules} />],
 									["claims", "Claims", <ClientClaims key="claims" client={needing("open_client")} />],
 									!!row.saml && ["saml", "SAML", <SAMLSettings key="saml" client={rules} />],
-									!!row.protocol && ["protocol", row.protocol === "ldap" ? "LDAP" : "RADIUS", <ProtocolSettings key="protocol" client={rules} />],
+									!!row.protocol && ["protocol", row.linux ? "Linux" : row.protocol === "ldap" ? "LDAP" : "RADIUS", <ProtocolSettings key="protocol" client={rules} />],
 									oauth && ["sign-in", "Sign-in", <SignIn key="sign-in" client={client} />],
 									oauth && ["tokens", "Tokens", <Tokens key="tokens" client={client} />],
 									oauth && ["security", "Security", <Security key="security" client={rules} />],
@@ -92,9 +92,10 @@ export function ClientPage({ id, close }: { id: string; close: () => void }) {
 
 function ProtocolSettings({ client }: { client: Editable<Client> }) {
 	const protocol = client.row.protocol ?? undefined;
+	const linux = !!client.row.linux;
 	return (
-		<EditCard title={protocol === "ldap" ? "LDAP" : "RADIUS"} of={client} read={(entered) => readProtocol(entered, protocol)}>
-			{(row) => <ProtocolFields protocol={protocol} client={row} />}
+		<EditCard title={linux ? "Linux hosts" : protocol === "ldap" ? "LDAP" : "RADIUS"} of={client} read={(entered) => readProtocol(entered, protocol, linux)}>
+			{(row) => <ProtocolFields protocol={protocol} linux={linux} client={row} />}
 		</EditCard>
 	);
 }
@@ -113,6 +114,7 @@ function Overview({ client }: { client: Client }) {
 						[client.saml ? "Returns to" : "Redirect URIs", lines(client.redirect_uris)],
 						["Open paths", lines(client.open_paths ?? [])],
 						["Authentication", !client.saml && proofOf(client)],
+						["May use sudo", !!client.linux && (client.sudo_group ? <Badges names={[client.sudo_group]} /> : "Nobody")],
 						["Accepted passwords", !!client.protocol && passwordModes(client.protocol).find(([mode]) => mode === modeOf(client))?.[1]],
 						["Scopes", client.scopes.length > 0 && <Badges names={client.scopes} />],
 						["Audiences", lines(client.audiences)],

@@ -1,7 +1,9 @@
 import { Plus, X } from "lucide-react";
 import { useState } from "react";
 import type { Schemas } from "../api/client";
+import { groupSource } from "../api/sources";
 import { Check, type Entered, Field, FieldGroup, invalid, Lines, Select } from "../ui/form";
+import { Picker } from "../ui/picker";
 import type { Client } from "./clients";
 
 type Attribute = Schemas["RADIUSAttribute"];
@@ -36,8 +38,11 @@ function readAttributes(entered: Entered): Attribute[] {
 }
 
 // readProtocol returns what ProtocolFields say.
-export function readProtocol(entered: Entered, protocol?: string): Pick<Client, "passwords" | "allowed_ips" | "radius"> {
+export function readProtocol(entered: Entered, protocol?: string, linux = false): Pick<Client, "passwords" | "allowed_ips" | "radius" | "sudo_group"> {
 	const shared = { passwords: entered.text("passwords") as Client["passwords"], allowed_ips: entered.words("allowed_ips") };
+	if (linux) {
+		return { ...shared, sudo_group: entered.all("sudo_group")[0] ?? "" };
+	}
 	if (protocol !== "radius") {
 		return shared;
 	}
@@ -100,7 +105,7 @@ function Attributes({ start }: { start: Attribute[] }) {
 }
 
 // ProtocolFields are the settings of an LDAP or RADIUS application.
-export function ProtocolFields({ protocol, client }: { protocol?: string; client?: Client }) {
+export function ProtocolFields({ protocol, linux, client }: { protocol?: string; linux?: boolean; client?: Client }) {
 	const radius = client?.radius;
 	const networks =
 		protocol === "radius"
@@ -108,6 +113,16 @@ export function ProtocolFields({ protocol, client }: { protocol?: string; client
 			: "The application can connect only from these. Leave this empty to allow all.";
 	return (
 		<>
+			{linux && (
+				<Picker
+					legend="Group that may use sudo"
+					name="sudo_group"
+					source={groupSource}
+					single
+					chosen={client?.sudo_group ? [client.sudo_group] : []}
+					hint="Its members can become root on these hosts, if they may log in. The help desk can't change their accounts."
+				/>
+			)}
 			<Select label="Accepted passwords" name="passwords" options={passwordModes(protocol)} defaultValue={modeOf(client)} hint="People create device passwords on their account page." />
 			<Lines label="Allowed networks" name="allowed_ips" values={client?.allowed_ips} placeholder="10.0.0.0/24" hint={networks} />
 			{protocol === "radius" && (

@@ -64,6 +64,33 @@ function LDAPValues({ client }: { client: Client }) {
 	);
 }
 
+function LinuxValues({ client }: { client: Client }) {
+	const id = client.client_id;
+	const query = api.useQuery("get", "/api/v1/admin/clients/{id}/linux", { params: { path: { id } } });
+	const [chosen, choose] = useState("/etc/sssd/sssd.conf");
+	return (
+		<Loaded query={query} size="12rem">
+			{({ files, warnings }) => {
+				const file = files.find(({ path }) => path === chosen);
+				return (
+					<>
+						{warnings.map((warning) => (
+							<Note key={warning} tone="warn">
+								<p>{warning}</p>
+							</Note>
+						))}
+						<Snippet label="Write the files to a folder" text={`keystone client linux ${id} --output ${id}-setup`} />
+						<Snippet label="Copy the folder to each host, and run this there" text={`sudo apt install sssd-ldap libnss-sss libpam-sss curl\nsudo ${id}-setup/install.sh`} />
+						<p className="quiet">The script asks for the client's secret, which CLIENT_SECRET stands for in sssd.conf.</p>
+						<Select label="Show a file" name="file" options={files.map(({ path }): [string, string] => [path, path])} value={chosen} onChange={(event) => choose(event.target.value)} />
+						{file && <Snippet label={file.purpose} text={file.content} />}
+					</>
+				);
+			}}
+		</Loaded>
+	);
+}
+
 function RADIUSValues({ client, listeners }: { client: Client; listeners: Schemas["Listeners"] }) {
 	return (
 		<>
@@ -109,14 +136,14 @@ function Authority({ listeners: { ca_certificate: certificate, ca_fingerprint, c
 	);
 }
 
-// ProtocolValues are what to paste into an LDAP application, or into a device that uses RADIUS.
+// ProtocolValues are what to paste into an LDAP application, a Linux host or a device that uses RADIUS.
 export default function ProtocolValues({ client }: { client: Client }) {
 	const query = api.useQuery("get", "/api/v1/admin/listeners");
 	return (
 		<Loaded query={query} size="12rem">
 			{(listeners) => (
 				<>
-					{client.protocol === "ldap" ? <LDAPValues client={client} /> : <RADIUSValues client={client} listeners={listeners} />}
+					{client.linux ? <LinuxValues client={client} /> : client.protocol === "ldap" ? <LDAPValues client={client} /> : <RADIUSValues client={client} listeners={listeners} />}
 					<Authority listeners={listeners} />
 				</>
 			)}

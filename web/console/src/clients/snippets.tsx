@@ -24,6 +24,7 @@ export function Snippets({ client, system }: { client: Client; system?: "android
 	const environment = client.environment ?? [];
 	switch (kindOf(client).id) {
 		case "ldap":
+		case "linux":
 		case "radius":
 			return (
 				<Suspense>
