@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"slices"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/httpapi/engine"
@@ -34,13 +35,20 @@ func (a *API) ldapSettings(ctx context.Context, x *engine.Exchange, nothing engi
 	return ldapsettings.For(client.ClientID, listeners), err
 }
 
-// explainLDAP returns the entry that an LDAP client sees of a user, in place of the claims of tokens.
+// explainLDAP returns the entry that an LDAP client sees of a user, in place of the claims of tokens. For Linux hosts, it adds
+// the login name, and whether the user may use sudo.
 func (a *API) explainLDAP(user iam.User, client *iam.Client) (claims map[string]map[string]any, err error) {
 	claims = map[string]map[string]any{}
 	err = a.State.Read(func(r *store.Reader) error {
 		m := access.Moment{State: r, Now: r.Now(), Version: access.Latest, Settings: a.OAuth.View.Settings}
-		if entry := ldaptree.Describe(m, user, client); entry != nil {
+		entry := ldaptree.Describe(m, user, client)
+		if entry != nil {
 			claims["ldap"] = entry
+		}
+		if client.Linux {
+			identity, _ := r.Posix(user.ID)
+			isSudoGroup := func(g access.Membership) bool { return g.ID == client.SudoGroup }
+			claims["linux"] = map[string]any{"posix_name": identity.Name, "sudo": entry != nil && slices.ContainsFunc(access.CurrentGroups(r, user), isSudoGroup)}
 		}
 		return nil
 	})

@@ -1,9 +1,7 @@
 import { Plus, X } from "lucide-react";
 import { useState } from "react";
 import type { Schemas } from "../api/client";
-import { groupSource } from "../api/sources";
 import { Check, type Entered, Field, FieldGroup, invalid, Lines, Select } from "../ui/form";
-import { Picker } from "../ui/picker";
 import type { Client } from "./clients";
 
 type Attribute = Schemas["RADIUSAttribute"];
@@ -41,7 +39,7 @@ function readAttributes(entered: Entered): Attribute[] {
 export function readProtocol(entered: Entered, protocol?: string, linux = false): Pick<Client, "passwords" | "allowed_ips" | "radius" | "sudo_group"> {
 	const shared = { passwords: entered.text("passwords") as Client["passwords"], allowed_ips: entered.words("allowed_ips") };
 	if (linux) {
-		return { ...shared, sudo_group: entered.all("sudo_group")[0] ?? "" };
+		return { ...shared, sudo_group: entered.text("sudo_group") };
 	}
 	if (protocol !== "radius") {
 		return shared;
@@ -114,12 +112,11 @@ export function ProtocolFields({ protocol, linux, client }: { protocol?: string;
 	return (
 		<>
 			{linux && (
-				<Picker
-					legend="Group that may use sudo"
+				<Field
+					label="Group that may use sudo"
 					name="sudo_group"
-					source={groupSource}
-					single
-					chosen={client?.sudo_group ? [client.sudo_group] : []}
+					defaultValue={client?.sudo_group ?? ""}
+					placeholder="Nobody"
 					hint="Its members can become root on these hosts, if they may log in. The help desk can't change their accounts."
 				/>
 			)}
