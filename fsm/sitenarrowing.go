@@ -99,11 +99,6 @@ func clientAllowsLess(old, c iam.Client) bool {
 	stricterProof := (old.WithoutPKCE && !c.WithoutPKCE) || (c.Pushed && !old.Pushed) || (c.BoundTokens && !old.BoundTokens) || (c.CertBound && !old.CertBound)
 	return endsLogins(old, c) || iam.AdmitsFewer(&old, &c) || stricterProof || lacks(c.Addresses(), old.Addresses()) ||
 		lacks(c.OpenPaths, old.OpenPaths) || lacks(c.Asks, old.Asks) || !sameRow(old.AccessRules.Claims, c.AccessRules.Claims) ||
-		!sameRow(old.RADIUSSettings(), c.RADIUSSettings()) || iam.AcceptsFewerPasswords(&old, &c) || allowsFewerAddresses(old, c) || lacks(c.SudoGroups(), old.SudoGroups()) ||
+		!sameRow(old.RADIUSSettings(), c.RADIUSSettings()) || iam.AcceptsFewerPasswords(&old, &c) || lacks(c.SudoGroups(), old.SudoGroups()) ||
 		shorter(old.AccessLifetime, c.AccessLifetime) || shorter(old.RefreshLifetime, c.RefreshLifetime)
-}
-
-// allowsFewerAddresses also counts a network that was replaced by a wider one. An empty list allows every address.
-func allowsFewerAddresses(old, c iam.Client) bool {
-	return len(c.AllowedIPs) > 0 && (len(old.AllowedIPs) == 0 || lacks(c.AllowedIPs, old.AllowedIPs))
 }

@@ -10,7 +10,9 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/login"
 	"github.com/keystone-auth/keystone/internal/secret"
+	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/internal/vault"
+	"github.com/keystone-auth/keystone/store"
 )
 
 // withDevices has a RADIUS client for each of the PasswordModes, and one named unset.
@@ -141,4 +143,78 @@ func TestChangedPasswordIsNotRemembered(t *testing.T) {
 	now, _ := w.UserByID(w.alice.ID)
 	w.state.Must(t, &fsm.SetPassword{ID: w.alice.ID, New: fsm.NewPassword{Hash: hash, OldHash: now.PasswordHash}})
 	w.refused(w.atDevice(login.Attempt{Client: "default", Password: alice.Password}), iam.InvalidGrant)
+}
+
+func TestPasswordAloneDoesNotForgiveWrongCodes(t *testing.T) {
+	w := withDevices(t)
+	w.enrol()
+	alone := login.Attempt{Client: "alone", Password: alice.Password}
+	for range w.Settings().Lockout.Attempts {
+		for range 2 { // the second one is part of a burst
+			if err := w.atDevice(alone); err != nil {
+				t.Fatal(err)
+			}
+		}
+		w.refused(w.bind(alice.Password, "00000x"), iam.InvalidGrant)
+	}
+	w.refused(w.atDevice(alone), iam.AccountLocked)
+}
+
+func TestPasswordThatEndsInDigits(t *testing.T) {
+	const password = "Harbor-Crane-202612"
+	w := withDevices(t)
+	made, err := w.Hasher.Hash(w.Context(), password)
+	if err != nil {
+		t.Fatal(err)
+	}
+	now, _ := w.UserByID(w.alice.ID)
+	w.state.Must(t, &fsm.SetPassword{ID: w.alice.ID, New: fsm.NewPassword{Hash: made, OldHash: now.PasswordHash}})
+	seed, _ := w.enrol()
+	w.wait(time.Minute)
+	var needed *login.SecondFactorNeeded
+	if err := w.atDevice(login.Attempt{Client: "with-code", Password: password, CanAskForCode: true}); !errors.As(err, &needed) {
+		t.Fatalf("no challenge: %v", err)
+	}
+	if err := w.atDevice(login.Attempt{Client: "with-code", Token: needed.Token, Code: w.code(seed)}); err != nil {
+		t.Error(err)
+	}
+	w.wait(time.Minute)
+	if err := w.atDevice(login.Attempt{Client: "with-code", Password: password + w.code(seed)}); err != nil {
+		t.Error(err)
+	}
+	w.refused(w.atDevice(login.Attempt{Client: "with-code", Password: "Harbor-Crane-202613"}), iam.InvalidGrant)
+}
+
+func (w *world) changeClient(clientID string, change func(*iam.Client)) {
+	client, _, err := state.Get(w.State, func(r *store.Reader) (iam.Client, bool) { return r.ClientByClientID(clientID) })
+	if err != nil {
+		w.Fatal(err)
+	}
+	change(&client)
+	w.state.Must(w.T, &fsm.UpdateClient{Client: client})
+}
+
+func TestWhyADevicePasswordIsRefused(t *testing.T) {
+	client := func(changes ...func(*iam.Client)) func(*world) {
+		return func(w *world) {
+			for _, change := range changes {
+				w.changeClient("default", change)
+			}
+		}
+	}
+	mode := func(passwords string) func(*iam.Client) { return func(c *iam.Client) { c.Passwords = passwords } }
+	for cause, withdraw := range map[iam.Cause]func(*world){
+		iam.CauseUserDisabled:        func(w *world) { w.state.Must(w.T, &fsm.LockDownUser{ID: w.alice.ID}) },
+		iam.CauseClientDisabled:      client(func(c *iam.Client) { c.Active = false }),
+		iam.CauseClientAddress:       client(func(c *iam.Client) { c.AllowedIPs = []string{"127.0.0.0/8"} }),
+		iam.CauseCodeRequired:        client(mode("with-code")),
+		iam.CauseWrongDevicePassword: client(mode("with-code"), mode("default")), // it doesn't come back
+	} {
+		w := withDevices(t)
+		_, password := w.devicePassword("default")
+		withdraw(w)
+		if err := w.atDevice(login.Attempt{Client: "default", Password: password}); iam.CauseOf(err) != cause {
+			t.Errorf("want %s, got %q: %v", cause, iam.CauseOf(err), err)
+		}
+	}
 }

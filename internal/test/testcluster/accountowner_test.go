@@ -72,6 +72,18 @@ func TestEveryWayInFollowsTheDirectory(t *testing.T) {
 			})
 		}
 	}
+	t.Run("device password/left the allowed group", func(t *testing.T) {
+		v := e.newVisitor(t, wayIn{register: registerForLDAP})
+		d.join(v)
+		v.setRules(api.ClientOptions{AllowedRoles: list("editor")})
+		bind := v.bindWithDevicePassword()
+		if !bind() { // the first one also goes through the log, which checks it again
+			t.Fatal("the first bind is refused")
+		}
+		if d.changeMembership(v, (*ldap.ModifyRequest).Delete); bind() {
+			t.Error("the bind is accepted")
+		}
+	})
 }
 
 func TestDirectoryOwnsItsAccounts(t *testing.T) {
