@@ -85,6 +85,7 @@ func TestRoutesAgreeWithAllowedActions(t *testing.T) {
 	} {
 		actors[name] = s.limited(name, slices.Concat(scopes, reads)...)
 	}
+	actors["full"] = s.makeUser("full", "admin")
 	targets := map[string][]string{
 		"users": {
 			`{"username":%q,"without_password":true}`, `{"username":%q,"without_password":true,"groups":["Finance"]}`,

@@ -46,6 +46,9 @@ var notCarried = map[string]string{
 	"Link.LinkedAt":            "the import connects the account anew",
 	"Link.LastUsed":            "likewise",
 
+	"PosixIdentity.FormerNames": "an export has no history", "PosixIdentity.FormerNumbers": "likewise",
+	"PosixIdentity.SourceMark": "is about one import",
+
 	"Client.CacheLeaseSuspendedUntil": "is about the callers of one cluster",
 
 	"Scope.Fed": ofOneSite, "Role.Fed": ofOneSite, "Group.Fed": ofOneSite, "Client.Fed": ofOneSite, "Client.SiteLock": ofOneSite,
@@ -188,6 +191,8 @@ func sampleRows(r *rand.Rand, n int) []any {
 		iam.Scope{ID: id("scope"), Name: name("read:thing"), Description: text(), Resource: maybe(r, "thing"), Action: maybe(r, "read"), CreatedAt: at(), UpdatedAt: at()},
 		iam.Role{ID: id("role"), Name: name("role"), Description: text(), Scopes: maybe(r, scopes), CreatedAt: at(), UpdatedAt: at(), SecondFactor: flag(), Protected: n%2 == 0, BuiltIn: n%3 == 0, DirectoryName: text(), ExternalID: text()},
 		u, c,
+		iam.PosixIdentity{Owner: u.ID, Name: name("login"), Number: 5000 + uint32(n), PrimaryGroup: 4000},
+		iam.PosixIdentity{Owner: inner, IsGroup: true, Name: name("crew"), Number: 70_000 + uint32(n)},
 		iam.Factor{
 			User: u.ID, ID: id("passkey"), Kind: iam.FactorPasskey, Name: text(), Credential: []byte(name("credential")), PublicKey: digest(), Counter: maybe(r, r.Uint32()),
 			Synced: flag(), Transports: maybe(r, []string{"usb"}), Model: maybe(r, digest()[:16]), CreatedAt: at(), LastUsed: maybe(r, at()),
@@ -218,6 +223,9 @@ func putSample(tx *store.Tx, row any) func(*store.Reader) (any, bool) {
 	case iam.User:
 		tx.PutUser(row)
 		return func(r *store.Reader) (any, bool) { return r.User(row.ID) }
+	case iam.PosixIdentity:
+		tx.PutPosix(row)
+		return func(r *store.Reader) (any, bool) { return r.Posix(row.Owner) }
 	case iam.Client:
 		tx.PutClient(row)
 		return func(r *store.Reader) (any, bool) { return r.Client(row.ID) }

@@ -89,6 +89,7 @@ func TestServer(t *testing.T) {
 		{"Net::LDAP", o.checkNetLDAP},
 		{"Gitea", o.checkGitea},
 		{"claims", o.checkClaims},
+		{"POSIX accounts", o.checkPosix},
 		{"password changes", o.checkPasswordChanges},
 		{"open connections", o.checkOpenConnections},
 		{"large tree", o.checkLargeTree},

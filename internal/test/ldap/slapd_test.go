@@ -35,10 +35,7 @@ func (x *expectedTree) add(dn string, pairs ...string) {
 	x.ldif.WriteString("\n")
 }
 
-// firstNumber goes to the first group. The six groups are older than the client, and the people are newer.
-const firstNumber = 1879048193
-
-func (o *office) expectedTree() *expectedTree {
+func (o *office) expectedTree(t *testing.T) *expectedTree {
 	x, base := new(expectedTree), o.nas.Base()
 	x.add(base, "objectClass", "dcObject", "objectClass", "organization", "dc", "nas", "o", "nas")
 	x.add(o.nas.Service(), "objectClass", "applicationProcess", "cn", "service")
@@ -52,7 +49,7 @@ func (o *office) expectedTree() *expectedTree {
 		pairs := []string{
 			"objectClass", "person", "objectClass", "organizationalPerson", "objectClass", "inetOrgPerson",
 			"uid", u.Username, "cn", name, "displayName", name, "sn", u.LastName, "givenName", u.FirstName, "entryUUID", u.ID,
-			"objectClass", "posixAccount", "objectClass", "ldapPublicKey", "uidNumber", fmt.Sprint(firstNumber + 6 + n), "gidNumber", "1879048192",
+			"objectClass", "posixAccount", "objectClass", "ldapPublicKey", "uidNumber", fmt.Sprint(u.UIDNumber), "gidNumber", "1879048192",
 			"homeDirectory", "/home/" + strings.ToLower(u.Username), "loginShell", "/bin/bash", "gecos", strings.NewReplacer(",", "", "ö", "o", "ü", "u").Replace(name),
 		}
 		if u.IsVerified {
@@ -65,8 +62,8 @@ func (o *office) expectedTree() *expectedTree {
 		x.add(dn, pairs...)
 	}
 	for _, group := range []string{"Staff", "Night Shift", "Bridge", "Küche", oddGroup} {
-		if number := map[string]int{"Küche": 2, "Night Shift": 4, "Bridge": 5}[group]; number != 0 { // the others have names that hosts can't have
-			members[group] = append(members[group], "objectClass", "posixGroup", "gidNumber", fmt.Sprint(firstNumber+number))
+		if group != "Staff" && group != oddGroup { // hosts have their own group staff, and can't use the odd name
+			members[group] = append(members[group], "objectClass", "posixGroup", "gidNumber", fmt.Sprint(got(o.admin.Group(t.Context(), group))(t).GIDNumber))
 		}
 		x.add(o.nas.Group(group), append([]string{"objectClass", "groupOfNames", "objectClass", "groupOfUniqueNames", "cn", group}, members[group]...)...)
 	}
@@ -123,7 +120,7 @@ func describe(found *ldap.SearchResult) (lines []string) {
 }
 
 func (o *office) checkAgainstSlapd(t *testing.T) {
-	x, rng := o.expectedTree(), rand.New(rand.NewPCG(1, 2))
+	x, rng := o.expectedTree(t), rand.New(rand.NewPCG(1, 2))
 	keystone, slapd := o.service(t), testldap.StartSlapd(t, o.nas, x.ldif.String()).Bound(t, o.nas.Service(), o.nas.Secret)
 	withEntries := 0
 	for range 600 {

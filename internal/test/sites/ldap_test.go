@@ -30,6 +30,14 @@ func TestLDAPAtACutOffSite(t *testing.T) {
 	if crew() != 1 {
 		t.Error("the tree lacks a fed person")
 	}
+	if fed, local := s.user("mira").Posix, s.CreateUser("pilot"); fed != f.user("mira").Posix || fed.UIDNumber < 1879048192 || local.UIDNumber < 2013265920 {
+		t.Errorf("at the site, a fed person is %+v and a local one %+v", fed, local.Posix)
+	}
+	must(f.admin().SetUserPosix(ctx, "mira", api.PosixRequest{UIDNumber: new(int64(5001))}))(t)
+	if f.carry(s); s.user("mira").UIDNumber != 5001 {
+		t.Error("the feed lacks a number that was chosen")
+	}
+	refused(t, second(s.admin().SetUserPosix(ctx, "mira", api.PosixRequest{UIDNumber: new(int64(5002))})), "comes from the center")
 
 	must(s.admin().BlockUser(ctx, "mira", "dismissed"))(t)
 	for _, bind := range [][2]string{{mira, next}, {mira, device}, {nas.Service(), ashore.Secret}} {

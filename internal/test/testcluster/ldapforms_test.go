@@ -70,7 +70,7 @@ func TestFormsOfMembership(t *testing.T) {
 	}{
 		{"names", ",ou=groups", []string{names, "member: " + mira}, true},
 		{"unique", ",ou=groups", []string{unique, "uniqueMember: " + mira}, true},
-		{"posix", ",ou=groups", []string{posix, "gidNumber: 501", "memberUid: mira"}, true},
+		{"posix", ",ou=groups", []string{posix, "gidNumber: 5001", "memberUid: mira"}, true},
 		{"primary", ",ou=groups", []string{posix, "gidNumber: 500"}, true},
 		{"nested", ",ou=groups", []string{unique, "uniqueMember: CN=Posix" + groups}, true},
 		{"cycle", ",ou=groups", []string{unique, "uniqueMember: cn=nested" + groups, "uniqueMember: cn=back" + groups}, true},
@@ -97,6 +97,10 @@ func TestFormsOfMembership(t *testing.T) {
 	slices.Sort(synced)
 	if err != nil || !slices.Equal(u.Roles, append(roles, "user")) || !slices.Equal(u.Groups, synced) {
 		t.Errorf("roles %v, groups %v, %v", u.Roles, u.Groups, err)
+	}
+	g, err := n.Operator().Group(t.Context(), "posix")
+	if want := (api.Posix{PosixName: "mira", UIDNumber: 1000, GIDNumber: 1879048192}); err != nil || u.Posix != want || g.GIDNumber != 5001 {
+		t.Errorf("the directory's numbers, except for the system group 500, have become %+v and %+v: %v", u.Posix, g.Posix, err)
 	}
 }
 
