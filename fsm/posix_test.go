@@ -68,7 +68,7 @@ func TestPosixBeginsWithTheFirstLDAPClient(t *testing.T) {
 	m.do(&AssignPosix{})
 	m.wantPosix(last, "info-204 +204")
 	m.view(func(r *store.Reader) {
-		if state, _ := r.PosixState(); state.GroupsPending || state.UsersPending {
+		if state, _ := r.PosixState(); state.Pending() {
 			t.Errorf("%+v", state)
 		}
 	})

@@ -38,7 +38,7 @@ func (*AssignPosix) apply(tx *store.Tx, _ Meta) (any, error) {
 
 func assignPendingPosix(tx *store.Tx, most int) {
 	progress, _ := tx.PosixState()
-	if !progress.GroupsPending && !progress.UsersPending {
+	if !progress.Pending() {
 		return
 	}
 	if progress.GroupsPending {

@@ -59,6 +59,9 @@ type PosixState struct {
 	After         ID   `cbor:"6,keyasint,omitzero"`
 }
 
+// Pending tells whether some users or groups may still lack an identity.
+func (s PosixState) Pending() bool { return s.GroupsPending || s.UsersPending }
+
 // The numbers that Keystone assigns. They lie above systemd's ranges for containers, and below its range for foreign images.
 const (
 	// PosixSharedGroupNumber is the primary group of every user for whom no other was chosen.

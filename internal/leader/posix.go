@@ -15,7 +15,7 @@ func (s *Jobs) assignPosix(ctx context.Context) error {
 		if err := s.Store.View(func(r *store.Reader) error {
 			state, _ = r.PosixState()
 			return nil
-		}); err != nil || (!state.GroupsPending && !state.UsersPending) {
+		}); err != nil || !state.Pending() {
 			return err
 		}
 		if err := s.propose(ctx, &fsm.AssignPosix{}); err != nil {

@@ -106,6 +106,9 @@ func (s *Service) planClientRow(old, next iam.Client, secrets clientSecrets, sco
 		}
 		return &fsm.CreateClient{Client: next}, err
 	}
+	if old.ID.IsZero() && next.Protocol == iam.ProtocolLDAP {
+		p.finish = s.assignPosix
+	}
 	return p, nil
 }
 
