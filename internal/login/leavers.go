@@ -47,7 +47,7 @@ func (s *Service) followDirectories(ctx context.Context) error {
 			for _, after = range page {
 				user, _ := r.User(after.User)
 				owner := access.OwnerOf(r, user)
-				if owner.Link == after && (isSignedIn(r, user.ID) || hasFromDirectory(user, owner) || concernsSites(r, user)) {
+				if owner.Link == after && (s.isSignedIn(r, user) || hasFromDirectory(user, owner) || concernsSites(r, user)) {
 					due = append(due, owner)
 				}
 			}
@@ -104,8 +104,21 @@ func hasFromDirectory(user iam.User, owner access.AccountOwner) bool {
 	return slices.ContainsFunc(user.Roles, owner.DecidesRole) || owner.Provider.SyncGroups && len(user.Groups) > 0
 }
 
-func isSignedIn(r *store.Reader, user iam.ID) bool {
-	return len(r.SessionsOf(user, 1))+len(r.BrowsersOf(user, 1))+len(r.LegacySessionsOf(user, 1))+len(r.APIKeysOf(user)) > 0
+// connectionLifetime is how long a node remembers a RADIUS connection.
+const connectionLifetime = 7 * 24 * time.Hour
+
+func (s *Service) isSignedIn(r *store.Reader, u iam.User) bool {
+	return len(r.SessionsOf(u.ID, 1))+len(r.BrowsersOf(u.ID, 1))+len(r.LegacySessionsOf(u.ID, 1))+len(r.APIKeysOf(u.ID)) > 0 || s.mayBeConnected(r, u)
+}
+
+// mayBeConnected tells whether the user may have opened a RADIUS connection with the account password since they were last signed out
+// everywhere. The state has no row for a connection, and only one sign-in in recordEvery.
+func (s *Service) mayBeConnected(r *store.Reader, u iam.User) bool {
+	if s.HasRADIUSClients == nil || s.Now().Sub(u.LastLogin) > connectionLifetime {
+		return false
+	}
+	signedOut, _ := r.Revocation(iam.RevokedUser, u.ID.String())
+	return u.LastLogin.Add(recordEvery) > signedOut.Before && s.HasRADIUSClients()
 }
 
 // askStandings asks one directory about accounts that it owns. A disabled one is not asked, and vouches for nobody.
@@ -126,7 +139,7 @@ func (s *Service) applyStanding(ctx context.Context, asked access.AccountOwner, 
 	var signedIn bool
 	user, sameOwner, err := state.Get(s.State, func(r *store.Reader) (iam.User, bool) {
 		u, _ := r.User(asked.Link.User)
-		signedIn = isSignedIn(r, u.ID)
+		signedIn = s.isSignedIn(r, u)
 		return u, access.OwnerOf(r, u).Link.Subject == asked.Link.Subject
 	})
 	if err != nil || !sameOwner {

@@ -48,6 +48,8 @@ type Service struct {
 
 	Federation      *federation.Service // checks passwords with directories; nil: there are none
 	slowDirectories sync.Map            // provider id → iam.Time until which sessions go on without asking it
+	// HasRADIUSClients tells whether people can be connected without a session. Nil: they can't.
+	HasRADIUSClients func() bool
 
 	Vault      vault.Keys // seals the NT hashes of device passwords
 	remembered rememberedPasswords

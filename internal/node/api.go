@@ -46,7 +46,7 @@ func (n *Node) api(memory *view.View, sealer *secret.Sealer, web *secret.WebSeal
 		Codes: &mfa.Codes{
 			State: replica, Settings: memory.Settings, Sealer: sealer, Now: n.cluster.Now,
 		},
-		Web: web, Federation: providers, Vault: keys,
+		Web: web, Federation: providers, Vault: keys, HasRADIUSClients: func() bool { return len(memory.RADIUSClients()) > 0 },
 	}
 	administration := accounts.New(people)
 	administration.Links = c.Links

@@ -1,11 +1,14 @@
 package testcluster_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/go-ldap/ldap/v3"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
@@ -190,4 +193,25 @@ func checkConnectionAfterRestart(r *radiusCase) {
 	case <-time.After(time.Minute):
 		r.t.Error("no Disconnect-Request")
 	}
+}
+
+// TestDirectoryLeaverIsDisconnected has somebody whose connection is all that they have: no session, role or group.
+func TestDirectoryLeaverIsDisconnected(t *testing.T) {
+	t.Parallel()
+	d := startDirectory(t)
+	e := &entrance{Cluster: withDirectory(t, d.secure, d.roots)}
+	if _, err := e.Leader().Operator().CreateRole(t.Context(), api.RoleRequest{Name: "auditor"}); err != nil {
+		t.Fatal(err)
+	}
+	v := e.newVisitor(t, wayIn{register: registerForRADIUS})
+	d.join(v)
+	d.changeMembership(v, (*ldap.ModifyRequest).Delete)
+	goesOn := v.connect("radius", testcluster.Password)
+	d.change(t, func(conn *ldap.Conn) error { return conn.Del(ldap.NewDelRequest(v.dn(), nil)) })
+	testcluster.Poll(t, "the round doesn't end the connection", func() error {
+		if goesOn() {
+			return errors.New("it goes on")
+		}
+		return nil
+	})
 }
