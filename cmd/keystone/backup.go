@@ -80,7 +80,7 @@ func lockFor(cmd *cobra.Command, recipients []string, passphraseFile string, pla
 	}
 	switch {
 	case ways > 1:
-		return backup.Lock{}, errors.New("--recipient, --passphrase-file and --plain exclude each other: a backup is encrypted in one way")
+		return backup.Lock{}, errors.New("--recipient, --passphrase-file and --plain exclude each other: use only one of them")
 	case plain:
 		return backup.Plain, nil
 	case len(recipients) > 0:
@@ -117,7 +117,7 @@ func (k *keyFlags) keys(cmd *cobra.Command, file string) (keys backup.Keys, err 
 		}
 		return backup.FromPassphrase(passphrase)
 	case need == backup.NeedIdentity && len(k.identities) == 0:
-		return keys, fmt.Errorf("the backup %s is encrypted for recipients: give the file with an identity of one of them with --identity", file)
+		return keys, fmt.Errorf("the backup %s is encrypted for recipients: use --identity to name a file with the private key of one of them", file)
 	}
 	return backup.FromIdentities(k.identities)
 }
@@ -151,7 +151,7 @@ The backup is unpacked into TMPDIR for the check. Only your user can read it the
 		}
 		scratch, err := os.MkdirTemp("", "keystone-verify-*")
 		if err != nil {
-			return fmt.Errorf("there is no place to unpack the backup: %w: set TMPDIR to a folder that has room", err)
+			return fmt.Errorf("the backup cannot be unpacked: %w: set TMPDIR to a folder that has room", err)
 		}
 		defer func() { _ = os.RemoveAll(scratch) }()
 		report, err := backup.Verify(args[0], keys, scratch, secrets...)

@@ -40,16 +40,18 @@ func benchCommand() *cobra.Command {
 	for _, s := range bench.Scenarios() {
 		commands = append(commands, scenarioCommand(s))
 	}
-	cmd := cli.Group("bench", "Put load on a cluster and measure it as its clients see it", commands...)
-	cmd.Long = `Measures a cluster over HTTP. Each scenario makes the users, clients and tokens that it needs and removes
-them at its end, so it needs an administrator: the data folder of a node on this machine (--data), or a token
-(KEYSTONE_TOKEN or --token-file, with --url). Rate limits would be what is measured: with --exempt they are lifted for the
-accounts of the run until these are removed, and stay on for everybody else. That takes admin:cluster, and is audited.
+	cmd := cli.Group("bench", "Run a load test against a cluster", commands...)
+	cmd.Long = `Measures a cluster over HTTP. Each scenario creates the users, clients and tokens that it needs, and removes them
+afterwards. This needs an administrator: the data folder of a node on this machine (--data), or a token
+(KEYSTONE_TOKEN or --token-file, with --url).
 
-Without --rate each connection asks again as soon as it is answered (closed loop), which finds the highest
-throughput. With --rate requests are due at times fixed in advance (open loop), and their latency counts from then,
-however late they could be sent: that is what callers feel who do not wait for each other. With --p99 it
-searches for the highest rate that keeps that latency, in up to 15 more rounds.`
+Rate limits would distort the results. --exempt lifts them for the accounts of this run only. That needs
+admin:cluster, and is recorded in the audit log.
+
+Without --rate, each connection sends its next request as soon as it has an answer (closed loop). This finds the highest
+throughput. With --rate, requests are scheduled at fixed times (open loop), and latency counts from the scheduled time
+even if a request is sent late. This is the latency that independent callers see. With --p99, the command searches
+for the highest rate that stays within that latency, in up to 15 more rounds.`
 	return cmd
 }
 
@@ -105,7 +107,7 @@ func (o *benchOptions) flags(cmd *cobra.Command, s bench.Scenario) {
 		f.StringVar(&o.site.TokenURL, "token-url", "", "token endpoint of any OAuth 2 server")
 		f.StringVar(&o.site.IntrospectURL, "introspect-url", "", "introspection endpoint of any OAuth 2 server")
 		f.StringVar(&o.site.RevokeURL, "revoke-url", "", "revocation endpoint of any OAuth 2 server")
-		f.StringVar(&o.site.ClientID, "client-id", "", "client of that server")
+		f.StringVar(&o.site.ClientID, "client-id", "", "client ID at that OAuth 2 server")
 		f.StringVar(&o.secretFile, "client-secret-file", "", "file with the secret of that client, or - for standard input (default: "+benchSecretVariable+")")
 	}
 }
@@ -212,7 +214,7 @@ func (o *benchOptions) findCluster(ctx context.Context, cmd *cobra.Command) (clo
 	o.site.Admin = admin
 	status, err := admin.Cluster(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("the cluster was not reached as its administrator: %w", err)
+		return nil, fmt.Errorf("can't connect to the cluster as an administrator: %w", err)
 	}
 	if len(o.site.Nodes) > 0 {
 		return admin.Close, nil

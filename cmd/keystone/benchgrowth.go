@@ -30,7 +30,7 @@ more users, and writes with more and more requests at a time. Creating a million
 	}
 	f := cmd.Flags()
 	f.StringVar(&most, "most", "1000000", "maximum number of tokens and users")
-	f.StringVar(&rounds, "rounds", "1", "measurements of each point")
+	f.StringVar(&rounds, "rounds", "1", "number of measurements for each point")
 	f.DurationVar(&o.Duration, "duration", 3*time.Second, "length of each measurement")
 	f.StringVar(&report, "report", "", "folder for growth.json and a chart of each curve")
 	cli.JSONFlag(cmd)

@@ -38,13 +38,13 @@ With --against it compares this build with another one, for example with the las
 	f.StringVar(&rounds, "rounds", "3", "number of rounds for each row")
 	f.StringVar(&connections, "connections", "64", "number of connections")
 	f.StringVar(&port, "port", "9000", "lowest HTTP port for the nodes")
-	f.StringVar(&tokens, "tokens", "1000000", "number of tokens in the rows about a million")
+	f.StringVar(&tokens, "tokens", "1000000", "number of tokens for the rows that measure a million tokens")
 	f.DurationVar(&o.Duration, "duration", 3*time.Second, "length of each measurement")
 	f.StringSliceVar(&o.Only, "only", nil, "rows to measure, comma-separated (default: all)")
 	f.StringVar(&report, "report", "", "folder for limits.json")
 	f.StringVar(&o.Against, "against", "", "path of another keystone program to compare with")
-	f.DurationVar(&o.Soak, "soak", 20*time.Minute, "length of the soak")
-	f.IntVar(&o.SoakRate, "soak-rate", 6000, "requests a second during the soak")
+	f.DurationVar(&o.Soak, "soak", 20*time.Minute, "length of the soak test")
+	f.IntVar(&o.SoakRate, "soak-rate", 6000, "requests a second during the soak test")
 	cli.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if o.Rounds, err = cli.WholeNumber("rounds", rounds, 1, 100); err != nil {
@@ -109,7 +109,7 @@ func runLimits(cmd *cobra.Command, o limits.Options, report string) error {
 func benchBareCommand() *cobra.Command {
 	var certificate string
 	cmd := &cobra.Command{
-		Use: "bare", Short: "Serve answers that cost nothing, for keystone bench limits", Hidden: true, Args: cobra.NoArgs,
+		Use: "bare", Short: "Serve fixed answers, as a baseline for keystone bench limits", Hidden: true, Args: cobra.NoArgs,
 		Example: "  keystone bench bare",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -15,7 +15,7 @@ import (
 )
 
 // errWrongAnswers ends a bench with an error, for scripts.
-var errWrongAnswers = errors.New("there were answers that must never be given, see the table: this is a fault of the server")
+var errWrongAnswers = errors.New("the server gave wrong answers, see the table: this is a bug in the server")
 
 // printReport prints what was measured.
 func printReport(out io.Writer, r *bench.Report, asJSON bool) error {

@@ -15,7 +15,7 @@ import (
 func clusterRemoveCommand() *cobra.Command {
 	return onNode(&cobra.Command{
 		Use:   "remove NAME",
-		Short: "Take a node out of the cluster",
+		Short: "Remove a node from the cluster",
 		Long: `Removes a node from the cluster, whether it is running or not. The other nodes reject it at once, and it stops. The
 command is refused if the remaining nodes would have no majority. To rejoin, the node needs an empty data folder.
 

@@ -35,7 +35,7 @@ HASH compares its data with that of this node at the same log index.`,
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
 			status, err := c.Cluster(ctx)
 			if err != nil {
-				return fmt.Errorf("the node does not tell: %w", err)
+				return fmt.Errorf("can't get the status from the node: %w", err)
 			}
 			return printStatus(cmd, status)
 		})
@@ -63,7 +63,7 @@ again. Use it if tokens or keys may have been stolen and you don't know which. R
 	})
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if reason == "" {
-			return errors.New("say why with --reason: it goes into the audit log")
+			return errors.New("give a reason with --reason: it is recorded in the audit log")
 		}
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
 			e, err := c.RevokeAll(ctx, reason)

@@ -25,7 +25,7 @@ func databaseOf(cmd *cobra.Command, name string) (string, error) {
 	given, _ := cmd.Flags().GetString(name)
 	if given != "" {
 		if importer.HasPassword(given) {
-			fmt.Fprintf(cmd.ErrOrStderr(), "warning: the password in --%s is in the list of processes, for all to read: put the URL into %s instead\n", name, databaseVariable)
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: the password in --%s is visible to all users in the list of processes: put the URL into %s instead\n", name, databaseVariable)
 		}
 	} else {
 		from, problems := config.OpenSources(cmd.Flags(), config.PreparedEnvironment(cmd.Flags()))
@@ -37,7 +37,7 @@ func databaseOf(cmd *cobra.Command, name string) (string, error) {
 			return "", err
 		}
 		if given = v.Text; given == "" {
-			return "", fmt.Errorf("the database is not named: put its URL into %s, or into --%s where it has no password", databaseVariable, name)
+			return "", fmt.Errorf("no database was given: put its URL into %s, or into --%s if it has no password", databaseVariable, name)
 		}
 	}
 	return given, nil

@@ -17,7 +17,7 @@ import (
 )
 
 func debugCommand() *cobra.Command {
-	return cli.Group("debug", "Look into a running node", debugProfileCommand())
+	return cli.Group("debug", "Diagnose a running node", debugProfileCommand())
 }
 
 func debugProfileCommand() *cobra.Command {
@@ -27,7 +27,7 @@ func debugProfileCommand() *cobra.Command {
 		Use:   "profile [cpu|heap|goroutine]",
 		Short: "Record where a node spends processor time or memory",
 		Long: `Takes a profile of the node on this machine, for go tool pprof. The default is cpu. A profile holds names of functions and
-counts, and no data of users. Only the operator's socket serves it, also while the cluster has no leader.`,
+counts, and no data of users. It is only available on the node's own machine, and works even without a leader.`,
 		Example: `  keystone debug profile --duration 30s
   keystone debug profile heap --output heap.pprof`,
 		Args: cobra.MaximumNArgs(1), ValidArgs: []string{"cpu", "heap", "goroutine"},

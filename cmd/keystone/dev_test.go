@@ -225,7 +225,7 @@ func TestDevRefuses(t *testing.T) {
 	f("port "+port+" is in use: choose another one with --port", "--data", filepath.Join(t.TempDir(), "new"), "--port", port)
 	f("port "+port+", which is for the demo application, is in use", "--data", filepath.Join(t.TempDir(), "new"), "--port", strconv.Itoa(freePorts(t, 4)), "--demo-port", port)
 	dev.stop(t)
-	f("the data in "+data+" is that of 1 nodes", "--data", data, "--nodes", "3")
+	f("the data in "+data+" belongs to a cluster of 1 nodes", "--data", data, "--nodes", "3")
 }
 
 // pid is the process that has the data of a node now, as its lock file says.

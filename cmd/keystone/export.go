@@ -71,7 +71,7 @@ state file, and twice as much with --follow.`,
 		}
 		if o.apps || o.factors {
 			if elsewhere, _ := cmd.Flags().GetString("url"); elsewhere != "" || o.follow {
-				return errors.New("--authenticator-apps works without --url and --follow, and so does --second-factors: run it once, on the machine of a node")
+				return errors.New("--authenticator-apps and --second-factors cannot be used with --url or --follow: run the export once, on the machine of a node")
 			}
 			fmt.Fprintln(cmd.ErrOrStderr(), "warning: the table authenticator_apps will hold secrets in plain text: delete it as soon as the other system has them")
 		}
@@ -132,7 +132,7 @@ func runExport(ctx context.Context, cmd *cobra.Command, c *client.Client, url st
 func takeSnapshot(ctx context.Context, c *client.Client) (*importer.Snapshot, error) {
 	folder, err := os.MkdirTemp("", "keystone-copy-")
 	if err != nil {
-		return nil, fmt.Errorf("there is no place for a copy of the state, name a folder with TMPDIR: %w", err)
+		return nil, fmt.Errorf("can't store a copy of the state, name another folder with TMPDIR: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(folder) }()
 	from, into := io.Pipe()

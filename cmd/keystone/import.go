@@ -36,10 +36,10 @@ func importCommand() *cobra.Command {
 shows which tables and columns it uses. The database is only read.
 
 --from also takes a file: CSV, LDIF, htpasswd, a Keycloak realm export or an Auth0 export. Its format is detected.
-A file deletes nobody, and updates only people who came under the same --name.
+A file deletes nobody, and updates only people who were imported under the same --name.
 
 You can run the command again at any time, from any machine. After an interruption it continues where it stopped.
-After a complete import it brings what has changed at the source, and keeps what was changed here.
+After a complete import it imports the changes at the source, and keeps changes made in Keystone.
 
 Rows that cannot be imported are reported, and all others are imported.`,
 		Example: `  DATABASE_URL=postgres://app@db.example.org/app keystone import --dry-run
@@ -50,7 +50,7 @@ Rows that cannot be imported are reported, and all others are imported.`,
   keystone import --url https://a.example.org,https://b.example.org --token-file token`,
 		Args: cobra.NoArgs,
 	}))
-	cmd.Flags().Lookup("url").Usage = "ask the nodes at these addresses, with commas between them, with the token in " + cli.TokenVariable + " or --token-file"
+	cmd.Flags().Lookup("url").Usage = "use the nodes at these addresses, comma-separated; needs a token in " + cli.TokenVariable + " or --token-file"
 	f := cli.JSONFlag(cmd).Flags()
 	f.BoolVar(&run.o.DryRun, "dry-run", false, "check everything, but change nothing")
 	f.BoolVar(&run.o.Sessions, "sessions", false, "import valid refresh tokens too, for a cluster that accepts tokens of the old system")
@@ -74,13 +74,13 @@ Rows that cannot be imported are reported, and all others are imported.`,
 	return cmd
 }
 
-const rateLimitsUsage = "bring in the rate limits of clients, which the old system had and never enforced"
+const rateLimitsUsage = "import the rate limits of clients, which the old system stored but never enforced"
 
 // sourceFlags gives a command the flags that say which database it reads.
 func sourceFlags(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().String("from", "", "URL of the database (default: "+databaseVariable+", where a password is safe)")
+	cmd.Flags().String("from", "", "URL of the database (default: "+databaseVariable+", which keeps a password out of the list of processes)")
 	cmd.Flags().String("schema", "", "schema of the tables (default: from the search path of the database)")
-	cmd.Flags().String("mapping", "", "file with the names of its tables and columns; see keystone import mapping")
+	cmd.Flags().String("mapping", "", "file that maps the database's table and column names; see keystone import mapping")
 	return cmd
 }
 
@@ -106,7 +106,7 @@ func importNodes(cmd *cobra.Command) (nodes []*client.Client, err error) {
 	file, _ := cmd.Flags().GetString("token-file")
 	switch {
 	case urls == "" && file != "":
-		return nil, errors.New("--token-file is for a node elsewhere: say which one with --url")
+		return nil, errors.New("--token-file is for a remote cluster: give its address with --url")
 	case urls == "":
 		_, c, err := operator.SocketClient(cmd)
 		return []*client.Client{c}, err
@@ -217,7 +217,7 @@ func notesTo[N any](path string) (write func(N) error, closeFile func(), err err
 func importMappingCommand() *cobra.Command {
 	cmd := sourceFlags(&cobra.Command{
 		Use:   "mapping",
-		Short: "Print a mapping for a database whose names differ",
+		Short: "Print a mapping file for a database with different table or column names",
 		Long: `Reads the table and column names of a database and prints a file for keystone import --mapping. Names that match the
 documented schema are commented out. For the others, it suggests the most likely column.`,
 		Example: `  DATABASE_URL=postgres://app@db.example.org/app keystone import mapping > mapping.yaml

@@ -39,11 +39,11 @@ type fileImport struct {
 }
 
 func (i *fileImport) addFlags(f *pflag.FlagSet) {
-	f.Lookup("from").Usage = "file, - for standard input, or URL of the database (default: " + databaseVariable + ", where a password is safe)"
+	f.Lookup("from").Usage = "file, - for standard input, or URL of the database (default: " + databaseVariable + ", which keeps a password out of the list of processes)"
 	f.StringVar(&i.encoding, "encoding", "", "encoding of a file that is neither Unicode nor Windows-1252, such as windows-1251")
-	f.StringArrayVar(&i.columns, "column", nil, "HEADER=FIELD: what a column or an attribute means; HEADER= ignores it (repeatable)")
-	f.BoolVar(&i.ignoreUnknownStatus, "ignore-unknown-status", false, "import a file although it has an unknown column that may say who is disabled, locked or expired")
-	f.BoolVar(&i.verifyAddresses, "verify-addresses", false, "these addresses are ours: mark every email address in the file as verified")
+	f.StringArrayVar(&i.columns, "column", nil, "map a column or attribute to a field, as HEADER=FIELD; HEADER= ignores it; can be repeated")
+	f.BoolVar(&i.ignoreUnknownStatus, "ignore-unknown-status", false, "import a file even if it has an unknown column that may say who is disabled, locked or expired")
+	f.BoolVar(&i.verifyAddresses, "verify-addresses", false, "mark every email address in the file as verified; use this only for your organization's own addresses")
 	f.StringVar(&i.invite, "invite", "", "CSV file to which invitation links are appended, for imported people without a password")
 }
 

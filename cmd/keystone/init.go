@@ -67,11 +67,11 @@ service looks for them; otherwise they go into the current folder.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&s.name, "name", "", "name of this node, unique in its cluster (default: the machine's name)")
-	f.StringVar(&s.cluster, "cluster", "", "address at which the other nodes reach this one; with :7400 the host is detected")
-	f.StringVar(&s.http, "http", "127.0.0.1:8000", "address of the API; with :8000 the host is the one of --cluster")
+	f.StringVar(&s.cluster, "cluster", "", "address at which the other nodes reach this one; give only :7400 to detect the host")
+	f.StringVar(&s.http, "http", "127.0.0.1:8000", "address of the API; give only :8000 to use the host of --cluster")
 	f.StringVar(&s.url, "public-url", "", "URL at which browsers and services will reach the new cluster, such as https://auth.example.com")
 	f.StringVar(&s.tls.CertFile, "tls-cert", "", "file with the TLS certificate of the API; needed if other machines can reach the API")
-	f.StringVar(&s.tls.KeyFile, "tls-key", "", "file with its private key")
+	f.StringVar(&s.tls.KeyFile, "tls-key", "", "file with the private key of the TLS certificate")
 	f.BoolVar(&s.insecure, "http-insecure", false, "let other machines reach the API without TLS, for a proxy that terminates TLS")
 	f.StringVar(&s.data, "data", "", "data folder of this node (default: keystone-data next to the configuration file)")
 	f.StringVar(&s.config, "config", "", "configuration file to create (default: /etc/keystone/keystone.yaml or ./keystone.yaml)")
@@ -123,9 +123,9 @@ func (s *firstSteps) places(*cobra.Command) (err error) {
 	}
 	s.secretFile = filepath.Join(folder, "cluster-secret")
 	if _, err := os.Lstat(s.config); err == nil {
-		return fmt.Errorf("%s is there already: start the node with it, or name another file with --config; nothing was changed", s.config)
+		return fmt.Errorf("%s already exists: start the node with it, or name another file with --config; nothing was changed", s.config)
 	} else if !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%s cannot be made: %w: name another file with --config", s.config, err)
+		return fmt.Errorf("%s cannot be created: %w: name another file with --config", s.config, err)
 	}
 	return nil
 }
@@ -184,7 +184,7 @@ func (s *firstSteps) identity(*cobra.Command) error {
 	alone := len(s.join) == 0
 	s.join = slices.DeleteFunc(s.join, func(address string) bool { return address == s.cluster }) // it may take a lost node's place
 	if len(s.join) == 0 && !alone {
-		return fmt.Errorf("--join names %s alone, which is this machine: name another node there, or another address of this one with --cluster", s.cluster)
+		return fmt.Errorf("--join names only %s, which is this machine: name another node in --join, or give this node another address with --cluster", s.cluster)
 	}
 	return nil
 }
@@ -215,7 +215,7 @@ func (s *firstSteps) secret(cmd *cobra.Command) error {
 	kept, err := textfile.Read(s.secretFile)
 	switch {
 	case err == nil && given != "" && strings.TrimSpace(string(kept)) != strings.TrimSpace(given):
-		return fmt.Errorf("%s holds another secret than the one that was given: remove the wrong one; nothing was changed", s.secretFile)
+		return fmt.Errorf("%s holds a different secret than the one that was given: remove the wrong one; nothing was changed", s.secretFile)
 	case err == nil:
 		given, s.keep = string(kept), true
 	case !errors.Is(err, fs.ErrNotExist):
@@ -223,7 +223,7 @@ func (s *firstSteps) secret(cmd *cobra.Command) error {
 	case given == "" && len(s.join) == 0:
 		given = secret.NewClusterSecret().Reveal()
 	case given == "":
-		return errors.New("a node that joins needs the secret of its cluster on standard input: paste the line that keystone cluster join-command prints on a node of it")
+		return errors.New("a node that joins needs the secret of its cluster on standard input: paste the line that keystone cluster join-command prints on one of the cluster's nodes")
 	}
 	current, others, err := secret.ParseClusterSecrets(given)
 	if err != nil {
@@ -269,7 +269,7 @@ func (s *firstSteps) meet(cmd *cobra.Command) error {
 			silent = err
 			continue
 		case err != nil:
-			return fmt.Errorf("the node at %s is not of this cluster: %w; nothing was changed", address, err)
+			return fmt.Errorf("the node at %s does not belong to this cluster: %w; nothing was changed", address, err)
 		}
 		return s.among(members)
 	}
@@ -306,7 +306,7 @@ func (s *firstSteps) make(*cobra.Command) (err error) {
 	}()
 	if !s.keep {
 		if err := newFile(s.secretFile, 0o600, s.revealed()); err != nil {
-			return fmt.Errorf("the file of the cluster secret cannot be made: %w: choose another folder with --config", err)
+			return fmt.Errorf("the file of the cluster secret cannot be created: %w: choose another folder with --config", err)
 		}
 		undo = append(undo, func() { _ = os.Remove(s.secretFile) })
 	}
@@ -318,7 +318,7 @@ func (s *firstSteps) make(*cobra.Command) (err error) {
 		undo = append(undo, back)
 	}
 	if err := newFile(s.config, 0o644, s.yaml()); err != nil {
-		return fmt.Errorf("the configuration cannot be made: %w: choose another file with --config", err)
+		return fmt.Errorf("the configuration cannot be created: %w: choose another file with --config", err)
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ starts with a space, which keeps it out of the history of most shells.`,
 		return operator.OverSocket(cmd, func(ctx context.Context, api *client.Client) error {
 			status, err := api.Cluster(ctx)
 			if err != nil {
-				return fmt.Errorf("the node does not tell: %w", err)
+				return fmt.Errorf("can't get the status from the node: %w", err)
 			}
 			var addresses []string
 			for _, n := range status.Nodes {

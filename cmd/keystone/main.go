@@ -36,7 +36,7 @@ func run() int {
 func rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "keystone",
-		Short: "Log users and clients in, on one node or on many",
+		Short: "Sign in users and services, on one node or a cluster",
 		Long: `Keystone is an authentication server: it signs users in, and issues and checks tokens.
 All nodes of a cluster answer all requests. No other database or cache is needed.
 

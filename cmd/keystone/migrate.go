@@ -55,7 +55,7 @@ stay too, unless you pass --drop-rows.`,
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return migrate(cmd, func(ctx context.Context, url string) ([]importer.Migration, error) {
 			return importer.MigrateDown(ctx, url, dropRows)
-		}, "nothing was taken back")
+		}, "no migration was undone")
 	}
 	return cmd
 }

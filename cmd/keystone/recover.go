@@ -52,7 +52,7 @@ The old data is kept in a subfolder of the data folder. Protect it like the data
 		if inspect {
 			return ""
 		}
-		return "the other nodes are left behind, and everybody has to log in again (keystone cluster recover --inspect only looks)"
+		return "the other nodes are removed from the cluster, and everybody has to log in again (keystone cluster recover --inspect changes nothing)"
 	})
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c, err := config.OfNode(cmd.Flags())

@@ -58,8 +58,8 @@ Keep the old secret as long as you keep backups from that time. You need it to r
 	config.AddFlags(cmd.Flags(), "config", "data")
 	cmd.Flags().StringVar(&x.file, "file", "", "file with the cluster secret (default: from the node's configuration)")
 	cmd.Flags().StringVar(&x.with, "with", "", "file with the new secret, or - for standard input (default: a new one is generated)")
-	cmd.Flags().BoolVar(&x.makeUsed, "use", false, "use the other secret in the file")
-	cmd.Flags().BoolVar(&x.drop, "finish", false, "remove all secrets except the one in use")
+	cmd.Flags().BoolVar(&x.makeUsed, "use", false, "step 2: start using the new secret")
+	cmd.Flags().BoolVar(&x.drop, "finish", false, "step 3: remove all secrets except the one in use")
 	cmd.MarkFlagsMutuallyExclusive("with", "use", "finish")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return x.step(cmd) }
 	return cmd
@@ -85,7 +85,7 @@ func (x *exchange) step(cmd *cobra.Command) error {
 	return operator.OverSocket(cmd, func(ctx context.Context, c *client.Client) error {
 		status, err := patientStatus(ctx, c)
 		if err != nil {
-			return fmt.Errorf("the node does not tell: %w", err)
+			return fmt.Errorf("can't get the status from the node: %w", err)
 		}
 		switch {
 		case x.drop:
@@ -137,7 +137,7 @@ func (x *exchange) begin(cmd *cobra.Command, status api.Cluster, held []secret.C
 	case slices.ContainsFunc(held, func(s secret.ClusterSecret) bool { return s.Reveal() == fresh.Reveal() }):
 		return fmt.Errorf("%s holds that secret already: nothing was changed", x.file)
 	case len(held) > 1:
-		return fmt.Errorf("%s holds two secrets: finish the exchange that was begun first; nothing was changed", x.file)
+		return fmt.Errorf("%s holds two secrets: finish the current rotation first; nothing was changed", x.file)
 	}
 	if err := x.ready(status, held[0], held[0]); err != nil {
 		return err
@@ -157,7 +157,7 @@ func (x *exchange) begin(cmd *cobra.Command, status api.Cluster, held []secret.C
 // use has the second secret count, which every node has to take by then.
 func (x *exchange) use(cmd *cobra.Command, status api.Cluster, held []secret.ClusterSecret) error {
 	if len(held) != 2 {
-		return fmt.Errorf("%s holds %d secrets, and one is to take the place of the other: begin with keystone secret rotate; nothing was changed", x.file, len(held))
+		return fmt.Errorf("%s holds %d secrets, but this step needs an old and a new one: begin with keystone secret rotate; nothing was changed", x.file, len(held))
 	}
 	if err := x.ready(status, secret.ClusterSecret{}, held[1]); err != nil {
 		return err
@@ -178,7 +178,7 @@ func (x *exchange) finish(cmd *cobra.Command, status api.Cluster, held []secret.
 		return err
 	}
 	if !status.SecretSettled {
-		return errors.New("some data is still encrypted with the old secret, which the leader changes within seconds: try again; nothing was changed")
+		return errors.New("some data is still encrypted with the old secret, and the leader re-encrypts it within seconds: try again; nothing was changed")
 	}
 	if err := x.write(held[:1]); err != nil {
 		return err
@@ -225,7 +225,7 @@ func secretFileOf(cmd *cobra.Command) (string, error) {
 		}
 	}
 	if c.Env["KEYSTONE_SECRET"] != "" {
-		return "", errors.New("the cluster secret comes from KEYSTONE_SECRET: give the nodes the new one after the old one there, then before it, then alone; or put it into a file")
+		return "", errors.New("the cluster secret comes from KEYSTONE_SECRET, which this command can't change: put it into a file, or set the variable on all nodes in three steps, to \"OLD NEW\", then \"NEW OLD\", then \"NEW\"")
 	}
 	folder, err := operator.DataFolder(cmd.Flags())
 	if err != nil {
@@ -251,7 +251,7 @@ ACCEPTS lists the others that it accepts.`,
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
 			status, err := c.Cluster(ctx)
 			if err != nil {
-				return fmt.Errorf("the node does not tell: %w", err)
+				return fmt.Errorf("can't get the status from the node: %w", err)
 			}
 			rows := make([]table.Row, 0, len(status.Nodes))
 			for _, n := range status.Nodes {

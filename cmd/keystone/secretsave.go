@@ -19,7 +19,7 @@ func secretSaveCommand() *cobra.Command {
 	var force bool
 	cmd := &cobra.Command{
 		Use:   "save FILE",
-		Short: "Write a cluster secret to a file, unless it has one",
+		Short: "Write a cluster secret to a file, unless the file already has one",
 		Long: `Generates a cluster secret and writes it to a file that only you can read. A file that already holds a secret stays as
 it is, so the command can run before every start. With --from it saves a secret that you have.`,
 		Example: `  keystone secret save ./cluster-secret

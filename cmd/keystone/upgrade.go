@@ -32,7 +32,7 @@ func upgradeCommand() *cobra.Command {
 func upgradeFinishCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "finish",
-		Short: "Switch to the command version that the nodes hold back",
+		Short: "Finish an upgrade that was held back, and turn on the new features",
 		Long: `While a node runs with KEYSTONE_HOLD_COMMAND_VERSION, the cluster keeps its old command version, and you can go back to the
 previous release. This command ends that: the cluster switches to the new command version without a restart, and the new
 features become available. After that, the only way back is a backup.
@@ -99,7 +99,7 @@ The copies are created in TMPDIR, where only your user can read them, and are de
 
 func upgradeReplayCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "replay", Short: "Go on with a copy of a node's data, for keystone upgrade check", Hidden: true, Args: cobra.NoArgs,
+		Use: "replay", Short: "Process a copy of a node's data, for keystone upgrade check", Hidden: true, Args: cobra.NoArgs,
 		Example: "  keystone upgrade replay --data ./copy",
 	}
 	config.AddFlags(cmd.Flags(), "data")
@@ -130,7 +130,7 @@ func checkUpgrade(ctx context.Context, program, folder string, wait time.Duratio
 	}
 	scratch, err := os.MkdirTemp("", "keystone-upgrade-*")
 	if err != nil {
-		return c, fmt.Errorf("there is no place for a copy of the data: %w: set TMPDIR to a folder that has room", err)
+		return c, fmt.Errorf("can't store a copy of the data: %w: set TMPDIR to a folder that has room", err)
 	}
 	defer func() { _ = os.RemoveAll(scratch) }()
 	first, second := filepath.Join(scratch, "present"), filepath.Join(scratch, "new")
@@ -138,7 +138,7 @@ func checkUpgrade(ctx context.Context, program, folder string, wait time.Duratio
 		return c, err
 	}
 	if c.Present, err = backup.ReplayFolder(first, programVersion()); err != nil {
-		return c, fmt.Errorf("this program cannot go on with the data, so there is nothing to compare with: %w", err)
+		return c, fmt.Errorf("this program cannot process the data, so there is nothing to compare with: %w", err)
 	}
 	if c.New, err = replayBy(ctx, program, second); err != nil {
 		return c, err
@@ -200,7 +200,7 @@ func replayBy(ctx context.Context, program, folder string) (out backup.Replay, e
 		return out, fmt.Errorf("REFUSED: %s does not go on with the data: %s", program, reason)
 	}
 	if err := json.Unmarshal(said.Bytes(), &out); err != nil {
-		return out, fmt.Errorf("%s is no Keystone that can be checked: it answered with something else", program)
+		return out, fmt.Errorf("%s is not a Keystone program that supports this check: its output was not understood", program)
 	}
 	return out, nil
 }

@@ -71,7 +71,7 @@ Sessions, refresh tokens and mailed links are not compared.`,
 }
 
 // errDifferent ends a comparison that found differences with an error, for scripts.
-var errDifferent = errors.New("the database and the cluster are not the same, see the differences")
+var errDifferent = errors.New("the database and the cluster differ: see the list of differences")
 
 func runVerify(ctx context.Context, cmd *cobra.Command, c *client.Client, source *importer.Source, o importer.VerifyOptions) error {
 	live := newLiveLine(cmd.ErrOrStderr())

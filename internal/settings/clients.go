@@ -35,13 +35,14 @@ func clientSettings() []Setting {
 			},
 			get: func(s *iam.Settings) string { return strconv.FormatBool(s.ClientRules.Documents) },
 		},
-		ofRegistered("KEYSTONE_CLIENT_RESOURCES", "audiences that applications may ask for which registered themselves, such as an MCP server (default: none)",
-			"URLs with a comma between them, such as https://mcp.example.com/mcp", func(r *iam.RegistrationRules) *string { return &r.Resources }),
-		ofRegistered("KEYSTONE_CLIENT_SCOPES", "scopes that they may ask people for, beside openid, profile, email, phone, address, groups and offline_access (default: none)",
-			"names of scopes with a comma between them, such as notes:read,notes:write", func(r *iam.RegistrationRules) *string { return &r.Scopes }),
+		ofRegistered("KEYSTONE_CLIENT_RESOURCES", "audiences that self-registered applications may request, such as an MCP server (default: none)",
+			"comma-separated URLs, such as https://mcp.example.com/mcp", func(r *iam.RegistrationRules) *string { return &r.Resources }),
+		ofRegistered("KEYSTONE_CLIENT_SCOPES", "scopes that self-registered applications may request, in addition to openid, profile, email, phone, address, groups and offline_access (default: none)",
+			"comma-separated scope names, such as notes:read,notes:write", func(r *iam.RegistrationRules) *string { return &r.Scopes }),
 		{
 			Name: "KEYSTONE_ASSERTION_AUDIENCE", Default: "issuer",
-			Doc:  "accepted audience (aud) of client assertions (private_key_jwt): issuer, or endpoint to accept the URL of the token endpoint too, as older libraries send it; clients that must use PAR or DPoP always need the issuer",
+			Doc: "audience (aud) that client assertions (private_key_jwt) must have: issuer = only the issuer; endpoint = also the URL of the " +
+				"token endpoint, which older libraries send. Clients that must use PAR or DPoP always need the issuer",
 			Want: "issuer or endpoint",
 			set: func(s *iam.Settings, v string) error {
 				s.EndpointAssertions = v == "endpoint"
@@ -56,7 +57,9 @@ func clientSettings() []Setting {
 		},
 		{
 			Name: "KEYSTONE_OAUTH_ISSUER", Default: "public_url",
-			Doc:  "issuer of the client_credentials and password grants at /oauth2/token, and in /.well-known/oauth-authorization-server: public_url, or jwt_issuer, which a cluster gets when it is upgraded from 0.1.0. OpenID Connect always uses the public URL",
+			Doc: "issuer in tokens from the client_credentials and password grants at /oauth2/token, and in " +
+				"/.well-known/oauth-authorization-server: public_url or jwt_issuer. Clusters that were upgraded from 0.1.0 have jwt_issuer. " +
+				"OpenID Connect always uses the public URL",
 			Want: "public_url or jwt_issuer",
 			set: func(s *iam.Settings, v string) error {
 				s.KeepIssuer = v == "jwt_issuer"

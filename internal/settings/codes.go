@@ -23,7 +23,7 @@ func codeSettings() []Setting {
 		},
 		{
 			Name: "KEYSTONE_SMS_PREFIXES",
-			Doc:  "prefixes of phone numbers that can get codes by SMS; after a colon, the maximum number of messages an hour (default: none, so nobody can choose codes by SMS)",
+			Doc:  "phone number prefixes that can get codes by SMS; add a colon and a number to limit the messages per hour (default: none, so nobody can choose codes by SMS)",
 			Want: "prefixes such as +49,+43:50,+1,+1876:0",
 			set: func(s *iam.Settings, v string) error {
 				s.SMS.Prefixes = v

@@ -39,7 +39,7 @@ func required(kind, what string, of func(*iam.PasswordRules) *bool) Setting {
 // rate is the row of one rate limit. Its default is the one that package limit documents.
 func rate(name, what string, std ratelimit.Limit, of func(*iam.Rates) *iam.Rate) Setting {
 	return Setting{
-		Name: name, Default: std.String(), Doc: "maximum " + what + " of one caller in a period, or off",
+		Name: name, Default: std.String(), Doc: "rate limit for " + what + ", per caller, or off",
 		Want: "a rate such as 5/minute, 100/hour or 10/30s, or off",
 		set: func(s *iam.Settings, v string) error {
 			l, err := ratelimit.ParseLimit(v)
@@ -53,7 +53,7 @@ func rate(name, what string, std ratelimit.Limit, of func(*iam.Rates) *iam.Rate)
 func keyPublish() Setting {
 	return Setting{
 		Name: "KEYSTONE_KEY_PUBLISH", Default: "24h",
-		Doc:  "how long a new signing key is published before it signs. Choose more time than services cache the keys",
+		Doc:  "how long a new signing key is published before it signs. Make it longer than the time for which services cache the keys",
 		Want: "a duration from 1m to 720h, such as 24h",
 		set: func(s *iam.Settings, v string) error {
 			d, err := time.ParseDuration(v)

@@ -75,7 +75,7 @@ func pageSettings() []Setting {
 			get: func(s *iam.Settings) string { return s.Domain },
 		},
 		branding(Setting{
-			Name: "KEYSTONE_BRAND_NAME", Doc: "name of your organisation on Keystone's pages (default: Keystone)",
+			Name: "KEYSTONE_BRAND_NAME", Doc: "name of your organization on Keystone's pages (default: Keystone)",
 			Want: "at most 100 characters, such as Northwind",
 		}, func(b *iam.Brand) *string { return &b.Name }, func(v string) error { return iam.CheckText("", v, 100) }),
 		branding(Setting{

@@ -18,7 +18,7 @@ import (
 var table = append([]Setting{
 	{
 		Name: "KEYSTONE_PUBLIC_URL", Doc: "URL at which browsers and services reach the cluster, and issuer of the tokens if JWT_ISSUER is not set",
-		Want: "a URL such as https://auth.example.com or https://example.com/auth, whose path does not begin like one of Keystone's own, such as /api or /login",
+		Want: "a URL such as https://auth.example.com or https://example.com/auth, whose path does not begin with one of Keystone's own paths, such as /api or /login",
 		set:  publicURL,
 		get:  func(s *iam.Settings) string { return s.URL },
 	},
@@ -98,12 +98,12 @@ var table = append([]Setting{
 		Want: "a whole number from 0 to 1000",
 	}, func(s *iam.Settings) *int64 { return &s.Lockout.Attempts }, 0, 1000, 1),
 	number(Setting{
-		Name: "ACCOUNT_LOCKOUT_MINUTES", Default: "15", Doc: "how long such an account is locked",
+		Name: "ACCOUNT_LOCKOUT_MINUTES", Default: "15", Doc: "how long an account is locked after too many wrong passwords",
 		Want: "a whole number of minutes from 1 to 525600, such as 15",
 	}, func(s *iam.Settings) *int64 { return &s.Lockout.Minutes }, 1, 525_600, 1),
 	{
 		Name: "KEYSTONE_LOCKOUT_UNTIL_UNLOCKED", Default: "false", Want: "true or false",
-		Doc: "whether such an account stays locked until an administrator or the help desk unlocks it. Anybody who knows a username can then lock that account",
+		Doc: "whether an account with too many wrong passwords stays locked until an administrator or the help desk unlocks it. Anybody who knows a username can then lock that account",
 		set: func(s *iam.Settings, v string) (err error) {
 			s.Lockout.UntilUnlocked, err = strconv.ParseBool(strings.ToLower(v))
 			return err
@@ -143,7 +143,7 @@ var table = append([]Setting{
 	},
 	{
 		Name: "KEYSTONE_PERSONAL_API_KEYS", Default: "true", Want: "true or false",
-		Doc: "whether people can make and use API keys. Services can either way",
+		Doc: "whether people can create and use API keys. Services always can",
 		set: func(s *iam.Settings, v string) error {
 			on, err := strconv.ParseBool(strings.ToLower(v))
 			s.NoPersonalKeys = !on
@@ -155,10 +155,10 @@ var table = append([]Setting{
 	rate("RATE_LIMIT_REGISTER", "registrations", ratelimit.Defaults().Register, func(r *iam.Rates) *iam.Rate { return &r.Register }),
 	rate("RATE_LIMIT_REFRESH", "refreshes", ratelimit.Defaults().Refresh, func(r *iam.Rates) *iam.Rate { return &r.Refresh }),
 	rate("RATE_LIMIT_SERVICE_TOKEN", "failed requests for service tokens", ratelimit.Defaults().ServiceToken, func(r *iam.Rates) *iam.Rate { return &r.ServiceToken }),
-	rate("KEYSTONE_RATE_LIMIT_MAIL", "requests that end in a message to somebody", ratelimit.Defaults().Mail, func(r *iam.Rates) *iam.Rate { return &r.Mail }),
+	rate("KEYSTONE_RATE_LIMIT_MAIL", "requests that send an email or a text message", ratelimit.Defaults().Mail, func(r *iam.Rates) *iam.Rate { return &r.Mail }),
 	rate("RATE_LIMIT_API", "all other requests", ratelimit.Defaults().API, func(r *iam.Rates) *iam.Rate { return &r.API }),
 	number(Setting{
-		Name: "KEYSTONE_AUDIT_KEEP_DAYS", Default: "365", Doc: "how long audit log entries are kept; 0 = for ever",
+		Name: "KEYSTONE_AUDIT_KEEP_DAYS", Default: "365", Doc: "how long audit log entries are kept; 0 = forever",
 		Want: "a whole number of days from 0 to 36500, such as 365",
 	}, func(s *iam.Settings) *int64 { return &s.AuditKeepDays }, 0, iam.MaxAuditDays, 1),
 	number(Setting{

@@ -25,10 +25,10 @@ func accessCommand() *cobra.Command {
 
 func explainCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
-		Use: "explain USER CLIENT_ID", Short: "Show whether a user can use an application, why, and what it learns",
+		Use: "explain USER CLIENT_ID", Short: "Show whether a user can use an application, why, and which claims the application gets",
 		Example: "  keystone access explain ada gitea\n  keystone access explain ada minio --scope \"openid email\" --json", Args: cobra.ExactArgs(2),
 	}))
-	scope := cmd.Flags().String("scope", "", "what the application asks for (default: openid profile email groups)")
+	scope := cmd.Flags().String("scope", "", "scopes that the application requests (default: openid profile email groups)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
 			e, err := c.ExplainAccess(ctx, args[0], args[1], *scope)
@@ -120,12 +120,12 @@ func reportCommand() *cobra.Command {
 
 // accessFlags are the flags for the access rules of a client.
 func accessFlags(f *pflag.FlagSet) {
-	f.StringSlice("allowed-role", nil, "role whose holders can use it; can be repeated (default: everybody, unless --allowed-group is set)")
-	f.StringArray("allowed-group", nil, "group whose members can use it; can be repeated")
-	f.Bool("second-factor", false, "people need a second factor to use it")
-	f.Bool("cache-lease", false, "its services may cache introspection answers under a lease, for which revocations wait; needs admin:cluster")
+	f.StringSlice("allowed-role", nil, "allow users with this role to use the application; can be repeated (default: everybody, unless --allowed-group is set)")
+	f.StringArray("allowed-group", nil, "allow members of this group to use the application; can be repeated")
+	f.Bool("second-factor", false, "require a second factor to use the application")
+	f.Bool("cache-lease", false, "let the client's services cache introspection answers; revocations then wait until these caches are updated; needs admin:cluster")
 	f.StringArray("open-path", nil, "path of a website behind a proxy that needs no sign-in, such as /health, or /api/ for everything below it; can be repeated; replaces all of them")
-	f.StringArray("claim", nil, `further claim as NAME=SOURCE or NAME=JSON, such as policy=attributes.policy or 'tier={"value":"gold"}'; can be repeated; replaces all of them`)
+	f.StringArray("claim", nil, `additional claim as NAME=SOURCE or NAME=JSON, such as policy=attributes.policy or 'tier={"value":"gold"}'; can be repeated; replaces all of them`)
 	keycloakFlags(f)
 }
 

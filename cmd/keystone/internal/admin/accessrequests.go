@@ -31,7 +31,7 @@ func requestCreateCommand() *cobra.Command {
 		Example: "  keystone request create wiki --reason \"For the release notes\" --url https://auth.example.com\n  keystone request create --group Editors --url https://auth.example.com",
 	}))
 	var wish api.NewAccessRequest
-	cmd.Flags().StringVar(&wish.Group, "group", "", "the group to join; needed if several groups open the application")
+	cmd.Flags().StringVar(&wish.Group, "group", "", "the group to join; needed if several groups give access to the application")
 	cmd.Flags().StringVar(&wish.Reason, "reason", "", "why you need access; the managers see it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
@@ -90,7 +90,7 @@ func requestListCommand() *cobra.Command {
 
 func requestApproveCommand() *cobra.Command {
 	example := "  keystone request approve " + sampleRequestID + " --for 30d\n  keystone request approve " + sampleRequestID + " --until never"
-	cmd := named("approve", "ID", "Approve an access request, and say when the membership ends", example, func(ctx context.Context, cmd *cobra.Command, c *client.Client, id string) error {
+	cmd := named("approve", "ID", "Approve an access request, and set when the membership ends", example, func(ctx context.Context, cmd *cobra.Command, c *client.Client, id string) error {
 		until, _, err := readMembershipEnd(cmd)
 		if err != nil {
 			return err

@@ -71,9 +71,9 @@ func PasswordFrom(path string, stdin io.Reader) (string, error) {
 // the secret: nobody else has it.
 func notMade(what string, generated bool, kind, made string, err error) error {
 	if !generated || !client.MayBeDone(err) {
-		return fmt.Errorf("%s was not made: %w", what, err)
+		return fmt.Errorf("%s was not created: %w", what, err)
 	}
-	return fmt.Errorf("whether %s was made is not known: %w If it exists, its %s is %s", what, err, kind, made)
+	return fmt.Errorf("it is not known whether %s was created: %w If it exists, its %s is %s", what, err, kind, made)
 }
 
 func createAdmin(ctx context.Context, c *client.Client, out io.Writer, username, email, password string) error {

@@ -23,7 +23,7 @@ func apiKeyCommand() *cobra.Command {
 			Example: "  keystone api-key list --user ada\n  keystone api-key list --client billing --json",
 		}, listAPIKeys),
 		aboutAPIKeys(&cobra.Command{
-			Use: "revoke ID", Short: "End an API key on every node", Args: cobra.ExactArgs(1),
+			Use: "revoke ID", Short: "Revoke an API key on all nodes", Args: cobra.ExactArgs(1),
 			Example: "  keystone api-key revoke 0192f0c1-7a3e-7c44-9d6b-2f1e8a5b3c4d --user ada",
 		}, revokeAPIKey),
 		suspendedKeysCommand(), resumeKeysCommand(), discardKeysCommand())
@@ -63,8 +63,8 @@ func apiKeyCreateCommand() *cobra.Command {
 	})
 	f := cmd.Flags()
 	f.StringSliceVar(&r.Scopes, "scope", nil, "scope that the key grants; can be repeated")
-	f.Int64Var(&r.ExpiresInDays, "days", iam.APIKeyDays, "days until it expires, at most 730")
-	f.StringVar(&r.Application, "application", "", "client_id whose audiences, access rules and claims a person's key gets")
+	f.Int64Var(&r.ExpiresInDays, "days", iam.APIKeyDays, "days until the key expires, at most 730")
+	f.StringVar(&r.Application, "application", "", "client_id of the application that a person's key is for; the key gets its audiences, access rules and claims")
 	return cmd
 }
 

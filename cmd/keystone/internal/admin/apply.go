@@ -22,11 +22,11 @@ func dumpCommand() *cobra.Command {
 		Use:   "dump",
 		Short: "Print the configuration as a file for keystone apply",
 		Long: `Prints the settings, the mail server, the backup schedule, trusted authorities, scopes, roles, groups, identity providers,
-clients, webhooks and logos as YAML. It leaves out secrets, people, and clients that registered themselves, so it is no backup.`,
+clients, webhooks and logos as YAML. It leaves out secrets, people, and clients that registered themselves, so it is not a backup.`,
 		Example: "  keystone dump > cluster.yaml\n  keystone dump --no-defaults",
 		Args:    cobra.NoArgs,
 	})
-	noDefaults := cmd.Flags().Bool("no-defaults", false, "leave out the settings that have their default value; applying the file then leaves those alone")
+	noDefaults := cmd.Flags().Bool("no-defaults", false, "leave out the settings that have their default value; applying the file then does not change those settings")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
 			configuration, err := c.Configuration(ctx)
@@ -75,7 +75,7 @@ The whole file is checked before anything changes, and a second run changes noth
 	f := cmd.Flags()
 	path := f.StringP("file", "f", "", "the YAML file, or - for standard input")
 	f.BoolVar(&r.DryRun, "dry-run", false, "only show what would change, and who would lose access")
-	f.BoolVar(&r.Prune, "prune", false, "delete what the lists in the file leave out")
+	f.BoolVar(&r.Prune, "prune", false, "delete the objects that the lists in the file leave out")
 	f.Bool("yes", false, "do not ask before --prune deletes; required in scripts")
 	schema := f.Bool("schema", false, "print the JSON Schema of the file, for editors")
 	cmd.MarkFlagsMutuallyExclusive("file", "schema")

@@ -44,7 +44,7 @@ func settleTimes(q *client.AuditQuery) error {
 			*text = time.Now().Add(-ago).UTC().Format(time.RFC3339Nano)
 		}
 		if _, err := time.Parse(time.RFC3339Nano, *text); err != nil {
-			return fmt.Errorf("--%s must be a time such as 2026-01-31T12:00:00Z or so long ago, such as 24h", name)
+			return fmt.Errorf("--%s must be a time such as 2026-01-31T12:00:00Z or a period such as 24h", name)
 		}
 	}
 	return nil
@@ -161,7 +161,7 @@ func auditExportCommand() *cobra.Command {
 		Long: `Writes each event as one line of JSON, the oldest first.
 
 At a center, the events that sites have reported come first, site by site, with the field "site". Each site numbers its
-own events, so --after leaves them out unless you also say --sites.`,
+own events, so --after leaves them out unless you add --sites.`,
 		Example: `  keystone audit export > audit.jsonl
   keystone audit export --after 120000 >> audit.jsonl`,
 		Args: cobra.NoArgs,

@@ -25,7 +25,7 @@ func auditSignInsCommand() *cobra.Command {
 		Long: `Lists each sign-in with its person, its application and its outcome, newest first.
 
 Refusals are recorded in batches. They appear about 2 seconds late, and up to 2 minutes late while a node is flooded with them.
-Those that are alike share a line.`,
+Identical refusals share one line.`,
 		Example: `  keystone audit sign-ins --search grace
   keystone audit sign-ins --client wiki --result refused --from 24h
   keystone audit sign-ins --request 0197a3c2-6d1e-7b60-9a7f-3f1c2b4d5e6f`,

@@ -58,7 +58,7 @@ printed head in another place, and pass it to --anchor later.`,
 	}))
 	cmd.Flags().StringVar(&file, "file", "", "read this state file instead of asking a node")
 	cmd.Flags().StringVar(&key, "key", "", "check signatures with this public key instead of the cluster secret")
-	cmd.Flags().StringVar(&anchor, "anchor", "", "head that this command printed earlier, as sequence:hash")
+	cmd.Flags().StringVar(&anchor, "anchor", "", "head of the log that an earlier run printed, as sequence:hash; checks that the log still contains it")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		mark, err := parseAnchor(anchor)
 		if err != nil {
@@ -115,13 +115,13 @@ func (a anchor) check(chain *iam.AuditChain, broken error) error {
 	case a.sequence == 0 || broken != nil:
 		return nil
 	case a.sequence > chain.Last:
-		return &iam.AuditBreak{Sequence: chain.Last + 1, What: fmt.Sprintf("it is missing: when the anchor was noted, the log went on to entry %d", a.sequence)}
+		return &iam.AuditBreak{Sequence: chain.Last + 1, What: fmt.Sprintf("it is missing: when the anchor was saved, the log reached entry %d", a.sequence)}
 	case a.sequence < chain.First:
-		return fmt.Errorf("the entry of the anchor was removed from the audit log, which begins at %d by now: note its head more often than that", chain.First)
+		return fmt.Errorf("the anchor's entry was removed from the audit log, which now begins at %d: save the head more often", chain.First)
 	case a.is == a.hash:
 		return nil
 	}
-	return &iam.AuditBreak{Sequence: a.sequence, What: fmt.Sprintf("it has the hash %s, and had %s when the anchor was noted: the history was written anew", a.is, a.hash)}
+	return &iam.AuditBreak{Sequence: a.sequence, What: fmt.Sprintf("it has the hash %s, but had %s when the anchor was saved: the log was rewritten", a.is, a.hash)}
 }
 
 // auditSignerFor finds what signatures can be checked with; nil is nothing.

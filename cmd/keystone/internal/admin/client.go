@@ -21,13 +21,13 @@ import (
 )
 
 func clientCommand() *cobra.Command {
-	return cli.Group("client", "Manage clients, the services that obtain or introspect tokens",
+	return cli.Group("client", "Manage clients: the applications and services that use Keystone",
 		clientListCommand(), clientShowCommand(), clientCreateCommand(), clientUpdateCommand(), clientRotateCommand(), clientLockDownCommand(), clientCredentialsCommand(), clientLDAPCommand(),
 		cli.AskOnlyAtTerminal(removal("CLIENT_ID", "Delete a client and revoke its tokens", "  keystone client delete billing", (*client.Client).DeleteClient)))
 }
 
 func clientLockDownCommand() *cobra.Command {
-	return named("lock-down", "CLIENT_ID", "Block a client at once, with its tokens and sessions", "  keystone client lock-down billing", func(ctx context.Context, cmd *cobra.Command, c *client.Client, id string) error {
+	return named("lock-down", "CLIENT_ID", "Block a client at once, and revoke its tokens and sessions", "  keystone client lock-down billing", func(ctx context.Context, cmd *cobra.Command, c *client.Client, id string) error {
 		done, err := c.LockDownClient(ctx, id)
 		if err != nil {
 			return fmt.Errorf("the client was not locked down: %w", err)
@@ -45,8 +45,8 @@ func clientLockDownCommand() *cobra.Command {
 func clientListCommand() *cobra.Command {
 	cmd := listing("List clients, newest first", `  keystone client list --search bill
   keystone client list --active true --sort name,asc --json`, "client_id, name or created_at", listClients)
-	cmd.Flags().String("active", "", "only those that are active (true) or disabled (false)")
-	cmd.Flags().String("type", "", "only those that are confidential or public")
+	cmd.Flags().String("active", "", "only clients that are active (true) or disabled (false)")
+	cmd.Flags().String("type", "", "only clients of this type: confidential or public")
 	return cmd
 }
 
@@ -154,21 +154,21 @@ func ownLimit(c api.Client) string {
 // clientFlags gives a command the flags that say what a client is to be.
 func clientFlags(f *pflag.FlagSet) {
 	f.String("name", "", "display name")
-	f.String("description", "", "what the client is")
-	f.StringSlice("scope", nil, "scope that it gets; can be repeated")
-	f.StringSlice("audience", nil, "audience that its tokens may have; can be repeated")
-	f.StringSlice("allowed-ip", nil, "network from which it may connect, such as 10.0.0.0/8; can be repeated")
+	f.String("description", "", "description of the client")
+	f.StringSlice("scope", nil, "scope that the client gets; can be repeated")
+	f.StringSlice("audience", nil, "audience that the client's tokens may have; can be repeated")
+	f.StringSlice("allowed-ip", nil, "network from which the client may connect, such as 10.0.0.0/8; can be repeated")
 	f.Bool("active", true, "whether the client can get tokens")
-	f.Bool("trusted", false, "whether it may check the permissions of others, introspect every token, and pass on administrators' rights")
-	f.String("access-token-lifetime", "", "lifetime of its access tokens in seconds, 60 to 86400")
-	f.String("refresh-token-lifetime", "", "lifetime of its refresh tokens in seconds")
-	f.String("token-format", "", "type in the header of its tokens: at+jwt, or jwt for libraries that reject at+jwt; empty = the cluster's setting")
-	f.String("token-algorithm", "", "how its tokens are signed: "+strings.Join(iam.ClientAlgorithms, ", ")+"; empty = the cluster's setting")
+	f.Bool("trusted", false, "whether the client may check other users' permissions, introspect every token, and get tokens with administrators' permissions")
+	f.String("access-token-lifetime", "", "lifetime of the client's access tokens in seconds, 60 to 86400")
+	f.String("refresh-token-lifetime", "", "lifetime of the client's refresh tokens in seconds")
+	f.String("token-format", "", "type in the header of the client's tokens: at+jwt, or jwt for libraries that reject at+jwt; empty = the cluster's setting")
+	f.String("token-algorithm", "", "signature algorithm of the client's tokens: "+strings.Join(iam.ClientAlgorithms, ", ")+"; empty = the cluster's setting")
 	f.String("rate-per-minute", "", "maximum requests a minute; 0 = no separate limit")
 	f.String("rate-per-hour", "", "maximum requests an hour; 0 = no separate limit")
-	f.String("contact-email", "", "contact address for questions about it")
-	f.String("website-url", "", "URL of its home page")
-	f.String("webhook-url", "", "URL that is only stored; to send events, use keystone webhook create")
+	f.String("contact-email", "", "email address for questions about the client")
+	f.String("website-url", "", "URL of the client's home page")
+	f.String("webhook-url", "", "URL that is stored but never called; to send events, use keystone webhook create")
 	signInFlags(f)
 	samlFlags(f)
 	accessFlags(f)
@@ -264,14 +264,14 @@ func clientCreateCommand() *cobra.Command {
 		}
 		return showClient(cmd, created)
 	})
-	cmd.Long = `Creates an application that signs people in with Keystone, if you give a --redirect-uri, or else a service that
-obtains and checks tokens. For an application, it prints the values that its developer needs.
+	cmd.Long = `Creates a client. With --redirect-uri, it is an application that signs people in with Keystone. Without, it is a service that
+gets and checks tokens. For an application, it prints the values that its developer needs.
 
-An application is first-party, which means that it is your own, unless you say --third-party.`
+An application is first-party, which means that it is your own, unless you add --third-party.`
 	clientFlags(cmd.Flags())
 	nameByEntity(cmd)
 	protocolFlags(cmd)
-	cmd.Flags().StringVar(&kind, "type", string(iam.Confidential), "confidential, with a secret, or public, without one")
+	cmd.Flags().StringVar(&kind, "type", string(iam.Confidential), "confidential (has a secret) or public (has none)")
 	cmd.Flags().BoolVar(&public, "public", false, "the client runs in a browser or on people's devices and cannot keep a secret: same as --type public")
 	cmd.MarkFlagsMutuallyExclusive("type", "public")
 	cmd.MarkFlagsMutuallyExclusive("first-party", "third-party")
@@ -303,9 +303,9 @@ func clientUpdateCommand() *cobra.Command {
 		}
 		return showClient(cmd, changed)
 	})
-	cmd.Long = `Changes what the flags say of a client. A list takes the place of the one before; an empty text clears.
+	cmd.Long = `Changes only the fields that you give flags for. A list replaces the previous list, and an empty value clears the field.
 
-Removing a redirect URI or a grant type, and making an application third-party, ends its sessions: people have to
+Removing a redirect URI or a grant type, or making an application third-party, ends its sessions: people have to
 open the application again.`
 	clientFlags(cmd.Flags())
 	cmd.MarkFlagsMutuallyExclusive("first-party", "third-party")
@@ -326,7 +326,7 @@ func clientRotateCommand() *cobra.Command {
 		}
 		made, err := c.RotateSecret(ctx, name, api.RotateSecretRequest{ClientSecret: fresh, GraceSeconds: int64(length / time.Second)})
 		if client.MayBeDone(err) {
-			return fmt.Errorf("whether %s has a new secret is not known: %w If it has, that is %s", name, err, fresh)
+			return fmt.Errorf("it is not known whether %s has a new secret: %w If it has, the secret is %s", name, err, fresh)
 		}
 		if err != nil {
 			return err
@@ -344,7 +344,7 @@ func clientRotateCommand() *cobra.Command {
 		if length, err := time.ParseDuration(grace); err != nil || length >= time.Second {
 			return ""
 		}
-		return "the present secret of " + args[0] + " is refused at once, and so is the client until it has the new one"
+		return "the current secret of " + args[0] + " stops working at once, so the client is refused until it has the new one"
 	}).Flags().StringVar(&grace, "grace", "24h", "how long the old secret keeps working")
 	cmd.Flags().String("length", "", "RADIUS: the number of characters of the shared secret, from 16 to 32; 24 unless set")
 	cli.AskOnlyAtTerminal(cmd)

@@ -30,7 +30,7 @@ func clientLDAPCommand() *cobra.Command {
 		}
 		return printLDAP(cmd, name, settings, "the client's secret")
 	})
-	cmd.Flags().StringVar(&application, "for", "", "print ready settings for gitea, grafana, jellyfin, nextcloud or proxmox")
+	cmd.Flags().StringVar(&application, "for", "", "print ready-made settings for gitea, grafana, jellyfin, nextcloud or proxmox")
 	return cmd
 }
 

@@ -25,13 +25,13 @@ import (
 // samlFlags give a command the flags about applications that use SAML.
 func samlFlags(f *pflag.FlagSet) {
 	f.String("saml-metadata", "", "file with the metadata of a SAML application; replaces the --saml flags below")
-	f.StringArray("saml-acs", nil, "its assertion consumer service (ACS) URL, to which people return after signing in; can be repeated")
-	f.String("saml-logout-uri", "", "its single logout URL")
-	f.String("saml-logout-response-uri", "", "where it takes logout responses; empty = at its single logout URL")
+	f.StringArray("saml-acs", nil, "the application's assertion consumer service (ACS) URL, to which people return after signing in; can be repeated")
+	f.String("saml-logout-uri", "", "the application's single logout URL")
+	f.String("saml-logout-response-uri", "", "URL at which the application receives logout responses; empty = its single logout URL")
 	f.String("saml-logout-binding", "", "binding of the single logout URL: redirect or post; empty = redirect")
-	f.StringArray("saml-certificate", nil, "file with the certificate for checking its signatures; can be repeated")
-	f.String("saml-name-id", "", "by what it knows people: "+strings.Join(iam.NameIDs, ", ")+"; empty = as it asks")
-	f.StringArray("saml-attribute", nil, "attribute to send to it, such as mail=email; can be repeated")
+	f.StringArray("saml-certificate", nil, "file with the certificate for checking the application's signatures; can be repeated")
+	f.String("saml-name-id", "", "how users are identified to the application (name ID): "+strings.Join(iam.NameIDs, ", ")+"; empty = the format that it requests")
+	f.StringArray("saml-attribute", nil, "attribute to send to the application, such as mail=email; can be repeated")
 	f.Bool("saml-signed-requests", false, "refuse unsigned requests")
 	f.Bool("saml-idp-initiated", false, "let sign-ins begin at Keystone, for applications that send no requests, such as the AWS console")
 }
@@ -134,7 +134,7 @@ func readSAMLCertificates(f *pflag.FlagSet, part *api.SAML) error {
 
 // nameByEntity lets a command that creates a client take the entity ID in place of the client_id, or find it in the metadata.
 func nameByEntity(cmd *cobra.Command) {
-	cmd.Flags().String("saml-entity-id", "", "its entity ID, instead of CLIENT_ID")
+	cmd.Flags().String("saml-entity-id", "", "the application's SAML entity ID, instead of CLIENT_ID")
 	check, run := cmd.Args, cmd.RunE
 	named := func(cmd *cobra.Command, args []string) []string {
 		entity, _ := cmd.Flags().GetString("saml-entity-id")
@@ -196,7 +196,7 @@ func showSAMLConnection(ctx context.Context, cmd *cobra.Command, c *client.Clien
 	}
 	status, err := c.SAMLStatus(ctx)
 	if err != nil {
-		return fmt.Errorf("%s was created, and what it has to know cannot be shown: %w", made.ClientID, err)
+		return fmt.Errorf("%s was created, but the values to enter in the application cannot be shown: %w", made.ClientID, err)
 	}
 	for _, name := range missingAttributes(made) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "The application requires the attribute %q, which Keystone does not know: add it with --saml-attribute or --claim.\n", name)

@@ -26,21 +26,21 @@ import (
 func signInFlags(f *pflag.FlagSet) {
 	f.StringArray("redirect-uri", nil, "URL to which people return after signing in, such as https://shop.example/callback; can be repeated")
 	f.StringArray("logout-uri", nil, "URL to which people can return after logging out; can be repeated")
-	f.Bool("allow-insecure-redirects", false, "allow http:// with any host in its redirect and logout URIs; whoever can read that traffic can sign in as its users")
+	f.Bool("allow-insecure-redirects", false, "allow http:// with any host in the redirect and logout URIs; anybody who can read that traffic can sign in as the application's users")
 	f.String("backchannel-logout-uri", "", "URL at which the application is notified that somebody logged out")
 	f.Bool("first-party", false, "the application is your own: people are not asked for consent, and it can get all of their scopes")
 	f.Bool("third-party", false, "somebody else runs the application: people are asked for consent, and it gets only what they allow")
 	f.StringSlice("requestable-scope", nil, "scope that a third-party application can request, in addition to those of OpenID Connect; can be repeated")
-	f.StringSlice("grant-type", nil, "grant type that it can use: "+strings.Join(shortGrants(), ", ")+"; can be repeated")
+	f.StringSlice("grant-type", nil, "grant type that the client can use: "+strings.Join(shortGrants(), ", ")+"; can be repeated")
 	f.Bool("require-pkce", true, "refuse authorization requests without a code_challenge")
 	f.Bool("require-par", false, "refuse authorization requests that were not pushed (RFC 9126)")
 	f.Bool("dpop-bound-tokens", false, "issue only access tokens that are bound to a key (DPoP, RFC 9449)")
-	f.String("jwks-file", "", "file with its public keys as a JWK Set; it then authenticates with private_key_jwt instead of a secret")
+	f.String("jwks-file", "", "file with the client's public keys as a JWK Set; the client then authenticates with private_key_jwt instead of a secret")
 	f.Bool("certificate-bound-tokens", false, "issue only access tokens that are bound to the client's certificate (RFC 8705)")
-	f.StringArray("certificate-file", nil, "PEM file with its TLS certificate; it then authenticates with that (self_signed_tls_client_auth) instead of a secret; can be repeated")
-	f.String("certificate-name", "", "name in its TLS certificates, if an authority of KEYSTONE_MTLS_CA issues them, such as DNS:billing.internal or CN=billing,O=Example; instead of --certificate-file")
-	f.String("jwks-uri", "", "https URL of its public keys, instead of --jwks-file")
-	f.String("id-token-algorithm", "", "how its ID tokens are signed: "+strings.Join(iam.ClientAlgorithms, ", ")+"; empty = "+iam.DefaultIDAlgorithm)
+	f.StringArray("certificate-file", nil, "PEM file with the client's TLS certificate; the client then authenticates with it (self_signed_tls_client_auth) instead of a secret; can be repeated")
+	f.String("certificate-name", "", "name in the client's TLS certificates, if an authority in KEYSTONE_MTLS_CA issues them, such as DNS:billing.internal or CN=billing,O=Example; instead of --certificate-file")
+	f.String("jwks-uri", "", "https URL of the client's public keys, instead of --jwks-file")
+	f.String("id-token-algorithm", "", "signature algorithm of the client's ID tokens: "+strings.Join(iam.ClientAlgorithms, ", ")+"; empty = "+iam.DefaultIDAlgorithm)
 }
 
 // longGrants are the names of grants for which there are short ones.

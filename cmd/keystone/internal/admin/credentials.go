@@ -20,12 +20,12 @@ import (
 )
 
 func userCredentialsCommand() *cobra.Command {
-	return aboutUser("credentials", "List a user's credentials, and those that they made for others", "  keystone user credentials ada",
+	return aboutUser("credentials", "List a user's credentials, and those that they created for others", "  keystone user credentials ada",
 		presentCredentials((*client.Client).UserCredentials))
 }
 
 func clientCredentialsCommand() *cobra.Command {
-	return named("credentials", "CLIENT_ID", "List a client's credentials, and those that it made for others", "  keystone client credentials billing",
+	return named("credentials", "CLIENT_ID", "List a client's credentials, and those that it created for others", "  keystone client credentials billing",
 		presentCredentials((*client.Client).ClientCredentials))
 }
 
@@ -128,7 +128,7 @@ type keyDecision struct {
 func resumeKeysCommand() *cobra.Command {
 	return keyDecision{"these API keys will work again", "API keys resumed", true, (*client.Client).ResumeAPIKeys}.command(&cobra.Command{
 		Use: "resume [ID...]", Short: "Make suspended API keys and device passwords work again after a restore or a recovery",
-		Long:    "Shows the chosen keys and asks before it resumes them. Keys that were revoked after the backup was made are among the suspended keys.",
+		Long:    "Shows the chosen keys and asks before it resumes them. Review them first: the suspended keys include those that were revoked after the backup was made.",
 		Example: "  keystone api-key resume 0192f0c1-7a3e-7c44-9d6b-2f1e8a5b3c4d\n  keystone api-key resume --all --yes",
 	})
 }

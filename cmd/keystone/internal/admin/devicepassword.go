@@ -17,7 +17,7 @@ import (
 )
 
 func devicePasswordCommand() *cobra.Command {
-	return cli.Group("device-password", "Manage the passwords with which people's devices use LDAP and RADIUS",
+	return cli.Group("device-password", "Manage device passwords, which people use to sign in with LDAP and RADIUS",
 		devicePasswordListCommand(), devicePasswordCreateCommand(), devicePasswordRevokeCommand())
 }
 
@@ -70,14 +70,14 @@ func devicePasswordCreateCommand() *cobra.Command {
 				table.Row{"password", made.Password}, table.Row{"expires", moment(&made.ExpiresAt)})
 		})
 	cmd.Flags().StringVar(&clientID, "client", "", "client_id of the LDAP or RADIUS application")
-	cmd.Flags().StringVar(&days, "days", "3650", "after how many days it stops working")
+	cmd.Flags().StringVar(&days, "days", "3650", "days until the password expires")
 	_ = cmd.MarkFlagRequired("client") // the flag exists
 	return ownerFlag(cmd, &user)
 }
 
 func devicePasswordRevokeCommand() *cobra.Command {
 	var user string
-	cmd := named("revoke", "ID", "End a device password", "  keystone device-password revoke 0197a3c2-6d1e-7b60-9a7f-3f1c2b4d5e6f --user ada",
+	cmd := named("revoke", "ID", "Revoke a device password", "  keystone device-password revoke 0197a3c2-6d1e-7b60-9a7f-3f1c2b4d5e6f --user ada",
 		func(ctx context.Context, cmd *cobra.Command, c *client.Client, id string) error {
 			done, err := c.RevokeDevicePassword(ctx, user, id)
 			if err != nil {

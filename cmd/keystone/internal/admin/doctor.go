@@ -21,8 +21,8 @@ func doctorCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "doctor",
 		Short: "Show what is broken, what is risky, and what to do next",
-		Long: `Checks the cluster, and prints each finding with a code and a remedy. Findings about TLS and mail are about the node that
-is asked. The command fails if a finding is critical, and with --strict also if one is a warning.`,
+		Long: `Checks the cluster, and prints each finding with a code and a remedy. Findings about TLS and mail apply only to the node that
+answers. The command fails if a finding is critical, and with --strict also if one is a warning.`,
 		Example: `  keystone doctor
   keystone doctor --strict --ignore registration_open   # for monitoring`,
 		Args: cobra.NoArgs,

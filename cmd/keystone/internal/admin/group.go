@@ -20,7 +20,7 @@ import (
 func groupCommand() *cobra.Command {
 	return cli.Group("group", "Manage groups and their members",
 		listing("List groups", "  keystone group list\n  keystone group list --search sales --json", "name or created_at", listGroups),
-		named("show", "GROUP", "Show a group, named by name or id", `  keystone group show "Sales Team"`, func(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) error {
+		named("show", "GROUP", "Show a group, by name or ID", `  keystone group show "Sales Team"`, func(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) error {
 			g, err := c.Group(ctx, name)
 			if err != nil {
 				return err
@@ -31,8 +31,8 @@ func groupCommand() *cobra.Command {
 		named("members", "GROUP", "List the direct members of a group", "  keystone group members Engineering", listMembers),
 		groupApplicationsCommand(),
 		groupAddCommand(),
-		membersCommand("remove", "Remove people from a group, and end the tokens that it gave them", func(people []string) api.MembersRequest { return api.MembersRequest{Remove: people} }),
-		cli.AskOnlyAtTerminal(removal("GROUP", "Delete a group that no client names", "  keystone group delete Interns", (*client.Client).DeleteGroup)))
+		membersCommand("remove", "Remove people from a group, and revoke the tokens that depend on the membership", func(people []string) api.MembersRequest { return api.MembersRequest{Remove: people} }),
+		cli.AskOnlyAtTerminal(removal("GROUP", "Delete a group that no client uses", "  keystone group delete Interns", (*client.Client).DeleteGroup)))
 }
 
 func listGroups(ctx context.Context, cmd *cobra.Command, c *client.Client, q client.ListQuery) error {
@@ -71,15 +71,15 @@ func printGroup(cmd *cobra.Command, g api.Group) error {
 
 func groupFlags(f *pflag.FlagSet) {
 	f.String("description", "", "what the group is for")
-	f.StringSlice("role", nil, "role that its members hold; can be repeated")
-	f.StringArray("parent", nil, "group that this one is inside; can be repeated")
+	f.StringSlice("role", nil, "role that the group's members get; can be repeated")
+	f.StringArray("parent", nil, "parent group that contains this group; can be repeated")
 	f.StringArray("managed-by", nil, "group whose members may add and remove the members of this one; can be repeated")
-	f.Bool("allow-requests", false, "let people whom an application refuses ask the managers for a membership")
-	f.Bool("protected", false, "the help desk can't act for its members and managers")
+	f.Bool("allow-requests", false, "let people ask the group's managers for membership when an application refuses them")
+	f.Bool("protected", false, "protect the group's members and managers: the help desk can't change their accounts")
 	f.String("posix-name", "", "name of the group on Linux hosts")
 	f.Int64("gid-number", 0, "number of the group on Linux hosts, 1000 or higher")
-	f.String("provider", "", "identity provider that decides who is a member")
-	f.String("external-id", "", "what the provider calls the group, such as a value of its groups claim or a DN")
+	f.String("provider", "", "identity provider that manages the group's members")
+	f.String("external-id", "", "name of the group at the provider, such as a value of its groups claim or a DN")
 }
 
 // groupNames reads a flag that is repeated for each group, because names may contain commas. An empty text stands for none.
@@ -141,7 +141,7 @@ func groupUpdateCommand() *cobra.Command {
 	})
 	groupFlags(cmd.Flags())
 	cmd.Flags().String("name", "", "another name")
-	cmd.Long = "Changes what the flags say of a group. A list replaces the one before; an empty text clears."
+	cmd.Long = "Changes only the fields that you give flags for. A list replaces the previous list, and an empty value clears the field."
 	return cmd
 }
 
@@ -187,7 +187,7 @@ func membersCommand(verb, short string, request func(people []string) api.Member
 				change.Until = until
 				done, err := c.ChangeMembers(ctx, args[0], change)
 				if err != nil && total != (api.MembersChanged{}) {
-					return fmt.Errorf("it stopped after %d people: %w", total.Added+total.Removed+total.Updated, err)
+					return fmt.Errorf("the command stopped after %d people: %w", total.Added+total.Removed+total.Updated, err)
 				} else if err != nil {
 					return err
 				}

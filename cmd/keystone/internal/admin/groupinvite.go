@@ -43,7 +43,7 @@ func invitationCreateCommand() *cobra.Command {
 	f := cmd.Flags()
 	uses := f.Int("uses", 1, "how many people can use the invitation, up to 1000")
 	validFor := f.Duration("valid-for", 168*time.Hour, "how long the invitation can be used, from 1m to 720h")
-	note := f.String("note", "", "for whom or what the invitation is")
+	note := f.String("note", "", "note about who or what the invitation is for")
 	sheet := f.String("print", "", "also write a page to print, with the QR code, to this new HTML file")
 	membershipEndFlags(cmd, "the guests' access")
 	cmd.RunE = func(cmd *cobra.Command, groups []string) error {

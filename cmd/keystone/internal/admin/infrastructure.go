@@ -94,14 +94,14 @@ func settingsMailCommand() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&given.Host, "host", "", "name or IP address of the SMTP server")
-	port := f.String("port", "", "its port (default: 587, 465 or 25, depending on --tls)")
+	port := f.String("port", "", "port of the SMTP server (default: 587, 465 or 25, depending on --tls)")
 	f.StringVar(&given.TLS, "tls", "", "starttls (default), tls or none")
 	f.StringVar(&given.From, "from", "", "address of the sender")
-	f.StringVar(&given.Username, "username", "", "name with which Keystone authenticates")
-	passwordFile := f.String("password-file", "", "file with its password or the secret of the OAuth client, or - for standard input")
-	f.StringVar(&given.OAuthTokenURL, "oauth-token-url", "", "token endpoint for XOAUTH2, as Microsoft 365 needs it")
-	f.StringVar(&given.OAuthClientID, "oauth-client-id", "", "ID of the OAuth client")
-	f.StringVar(&given.OAuthScope, "oauth-scope", "", "scope of its tokens (default: that of Microsoft 365)")
+	f.StringVar(&given.Username, "username", "", "username for the mail server")
+	passwordFile := f.String("password-file", "", "file with the password for the mail server, or the secret of the OAuth client; - for standard input")
+	f.StringVar(&given.OAuthTokenURL, "oauth-token-url", "", "token endpoint for OAuth sign-in (XOAUTH2), which Microsoft 365 requires")
+	f.StringVar(&given.OAuthClientID, "oauth-client-id", "", "OAuth client ID for the mail server")
+	f.StringVar(&given.OAuthScope, "oauth-scope", "", "OAuth scope to request for the mail server (default: the scope for Microsoft 365)")
 	to := f.String("test", "", "send a test message to this address")
 	return infrastructurePart{
 		flags:   []string{"host", "port", "tls", "from", "username", "password-file", "oauth-token-url", "oauth-client-id", "oauth-scope"},
@@ -150,8 +150,8 @@ func settingsBackupsCommand() *cobra.Command {
 		Example: "  keystone settings backups --folder /var/lib/keystone-backups --recipient age1… --every 6h --test",
 	}
 	f := cmd.Flags()
-	folder := f.String("folder", "", "absolute path that exists on every node")
-	recipients := f.StringSlice("recipient", nil, "public key of age that can decrypt the backups; can be repeated")
+	folder := f.String("folder", "", "folder for the backups, as an absolute path that exists on every node")
+	recipients := f.StringSlice("recipient", nil, "age public key of somebody who can decrypt the backups; can be repeated")
 	every := f.String("every", "", "time between backups, such as 6h (default: 24h)")
 	keep := f.String("keep", "", "number of backups to keep (default: 14)")
 	f.Bool("test", false, "check that the node can write to the folder")
@@ -190,7 +190,7 @@ func settingsBackupsCommand() *cobra.Command {
 func settingsAuthoritiesCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "authorities", Short: "Show, set or test the certificate authorities that the cluster trusts", Args: cobra.NoArgs,
-		Long:    "These authorities are trusted for mail servers, directories, identity providers, applications and webhooks, beside those of each node.",
+		Long:    "Keystone trusts these certificate authorities for mail servers, directories, identity providers, applications and webhooks, in addition to those that each node trusts.",
 		Example: "  keystone settings authorities --file company-ca.pem --test ldaps://dc1.example.com",
 	}
 	file := cmd.Flags().String("file", "", "file with all authorities, as PEM, DER or .p7b; replaces the earlier ones")

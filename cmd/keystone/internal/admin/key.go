@@ -81,7 +81,7 @@ invalid. Applications get new tokens with their refresh token or by requesting t
 		if !immediately {
 			return ""
 		}
-		return "every access token that was issued is dead at once, and services refuse new ones until they have fetched the new key"
+		return "all access tokens become invalid at once, and services refuse new tokens until they have fetched the new key"
 	}).Flags().BoolVar(&immediately, "immediately", false, "remove all other keys at once, which invalidates all tokens")
 	cli.AskOnlyAtTerminal(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -114,7 +114,9 @@ keys and their tokens stay valid.`,
 		Example: "  keystone key withdraw 0192f0c17a3e7c44 --yes",
 		Args:    cobra.ExactArgs(1),
 	}))
-	cli.Asking(cmd, func(*cobra.Command, []string) string { return "all tokens that this key has signed are dead at once" })
+	cli.Asking(cmd, func(*cobra.Command, []string) string {
+		return "all tokens that this key has signed become invalid at once"
+	})
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
 			left, err := c.WithdrawKey(ctx, args[0])

@@ -19,8 +19,8 @@ import (
 func lookCommand() *cobra.Command {
 	set := operator.Command(&cobra.Command{
 		Use: "set [CLIENT_ID]", Short: "Set the logo of the pages, or the logo and color for one application",
-		Long: `Sets the logo of Keystone's pages. With a client_id, it replaces the logo and the color that people see who
-come from this application. The color for all others is the setting KEYSTONE_BRAND_COLOR.`,
+		Long: `Sets the logo of Keystone's pages. With a client_id, it sets the logo and the color for people who
+come from that application. The default color is the setting KEYSTONE_BRAND_COLOR.`,
 		Example: `  keystone look set --logo logo.svg
   keystone look set shop --logo shop.png --color '#aa3300'`,
 		Args: cobra.MaximumNArgs(1),
@@ -38,7 +38,7 @@ come from this application. The color for all others is the setting KEYSTONE_BRA
 			r.Logo = base64.StdEncoding.EncodeToString(image)
 		}
 		if r == (api.LookRequest{}) {
-			return errors.New("set --logo or --color; keystone look reset brings back the look of before")
+			return errors.New("set --logo or --color; keystone look reset restores the default look")
 		}
 		return changeLook(cmd, args, r)
 	}

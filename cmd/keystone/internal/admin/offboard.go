@@ -49,7 +49,7 @@ func presentApplications(read func(*client.Client, context.Context, string) (api
 func userOffboardCommand() *cobra.Command {
 	var dryRun bool
 	example := "  keystone user offboard grace --dry-run\n  keystone user offboard grace --yes"
-	cmd := aboutUser("offboard", "Do everything for somebody who leaves, and show what ended", example, func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
+	cmd := aboutUser("offboard", "Remove all access of somebody who leaves, and show what was removed", example, func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
 		offboard := c.OffboardUser
 		if dryRun {
 			offboard = c.PreviewOffboarding

@@ -47,8 +47,8 @@ func removal(what, short, example string, remove func(*client.Client, context.Co
 func listing(short, example, sorts string, show func(ctx context.Context, cmd *cobra.Command, c *client.Client, q client.ListQuery) error) *cobra.Command {
 	q := client.ListQuery{PerPage: 100, Filters: map[string]string{}}
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{Use: "list", Short: short, Example: example, Args: cobra.NoArgs}))
-	cmd.Flags().StringVar(&q.Search, "search", "", "part of a name or a description")
-	cmd.Flags().StringVar(&q.Sort, "sort", "", sorts+", then a comma, then asc or desc")
+	cmd.Flags().StringVar(&q.Search, "search", "", "only entries whose name or description contains this text")
+	cmd.Flags().StringVar(&q.Sort, "sort", "", "sort order: "+sorts+", followed by ,asc or ,desc")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error { return show(ctx, cmd, c, q) })
 	}

@@ -29,7 +29,7 @@ func providerCommand() *cobra.Command {
 			return printProvider(cmd, p)
 		}),
 		providerCreateCommand(), providerUpdateCommand(), providerTestCommand(),
-		removal("PROVIDER", "Delete an identity provider, with which nobody can sign in then", "  keystone provider delete google", (*client.Client).DeleteProvider))
+		removal("PROVIDER", "Delete an identity provider; nobody can sign in with it afterwards", "  keystone provider delete google", (*client.Client).DeleteProvider))
 }
 
 func providerListCommand() *cobra.Command {
@@ -91,28 +91,28 @@ func printProvider(cmd *cobra.Command, p api.Provider) error {
 // providerFlags are the settings that can be changed later.
 func providerFlags(f *pflag.FlagSet) {
 	f.String("name", "", "name in URLs and commands (default: the kind)")
-	f.String("title", "", "text on the button")
+	f.String("title", "", "text on the sign-in button")
 	f.String("client-id", "", "ID that the provider gave you for Keystone")
 	f.String("client-secret-file", "", "file with the client secret, or with the private key for Apple; - for standard input")
 	f.String("apple-team-id", "", "your Apple team ID")
 	f.String("apple-key-id", "", "ID of the private key, from Apple")
 	f.StringSlice("organization", nil, "Google Workspace domain or Microsoft tenant ID whose people can sign in; can be repeated (default: all)")
-	f.StringSlice("address", nil, "server of an LDAP directory, such as ldaps://dc1.example.org; can be repeated, and the next is asked when one fails")
+	f.StringSlice("address", nil, "server of an LDAP directory, such as ldaps://dc1.example.org; can be repeated, and the next server is tried if one fails")
 	f.String("base-dn", "", "base DN of people in an LDAP directory")
-	f.String("group-base-dn", "", "base DN of its groups (default: that of people)")
+	f.String("group-base-dn", "", "base DN of groups in an LDAP directory (default: the base DN of people)")
 	f.String("user-filter", "", "additional LDAP filter for people, such as (objectClass=person)")
 	f.StringArray("group-role", nil, "role for the members of an LDAP group, as ROLE=GROUP_DN; can be repeated")
-	f.Bool("cache-passwords", false, "LDAP: keep a hash of the password of each person whom a site selects, for use at sites only")
-	f.Bool("sync-groups", false, "create the groups that people have at the provider, and fill them at each sign-in")
-	f.String("groups-claim", "", "claim or SAML attribute that lists these groups (default: groups)")
+	f.Bool("cache-passwords", false, "LDAP: store the password hashes of people who are sent to sites, for use only at those sites")
+	f.Bool("sync-groups", false, "create the groups that people have at the provider, and update their members at each sign-in")
+	f.String("groups-claim", "", "claim or SAML attribute that lists a person's groups (default: groups)")
 	f.String("saml-metadata", "", "URL or file with the metadata of a SAML identity provider")
-	f.StringArray("saml-attribute", nil, "meaning of an attribute of a SAML identity provider, as ATTRIBUTE=CLAIM; can be repeated")
+	f.StringArray("saml-attribute", nil, "map an attribute of a SAML identity provider to a claim, as ATTRIBUTE=CLAIM; can be repeated")
 	f.Bool("saml-sign-out", false, "sign people out of the SAML identity provider too when they sign out of Keystone")
 	f.Bool("saml-encryption", false, "add a certificate for encryption to Keystone's metadata; the SAML identity provider must use AES-GCM")
 	f.Bool("sign-up", false, "create accounts for new people, even if registration is closed")
 	f.Bool("trust-mfa", false, "accept a second factor that people used at the provider")
-	f.Bool("trust-email", false, "treat the provider's email addresses as verified, even if it does not mark them")
-	f.Bool("enabled", true, "people can sign in with it")
+	f.Bool("trust-email", false, "treat the provider's email addresses as verified, even if it does not mark them as verified")
+	f.Bool("enabled", true, "whether people can sign in with the provider")
 }
 
 // providerSettings reads the flags that were set.
@@ -190,7 +190,7 @@ func providerCreateCommand() *cobra.Command {
 	providerFlags(cmd.Flags())
 	cmd.Flags().String("issuer", "", "URL of the provider; needed for oidc, and for your own GitLab or GitHub server")
 	cmd.Flags().String("tenant", "", "Microsoft tenant ID whose people can sign in (default: all tenants)")
-	cmd.Long = "Adds a button for an identity provider to the sign-in page. KIND is google, microsoft, apple, github, gitlab, or oidc for\nany other that speaks OpenID Connect. Enter the redirect URI that the command prints at the provider.\n\nWith the KIND ldap, Keystone checks the passwords that people enter on its own sign-in page with an LDAP directory\nsuch as Active Directory. The client ID is the DN of an account that may search it.\n\nWith the KIND saml, people sign in with a SAML 2.0 identity provider. Register Keystone there with the metadata URL that\nthe command prints."
+	cmd.Long = "Adds a button for an identity provider to the sign-in page. KIND is google, microsoft, apple, github, gitlab, or oidc for\nany other that speaks OpenID Connect. The command prints a redirect URI, which you register at the provider.\n\nWith the KIND ldap, Keystone checks the passwords that people enter on its own sign-in page against an LDAP directory\nsuch as Active Directory. The client ID is the DN of an account that may search it.\n\nWith the KIND saml, people sign in with a SAML 2.0 identity provider. Register Keystone there with the metadata URL that\nthe command prints."
 	return cmd
 }
 
@@ -234,7 +234,7 @@ func providerTestCommand() *cobra.Command {
 			}
 			return err
 		})
-	cmd.Flags().String("user", "", "name to look up in an LDAP directory, with the groups, roles and account that it leads to")
-	cmd.Long = "Shows each step: the addresses and keys of the provider, and whether it accepts the client ID and secret. Of an LDAP\ndirectory it tries each server and each group with a role. It changes nothing."
+	cmd.Flags().String("user", "", "name to look up in an LDAP directory; shows the person's groups, roles and account")
+	cmd.Long = "Shows each step: the addresses and keys of the provider, and whether it accepts the client ID and secret. For an LDAP\ndirectory, it tries each server and each group that is mapped to a role. It changes nothing."
 	return cmd
 }

@@ -34,14 +34,14 @@ Run the command again when hosts, claims or nodes change. The configuration for 
 	})
 	f := cmd.Flags()
 	f.StringArrayVar(&o.Clients, "client", nil, "client_id of a website to protect; can be repeated")
-	f.StringArrayVar(&o.Upstreams, "upstream", nil, "where the website listens, as URL or WEBSITE=URL with a client_id, a host, or a host and path; can be repeated (default: http://127.0.0.1:3001)")
+	f.StringArrayVar(&o.Upstreams, "upstream", nil, "address of the website behind the proxy, as URL or WEBSITE=URL, where WEBSITE is a client_id, a host, or a host and path; can be repeated (default: http://127.0.0.1:3001)")
 	f.BoolVar(&o.WebsitesOnly, "websites-only", false, "leave out Keystone's own host, because another file or proxy serves it")
 	f.StringSliceVar(&o.Nodes, "node", nil, "address at which the proxy reaches a node; can be repeated (default: the addresses that the nodes announce)")
 	f.StringSliceVar(&o.Behind, "behind", nil, "address or network of a tunnel or CDN in front of the proxy; can be repeated")
 	f.IntVar(&o.HTTPPort, "http-port", 0, "serve all hosts without TLS on this port, because TLS ends in front of the proxy")
 	f.StringVar(&o.Bind, "bind", "", "IP address on which the proxy listens (default: all)")
 	f.StringVar(&o.Certificates, "certificates", "", "folder with HOST.pem and HOST.key (default: /etc/nginx/tls or /etc/envoy/tls; Caddy and Traefik use their own)")
-	f.StringVar(&o.NodeCA, "node-ca", "", "file with the authority of the nodes' certificates, if they use TLS (default: the authorities of the system)")
+	f.StringVar(&o.NodeCA, "node-ca", "", "file with the certificate authority that issued the nodes' certificates, if they use TLS (default: the authorities of the system)")
 	f.StringVar(&o.VerifyAddress, "verify-address", "", "Traefik's entry point for its own requests to Keystone (default: 127.0.0.1:8001)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.Proxy = args[0]

@@ -17,7 +17,7 @@ import (
 func roleCommand() *cobra.Command {
 	return cli.Group("role", "Manage the roles of users",
 		listing("List roles", "  keystone role list\n  keystone role list --search audit --json", "name or created_at", listRoles),
-		named("show", "ROLE", "Show a role, named by name or id", "  keystone role show admin", showRole),
+		named("show", "ROLE", "Show a role, by name or ID", "  keystone role show admin", showRole),
 		roleCreateCommand(), roleUpdateCommand(),
 		cli.AskOnlyAtTerminal(removal("ROLE", "Delete a role that nobody has", "  keystone role delete auditor", (*client.Client).DeleteRole)))
 }
@@ -69,8 +69,8 @@ func needed(needed bool) string {
 
 func roleFlags(f *pflag.FlagSet) {
 	f.String("description", "", "what the role is for")
-	f.StringSlice("scope", nil, "scope that it gets; can be repeated")
-	f.Bool("protected", false, "the help desk can't act for people with this role")
+	f.StringSlice("scope", nil, "scope that the client gets; can be repeated")
+	f.Bool("protected", false, "protect people with this role: the help desk can't change their accounts")
 	f.Bool("second-factor", false, "people with this role need a second factor to sign in")
 }
 
@@ -85,7 +85,7 @@ func roleCreateCommand() *cobra.Command {
 		}
 		r, err := c.CreateRole(ctx, request)
 		if err != nil {
-			return fmt.Errorf("the role was not made: %w", err)
+			return fmt.Errorf("the role was not created: %w", err)
 		}
 		return printRole(cmd, r)
 	})
@@ -118,6 +118,6 @@ func roleUpdateCommand() *cobra.Command {
 	})
 	roleFlags(cmd.Flags())
 	cmd.Flags().String("name", "", "another name")
-	cmd.Long = "Changes what the flags say of a role. The scopes take the place of those before, and show in the next tokens."
+	cmd.Long = "Changes only the fields that you give flags for. The scopes replace the previous scopes, and appear in tokens that are issued from then on."
 	return cmd
 }

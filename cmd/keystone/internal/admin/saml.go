@@ -16,7 +16,7 @@ import (
 )
 
 func samlCommand() *cobra.Command {
-	return cli.Group("saml", "Show and change what SAML applications know of the cluster", samlStatusCommand(), samlRotateCommand())
+	return cli.Group("saml", "Show and change the addresses and certificates that SAML applications use", samlStatusCommand(), samlRotateCommand())
 }
 
 func samlStatusCommand() *cobra.Command {
@@ -62,7 +62,7 @@ func samlRotateCommand() *cobra.Command {
 		Use:   "rotate",
 		Short: "Publish the next SAML certificate, and switch to it on a date",
 		Long: `Creates a new SAML key and publishes its certificate next to the current one. The new key signs from the date that you
-give, or in 30 days. Until then, every application needs the new certificate, or nobody can sign in there. Some
+give, or in 30 days. Every application must have the new certificate by then, or nobody can sign in to it. Some
 applications fetch it from the metadata. In the others, enter it by hand.
 
 To change the date, run the command again.`,
@@ -88,7 +88,7 @@ To change the date, run the command again.`,
 		if on != "" {
 			var err error
 			if r.SignFrom, err = time.ParseInLocation(time.DateOnly, on, time.Local); err != nil || r.SignFrom.Before(time.Now()) {
-				return errors.New("--on must be a date to come, such as 2027-03-01")
+				return errors.New("--on must be a date in the future, such as 2027-03-01")
 			}
 		}
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {

@@ -16,7 +16,7 @@ import (
 func scopeCommand() *cobra.Command {
 	return cli.Group("scope", "Manage the scopes of roles and clients",
 		listing("List scopes", "  keystone scope list\n  keystone scope list --search orders --json", "name or created_at", listScopes),
-		named("show", "SCOPE", "Show a scope, named by name or id", "  keystone scope show read:orders", showScope),
+		named("show", "SCOPE", "Show a scope, by name or ID", "  keystone scope show read:orders", showScope),
 		scopeCreateCommand(), scopeUpdateCommand(),
 		cli.AskOnlyAtTerminal(removal("SCOPE", "Delete a scope that no role or client has", "  keystone scope delete read:orders", (*client.Client).DeleteScope)))
 }
@@ -53,8 +53,8 @@ func printScope(cmd *cobra.Command, s api.Scope) error {
 
 func scopeFlags(f *pflag.FlagSet) {
 	f.String("description", "", "what the scope permits")
-	f.String("resource", "", "resource that it is about, such as orders")
-	f.String("action", "", "action that it permits, such as read")
+	f.String("resource", "", "resource that the scope applies to, such as orders")
+	f.String("action", "", "action that the scope permits, such as read")
 }
 
 func scopeCreateCommand() *cobra.Command {
@@ -65,7 +65,7 @@ func scopeCreateCommand() *cobra.Command {
 		r.Action, _ = cmd.Flags().GetString("action")
 		s, err := c.CreateScope(ctx, r)
 		if err != nil {
-			return fmt.Errorf("the scope was not made: %w", err)
+			return fmt.Errorf("the scope was not created: %w", err)
 		}
 		return printScope(cmd, s)
 	})

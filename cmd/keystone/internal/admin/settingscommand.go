@@ -19,18 +19,18 @@ import (
 func settingsCommand() *cobra.Command {
 	cmd := cli.Group("settings", "Show and change the settings that all nodes of a cluster share", settingsShowCommand(), settingsSetCommand(), settingsUnsetCommand(),
 		settingsMailCommand(), settingsBackupsCommand(), settingsAuthoritiesCommand())
-	cmd.Long = `The settings that all nodes share, such as the issuer of tokens, lifetimes, the password policy and rate limits,
-are kept by the cluster. The first node takes them from its configuration, which is the environment or a file;
-after that these commands change them, on all nodes and without a restart. What differs from node to node,
-such as addresses and files, stays in the configuration of each: see keystone config show.`
+	cmd.Long = `The cluster stores the settings that all nodes share, such as the token issuer, lifetimes, the password policy and
+rate limits. When a cluster is created, they come from the first node's environment or configuration file. After that,
+these commands change them on all nodes, without a restart. Settings that differ between nodes, such as addresses and
+files, stay in each node's configuration: see keystone config show.`
 	return cmd
 }
 
 func settingsShowCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use: "show [NAME...]", Short: "Show the settings of the cluster",
-		Long: `Shows the settings that all nodes share. THIS NODE shows different values in the configuration of the node that answers.
-They are ignored.`,
+		Long: `Shows the settings that all nodes share. If the configuration of the answering node has a different value, the column
+THIS NODE shows it. The cluster ignores such values.`,
 		Example: `  keystone settings show
   keystone settings show JWT_ISSUER`,
 		Args: cobra.ArbitraryArgs,
@@ -113,7 +113,7 @@ KEYSTONE_KEY_PUBLISH, when services have had time to fetch the new key.`,
 		for _, arg := range args {
 			name, value, found := strings.Cut(arg, "=")
 			if !found || value == "" {
-				return fmt.Errorf("%s must be NAME=VALUE, such as ACCESS_TOKEN_EXPIRE_MINUTES=10; keystone settings unset brings back a default", arg)
+				return fmt.Errorf("%s must be NAME=VALUE, such as ACCESS_TOKEN_EXPIRE_MINUTES=10; keystone settings unset restores a default", arg)
 			}
 			values[name], names = &value, append(names, name)
 		}

@@ -19,8 +19,9 @@ import (
 )
 
 func siteCommand() *cobra.Command {
-	cmd := cli.Group("site", "Manage sites, which sign people in without a link to their center", siteImportCommand())
-	cmd.Long = `A site is a cluster of its own that follows a feed of its center, over a link or from files. To enroll one:
+	cmd := cli.Group("site", "Manage sites: remote clusters that sign people in even without a link to their center", siteImportCommand())
+	cmd.Long = `A site is a separate cluster that gets its users and applications from a central cluster, the center. They arrive in a feed,
+over a network link or as a file. To enroll a site:
 
   at the site:    keystone site request -o ship7.request
   at the center:  keystone site add ship7 ship7.request --group Crew --client wiki -o ship7.feed
@@ -119,7 +120,7 @@ func (s *siteCall) readRole(ctx context.Context) (err error) {
 	case client.CodeOf(err) == string(iam.InsufficientScope):
 		s.role, err = anyRole, nil
 	case client.CodeOf(err) == string(iam.NotFound):
-		err = errors.New("this node knows nothing of sites: upgrade it")
+		err = errors.New("this node's release does not support sites: upgrade it")
 	case s.status.CenterFingerprint != "":
 		s.role = roleSite
 	case len(sites.Sites) > 0:
@@ -147,7 +148,7 @@ func (s siteCall) wrongCluster(at siteRole) error {
 	case at&roleCenter != 0:
 		return errors.New("this cluster is neither a site nor a center: see keystone site --help")
 	}
-	return errors.New("this cluster is no site: to enroll it, begin with keystone site request")
+	return errors.New("this cluster is not a site: to enroll it, begin with keystone site request")
 }
 
 // say writes a line for people, which scripts do not get.

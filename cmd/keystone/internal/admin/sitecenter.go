@@ -137,8 +137,8 @@ func reportedBlocks(site api.Site) string {
 func siteAuditCommand() *cobra.Command {
 	cmd := aboutSite(&cobra.Command{
 		Use: "audit NAME", Short: "List the audit events that a site has reported, newest first",
-		Long: `Lists the audit events that a site has reported, newest first. Nobody but the site vouches for them.
-A gap says that events before this one are missing, and a fork that it contradicts them, as after a restore.`,
+		Long: `Lists the audit events that a site has reported, newest first. The center cannot verify them independently.
+A gap means that earlier events are missing. A fork means that an event contradicts earlier ones, for example after a restore.`,
 		Example: "  keystone site audit ship7\n  keystone site audit ship7 --limit 1000 --json",
 	}, listSiteEvents)
 	cmd.Flags().String("limit", "50", "maximum number of events")
@@ -179,7 +179,7 @@ func listSiteEvents(_ context.Context, s siteCall) error {
 
 func siteResumeCommand() *cobra.Command {
 	cmd := forManySites(&cobra.Command{
-		Use: "resume [NAME]", Short: "Let the feeds of a site go on after the center was restored",
+		Use: "resume [NAME]", Short: "Resume the feeds of a site after the center was restored",
 		Long: `A restore pauses all feeds, because it can bring back retired sites and disabled people. Retire and disable those again first,
 then resume each of the other sites.`,
 		Example: "  keystone site resume ship7\n  keystone site resume --all",
@@ -197,7 +197,7 @@ then resume each of the other sites.`,
 func siteRotateKeyCommand() *cobra.Command {
 	return siteSubcommand(&cobra.Command{
 		Use: "rotate-key", Short: "Replace the key that signs feeds",
-		Long:    "Replaces the key that signs feeds. Sites take the new one with their next feed, because the old one endorses it.",
+		Long:    "Replaces the key that signs feeds. Sites accept the new key with their next feed, because the old key signs it.",
 		Example: "  keystone site rotate-key",
 	}, roleCenter, func(ctx context.Context, s siteCall) error {
 		key, err := s.RotateFeedKey(ctx)

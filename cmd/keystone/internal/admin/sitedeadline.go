@@ -18,8 +18,8 @@ import (
 func siteExtensionCodeCommand() *cobra.Command {
 	length := ""
 	cmd := aboutSite(&cobra.Command{
-		Use: "extension-code NAME", Short: "Create a code that moves the deadline of a site's feed",
-		Long: `Creates a code that you can read to the site over the phone. It moves the deadline of the site's current feed once.
+		Use: "extension-code NAME", Short: "Create a code that extends a site's feed",
+		Long: `Creates a code that you can read to the site over the phone. It extends the site's current feed once.
 The command also lists the revocations that the site has not confirmed, so that the site can block these people.`,
 		Example: "  keystone site extension-code ship7\n  keystone site extension-code ship7 --for 5d",
 	}, func(ctx context.Context, s siteCall) (err error) {
@@ -37,7 +37,7 @@ The command also lists the revocations that the site has not confirmed, so that 
 		return describe(s.cmd, code, table.Row{"site", code.Site}, table.Row{"code", code.Code},
 			table.Row{"extends the feed by", shownFeedAge(code.Duration)}, table.Row{"not confirmed by the site", revocationLines(code)})
 	})
-	cmd.Flags().StringVar(&length, "for", "", "how far the deadline moves, such as 36h or 5d (default: the site's --max-extension)")
+	cmd.Flags().StringVar(&length, "for", "", "how long to extend the feed, such as 36h or 5d (default: the site's --max-extension)")
 	return cmd
 }
 
@@ -59,8 +59,8 @@ func revocationLines(code api.ExtensionCode) string {
 func siteExtendCommand() *cobra.Command {
 	emergency := false
 	cmd := siteSubcommand(&cobra.Command{
-		Use: "extend [CODE]", Short: "Move the deadline of this site's feed",
-		Long: `Moves the deadline of the current feed with a code from the center. The code works only at this site and only once.
+		Use: "extend [CODE]", Short: "Extend this site's feed",
+		Long: `Extends the current feed with a code from the center. The code works only at this site and only once.
 Give - as the code to read it from standard input.
 
 With --emergency, two administrators extend an expired feed without the center, if the center has allowed that.
@@ -122,7 +122,7 @@ func extensionRows(e api.FeedExtensions) []table.Row {
 
 func siteAccountsCommand() *cobra.Command {
 	return aboutSite(&cobra.Command{
-		Use: "accounts NAME", Short: "List the local accounts and local additions that a site has reported", Example: "  keystone site accounts ship7",
+		Use: "accounts NAME", Short: "List the accounts and access that a site has added locally", Example: "  keystone site accounts ship7",
 	}, func(ctx context.Context, s siteCall) error {
 		accounts, err := s.SiteAccounts(ctx, s.args[0])
 		if err != nil {
@@ -135,7 +135,7 @@ func siteAccountsCommand() *cobra.Command {
 func siteDisableAccountCommand() *cobra.Command {
 	return aboutSite(&cobra.Command{
 		Use: "disable-account NAME USER", Short: "Disable a local account of a site with its next feed",
-		Long:    "Has the site's feeds disable one of its local accounts, named by id or username. The last local administrator is never disabled.",
+		Long:    "Disables a local account of a site, named by ID or username, when the site applies its next feed. The last local administrator is never disabled.",
 		Example: "  keystone site disable-account ship7 officer",
 	}, func(ctx context.Context, s siteCall) error {
 		accounts, err := s.DisableSiteAccount(ctx, s.args[0], s.args[1])

@@ -18,9 +18,9 @@ import (
 
 func siteRequestCommand() *cobra.Command {
 	return outputFlag(siteSubcommand(&cobra.Command{
-		Use: "request", Short: "Write the request with which this cluster becomes a site",
+		Use: "request", Short: "Write the request that a center needs to add this cluster as a site",
 		Long: `Writes and prints the request that a center needs to add this cluster as a site. It is a line of text without a secret, and the same each time.
-The cluster needs its own KEYSTONE_PUBLIC_URL, and before it joins, an administrator of its own.`,
+The cluster needs its own KEYSTONE_PUBLIC_URL. Before it joins, it also needs its own administrator.`,
 		Example: "  keystone site request -o ship7.request",
 	}, anyRole&^roleCenter, requestEnrollment), requestFile)
 }
@@ -53,8 +53,8 @@ func requestEnrollment(ctx context.Context, s siteCall) error {
 func siteAddCommand() *cobra.Command {
 	cmd := outputFlag(siteSubcommand(&cobra.Command{
 		Use: "add NAME REQUEST-FILE", Short: "Add a site, and write its first feed",
-		Long: `Shows who and what will travel to the site, and asks. Then it adds the site, and writes the feed with which the site joins.
-Whoever is in one of the groups or has one of the roles travels, unless they administer Keystone.`,
+		Long: `Shows which users and applications will be sent to the site, and asks for confirmation. Then it adds the site, and writes the first feed.
+Everybody who is in one of the groups or has one of the roles is sent, except Keystone's administrators.`,
 		Example: `  keystone site add ship7 ship7.request --group Crew --client wiki --dry-run
   keystone site add ship7 ship7.request --group Crew --client wiki -o ship7.feed
   keystone site add ship8 ship8.request --profile ships --group "Crew of ship 8" --var domain=ship8.example.com
@@ -62,8 +62,8 @@ Whoever is in one of the groups or has one of the roles travels, unless they adm
 	}, notAtSite, addSite), feedFile)
 	f := cmd.Flags()
 	selectionFlags(f)
-	f.String("fingerprint", "", "refuse the request unless it has this fingerprint, which the site has shown")
-	f.Bool("dry-run", false, "only show who and what would travel")
+	f.String("fingerprint", "", "refuse the request unless it has this fingerprint, which keystone site request printed at the site")
+	f.Bool("dry-run", false, "only show which users and applications would be sent")
 	f.Bool("yes", false, cli.YesUsage)
 	return cmd
 }
@@ -93,7 +93,7 @@ func addSite(ctx context.Context, s siteCall) error {
 		return err
 	}
 	if len(spec.Groups.Value)+len(spec.Roles.Value) == 0 && spec.Profile.Value == "" {
-		return errors.New("say who signs in at the site, with --group or --role, or give it a --profile")
+		return errors.New("choose who can sign in at the site with --group or --role, or give it a --profile")
 	}
 	spec.Name = api.To(s.args[0])
 	if spec.Request, err = readRequest(s.cmd, s.args[1]); err != nil {
@@ -104,7 +104,7 @@ func addSite(ctx context.Context, s siteCall) error {
 		return fmt.Errorf("the site was not added: %w", err)
 	}
 	if told, _ := f.GetString("fingerprint"); f.Changed("fingerprint") && !site.SameFingerprint(told, preview.Fingerprint) {
-		return errors.New("the request has another fingerprint, so the site was not added: ask its administrator again, and distrust the file if the fingerprint is right")
+		return errors.New("the request has a different fingerprint, so the site was not added: ask its administrator again, and if the fingerprint is correct, do not trust the file")
 	}
 	if dryRun, _ := f.GetBool("dry-run"); dryRun {
 		return describe(s.cmd, preview, previewRows(preview)...)
@@ -114,7 +114,7 @@ func addSite(ctx context.Context, s siteCall) error {
 		return err
 	}
 	s.showForReview(previewRows(preview))
-	question := fmt.Sprintf("whoever has the keys with this fingerprint gets the accounts of %s, and of all who are selected later", countedPeople(preview.People.Count))
+	question := fmt.Sprintf("whoever has the keys with this fingerprint gets the accounts of %s, and of everybody who is selected later", countedPeople(preview.People.Count))
 	if err := cli.Confirm(s.cmd, question); err != nil {
 		return err
 	}
@@ -146,13 +146,13 @@ func addConfirmedSite(s siteCall, spec api.SiteSpec, out siteOutput) error {
 func siteJoinCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "join FILE", Short: "Join a center with its first feed",
-		Long: `Shows which center has signed the feed, and asks. From then on that center decides who can sign in here, and the site asks it
-for new feeds, unless you say --offline. Joining turns registration off.`,
+		Long: `Shows which center signed the feed, and asks for confirmation. From then on, that center decides who can sign in here. The site
+fetches new feeds from it, unless you add --offline. Joining turns registration off.`,
 		Example: `  keystone site join ship7.feed
   keystone site join ship7.feed --offline --fingerprint 5b1e-07c4-9a2d-e3f0-48b6-c17a-2d95-80ef`,
 	}, roleRequested|roleSite, joinCenter)
-	cmd.Flags().String("fingerprint", "", "the center's fingerprint, as its administrator has told it; required in scripts")
-	cmd.Flags().Bool("offline", false, "never connect to the center: feeds come as files")
+	cmd.Flags().String("fingerprint", "", "the center's fingerprint, which you get from its administrator; required in scripts")
+	cmd.Flags().Bool("offline", false, "never connect to the center: import feeds from files instead")
 	return secretsFlag(cmd)
 }
 
@@ -204,7 +204,7 @@ func confirmCenter(ctx context.Context, s siteCall, feed []byte) (string, error)
 	}
 	s.showForReview(feedRows(seen))
 	if !cli.CanAsk(s.cmd) {
-		return "", errors.New("there is no terminal to ask at: add --fingerprint with what the center's administrator has told you, nothing was done")
+		return "", errors.New("there is no terminal to ask for confirmation: add --fingerprint with the value from the center's administrator, nothing was done")
 	}
 	s.say("Compare the fingerprint with what the center's administrator has told you.")
 	question := "whoever has the key with this fingerprint decides who can sign in here"

@@ -173,7 +173,7 @@ func readCarried(cmd *cobra.Command, path string, limit int) (content []byte, er
 func siteFeedCommand() *cobra.Command {
 	return outputFlag(forManySites(&cobra.Command{
 		Use: "feed [NAME]", Short: "Write a feed file to carry to a site",
-		Long:    "Writes everything that travels to a site into one file, which only that site can read. Each feed is whole, so earlier ones may be lost.",
+		Long:    "Writes all data for a site into one file, which only that site can read. Each feed is complete, so it does not matter if an earlier one was lost.",
 		Example: "  keystone site feed ship7 -o /media/stick\n  keystone site feed --profile ships -o /media/stick",
 	}, func(ctx context.Context, s siteCall) error {
 		out, err := prepareOutput(s.cmd, feedFile)
@@ -192,7 +192,7 @@ func siteFeedCommand() *cobra.Command {
 func siteReportCommand() *cobra.Command {
 	return outputFlag(siteSubcommand(&cobra.Command{
 		Use: "report", Short: "Write a report file to carry to the center",
-		Long:    "Writes which feed this site has, its blocks and its new audit events into one file, which only the center can read.",
+		Long:    "Writes a report file that only the center can read. It contains the version of this site's feed, its blocks and its new audit events.",
 		Example: "  keystone site report -o /media/stick",
 	}, roleSite, func(ctx context.Context, s siteCall) error {
 		out, err := prepareOutput(s.cmd, reportFile)
@@ -211,7 +211,7 @@ func siteReportCommand() *cobra.Command {
 func siteImportCommand() *cobra.Command {
 	return secretsFlag(siteSubcommand(&cobra.Command{
 		Use: "import FILE", Short: "Import a feed at a site, or a report at the center",
-		Long:    "Imports a feed at a site, or a report at the center; - is standard input. A damaged, older, expired or foreign file changes nothing.",
+		Long:    "Imports a feed at a site, or a report at the center. Use - for standard input. Nothing changes if the file is damaged, outdated, expired or meant for another cluster.",
 		Example: "  keystone site import ship7.feed\n  keystone site import ship7.report",
 	}, roleSite|roleCenter, func(ctx context.Context, s siteCall) error {
 		content, err := readCarried(s.cmd, s.args[0], api.MaxSiteFileBytes)

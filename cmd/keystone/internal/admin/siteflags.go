@@ -18,14 +18,14 @@ import (
 func definitionFlags(f *pflag.FlagSet) {
 	f.StringArray("group", nil, "group whose members sign in at the site; can be repeated")
 	f.StringSlice("role", nil, "role whose holders sign in at the site; can be repeated")
-	f.StringSlice("client", nil, "client_id of an application that travels; can be repeated")
+	f.StringSlice("client", nil, "client_id of an application to send to the site; can be repeated")
 	f.StringArray("admin-group", nil, "group whose members administer the site, if they are sent there; can be repeated")
 	f.String("max-age", "", "how long a feed is valid, from 1h to 365d (default: 14d)")
-	f.String("max-extension", "", "by how much an extension code can extend a feed: 0, or 1h to 90d (default: 14d)")
-	f.String("emergency-extension", "", "by how much two site administrators can extend an expired feed: 0, or 1h to 90d (default: 0)")
+	f.String("max-extension", "", "maximum time by which an extension code can extend a feed: 0, or 1h to 90d (default: 14d)")
+	f.String("emergency-extension", "", "maximum time by which two site administrators can extend an expired feed: 0, or 1h to 90d (default: 0)")
 	f.Bool("no-passwords", false, "send no password hashes: people use a passkey, or a password that only the site has")
-	f.Bool("all-roles", false, "also send the roles and groups of these people that neither the selection nor an application names")
-	f.StringArray("setting", nil, "NAME=VALUE of a security setting that is sent in place of the center's; NAME= removes it; can be repeated")
+	f.Bool("all-roles", false, "send all roles and groups of the site's users, not only those that the site's selection or applications use")
+	f.StringArray("setting", nil, "security setting for the site that overrides the center's, as NAME=VALUE; NAME= removes it; can be repeated")
 }
 
 // selectionFlags are definitionFlags with those that only a site has.

@@ -17,7 +17,7 @@ import (
 
 func siteStatusCommand() *cobra.Command {
 	return siteSubcommand(&cobra.Command{
-		Use: "status", Short: "Show how this site stands with its center", Example: "  keystone site status",
+		Use: "status", Short: "Show the state of this site's feed and its link to the center", Example: "  keystone site status",
 	}, anyRole, func(ctx context.Context, s siteCall) error {
 		status, err := s.SiteStatus(ctx)
 		if err != nil {
@@ -112,7 +112,7 @@ func (s siteCall) sayFeedEffects(ctx context.Context, status api.SiteStatus, ren
 func siteLinkCommand() *cobra.Command {
 	off := false
 	cmd := siteSubcommand(&cobra.Command{
-		Use: "link [URL]", Short: "Set where this site asks for feeds, or that they come as files",
+		Use: "link [URL]", Short: "Set the URL from which this site fetches feeds, or switch to feed files",
 		Example:           "  keystone site link https://auth.example.com\n  keystone site link --off",
 		ValidArgsFunction: cobra.NoFileCompletions,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -131,7 +131,7 @@ func siteLinkCommand() *cobra.Command {
 		}
 		return s.printStatus(status)
 	})
-	cmd.Flags().BoolVar(&off, "off", false, "never connect to the center: feeds come as files")
+	cmd.Flags().BoolVar(&off, "off", false, "never connect to the center: import feeds from files instead")
 	return cmd
 }
 
@@ -145,8 +145,8 @@ func aboutUserAtSite(cmd *cobra.Command, run func(context.Context, siteCall) err
 func siteBlockCommand() *cobra.Command {
 	reason := ""
 	cmd := aboutUserAtSite(&cobra.Command{
-		Use: "block USER", Short: "Keep somebody out of this site at once",
-		Long:    "Ends all sessions of a person here, and keeps them out. No feed lifts the block, and the center sees it in the next report.",
+		Use: "block USER", Short: "Block a user at this site at once",
+		Long:    "Ends all of a person's sessions at this site, and stops them from signing in. New feeds do not lift the block. The center sees it in the next report.",
 		Example: `  keystone site block ada --reason "lost her phone"`,
 	}, func(ctx context.Context, s siteCall) error {
 		done, err := s.BlockUser(ctx, s.args[0], reason)
@@ -156,14 +156,14 @@ func siteBlockCommand() *cobra.Command {
 		defer printUnconfirmedDevices(s.cmd, done.UnconfirmedDevices)
 		return describe(s.cmd, done, table.Row{"blocked", s.args[0]}, table.Row{"sessions ended", done.SessionsTerminated})
 	})
-	cmd.Flags().StringVar(&reason, "reason", "", "why, in at most 200 bytes; the center sees it")
+	cmd.Flags().StringVar(&reason, "reason", "", "reason for the block, at most 200 bytes; the center sees it")
 	return cmd
 }
 
 func siteUnblockCommand() *cobra.Command {
 	return aboutUserAtSite(&cobra.Command{
 		Use: "unblock USER", Short: "Lift a block",
-		Long:    "Lifts a block. Somebody whom the center has disabled stays out.",
+		Long:    "Lifts a block. A user whom the center has disabled still can't sign in.",
 		Example: "  keystone site unblock ada",
 	}, func(ctx context.Context, s siteCall) error {
 		was, unknown := s.User(ctx, s.args[0]) // a block outlasts its account
@@ -211,8 +211,8 @@ func blockReason(b api.SiteBlock) string {
 
 func siteSetupCodeCommand() *cobra.Command {
 	return aboutUserAtSite(&cobra.Command{
-		Use: "setup-code USER", Short: "Create a code with which a fed user sets up a first second factor here",
-		Long:    "Creates a code that the person enters after the password, to set up an authenticator app for this site. It works once, and replaces the one before.",
+		Use: "setup-code USER", Short: "Create a code that lets a user from the center set up a first second factor at this site",
+		Long:    "Creates a code that the person enters after the password, to set up an authenticator app for this site. It works once, and replaces any earlier code.",
 		Example: "  keystone site setup-code ada",
 	}, func(ctx context.Context, s siteCall) error {
 		code, err := s.CreateSetupCode(ctx, s.args[0])

@@ -17,9 +17,9 @@ import (
 
 // forManySites lets a command about the site NAME run for all sites, or for those of a profile, instead.
 func forManySites(cmd *cobra.Command, one, many func(context.Context, siteCall) error) *cobra.Command {
-	cmd.Flags().Bool("all", false, "all sites that are not retired, in place of NAME")
+	cmd.Flags().Bool("all", false, "all sites that are not retired, instead of NAME")
 	if cmd.Flags().Lookup("profile") == nil {
-		cmd.Flags().String("profile", "", "all sites with this profile, in place of NAME")
+		cmd.Flags().String("profile", "", "all sites with this profile, instead of NAME")
 	}
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		all, _ := cmd.Flags().GetBool("all")
@@ -236,7 +236,7 @@ func updateManySites(ctx context.Context, s siteCall) error {
 func (s siteCall) previewUpdate(site api.Site) (spec api.SiteSpec, preview api.SitePreview, err error) {
 	spec, given, err := selectionChange(s.cmd.Flags(), valuesOfSite(site))
 	if err == nil && !given && s.cmd.Name() == "update" {
-		err = errors.New("nothing is to be changed: see keystone site update --help")
+		err = errors.New("no change was given: see keystone site update --help")
 	}
 	if err != nil {
 		return spec, preview, err

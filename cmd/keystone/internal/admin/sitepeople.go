@@ -86,8 +86,8 @@ func showSitesOfUser(ctx context.Context, s siteCall, user string) error {
 func siteEndCredentialsCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "end-credentials USER", Short: "End a person's passwords, second factors and API keys at all sites",
-		Long: `Ends the password that the center keeps for a person's sites, and the passwords, second factors, sessions, API keys, device passwords and links
-that were made at sites. Each site does that with its next feed. Nothing changes about how the person signs in at the center.`,
+		Long: `Revokes the password that a person has chosen for sites. It also revokes the passwords, second factors, sessions, API keys, device passwords and links
+that were created at sites. Each site does that with its next feed. Nothing changes about how the person signs in at the center.`,
 		Example: "  keystone site end-credentials mira",
 	}, roleCenter, func(_ context.Context, s siteCall) error {
 		user := printable(s.args[0])
@@ -109,8 +109,8 @@ that were made at sites. Each site does that with its next feed. Nothing changes
 func siteReviewCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "review", Short: "List or lift the blocks that sites have set after a restore of the center",
-		Long: `After a restore of the center, each site blocks the people who would get something back. This command lists them, as far as the
-sites have reported. --lift and --lift-all lift these blocks at all sites with the next feed. Blocks that a site has chosen stay.`,
+		Long: `After a restore of the center, each site blocks the people who would regain revoked access. This command lists those that the
+sites have reported. --lift and --lift-all lift these blocks at all sites with the next feed. Blocks set by a site's administrators stay.`,
 		Example: "  keystone site review\n  keystone site review --lift mira --lift noor\n  keystone site review --lift-all",
 	}, roleCenter, reviewSites)
 	f := cmd.Flags()
@@ -125,7 +125,7 @@ func reviewSites(_ context.Context, s siteCall) (err error) {
 	var request api.EndSiteReviewRequest
 	request.Users, _ = s.cmd.Flags().GetStringArray("lift")
 	if request.Everybody, _ = s.cmd.Flags().GetBool("lift-all"); request.Everybody {
-		if err := cli.Confirm(s.cmd, "everybody gets at the sites what the restored center gives them, also what was revoked after the backup"); err != nil {
+		if err := cli.Confirm(s.cmd, "everybody gets the access at the sites that the restored center gives them, including access that was revoked after the backup"); err != nil {
 			return err
 		}
 	}

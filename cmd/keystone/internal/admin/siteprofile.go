@@ -91,9 +91,9 @@ func siteProfileShowCommand() *cobra.Command {
 
 func siteProfileUpdateCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
-		Use: "update NAME", Short: "Change a profile, and with it all of its sites",
-		Long: `Changes what the flags say. --group, --role and --client replace a whole list; the --add and --remove flags keep the rest.
-If the change takes anything from a site, the command shows that and asks first.`,
+		Use: "update NAME", Short: "Change a profile, and all sites that use it",
+		Long: `Changes only the fields that you give flags for. --group, --role and --client replace a whole list; the --add and --remove flags keep the rest.
+If the change removes anything from a site, the command shows that and asks first.`,
 		Example: "  keystone site profile update ships --add-client logbook\n  keystone site profile update ships --remove-group Pilots --dry-run",
 	}, notAtSite, func(ctx context.Context, s siteCall) error { return updateProfile(ctx, s, s.args[0]) })
 	f := cmd.Flags()
@@ -116,7 +116,7 @@ func updateProfile(ctx context.Context, s siteCall, name string) error {
 		return err
 	}
 	if !given {
-		return errors.New("nothing is to be changed: see keystone site profile update --help")
+		return errors.New("no change was given: see keystone site profile update --help")
 	}
 	preview := api.AccessPreviewRequest{Kind: "site_profile", Name: now.ID, SitesOnly: true}
 	text, err := json.Marshal(spec)
@@ -147,7 +147,7 @@ func updateProfile(ctx context.Context, s siteCall, name string) error {
 
 func siteProfileDeleteCommand() *cobra.Command {
 	return siteSubcommand(&cobra.Command{
-		Use: "delete NAME", Short: "Delete a profile that no site has", Example: "  keystone site profile delete ships",
+		Use: "delete NAME", Short: "Delete a profile that no site uses", Example: "  keystone site profile delete ships",
 	}, notAtSite, func(ctx context.Context, s siteCall) error {
 		if err := s.DeleteSiteProfile(ctx, s.args[0]); err != nil {
 			return err

@@ -22,12 +22,12 @@ import (
 
 func siteRetireCommand() *cobra.Command {
 	cmd := forManySites(&cobra.Command{
-		Use: "retire [NAME]", Short: "End the feeds of a site for good, and the keys, addresses and passwords that it held",
+		Use: "retire [NAME]", Short: "Retire a site for good, and revoke the keys, addresses and passwords that it had",
 		Long: `Ends the feeds of a site for good, and refuses its reports. It removes the site's keys and redirect addresses from clients, and lists
 the people whose passwords the site has seen. With --stolen it also ends these passwords, and prints a reset link for each person.
 
-A site that still has its link removes everything that it was fed. For any other, -o writes a last feed that does the same. Without
-it, the site signs people in until its feed expires. You can repeat the command.
+A site that still has its link deletes all data from the center. For a site without a link, -o writes a last feed that does the same. Without
+that feed, the site signs people in until its feed expires. You can repeat the command.
 
 With --profile or --all, it retires many sites, and -o must name a folder. --stolen needs the name of one site.`,
 		Example: "  keystone site retire ship7\n  keystone site retire ship7 -o /media/stick\n  keystone site retire ship7 --stolen --yes",
@@ -126,9 +126,9 @@ func (s siteCall) warnOfRestore(list api.ExposedPeople) {
 
 func siteExposedCommand() *cobra.Command {
 	cmd := aboutSite(&cobra.Command{
-		Use: "exposed NAME", Short: "List whose password hashes a site was ever sent, or reset them",
+		Use: "exposed NAME", Short: "List the users whose password hashes were sent to a site, or reset their passwords",
 		Long: `Lists everybody whose password hash a site was ever sent. For a retired site, --reset ends those passwords and the sessions, and
-prints a link for each person to choose a new one. The links are shown only once. A second run goes on where the first has stopped.`,
+prints a link for each person to choose a new one. The links are shown only once. A second run continues where the first one stopped.`,
 		Example: "  keystone site exposed ship7\n  keystone site exposed ship7 --reset --csv > links.csv",
 	}, func(ctx context.Context, s siteCall) error {
 		site, err := s.Site(ctx, s.args[0])

@@ -18,8 +18,8 @@ import (
 
 func siteSecretsCommand() *cobra.Command {
 	return siteSubcommand(&cobra.Command{
-		Use: "secrets FOLDER", Short: "Make the secrets that fed applications lack, and write them to files",
-		Long: `Gives each fed application that has no secret at this site a new one, and writes it to FOLDER/CLIENT_ID.secret, which only you can read.
+		Use: "secrets FOLDER", Short: "Create the missing secrets of applications from the center, and write them to files",
+		Long: `Creates a secret for each application from the center that has none at this site, and writes it to FOLDER/CLIENT_ID.secret, which only you can read.
 Applications that have a secret keep it, so you can run this after every feed. Those that you have locked down here stay locked down.`,
 		Example: "  keystone site secrets /etc/keystone/clients",
 	}, roleSite, func(ctx context.Context, s siteCall) error {
@@ -74,7 +74,7 @@ func (s siteCall) writeSecret(ctx context.Context, id, path string) error {
 		return errors.Join(err, os.Remove(path))
 	}
 	if err := node.WriteFile(path, []byte(rotated.ClientSecret+"\n")); err != nil {
-		return fmt.Errorf("it was made but not written, so run keystone client rotate-secret: %w", err)
+		return fmt.Errorf("it was created but not written, so run keystone client rotate-secret: %w", err)
 	}
 	return nil
 }

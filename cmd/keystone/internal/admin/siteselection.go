@@ -87,8 +87,8 @@ func wrappedText(sentences string) string { return text.WrapSoft(printable(sente
 
 func sitePreviewCommand() *cobra.Command {
 	cmd := aboutSite(&cobra.Command{
-		Use: "preview NAME", Short: "Show who and what travels to a site",
-		Long:    "Shows who and what travels to a site, or would after keystone site update with the same flags. It names up to 100 people of each kind.",
+		Use: "preview NAME", Short: "Show which users and applications are sent to a site",
+		Long:    "Shows which users and applications are sent to a site. With flags, it shows what keystone site update would send with the same flags.\nIt names up to 100 people of each kind.",
 		Example: "  keystone site preview ship7\n  keystone site preview ship7 --group Officers",
 	}, func(ctx context.Context, s siteCall) error {
 		site, err := s.Site(ctx, s.args[0])
@@ -108,12 +108,12 @@ func sitePreviewCommand() *cobra.Command {
 
 func siteUpdateCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "update [NAME]", Short: "Change what travels to a site, or to many",
-		Long: `Changes what the flags say of a site. --group, --role and --client replace a whole list, and an empty text clears it; the --add and
+		Use: "update [NAME]", Short: "Change which users and applications are sent to one or more sites",
+		Long: `Changes only the fields that you give flags for. --group, --role and --client replace a whole list, and an empty value clears it; the --add and
 --remove flags keep the rest. The command shows what the site loses, and asks first at a terminal. A script needs --yes to remove 20 or
 more people from the site, or more than half of them.
 
-With NAME or --all, --profile gives the sites that profile. Alone, it changes the profile, as keystone site profile update does.`,
+With NAME or --all, --profile gives the sites that profile. Without them, the command changes the profile itself, as keystone site profile update does.`,
 		Example: `  keystone site update ship7 --add-client logbook --max-age 30d
   keystone site update ship7 --profile ships --var domain=ship7.example.com
   keystone site update --all --profile ships`,

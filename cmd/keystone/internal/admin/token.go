@@ -35,7 +35,7 @@ The token is never an argument, because other users of this machine can see the 
 			return nil
 		},
 	}))
-	clientID := cmd.Flags().String("client", "", "client_id of the service that received the token (default: one that may introspect every token)")
+	clientID := cmd.Flags().String("client", "", "client_id of the service that received the token (default: a client that may introspect every token)")
 	file := cmd.Flags().String("file", "-", "file with the token, or - for standard input")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		token, err := readToken(cmd, *file)

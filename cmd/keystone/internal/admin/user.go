@@ -39,7 +39,7 @@ func aboutUser(use, short, example string, run func(ctx context.Context, cmd *co
 
 func oneUser(cmd *cobra.Command, args []string) error {
 	if len(args) != 1 || args[0] == "" {
-		return fmt.Errorf("%s needs one user: an id, a username or an e-mail address", cmd.CommandPath())
+		return fmt.Errorf("%s needs one user: an id, a username or an email address", cmd.CommandPath())
 	}
 	return nil
 }
@@ -57,11 +57,11 @@ func userListCommand() *cobra.Command {
 		Args: cobra.NoArgs,
 	}))
 	f := cmd.Flags()
-	f.StringVar(&q.Search, "search", "", "part of a name or an email address")
-	f.StringVar(&q.Role, "role", "", "only those with this role")
+	f.StringVar(&q.Search, "search", "", "only users whose name or email address contains this text")
+	f.StringVar(&q.Role, "role", "", "only users with this role")
 	f.StringVar(&q.Group, "group", "", "only members of this group, or of groups inside it")
-	f.StringVar(&state, "state", "", "only those that are active, disabled, locked, verified, unverified or invited, or have no-password or no-second-factor")
-	f.StringVar(&q.Sort, "sort", "", "username, email, created_at or last_login, then a comma, then asc or desc")
+	f.StringVar(&state, "state", "", "only users who are active, disabled, locked, verified, unverified or invited, or have no-password or no-second-factor")
+	f.StringVar(&q.Sort, "sort", "", "sort order: username, email, created_at or last_login, followed by ,asc or ,desc")
 	f.BoolVar(&all, "all", false, "list all users instead of the first hundred")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := readState(&q, state); err != nil {
@@ -225,9 +225,9 @@ func userCreateCommand() *cobra.Command {
 	f.StringVar(&r.Username, "username", "", "username")
 	f.StringVar(&r.Email, "email", "", "email address, if the person has one")
 	profileFlags(cmd)
-	f.StringSliceVar(&r.Roles, "role", nil, "role; can be repeated (default: the role for new registrations)")
+	f.StringSliceVar(&r.Roles, "role", nil, "role to give the user; can be repeated (default: the role for new registrations)")
 	f.StringArrayVar(&r.Groups, "group", nil, "group to join; can be repeated")
-	f.BoolVar(&r.IsVerified, "verified", false, "the email address is confirmed")
+	f.BoolVar(&r.IsVerified, "verified", false, "mark the email address as verified")
 	f.StringVar(&passwordFile, "password-file", "", "file with the password, or - for standard input")
 	f.BoolVar(&r.WithoutPassword, "invite", false, "set no password, and print a link with which the person chooses one")
 	f.BoolVar(&r.MustChangePassword, "temporary", false, "the person has to choose another password at the first sign-in")
@@ -264,7 +264,7 @@ func createUser(ctx context.Context, cmd *cobra.Command, c *client.Client, r api
 	if r.WithoutPassword {
 		link, err := c.CreateSetupLink(ctx, u.ID, api.SetupLinkRequest{})
 		if err != nil {
-			return fmt.Errorf("the user was made, but no link: %w Then run keystone user invite", err)
+			return fmt.Errorf("the user was created, but the link was not: %w Then run keystone user invite", err)
 		}
 		u.SetupLinkExpiresAt = &link.ExpiresAt
 		fmt.Fprintf(cmd.ErrOrStderr(), "invitation: %s\nIt is shown only once.\n", link.URL)
@@ -284,7 +284,7 @@ func userUpdateCommand() *cobra.Command {
 			return err
 		}
 		if !any && !r.ExpiresAt.Sent {
-			return errors.New("nothing is to be changed: see keystone user update --help")
+			return errors.New("no change was given: see keystone user update --help")
 		}
 		u, err := c.UpdateUser(ctx, ref, r)
 		if err != nil {
@@ -297,9 +297,9 @@ func userUpdateCommand() *cobra.Command {
 	f.String("email", "", "new email address, which the person has to confirm again; empty to remove it")
 	profileFlags(cmd)
 	f.Bool("verified", false, "whether the email address is confirmed")
-	f.String("owner", "", "who has the password: local, or ldap:NAME of a provider; a change removes the password and ends all sessions")
+	f.String("owner", "", "where the password is kept: local, or ldap:NAME for an LDAP provider; a change removes the password and ends all sessions")
 	f.StringArray("group", nil, "group to be a member of; can be repeated; replaces all groups")
-	f.Bool("superuser", false, "whether the person has every scope")
+	f.Bool("superuser", false, "whether the person is a superuser, who has every scope")
 	f.Bool("temporary", false, "whether the person has to choose another password at the next sign-in")
 	f.String("expires", "", expiresUsage)
 	return cmd
@@ -344,7 +344,7 @@ func userDeleteCommand() *cobra.Command {
 }
 
 func userLockDownCommand() *cobra.Command {
-	return aboutUser("lock-down", "Block a user at once, with all sessions and tokens, and the links and keys that they made for others", "  keystone user lock-down ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
+	return aboutUser("lock-down", "Block a user at once, and revoke their sessions, their tokens, and the links and keys that they created for others", "  keystone user lock-down ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
 		done, err := c.LockDownUser(ctx, ref)
 		if err != nil {
 			return fmt.Errorf("the user was not locked down: %w", err)

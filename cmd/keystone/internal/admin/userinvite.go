@@ -31,7 +31,7 @@ func userInviteCommand() *cobra.Command {
 		}
 		return cli.Present(cmd, api.Message{Message: "Link withdrawn successfully"}, table.Row{"link withdrawn"}, []table.Row{{ref}})
 	})
-	cmd.Long += "\nIt also resets a forgotten password. It replaces the link before, and nothing else changes until it is used."
+	cmd.Long += "\nIt also resets a forgotten password. It replaces any earlier link, and nothing else changes until it is used."
 	cmd.Aliases = []string{"reset-link"}
 	f := cmd.Flags()
 	f.Duration("valid-for", 0, "how long the link works, from 1m to 720h (default: 168h for a new account, else 24h)")
@@ -54,7 +54,7 @@ func inviteUser(ctx context.Context, cmd *cobra.Command, c *client.Client, ref s
 	}
 	link, err := c.CreateSetupLink(ctx, ref, api.SetupLinkRequest{ExpiresIn: int64(validFor / time.Second), SendEmail: send})
 	if err != nil {
-		return fmt.Errorf("the link was not made: %w", err)
+		return fmt.Errorf("the link was not created: %w", err)
 	}
 	rows := []table.Row{{"link, shown only once", link.URL}, {"works until", link.ExpiresAt}}
 	if link.Code != "" {

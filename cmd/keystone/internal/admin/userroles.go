@@ -77,7 +77,7 @@ func userPasswordCommand() *cobra.Command {
 			if again := client.MayBeDone(err); again && client.CodeOf(err) == "validation_error" { // the first attempt has set it
 				err = nil
 			} else if again && !given {
-				return fmt.Errorf("whether the password was changed is not known: %w If it was, it is %s", err, password)
+				return fmt.Errorf("it is not known whether the password was changed: %w If it was, the new password is %s", err, password)
 			}
 			if err != nil {
 				return fmt.Errorf("the password was not changed: %w", err)

@@ -16,8 +16,8 @@ func userUnsentEmailsCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "unsent-emails",
 		Short: "List users whose invitation or other email has not been sent",
-		Long: `Lists the emails with a link or a code that have not reached the mail server. A queued email is tried again by its node.
-A failed email is not: send a new link with keystone user invite NAME --send, or have the user ask again.`,
+		Long: `Lists the emails with a link or a code that have not reached the mail server. Queued emails are retried automatically.
+Failed emails are not: send a new link with keystone user invite NAME --send, or have the user ask again.`,
 		Example: `  keystone user unsent-emails`,
 		Args:    cobra.NoArgs,
 	}))

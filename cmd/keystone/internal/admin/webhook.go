@@ -114,7 +114,7 @@ func webhookCreateCommand() *cobra.Command {
 			return printWebhookSecret(cmd, made)
 		})
 	webhookFlags(cmd)
-	cmd.Long = "Sends the events of the audit log to a server, from now on and in order. Prints the secret with which the server checks the\nsignatures.\n\nWith syslog+tls:// or syslog+tcp://, it sends them to a syslog server. At a center, that includes the events of its sites."
+	cmd.Long = "Sends the events of the audit log to a server, from now on and in order. Prints the secret that the server needs to verify the\nsignatures.\n\nWith syslog+tls:// or syslog+tcp://, it sends them to a syslog server. At a center, that includes the events of its sites."
 	return cmd
 }
 
@@ -196,6 +196,6 @@ func webhookKeyCommand() *cobra.Command {
 			}
 			return printWebhookSecret(cmd, made)
 		})
-	cmd.Long = "Makes a new secret. For 24 hours requests are signed with the old one too, so that the server can be changed at any time."
+	cmd.Long = "Creates a new secret. For 24 hours, requests are also signed with the old secret, so you can update the receiving server at any time in that period."
 	return cmd
 }

@@ -32,7 +32,7 @@ func secretFrom(path string, stdin io.Reader, orKey bool) (string, error) {
 		text, err = textfile.Read(path)
 	}
 	if err != nil {
-		return "", fmt.Errorf("it cannot be read, name one that this user may read: %w", err)
+		return "", fmt.Errorf("it cannot be read, name a file that this user may read: %w", err)
 	}
 	line := strings.TrimRight(string(text), "\r\n")
 	switch {

@@ -32,7 +32,7 @@ func PassphraseFrom(cmd *cobra.Command, file string, fresh bool) (passphrase str
 		}
 	}
 	if fresh && len(passphrase) < shortestPassphrase {
-		return "", fmt.Errorf("a passphrase needs at least %d characters: who has the file can try as many as they like", shortestPassphrase)
+		return "", fmt.Errorf("a passphrase needs at least %d characters: anybody who has the backup can try any number of guesses", shortestPassphrase)
 	}
 	return passphrase, nil
 }
@@ -41,7 +41,7 @@ func askPassphrase(cmd *cobra.Command, fresh bool) (string, error) {
 	terminal, isFile := cmd.InOrStdin().(*os.File)
 	if !isFile || !term.IsTerminal(int(terminal.Fd())) {
 		if fresh {
-			return "", errors.New("say for whom to encrypt with --recipient, give a passphrase with --passphrase-file or " + PassphraseVariable + ", or ask for a file that is not encrypted with --plain")
+			return "", errors.New("choose how to encrypt the backup: name a recipient with --recipient, give a passphrase with --passphrase-file or " + PassphraseVariable + ", or use --plain for no encryption")
 		}
 		return "", errors.New("the backup is encrypted with a passphrase: give it with --passphrase-file or " + PassphraseVariable)
 	}

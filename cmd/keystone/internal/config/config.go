@@ -162,7 +162,7 @@ func (r *resolution) settleAddress() {
 func (s Setting) Complaint(source, value string, err error) error {
 	switch {
 	case s.Want == "": // the cluster secrets
-		return fmt.Errorf("%s: %w; for a new cluster, keystone secret new makes one", source, err)
+		return fmt.Errorf("%s: %w; for a new cluster, create one with keystone secret new", source, err)
 	case s.Secret:
 		return fmt.Errorf("%s must be %s", source, s.Want)
 	}
@@ -192,13 +192,13 @@ var consequences = []struct {
 	}},
 	{[]string{"KEYSTONE_ARGON2_MEMORY_KIB", "KEYSTONE_ARGON2_PASSES", "KEYSTONE_ARGON2_LANES"}, func(c *Config) error {
 		if err := c.Node.Hasher.Params.Check(); err != nil {
-			return fmt.Errorf("KEYSTONE_ARGON2_MEMORY_KIB, _PASSES and _LANES do not fit together: %w", err)
+			return fmt.Errorf("KEYSTONE_ARGON2_MEMORY_KIB, _PASSES and _LANES conflict with each other: %w", err)
 		}
 		return nil
 	}},
 	{[]string{"PASSWORD_MIN_LENGTH", "PASSWORD_MAX_LENGTH"}, func(c *Config) error {
 		if c.Node.Settings.Passwords.MinLength > c.Node.Settings.Passwords.MaxLength {
-			return errors.New("PASSWORD_MIN_LENGTH must not be over PASSWORD_MAX_LENGTH: no password could be chosen")
+			return errors.New("PASSWORD_MIN_LENGTH must not be greater than PASSWORD_MAX_LENGTH: no password could be chosen")
 		}
 		return nil
 	}},
@@ -206,7 +206,7 @@ var consequences = []struct {
 		[]string{"JWT_ISSUER", "JWT_ALGORITHM", "ACCESS_TOKEN_EXPIRE_MINUTES", "REFRESH_TOKEN_EXPIRE_DAYS", "SERVICE_TOKEN_EXPIRE_MINUTES", "DEFAULT_USER_ROLE"},
 		func(c *Config) error {
 			if err := c.Node.Settings.First().Check(); err != nil {
-				return fmt.Errorf("the settings do not fit together: %s", Sentence(err))
+				return fmt.Errorf("the settings conflict with each other: %s", Sentence(err))
 			}
 			return nil
 		},
@@ -240,10 +240,10 @@ func machineName() string {
 func (c *Config) finishCluster() error {
 	n := &c.Node
 	if c.announced != "" && n.Advertise != "" && n.Advertise != c.announced {
-		return errors.New("--cluster and --advertise name two addresses for the other nodes: leave one out")
+		return errors.New("--cluster and --advertise both give the address at which other nodes reach this one: leave one out")
 	}
 	if n.NonVoter && len(n.Join) == 0 {
-		return errors.New("--non-voter needs --join: only a cluster that exists can have a node that does not vote")
+		return errors.New("--non-voter needs --join: a non-voter can only join an existing cluster")
 	}
 	n.Advertise = either(n.Advertise, c.announced)
 	if n.Bind == "" && n.Advertise == "" && len(n.Initial) == 0 && len(n.Join) == 0 { // a lone node
@@ -254,9 +254,9 @@ func (c *Config) finishCluster() error {
 	own := slices.IndexFunc(n.Initial, func(p cluster.Peer) bool { return p.Name == n.Name })
 	switch {
 	case len(n.Initial) > 0 && len(n.Join) > 0:
-		return errors.New("--initial and --join exclude each other: the first forms a new cluster, the second enters one that exists")
+		return errors.New("--initial and --join exclude each other: --initial creates a new cluster, and --join joins an existing one")
 	case len(n.Initial) > 0 && own < 0:
-		return fmt.Errorf("--initial lists no node named %q, which is this one's name: add it, or set --name to one of the list", n.Name)
+		return fmt.Errorf("--initial lists no node named %q, which is this node's name: add it, or set --name to a name in the list", n.Name)
 	case own >= 0:
 		if err := c.checkOwn(n.Initial[own]); err != nil {
 			return err
@@ -268,7 +268,7 @@ func (c *Config) finishCluster() error {
 	n.Bind, n.Advertise = either(n.Bind, n.Advertise), either(n.Advertise, n.Bind)
 	host, _, err := net.SplitHostPort(n.Advertise)
 	if ip := net.ParseIP(host); err == nil && (host == "" || ip != nil && ip.IsUnspecified()) {
-		return fmt.Errorf("the other nodes cannot reach this one at %s: add --advertise with the address at which they do, such as 10.0.0.7:7400", n.Advertise)
+		return fmt.Errorf("the other nodes cannot reach this one at %s: add --advertise with the address at which they can reach it, such as 10.0.0.7:7400", n.Advertise)
 	}
 	return nil
 }
@@ -322,7 +322,7 @@ func Sentence(err error) string {
 // notUsed are names that people set for the system that Keystone takes the place of, or for later
 // versions, and what to tell those who do.
 var notUsed = []struct{ env, why string }{
-	{"REDIS_URL", "not needed: Keystone has no cache beside it"},
+	{"REDIS_URL", "not needed: Keystone uses no external cache"},
 }
 
 // fromOrchestrator matches what orchestrators set for a service called keystone.

@@ -150,17 +150,17 @@ func TestRefusals(t *testing.T) {
 	f("", "PORT=65536", "PORT must be a port number")
 	f("", "MAX_LOGIN_ATTEMPTS=-1", "MAX_LOGIN_ATTEMPTS must be")
 	f("", "PASSWORD_REQUIRE_DIGITS=perhaps", "PASSWORD_REQUIRE_DIGITS must be true or false")
-	f("", "PASSWORD_MIN_LENGTH=65 PASSWORD_MAX_LENGTH=64", "PASSWORD_MIN_LENGTH must not be over PASSWORD_MAX_LENGTH")
+	f("", "PASSWORD_MIN_LENGTH=65 PASSWORD_MAX_LENGTH=64", "PASSWORD_MIN_LENGTH must not be greater than PASSWORD_MAX_LENGTH")
 	f("", "KEYSTONE_ARGON2_MEMORY_KIB=1", "KEYSTONE_ARGON2_MEMORY_KIB must be")
 	f("", "KEYSTONE_ARGON2_PASSES=256", "KEYSTONE_ARGON2_PASSES must be")
 	f("", "KEYSTONE_ARGON2_LANES=0", "KEYSTONE_ARGON2_LANES must be")
-	f("", "KEYSTONE_ARGON2_MEMORY_KIB=8 KEYSTONE_ARGON2_LANES=4", "KEYSTONE_ARGON2_MEMORY_KIB, _PASSES and _LANES do not fit together: ")
+	f("", "KEYSTONE_ARGON2_MEMORY_KIB=8 KEYSTONE_ARGON2_LANES=4", "KEYSTONE_ARGON2_MEMORY_KIB, _PASSES and _LANES conflict with each other: ")
 	f("", "KEYSTONE_HASH_WORKERS=many", "KEYSTONE_HASH_WORKERS must be")
 	f("", "KEYSTONE_NO_RATE_LIMIT=maybe", "KEYSTONE_NO_RATE_LIMIT must be true or false")
 	f("", "DEFAULT_USER_ROLE=a;b", "DEFAULT_USER_ROLE must be the name of a role")
 	f("--http 8000", "", "--http must be an address such as 127.0.0.1:8000")
 	for _, open := range []string{":8000", "0.0.0.0:8000", "10.0.0.7:8000", "[::]:8000", "auth.example.com:8000"} {
-		f("--http "+open, "", "without TLS the API listens on this machine alone, and "+open+" is for others too: set KEYSTONE_TLS_CERT")
+		f("--http "+open, "", "without TLS the API may only listen on this machine, but other machines can reach "+open+": set KEYSTONE_TLS_CERT")
 	}
 	f("--http :8000 --tls-cert a", "", "KEYSTONE_TLS_CERT and KEYSTONE_TLS_KEY name a certificate and its key: set both")
 	f("", "KEYSTONE_ACME_DOMAINS=a.example.com", "KEYSTONE_ACME_AGREE=true is missing: ")
@@ -193,7 +193,7 @@ func TestRefusals(t *testing.T) {
 	f("--join 10.0.0.1:7400", "", "--join needs --cluster")
 	f("--cluster 0.0.0.0:7400 --join 10.0.0.1:7400", "", "the other nodes cannot reach this one at 0.0.0.0:7400")
 	f("--cluster :7400", "", "the other nodes cannot reach this one at :7400")
-	f("--cluster 10.0.0.1:7400,10.0.0.2:7400 --advertise 10.0.0.3:7400", "", "--cluster and --advertise name two addresses")
+	f("--cluster 10.0.0.1:7400,10.0.0.2:7400 --advertise 10.0.0.3:7400", "", "--cluster and --advertise both give the address")
 }
 
 func TestTrustedProxies(t *testing.T) {

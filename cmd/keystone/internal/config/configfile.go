@@ -41,15 +41,15 @@ func readConfigFile(named, path string) (configFile, []error) {
 	}
 	file, err := os.Open(path)
 	if err != nil {
-		return refuse(fmt.Errorf("%w: name one that this user may read", err))
+		return refuse(fmt.Errorf("%w: name a file that this user may read", err))
 	}
 	defer file.Close()
 	text, err := io.ReadAll(io.LimitReader(file, largestConfig+1))
 	if err != nil {
-		return refuse(fmt.Errorf("%w: name one that this user may read", err))
+		return refuse(fmt.Errorf("%w: name a file that this user may read", err))
 	}
 	if len(text) > largestConfig {
-		return refuse(fmt.Errorf("%s is larger than 1 MiB: name one that holds settings alone", path))
+		return refuse(fmt.Errorf("%s is larger than 1 MiB: name a file that contains only settings", path))
 	}
 	if text = textfile.Decode(text); isEnvFile(string(text)) {
 		return parseEnvFile(path, string(text))
@@ -65,7 +65,7 @@ func parseConfig(path, text string) (configFile, []error) {
 		return nil, nil // nothing, or comments alone
 	}
 	if err != nil {
-		return nil, []error{fmt.Errorf("%s is no YAML: %s", path, strings.TrimPrefix(err.Error(), "yaml: "))}
+		return nil, []error{fmt.Errorf("%s is not valid YAML: %s", path, strings.TrimPrefix(err.Error(), "yaml: "))}
 	}
 	if decoder.Decode(new(yaml.Node)) != io.EOF { //nolint:errorlint // the decoder gives io.EOF as it is
 		return nil, []error{fmt.Errorf("%s holds more than one document: remove what follows the first", path)}
@@ -75,7 +75,7 @@ func parseConfig(path, text string) (configFile, []error) {
 		return nil, nil
 	}
 	if top.Kind != yaml.MappingNode {
-		return nil, []error{fmt.Errorf("%s:%d: a file of settings has lines such as jwt_issuer: keystone-auth", path, top.Line)}
+		return nil, []error{fmt.Errorf("%s:%d: a settings file must have lines such as jwt_issuer: keystone-auth", path, top.Line)}
 	}
 	return entriesOf(path, top)
 }
@@ -118,7 +118,7 @@ func settingOf(key *yaml.Node) (Setting, error) {
 		case strings.EqualFold(s.Key(), key.Value): // as the variable is written
 			return s, nil
 		case s.Secret && strings.EqualFold(s.Env, key.Value):
-			return s, fmt.Errorf("is a secret, which must not be in this file: put it into a file of its own and name that by %s", s.Key())
+			return s, fmt.Errorf("is a secret, which must not be in this file: put it into a separate file, and name that file with %s", s.Key())
 		}
 	}
 	var keys []string
@@ -151,14 +151,14 @@ func (s Setting) textOf(content *yaml.Node) (string, error) {
 	case content.Kind == yaml.AliasNode:
 		return "", errors.New("must not be an alias: write the value out")
 	}
-	return "", fmt.Errorf("must be %s, and is a group of lines", want)
+	return "", fmt.Errorf("must be %s, and is a nested block", want)
 }
 
 func listOf(content *yaml.Node) (string, error) {
 	var items []string
 	for _, item := range content.Content {
 		if item.Kind != yaml.ScalarNode || item.Value == "" || isNull(item) || strings.Contains(item.Value, ",") {
-			return "", fmt.Errorf("must be a list of single values, and line %d is none", item.Line)
+			return "", fmt.Errorf("must be a list of single values, but line %d is not one", item.Line)
 		}
 		items = append(items, item.Value)
 	}

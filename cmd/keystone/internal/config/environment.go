@@ -29,9 +29,9 @@ func EnvironmentTopic() *cobra.Command {
 	return &cobra.Command{Use: "environment", Short: "Settings that you can pass as environment variables", Long: page.String()}
 }
 
-const environmentIntroduction = `All settings of "keystone serve". If a setting has several values, the flag wins over the variable, and the variable over
-the file that --config or KEYSTONE_CONFIG names. Empty variables are ignored. The file is YAML. Settings have the names of
-their variables there, in lower case. Secrets cannot be in it: use jwt_secret_key_file and so on, which name a file.
+const environmentIntroduction = `All settings of "keystone serve". A flag overrides an environment variable, and a variable overrides the file that
+--config or KEYSTONE_CONFIG names. Empty variables are ignored. The file is YAML, and its keys are the names of the
+variables in lower case. It cannot contain secrets: name a separate file instead, as with jwt_secret_key_file.
 A .env file with lines such as PORT=8000 works too, and may hold secrets.
 `
 

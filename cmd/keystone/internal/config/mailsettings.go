@@ -36,7 +36,7 @@ func linkTemplate(target func(*Config) *string) func(*Config, string) error {
 
 func smtpTokenURL() Setting {
 	return Setting{
-		Env: "KEYSTONE_SMTP_OAUTH_TOKEN_URL", Doc: "token endpoint for XOAUTH2 (default: the password is sent)",
+		Env: "KEYSTONE_SMTP_OAUTH_TOKEN_URL", Doc: "token endpoint of the mail provider, for OAuth sign-in (XOAUTH2) to the mail server (default: sign in with the password)",
 		Want: "a URL such as https://login.microsoftonline.com/TENANT/oauth2/v2.0/token",
 		Set: func(c *Config, v string) error {
 			c.Mail.SMTP.OAuth.TokenURL = v
@@ -47,14 +47,14 @@ func smtpTokenURL() Setting {
 
 func smtpClientID() Setting {
 	return Setting{
-		Env: "KEYSTONE_SMTP_OAUTH_CLIENT_ID", Doc: "ID of the OAuth client",
+		Env: "KEYSTONE_SMTP_OAUTH_CLIENT_ID", Doc: "OAuth client ID for the mail server",
 		Set: text(func(c *Config) *string { return &c.Mail.SMTP.OAuth.ClientID }, nil),
 	}
 }
 
 func smtpScope() Setting {
 	return Setting{
-		Env: "KEYSTONE_SMTP_OAUTH_SCOPE", Doc: "scope of its tokens (default: that of Microsoft 365)",
+		Env: "KEYSTONE_SMTP_OAUTH_SCOPE", Doc: "OAuth scope to request for the mail server (default: the scope for Microsoft 365)",
 		Set: text(func(c *Config) *string { return &c.Mail.SMTP.OAuth.Scope }, nil),
 	}
 }
@@ -78,9 +78,9 @@ func (c *Config) finishMail() error {
 	case m.ToLog && m.SMTP.Host != "":
 		return errors.New("KEYSTONE_SMTP_HOST and KEYSTONE_MAIL_TO_LOG exclude each other: unset one of them")
 	case m.SMTP.Host != "" && m.SMTP.From == "":
-		return errors.New("KEYSTONE_SMTP_HOST needs KEYSTONE_SMTP_FROM: the address from which messages come, such as no-reply@example.com")
+		return errors.New("KEYSTONE_SMTP_HOST needs KEYSTONE_SMTP_FROM: the sender address, such as no-reply@example.com")
 	case !m.SMTP.Password.IsZero() && m.SMTP.Username == "":
-		return errors.New("KEYSTONE_SMTP_PASSWORD needs KEYSTONE_SMTP_USERNAME: the name that it belongs to")
+		return errors.New("KEYSTONE_SMTP_PASSWORD needs KEYSTONE_SMTP_USERNAME: set the username for the mail server too")
 	case m.SMTP.OAuth != iam.MailOAuth{} && (m.SMTP.OAuth.TokenURL == "" || m.SMTP.OAuth.ClientID == "" || m.SMTP.Password.IsZero()):
 		return errors.New("XOAUTH2 needs KEYSTONE_SMTP_OAUTH_TOKEN_URL, KEYSTONE_SMTP_OAUTH_CLIENT_ID, and the client's secret in KEYSTONE_SMTP_PASSWORD")
 	case m.SMTP.Username != "" && m.SMTP.TLS == mail.TLSNone:

@@ -38,15 +38,15 @@ func OwnAddress(join []string) (string, error) {
 	outside, private := routeTo(somewhere), privateAddresses()
 	switch {
 	case len(join) > 0:
-		return "", fmt.Errorf("this machine has no route to %s: name its own address with --cluster, such as 10.0.0.8:7400", strings.Join(join, " or "))
+		return "", fmt.Errorf("this machine has no route to %s: give this machine's address with --cluster, such as 10.0.0.8:7400", strings.Join(join, " or "))
 	case outside.IsPrivate():
 		return outside.String(), nil
 	case len(private) == 1:
 		return private[0].String(), nil
 	case len(private) == 0:
-		return "", errors.New("this machine has no private address: name with --cluster the one at which the other nodes reach it, such as 10.0.0.7:7400")
+		return "", errors.New("this machine has no private address: use --cluster to give the address at which the other nodes reach it, such as 10.0.0.7:7400")
 	}
-	return "", fmt.Errorf("this machine has several addresses: name with --cluster the one at which the other nodes reach it, %s:7400 or another", private[0])
+	return "", fmt.Errorf("this machine has several addresses: use --cluster to give the one at which the other nodes reach it, such as %s:7400", private[0])
 }
 
 // routeTo is the address that packets to there would come from. None is sent.

@@ -52,7 +52,7 @@ var Settings = []Setting{
 	shared("KEYSTONE_PUBLIC_URL"),
 	shared("KEYSTONE_INTERNAL_URLS"),
 	{
-		Flag: "cluster", Env: "KEYSTONE_CLUSTER", list: true, Doc: "address to listen on for other nodes; if they reach this node at another one, add that after a comma",
+		Flag: "cluster", Env: "KEYSTONE_CLUSTER", list: true, Doc: "address to listen on for other nodes; if they reach this node at a different address, add it after a comma",
 		Want: "an address such as 10.0.0.7:7400, or two with a comma between them",
 		Set:  clusterAddress,
 	},
@@ -63,12 +63,12 @@ var Settings = []Setting{
 	},
 	{
 		Flag: "initial", Env: "KEYSTONE_INITIAL", Doc: "nodes of a new cluster, as name=host:port, comma-separated; use the same list on every node",
-		Want: "a list such as a=10.0.0.7:7400,b=10.0.0.8:7400,c=10.0.0.9:7400 in which no name or address comes twice",
+		Want: "a list such as a=10.0.0.7:7400,b=10.0.0.8:7400,c=10.0.0.9:7400 without duplicate names or addresses",
 		Set:  initialNodes,
 		list: true,
 	},
 	{
-		Flag: "join", Env: "KEYSTONE_JOIN", Doc: "nodes of the cluster to join, as host:port, comma-separated; one that answers is enough",
+		Flag: "join", Env: "KEYSTONE_JOIN", Doc: "nodes of the cluster to join, as host:port, comma-separated; it is enough if one of them is reachable",
 		Want: "addresses such as 10.0.0.7:7400,10.0.0.8:7400",
 		Set:  JoinAddresses,
 		list: true,

@@ -7,14 +7,14 @@ import (
 
 func applyFile() Setting {
 	return Setting{
-		Env: "KEYSTONE_APPLY", Doc: "file that the node applies at each start, as keystone apply does. Give all nodes the same one (default: none)",
+		Env: "KEYSTONE_APPLY", Doc: "configuration file that the node applies at each start, like keystone apply. Give all nodes the same file (default: none)",
 		Set: text(func(c *Config) *string { return &c.Node.ApplyFile }, nil),
 	}
 }
 
 func applyPrune() Setting {
 	return Setting{
-		Env: "KEYSTONE_APPLY_PRUNE", Std: "false", Doc: "whether to delete what the lists in that file leave out, as --prune does",
+		Env: "KEYSTONE_APPLY_PRUNE", Std: "false", Doc: "whether to delete the clients, roles and other objects that this file does not list, like keystone apply --prune",
 		Want: "true or false",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.ApplyPrune, err = strconv.ParseBool(strings.ToLower(v))

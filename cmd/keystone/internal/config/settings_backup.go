@@ -62,7 +62,7 @@ func (c *Config) finishBackup() error {
 	case c.Node.Backup.Folder == "":
 		return nil
 	case len(c.backupFor) == 0:
-		return errors.New("KEYSTONE_BACKUP_DIR needs KEYSTONE_BACKUP_RECIPIENTS: the recipients of age for whom backups are encrypted, or plain")
+		return errors.New("KEYSTONE_BACKUP_DIR needs KEYSTONE_BACKUP_RECIPIENTS: the age public keys to encrypt backups for, or plain for no encryption")
 	case len(c.backupFor) == 1 && c.backupFor[0] == plainBackups:
 		c.Node.Backup.Lock = backup.Plain
 		return nil

@@ -14,7 +14,7 @@ import (
 
 func leaseLength() Setting {
 	return Setting{
-		Env: "KEYSTONE_LEASE", Std: "1s", Doc: "how long a disconnected node keeps answering. A revocation waits for such a node for this time. Must be the same on every node",
+		Env: "KEYSTONE_LEASE", Std: "1s", Doc: "how long a node keeps answering after it loses contact with the leader. Revocations wait this long for such a node. Must be the same on every node",
 		Want: "a duration from 100ms to 3s",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.Timings.Lease, err = time.ParseDuration(v)
@@ -37,7 +37,7 @@ func leaseMargin() Setting {
 
 func staleReads() Setting {
 	return Setting{
-		Env: "KEYSTONE_STALE_READS", Std: "0s", Doc: "how old an answer may be while this node cannot reach the others. Such answers have the header Keystone-Staleness-Ms; 0s = no answers",
+		Env: "KEYSTONE_STALE_READS", Std: "0s", Doc: "how outdated an answer may be while this node cannot reach the others. Such answers have the header Keystone-Staleness-Ms; 0s = refuse requests instead",
 		Want: "a duration from 0s to 1h, such as 30s",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.StaleReads, err = time.ParseDuration(v)
@@ -48,7 +48,7 @@ func staleReads() Setting {
 
 func electionTimeout() Setting {
 	return Setting{
-		Env: "KEYSTONE_ELECTION_TIMEOUT", Std: "500ms", Doc: "how long voters wait for a silent leader before they elect another. If a majority depends on a slow link, use eight times its round trip on every node",
+		Env: "KEYSTONE_ELECTION_TIMEOUT", Std: "500ms", Doc: "how long voting nodes wait for an unresponsive leader before they elect a new one. If a majority depends on a slow link, set it on every node to eight times that link's round-trip time",
 		Want: "a duration from 500ms to 10s",
 		Set: func(c *Config, v string) error {
 			d, err := time.ParseDuration(v)
@@ -60,7 +60,7 @@ func electionTimeout() Setting {
 
 func maxClockJump() Setting {
 	return Setting{
-		Env: "KEYSTONE_MAX_CLOCK_JUMP", Std: "24h", Doc: "largest jump ahead of the system clock that a running cluster follows. After a larger one it refuses requests until the clock is set back or the nodes are restarted; 0s = no limit",
+		Env: "KEYSTONE_MAX_CLOCK_JUMP", Std: "24h", Doc: "largest forward jump of the system clock that a running cluster accepts. After a larger jump, it refuses requests until the clock is set back or the nodes are restarted; 0s = no limit",
 		Want: "0s, or a duration of at least 1m",
 		Set: func(c *Config, v string) error {
 			d, err := time.ParseDuration(v)
@@ -72,7 +72,8 @@ func maxClockJump() Setting {
 
 func holdCommandVersion() Setting {
 	return Setting{
-		Env: "KEYSTONE_HOLD_COMMAND_VERSION", Doc: "highest command version that the cluster switches to by itself. Set it to the current version before an upgrade, so that you can go back to the previous release until you run keystone upgrade finish",
+		Env: "KEYSTONE_HOLD_COMMAND_VERSION", Doc: "highest command version (the format of replicated changes) that the cluster switches to automatically. Set it to the current " +
+			"version before an upgrade, so that you can go back to the previous release until you run keystone upgrade finish",
 		Want: "the command version that keystone cluster status shows, such as 4",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.HoldCommands, err = strconv.ParseUint(v, 10, 16)
@@ -94,7 +95,7 @@ func drainTime() Setting {
 
 func minFreeDisk() Setting {
 	return Setting{
-		Env: "KEYSTONE_MIN_FREE_DISK_MIB", Std: "64", Doc: "free space in MiB below which a node gives up the leadership; 0 = never",
+		Env: "KEYSTONE_MIN_FREE_DISK_MIB", Std: "64", Doc: "free disk space in MiB below which the leader hands over to another node; 0 = never",
 		Want: "a whole number from 0 to 1048576",
 		Set: func(c *Config, v string) error {
 			mib, err := strconv.ParseUint(v, 10, 64)

@@ -12,7 +12,9 @@ import (
 func outboundAllow() Setting {
 	return Setting{
 		Env: "KEYSTONE_OUTBOUND_ALLOW", list: true,
-		Doc:  "applications and identity providers that Keystone may connect to on blocked addresses: the same machine, link-local addresses and the cluster port. Host names or IP addresses, with or without a port, or networks, comma-separated (default: none; private networks are always allowed)",
+		Doc: "addresses that Keystone may connect to although they are blocked by default. Blocked are the same machine, link-local " +
+			"addresses and the cluster port. Give host names or IP addresses, with or without a port, or networks, comma-separated " +
+			"(default: none; private networks are always allowed)",
 		Want: "a list such as localhost:3000,apps.example.com,169.254.7.0/24",
 		Set: func(c *Config, v string) error {
 			c.Node.Outbound.Allow = nil

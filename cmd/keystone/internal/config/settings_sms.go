@@ -41,7 +41,7 @@ func smsSecret() Setting {
 // finishSMS refuses a webhook that could not tell who calls it.
 func (c *Config) finishSMS() error {
 	if (c.Node.SMS.URL == "") != c.Node.SMS.Secret.IsZero() {
-		return errors.New("KEYSTONE_SMS_URL and KEYSTONE_SMS_SECRET need each other: set both")
+		return errors.New("KEYSTONE_SMS_URL and KEYSTONE_SMS_SECRET must be set together")
 	}
 	return nil
 }

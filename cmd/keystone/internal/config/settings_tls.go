@@ -108,7 +108,7 @@ func acmeBindingID() Setting {
 
 func acmeBindingKey() Setting {
 	return Setting{
-		Env: "KEYSTONE_ACME_EAB_HMAC_KEY", Secret: true, Doc: "HMAC key that belongs to it",
+		Env: "KEYSTONE_ACME_EAB_HMAC_KEY", Secret: true, Doc: "HMAC key for external account binding",
 		Want: "the key in Base64, as the authority shows it",
 		Set: func(c *Config, v string) error {
 			v = strings.NewReplacer("+", "-", "/", "_", "=", "").Replace(typed.Line(v)) // authorities use both alphabets
@@ -121,7 +121,7 @@ func acmeBindingKey() Setting {
 
 func acmeHTTP() Setting {
 	return Setting{
-		Env: "KEYSTONE_ACME_HTTP", Doc: "address that also answers ACME challenges over HTTP, and nothing else (default: challenges are answered by the API over TLS, which must then be reachable on port 443)",
+		Env: "KEYSTONE_ACME_HTTP", Doc: "extra address on which the node answers only ACME challenges, over HTTP (default: the API answers challenges over TLS, and must be reachable on port 443)",
 		Want: "an address such as :80",
 		Set:  address(func(c *Config) *string { return &c.Node.TLS.ACME.HTTP }),
 	}
@@ -156,13 +156,13 @@ func (c *Config) FinishTLS() error {
 	}
 	switch {
 	case (t.ACME.BindingID == "") != t.ACME.BindingKey.IsZero():
-		return errors.New("KEYSTONE_ACME_EAB_KEY_ID and KEYSTONE_ACME_EAB_HMAC_KEY need each other: set both")
+		return errors.New("KEYSTONE_ACME_EAB_KEY_ID and KEYSTONE_ACME_EAB_HMAC_KEY must be set together")
 	case (t.CertFile == "") != (t.KeyFile == ""):
 		return errors.New("KEYSTONE_TLS_CERT and KEYSTONE_TLS_KEY name a certificate and its key: set both, or none")
 	case t.ACME.Enabled() && t.CertFile != "":
-		return errors.New("KEYSTONE_ACME_DOMAINS and KEYSTONE_TLS_CERT exclude each other: the certificate is obtained, or it lies in a file")
+		return errors.New("KEYSTONE_ACME_DOMAINS and KEYSTONE_TLS_CERT exclude each other: get the certificate either by ACME or from a file")
 	case t.ACME.Enabled() && !c.acmeAgreed:
-		return errors.New("KEYSTONE_ACME_AGREE=true is missing: an authority issues certificates to those who accept its terms of service")
+		return errors.New("KEYSTONE_ACME_AGREE=true is missing: the certificate authority requires you to accept its terms of service")
 	case t.ACME.Enabled() && c.acmeCA != "":
 		roots, err := certs.ReadRoots("KEYSTONE_ACME_CA", c.acmeCA)
 		t.ACME.Roots = roots
@@ -170,15 +170,15 @@ func (c *Config) FinishTLS() error {
 	case t.Enabled() || c.Insecure || Loopback(c.Node.HTTP):
 		return nil
 	}
-	return fmt.Errorf("without TLS the API listens on this machine alone, and %s is for others too: set KEYSTONE_TLS_CERT and KEYSTONE_TLS_KEY, "+
+	return fmt.Errorf("without TLS the API may only listen on this machine, but other machines can reach %s: set KEYSTONE_TLS_CERT and KEYSTONE_TLS_KEY, "+
 		"or KEYSTONE_ACME_DOMAINS, "+
-		"or KEYSTONE_HTTP_INSECURE=true where a proxy in front speaks TLS", c.Node.HTTP)
+		"or KEYSTONE_HTTP_INSECURE=true if a proxy in front terminates TLS", c.Node.HTTP)
 }
 
 // finishMTLS reads the authorities of applications.
 func (c *Config) finishMTLS() (err error) {
 	if c.Node.MTLS != "" && !c.Node.TLS.Enabled() {
-		return errors.New("KEYSTONE_MTLS_HTTP needs a certificate of the server: set KEYSTONE_TLS_CERT and KEYSTONE_TLS_KEY, or KEYSTONE_ACME_DOMAINS")
+		return errors.New("KEYSTONE_MTLS_HTTP needs a server certificate: set KEYSTONE_TLS_CERT and KEYSTONE_TLS_KEY, or KEYSTONE_ACME_DOMAINS")
 	}
 	if c.mtlsCA != "" {
 		c.Node.MTLSRoots, err = certs.ReadRoots("KEYSTONE_MTLS_CA", c.mtlsCA)

@@ -38,12 +38,12 @@ func Command() *cobra.Command {
 	var nodes, port, demoPort string
 	cmd := &cobra.Command{
 		Use:   "dev",
-		Short: "Run a whole cluster on this machine, to try things",
+		Short: "Run a whole cluster on this machine, to try Keystone",
 		Long: `Starts three nodes on this machine, a load balancer in front of them, and a demo application that you
 can sign in to. Prints their addresses and the administrator's password.
 
 If you kill a node, the others carry on. To start it again, send SIGHUP to keystone dev (kill -HUP).
-Ctrl-C stops everything. The next start continues with the same data. To begin anew, delete the data folder.
+Ctrl-C stops everything. The next start continues with the same data. To start over, delete the data folder.
 
 In the same working directory, other commands find the cluster by themselves: keystone cluster status.
 Elsewhere, name the data folder with --data.
@@ -70,12 +70,12 @@ This is for trying things and for tests: the passwords are in dev.json in the da
 	}
 	f := cmd.Flags()
 	f.StringVar(&nodes, "nodes", "3", "number of nodes, 1 to 9")
-	f.StringVar(&port, "port", "8000", "HTTP port of the cluster; each node also has one of its own, after this one")
-	f.StringVar(&demoPort, "demo-port", "8090", "HTTP port of the demo application; if it is in use, the next free one is taken unless you set this")
+	f.StringVar(&port, "port", "8000", "HTTP port of the cluster; each node also gets one of the following ports")
+	f.StringVar(&demoPort, "demo-port", "8090", "HTTP port of the demo application; if it is in use, and you did not set it, the next free port is used")
 	f.BoolVar(&o.noDemo, "no-demo", false, "leave the demo application out")
-	f.BoolVar(&o.site, "site", false, "also run a site that follows this cluster; later starts remember it, unless you say --site=false")
+	f.BoolVar(&o.site, "site", false, "also run a site that follows this cluster; later starts remember it, unless you pass --site=false")
 	f.StringVar(&o.data, "data", DefaultData, "folder for the data of all nodes")
-	f.BoolVar(&o.json, "json", false, "print one line of JSON once the nodes serve, and everything else on standard error")
+	f.BoolVar(&o.json, "json", false, "print one line of JSON when the nodes are ready, and everything else on standard error")
 	f.BoolVar(&o.noRateLimit, "no-rate-limit", false, "disable all rate limits")
 	f.BoolVar(&o.ldap, "ldap", false, "also answer LDAP, with StartTLS and over TLS, on ports of each node")
 	f.BoolVar(&o.radius, "radius", false, "also answer RADIUS and RadSec on ports of each node")

@@ -80,7 +80,7 @@ func (d *Cluster) file() string { return filepath.Join(d.Path, devFile) }
 func (d *Cluster) Read() error {
 	text, err := os.ReadFile(d.file())
 	if err != nil {
-		return fmt.Errorf("what the last keystone dev remembered cannot be read: %w: start with another --data", err)
+		return fmt.Errorf("the saved state of keystone dev cannot be read: %w: start with another --data", err)
 	}
 	if err := json.Unmarshal(text, d); err != nil || len(d.Nodes) == 0 {
 		return fmt.Errorf("%s is broken: put it back, or start with another --data", d.file())
@@ -120,7 +120,7 @@ func devFolder(path string) (string, error) {
 		return "", fmt.Errorf("the data folder cannot be read: %w: run this as the user that owns it, or choose another one with --data", err)
 	}
 	if _, err := os.Stat(filepath.Join(path, "dev.lock")); err != nil && len(entries) > 0 {
-		return "", fmt.Errorf("the folder %s holds %s and no cluster of keystone dev: choose an empty one", path, entries[0].Name())
+		return "", fmt.Errorf("the folder %s contains %s, and is not a data folder of keystone dev: choose an empty one", path, entries[0].Name())
 	}
 	return path, nil
 }
@@ -144,7 +144,7 @@ func (d *Cluster) prepare(o devOptions) error {
 	}
 	if known {
 		if o.nodesSet && o.nodes != len(d.Nodes) {
-			return fmt.Errorf("the data in %s is that of %d nodes: leave --nodes out, or start with another --data", d.Path, len(d.Nodes))
+			return fmt.Errorf("the data in %s belongs to a cluster of %d nodes: leave --nodes out, or start with another --data", d.Path, len(d.Nodes))
 		}
 	} else {
 		if err := os.WriteFile(filepath.Join(d.Path, ".gitignore"), []byte("*\n"), 0o600); err != nil { // there are secrets in it
@@ -197,7 +197,7 @@ func (d *Cluster) save() error {
 		err = node.WriteFile(d.file(), append(text, '\n'))
 	}
 	if err != nil {
-		return fmt.Errorf("the ports and credentials cannot be kept: %w: start with another --data", err)
+		return fmt.Errorf("the ports and credentials cannot be saved: %w: start with another --data", err)
 	}
 	return nil
 }
@@ -212,16 +212,16 @@ func (d *Cluster) claimPorts(known bool) error {
 	for i := range d.Nodes {
 		n := &d.Nodes[i]
 		if d.isClusterPort(n.Port) {
-			return fmt.Errorf("port %d, which %s is to serve on, is one at which the nodes know each other: choose others with --port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
+			return fmt.Errorf("port %d, which %s needs, is already a cluster port of the nodes: choose others with --port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
 		}
 		if !freeBy(patience, PortIsFree, n.address()) {
-			return fmt.Errorf("port %d, which %s is to serve on, is in use: choose others with --port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
+			return fmt.Errorf("port %d, which %s needs, is in use: choose others with --port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
 		}
 		if n.ClusterPort == 0 {
 			n.ClusterPort = d.pickPort()
 		}
 		if !freeBy(patience, freeForCluster, n.clusterAddress()) {
-			return fmt.Errorf("port %d, at which the other nodes know %s, is in use: stop the program that has it, or start with another --data", n.ClusterPort, n.Name)
+			return fmt.Errorf("port %d, the cluster port of %s, is in use: stop the program that uses it, or start with another --data", n.ClusterPort, n.Name)
 		}
 	}
 	return nil
@@ -298,7 +298,7 @@ func eachNode(ctx context.Context, d *Cluster, nodes []devNode, hope func(contex
 		for !hope(ctx, c) {
 			select {
 			case <-ctx.Done():
-				return fmt.Errorf("%s did not serve within %s: see %s", n.Name, servingTimeout, filepath.Join(d.Folder(n), node.LogName))
+				return fmt.Errorf("%s was not ready within %s: see %s", n.Name, servingTimeout, filepath.Join(d.Folder(n), node.LogName))
 			case <-time.After(50 * time.Millisecond):
 			}
 		}
@@ -317,13 +317,13 @@ func (d *Cluster) setUp(ctx context.Context) error {
 		return err
 	}
 	if err := d.makeAdmin(ctx, operator, &d.Admin); err != nil {
-		return fmt.Errorf("the administrator was not made: %w", err)
+		return fmt.Errorf("the administrator was not created: %w", err)
 	}
 	if err := d.makeClient(ctx, operator); err != nil {
-		return fmt.Errorf("the demo client was not made: %w", err)
+		return fmt.Errorf("the demo client was not created: %w", err)
 	}
 	if err := d.publish(ctx, operator, &d.PublicURL, d.publicURL()); err != nil {
-		return fmt.Errorf("the cluster was not told that its address is %s now: %w", d.publicURL(), err)
+		return fmt.Errorf("can't set the cluster's address to %s: %w", d.publicURL(), err)
 	}
 	if err := d.registerDemo(ctx, operator, &d.Demo); err != nil {
 		return fmt.Errorf("the demo application was not registered: %w", err)
@@ -389,7 +389,7 @@ func (d *Cluster) makeClient(ctx context.Context, operator *client.Client) error
 		return err
 	})
 	if client.CodeOf(err) == string(iam.Conflict) {
-		return errors.New("it exists, but a start that was cut short has lost its secret: start with another --data")
+		return errors.New("it exists, but its secret was lost when an earlier start was interrupted: start with another --data")
 	}
 	if err != nil {
 		return err

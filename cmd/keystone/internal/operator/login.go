@@ -36,8 +36,8 @@ func LoginCommand() *cobra.Command {
 	address, clientID := "", ""
 	cmd := &cobra.Command{
 		Use:   "login",
-		Short: "Sign in to a cluster elsewhere, for commands with --url",
-		Long: `Sign in to a cluster elsewhere. You confirm it in any browser. After that, commands with the same --url need no token.
+		Short: "Sign in to a remote cluster, for commands with --url",
+		Long: `Sign in to a remote cluster. You confirm the sign-in in any browser. After that, commands with the same --url need no token.
 The login is kept in your configuration folder until keystone logout.
 
 Before the first login, an operator creates the client on a node:
@@ -87,7 +87,7 @@ func logIn(cmd *cobra.Command, c *client.Client, address, clientID string) error
 func LogoutCommand() *cobra.Command {
 	address := ""
 	cmd := &cobra.Command{
-		Use: "logout", Short: "End the login of keystone login", Example: `  keystone logout --url https://auth.example.org`, Args: cobra.NoArgs,
+		Use: "logout", Short: "Sign out of a remote cluster", Example: `  keystone logout --url https://auth.example.org`, Args: cobra.NoArgs,
 	}
 	cmd.Flags().StringVar(&address, "url", "", "address of the cluster, as given to keystone login")
 	CAFlag(cmd)
@@ -150,7 +150,7 @@ func loginFile(address string) (string, error) {
 // ReadLogin returns the saved login for an address, and its file.
 func ReadLogin(address string) (path string, login SavedLogin, err error) {
 	if address == "" {
-		return "", login, errors.New("say which login with --url, such as --url https://auth.example.org")
+		return "", login, errors.New("name the cluster with --url, such as --url https://auth.example.org")
 	}
 	if path, err = loginFile(address); err != nil {
 		return "", login, err

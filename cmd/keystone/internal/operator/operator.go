@@ -32,7 +32,7 @@ const AskTimeout = time.Minute
 // Command gives a command the flags that say which node it asks, and as whom.
 func Command(cmd *cobra.Command) *cobra.Command {
 	config.AddFlags(cmd.Flags(), "config", "data")
-	cmd.Flags().String("url", "", "ask the node at this address, such as https://auth.example.org, after keystone login, or with the token in "+cli.TokenVariable+" or --token-file")
+	cmd.Flags().String("url", "", "use the remote cluster at this address, such as https://auth.example.org; needs keystone login, or a token in "+cli.TokenVariable+" or --token-file")
 	cmd.Flags().String("token-file", "", "file with an access token for --url, or - for standard input")
 	CAFlag(cmd)
 	return cmd
@@ -40,7 +40,7 @@ func Command(cmd *cobra.Command) *cobra.Command {
 
 // CAFlag gives a command the flag --ca.
 func CAFlag(cmd *cobra.Command) {
-	cmd.Flags().String("ca", "", "file with the certificate of the authority that vouches for --url, as PEM (default: "+cli.CAVariable+", or the authorities that this machine trusts)")
+	cmd.Flags().String("ca", "", "PEM file with the certificate authority to trust for --url (default: "+cli.CAVariable+", or the authorities that this machine trusts)")
 }
 
 // RootsOf are the authorities that may vouch for a node elsewhere; nil: those that this machine trusts.
@@ -78,7 +78,7 @@ func Run(cmd *cobra.Command, use func(ctx context.Context, c *client.Client) err
 			return withToken(cmd, url, use)
 		}
 	} else if file, _ := cmd.Flags().GetString("token-file"); file != "" {
-		return errors.New("--token-file is for a node elsewhere: say which one with --url")
+		return errors.New("--token-file is for a remote cluster: give its address with --url")
 	}
 	err := reach(cmd, func(ctx context.Context, c *client.Client) error {
 		return withSiteReview(ctx, cmd, c.WithRetries().WithReceipt(&done), use)
@@ -161,7 +161,7 @@ func SocketClient(cmd *cobra.Command) (folder string, c *client.Client, err erro
 
 // ErrNoNode says that no node runs on a data folder.
 func ErrNoNode(folder string) error {
-	return fmt.Errorf("no node runs on the data folder %s: start one, or tell with --data, KEYSTONE_DATA or --config where its data is", folder)
+	return fmt.Errorf("no node runs on the data folder %s: start one, or name its data folder with --data, KEYSTONE_DATA or --config", folder)
 }
 
 // DataFolder is the folder that the flags, the environment or a configuration name. If none of them does, it is
