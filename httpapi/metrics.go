@@ -45,13 +45,13 @@ func registerLimits(c Config) {
 	stats := c.Limiter.Stats
 	c.Registry.MustRegister(
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "keystone_limit_consultations_total", Help: "Questions to other nodes about rate limits and failed logins.",
+			Name: "keystone_limit_consultations_total", Help: "Requests to other nodes to coordinate rate limits and failed logins.",
 		}, func() float64 { return float64(stats().Consultations) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name: "keystone_limit_fallbacks_total", Help: "Requests and failed logins that this node counted without a majority of the nodes.",
 		}, func() float64 { return float64(stats().Fallbacks) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "keystone_limit_nodes_away", Help: "Nodes that do not answer questions about rate limits.",
+			Name: "keystone_limit_nodes_away", Help: "Nodes that do not answer requests to coordinate rate limits.",
 		}, func() float64 { return float64(stats().Away) }),
 	)
 }

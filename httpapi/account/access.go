@@ -22,7 +22,7 @@ func (a *API) accessRoutes() []engine.Route {
 			Method: "DELETE", Path: "/browsers/{id}", Handle: engine.Handle(a.endBrowser), Permission: iam.ScopeWriteProfile, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Sessions", Summary: "Sign out of a browser", ID: "endBrowser", Success: "The browser and the applications in it are signed out.", InPath: "The `id` of the browser.",
-				Text: "Applications with `offline_access` keep it.",
+				Text: "Applications with `offline_access` keep their access.",
 			},
 		},
 		{
@@ -32,7 +32,7 @@ func (a *API) accessRoutes() []engine.Route {
 		{
 			Method: "DELETE", Path: "/grants/{client_id}", Handle: engine.Handle(a.endGrant), Permission: iam.ScopeWriteProfile, Revokes: true,
 			Doc: engine.Doc{
-				Tag: "Account", Summary: "Remove the access of an application", ID: "endGrant", Success: "The application's access is removed, and its tokens are revoked.", InPath: "The `client_id` of the application.",
+				Tag: "Account", Summary: "Remove an application's access", ID: "endGrant", Success: "The application's access is removed, and its tokens are revoked.", InPath: "The `client_id` of the application.",
 			},
 		},
 	}

@@ -20,12 +20,12 @@ func (a *API) apiKeyRoutes() []engine.Route {
 			Method: "POST", Path: "/api-keys", Handle: engine.Handle(a.createAPIKey), Permission: iam.ScopeWriteProfile, Body: engine.BodyJSON, Created: true,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Create an API key", ID: "createAPIKey", Success: "The key, whose secret is shown only once.",
-				Text: "It ends when your password changes or you are signed out everywhere. " + freshLogin, Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},
+				Text: "The key stops working when your password changes or you are signed out everywhere. " + freshLogin, Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},
 			},
 		},
 		{
 			Method: "DELETE", Path: "/api-keys/{key_id}", Handle: engine.Handle(a.revokeAPIKey), Permission: iam.ScopeWriteProfile, Revokes: true,
-			Doc: engine.Doc{Tag: "Account", Summary: "Revoke an API key", ID: "revokeAPIKey", Success: "No node accepts the key.", InPath: "The `id` of the key."},
+			Doc: engine.Doc{Tag: "Account", Summary: "Revoke an API key", ID: "revokeAPIKey", Success: "The key is revoked on all nodes.", InPath: "The `id` of the key."},
 		},
 	}
 }

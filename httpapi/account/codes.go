@@ -10,25 +10,25 @@ import (
 )
 
 func (a *API) codeRoutes() []engine.Route {
-	const sent = "A code of six digits is on its way. It is good for ten minutes."
-	const added = "With the first factor come ten recovery codes, which are never shown again. " + freshLogin
+	const sent = "A six-digit code is on its way. It is valid for ten minutes."
+	const added = "The first factor comes with ten recovery codes, which are shown only once. " + freshLogin
 	fails := []iam.Code{iam.InsufficientLogin, iam.Forbidden, iam.Conflict}
 	return []engine.Route{
 		{
 			Method: "POST", Path: "/factors/email", Handle: engine.Handle(a.newEmailCodes), Permission: iam.ScopeWriteProfile,
 			Doc: engine.Doc{
-				Tag: "Account", Summary: "Start to set up codes by e-mail", ID: "newEmailCodes", Success: sent,
-				Text: "The code is sent to the e-mail address of the account. This needs `KEYSTONE_EMAIL_CODES`. " + freshLogin, Fails: fails,
+				Tag: "Account", Summary: "Start setting up codes by email", ID: "newEmailCodes", Success: sent,
+				Text: "The code is sent to the email address of the account. This needs `KEYSTONE_EMAIL_CODES`. " + freshLogin, Fails: fails,
 			},
 		},
 		{
 			Method: "POST", Path: "/factors/email/confirm", Handle: engine.Handle(a.confirmEmailCodes), Permission: iam.ScopeWriteProfile, Body: engine.BodyJSON,
-			Doc: engine.Doc{Tag: "Account", Summary: "Turn on codes by e-mail", ID: "confirmEmailCodes", Success: "Codes by e-mail are set up as a second factor.", Text: added, Fails: fails},
+			Doc: engine.Doc{Tag: "Account", Summary: "Turn on codes by email", ID: "confirmEmailCodes", Success: "Codes by email are set up as a second factor.", Text: added, Fails: fails},
 		},
 		{
 			Method: "POST", Path: "/factors/sms", Handle: engine.Handle(a.newSMSCodes), Permission: iam.ScopeWriteProfile, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: "Account", Summary: "Start to set up codes by SMS", ID: "newSMSCodes", Success: sent,
+				Tag: "Account", Summary: "Start setting up codes by SMS", ID: "newSMSCodes", Success: sent,
 				Text: "For phone numbers that match `KEYSTONE_SMS_PREFIXES`. " + freshLogin, Fails: fails,
 			},
 		},

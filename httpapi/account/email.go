@@ -26,15 +26,15 @@ func (a *API) emailRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/users/email-verification/request", Handle: engine.Handle(a.requestVerification), Limit: engine.LimitMail, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: "Account", Summary: "Send a link to confirm an e-mail address", ID: "requestEmailVerification", Success: "The response is always the same.",
+				Tag: "Account", Summary: "Send a link to confirm an email address", ID: "requestEmailVerification", Success: "The response is always the same.",
 			},
 		},
 		{
 			Method: "POST", Path: "/users/email-verification/confirm", Handle: engine.Handle(a.confirmEmail), Timeout: engine.HashTimeout, Limit: engine.LimitAPI, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
-				Tag: "Account", Summary: "Confirm an e-mail address", ID: "confirmEmailVerification", Success: "The e-mail address is confirmed.",
+				Tag: "Account", Summary: "Confirm an email address", ID: "confirmEmailVerification", Success: "The email address is confirmed.",
 				Text: "The token in the link works once. Send `current_password` or the user's access token with it, because somebody else could have entered the address. " +
-					"Without either, an account that no administrator has created loses its password, sessions and other credentials and is sent a reset link, and a changed address stays unverified.",
+					"If you send neither, a changed address stays unverified. A self-registered account then also loses its password, sessions and other credentials, and is sent a reset link.",
 			},
 		},
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-const freshLogin = "The login must be at most ten minutes old, and have used the second factor if there is one. " +
-	"The token must be a trusted client's, or come from a password grant and have all of the user's scopes."
+const freshLogin = "The user must have signed in within the last ten minutes, with their second factor if they have one. The token must belong " +
+	"to a trusted client, or come from a password grant and have all of the user's scopes."
 
 func (a *API) factorRoutes() []engine.Route {
 	return []engine.Route{
@@ -22,7 +22,7 @@ func (a *API) factorRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/factors/totp", Handle: engine.Handle(a.newTOTP), Permission: iam.ScopeWriteProfile,
 			Doc: engine.Doc{
-				Tag: "Account", Summary: "Start to set up an authenticator app", ID: "newTOTP", Success: "The secret for the app. It takes effect when you confirm it with a code.",
+				Tag: "Account", Summary: "Start setting up an authenticator app", ID: "newTOTP", Success: "The secret for the app. It takes effect when you confirm it with a code.",
 				Text: freshLogin, Fails: []iam.Code{iam.InsufficientLogin},
 			},
 		},

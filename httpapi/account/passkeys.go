@@ -20,7 +20,7 @@ func (a *API) passkeyRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/factors/passkeys/options", Handle: engine.Handle(a.passkeyOptions), Permission: iam.ScopeWriteProfile,
 			Doc: engine.Doc{
-				Tag: "Account", Summary: "Start to add a passkey", ID: "passkeyOptions", Success: "The options for creating the passkey in the browser.",
+				Tag: "Account", Summary: "Start adding a passkey", ID: "passkeyOptions", Success: "The options for creating the passkey in the browser.",
 				Text:  "For web pages at the domain of the passkeys (`KEYSTONE_PASSKEY_DOMAIN`) or its subdomains, and for the `android_apps`, `apple_apps` and `passkey_origins` of clients. The options are valid for 30 minutes. " + freshLogin,
 				Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},
 			},
@@ -50,7 +50,7 @@ func (a *API) addPasskey(ctx context.Context, x *engine.Exchange, r api.NewPassk
 	}
 	added, err := a.Accounts.AddPasskey(ctx, a.owner(x), accounts.NewPasskey{Name: r.Name, JSON: string(credential), Bound: passkeysBound})
 	if iam.CodeOf(err) == iam.InvalidGrant { // which would say that the access token is not good
-		err = iam.Invalid("credential", "is not a new passkey for options of the last 30 minutes, from the passkey domain or from the android_apps or passkey_origins of a client")
+		err = iam.Invalid("credential", "must be a new passkey, created with options from the last 30 minutes, at the passkey domain or in the android_apps or passkey_origins of a client")
 	}
 	x.Reflects(added.Index)
 	return api.FactorAdded{Factor: render.Factor(added.Factor), RecoveryCodes: added.Codes}, err

@@ -25,7 +25,7 @@ func (a *API) profileRoutes() []engine.Route {
 			Method: "PUT", Path: "/users/profile", Handle: engine.Handle(a.updateProfile), Permission: iam.ScopeWriteProfile, Body: engine.BodyJSON,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Update your profile (PUT)", ID: "updateProfile", Success: "The updated account.", Versioned: true, Fails: []iam.Code{iam.NotFound, iam.Conflict, iam.InsufficientLogin},
-				Text: "A new e-mail address has to be confirmed again. Fields that you leave out do not change.",
+				Text: "A new email address has to be confirmed again. Fields that you leave out do not change.",
 			},
 		},
 		{
@@ -56,8 +56,9 @@ func (a *API) registerRoutes() []engine.Route {
 			Method: "POST", Path: "/users/register", Handle: engine.Handle(a.register), Timeout: engine.HashTimeout, Limit: engine.LimitRegister, Body: engine.BodyJSON, Created: true, Idempotent: true,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Create your account", ID: "register", Success: "The new account, with the default role.", Versioned: true, Fails: []iam.Code{iam.Forbidden},
-				Text: "Usernames and e-mail addresses that differ only in upper and lower case are the same. If the password breaks rules, the response lists all of them. " +
-					"Where `KEYSTONE_REGISTRATION` is `off` nobody can register, and where it is `verified` the account can log in once its e-mail address is confirmed.",
+				Text: "Usernames and email addresses are not case-sensitive. If the password breaks rules, the response lists all of them. If " +
+					"`KEYSTONE_REGISTRATION` is `off`, nobody can register. If it is `verified`, the user can sign in only after confirming the " +
+					"email address.",
 			},
 		},
 	}

@@ -15,7 +15,7 @@ func (a *API) sessionRoutes() []engine.Route {
 			Method: "GET", Path: "/sessions", Handle: engine.Handle(a.sessions), Permission: iam.ScopeReadProfile,
 			Doc: engine.Doc{
 				Tag: "Sessions", Summary: "List your sessions", ID: "sessions", Success: "One page of sessions.", Sorts: []string{"created_at", "last_activity", "expires_at"},
-				Text: "`search` looks at addresses and user agents.",
+				Text: "`search` matches IP addresses and user agents.",
 			},
 		},
 		{

@@ -19,7 +19,7 @@ func (a *API) accessRequestRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/access-requests", Handle: engine.Handle(a.accessRequests), Permission: iam.ScopeReadUsers, Managers: true,
 			Doc: engine.Doc{
-				Tag: "Groups", Summary: "List access requests", ID: "listAccessRequests", Success: "A part of the requests that are waiting for an answer.",
+				Tag: "Groups", Summary: "List access requests", ID: "listAccessRequests", Success: "One page of the requests that are waiting for an answer.",
 				Query: append(slices.Clone(partQuery), groupQuery), Fails: []iam.Code{iam.ValidationError},
 			},
 		},

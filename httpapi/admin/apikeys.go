@@ -13,7 +13,7 @@ import (
 )
 
 func (a *API) apiKeyRoutes() []engine.Route {
-	const listed, created, revoked = "All keys, without their secrets.", "The key, whose secret is shown only once.", "No node accepts the key."
+	const listed, created, revoked = "All keys, without their secrets.", "The key, whose secret is shown only once.", "The key is revoked on all nodes."
 	conflict := []iam.Code{iam.Conflict}
 	return []engine.Route{
 		{

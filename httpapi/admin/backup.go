@@ -21,7 +21,7 @@ func (a *API) backupRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Copy the state", ID: "backup", Success: "An archive of this node's state, followed by its SHA-256 and a signature.",
 				Text: "Contains password hashes, so encrypt it before you store it, as `keystone backup create` does. A node creates one copy at a time. A person must have logged in within the last ten minutes. " +
-					"An archive that breaks off is shorter than `Content-Length` says. That it was read is in the audit log.",
+					"If the download is interrupted, the archive is shorter than `Content-Length`. The request is recorded in the audit log.",
 				Media: contentBytes, Schema: engine.Object{{"type", "string"}, {"format", "binary"}}, Fails: []iam.Code{iam.InsufficientLogin, iam.RateLimitExceeded, iam.TemporarilyUnavailable},
 			},
 		},

@@ -20,7 +20,7 @@ func (a *API) centerRoutes() []engine.Route {
 	return []engine.Route{
 		{
 			Method: "GET", Path: "/center", Handle: engine.Handle(a.siteStatus), Permission: iam.ScopeReadCluster, AfterDeadline: true,
-			Doc: engine.Doc{Tag: tag, Summary: "Get the status of this site", ID: "siteStatus", Success: "The status, whose state is `none` if this cluster is no site."},
+			Doc: engine.Doc{Tag: tag, Summary: "Get the status of this site", ID: "siteStatus", Success: "The status. Its state is `none` if this cluster is not a site."},
 		},
 		{
 			Method: "PUT", Path: "/center/link", Handle: engine.Handle(a.setSiteLink), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
@@ -28,13 +28,14 @@ func (a *API) centerRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/center/request", Handle: engine.Handle(a.requestEnrollment), Permission: iam.ScopeAdminCluster,
-			Doc: engine.Doc{Tag: tag, Summary: "Ask to become a site", ID: "requestEnrollment", Success: "The request, which is the same each time.", Fails: conflict},
+			Doc: engine.Doc{Tag: tag, Summary: "Create the request to become a site", ID: "requestEnrollment", Success: "The request, which is the same each time.", Fails: conflict},
 		},
 		{
 			Method: "POST", Path: "/center/feed", Handle: engine.Handle(a.importFeed), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, BodyLimit: engine.MaxImportBody, Revokes: true, Timeout: feedTimeout, AfterDeadline: true,
 			Doc: engine.Doc{
 				Tag: tag, Summary: "Import a feed file", ID: "importFeed", Success: "The feed is applied.", Fails: []iam.Code{iam.Conflict, iam.PreconditionFailed},
-				Text: "A damaged, truncated, older, expired or foreign file changes nothing, nor does one dated more than an hour after this site's clock. Joining a center takes all administrative rights, and turns registration off.",
+				Text: "Nothing changes if the file is damaged, truncated, outdated, expired, meant for another site, or dated more than an hour " +
+					"ahead of this site's clock. Joining a center needs all administrative rights, and turns registration off.",
 			},
 		},
 		{
@@ -47,7 +48,7 @@ func (a *API) centerRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/users/{id}/block", Handle: engine.Handle(a.blockUser), Action: access.BlockUser, Body: engine.BodyJSON, Revokes: true, AfterDeadline: true,
-			Doc: engine.Doc{Tag: tag, Summary: "Block somebody at this site", ID: "blockUser", Success: "The person is signed out and kept out.", Text: "No feed lifts the block.", InPath: person, Fails: conflict},
+			Doc: engine.Doc{Tag: tag, Summary: "Block somebody at this site", ID: "blockUser", Success: "The person is signed out, and can't sign in at this site.", Text: "New feeds do not lift the block.", InPath: person, Fails: conflict},
 		},
 		{
 			Method: "DELETE", Path: "/users/{id}/block", Handle: engine.Handle(a.unblockUser), Action: access.UnblockUser, Revokes: true,
@@ -57,7 +58,7 @@ func (a *API) centerRoutes() []engine.Route {
 			Method: "POST", Path: "/users/{id}/setup-code", Handle: engine.Handle(a.createSetupCode), Action: access.CreateSetupCode, Created: true,
 			Doc: engine.Doc{
 				Tag: tag, Summary: "Create a code for a first second factor", ID: "createSetupCode", Success: "The code, which is shown only once.", InPath: person, Fails: conflict,
-				Text: "A fed user who needs a second factor enters it after the password, to set up an authenticator app for this site. It works once, for seven days.",
+				Text: "A user from the center who needs a second factor enters the code after the password, to set up an authenticator app for this site. It works once, within seven days.",
 			},
 		},
 	}

@@ -28,16 +28,16 @@ func (a *API) configurationRoutes() []engine.Route {
 			Method: "GET", Path: "/configuration", Handle: engine.Handle(a.dumpConfiguration), Permission: iam.ScopeReadCluster,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Get the configuration", ID: "readConfiguration", Success: "The configuration, without secrets and without clients that registered themselves.",
-				Text: "Takes the right to read each kind of resource in it.",
+				Text: "Needs permission to read each kind of resource in the configuration.",
 			},
 		},
 		{
 			Method: "POST", Path: "/configuration", Handle: engine.Handle(inTurn(running, a.applyConfiguration)), Permission: iam.ScopeReadCluster,
 			Body: engine.BodyJSON, BodyLimit: engine.MaxImportBody, Timeout: engine.ImportTimeout, Revokes: true,
 			Doc: engine.Doc{
-				Tag: "Cluster", Summary: "Apply a configuration", ID: "applyConfiguration", Success: "What was changed, or what would be.",
-				Text: "Everything is checked before anything changes, and each change takes the same rights as its own call. " +
-					"The `details` of a refusal name members by their path, such as `clients[2].scopes`. If the call is interrupted, send it again: what is done is not repeated.",
+				Tag: "Cluster", Summary: "Apply a configuration", ID: "applyConfiguration", Success: "What was changed, or in a dry run, what would be changed.",
+				Text: "Everything is checked before anything changes, and each change needs the same permissions as its own API call. " +
+					"The `details` of a refusal name fields by their path, such as `clients[2].scopes`. If the call is interrupted, send it again: completed changes are not repeated.",
 				Fails:  []iam.Code{iam.ValidationError, iam.Forbidden, iam.Conflict, iam.PreconditionFailed, iam.TemporarilyUnavailable},
 				Bodies: []engine.Sample{{Name: "role", Summary: "Try a role with a new scope", Value: example}},
 			},
@@ -46,7 +46,7 @@ func (a *API) configurationRoutes() []engine.Route {
 			Method: "POST", Path: "/access/preview", Handle: engine.Handle(inTurn(running, a.previewAccess)), Permission: iam.ScopeReadUsers,
 			Body: engine.BodyJSON, Timeout: engine.ImportTimeout,
 			Doc: engine.Doc{
-				Tag: "Cluster", Summary: "Count who would lose access by a change", ID: "previewAccess", Success: "Who would lose what. Nothing was changed.",
+				Tag: "Cluster", Summary: "Count who would lose access through a change", ID: "previewAccess", Success: "Who would lose what. Nothing was changed.",
 				Text:  "It also requires the permissions of the change itself, and refuses what the change would refuse.",
 				Fails: []iam.Code{iam.ValidationError, iam.Forbidden, iam.NotFound, iam.Conflict, iam.TemporarilyUnavailable},
 				Bodies: []engine.Sample{{Name: "settings", Summary: "Turn off the API keys of people", Value: engine.Object{

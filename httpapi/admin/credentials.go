@@ -19,7 +19,7 @@ const suspendedKeysWarning = "Keys that were revoked after the backup was made, 
 	"Resuming such a key makes it work again. Resume only keys that you know are still needed."
 
 func (a *API) credentialRoutes() []engine.Route {
-	const listed, fullAdmin = "Its credentials, and those that it has made for others. No secret is shown.", "You need all of Keystone's admin scopes."
+	const listed, fullAdmin = "The owner's credentials, and those that the owner has created for others. No secret is shown.", "You need all of Keystone's admin scopes."
 	forbidden := []iam.Code{iam.Forbidden}
 	return []engine.Route{
 		{

@@ -15,7 +15,7 @@ func (a *API) devicePasswordRoutes() []engine.Route {
 	return []engine.Route{
 		{
 			Method: "GET", Path: "/users/{id}/device-passwords", Handle: engine.Handle(a.devicePasswords), Permission: iam.ScopeReadUsers,
-			Doc: engine.Doc{Tag: "Users", Summary: "List the device passwords of a user", ID: "devicePasswords", Success: "All of them, without their text.", InPath: "The user's id."},
+			Doc: engine.Doc{Tag: "Users", Summary: "List the device passwords of a user", ID: "devicePasswords", Success: "All of the user's device passwords, without their secrets.", InPath: "The user's id."},
 		},
 		{
 			Method: "POST", Path: "/users/{id}/device-passwords", Handle: engine.Handle(a.createDevicePassword), Action: access.CreateUserKey, Body: engine.BodyJSON, Created: true,
@@ -28,7 +28,7 @@ func (a *API) devicePasswordRoutes() []engine.Route {
 		{
 			Method: "DELETE", Path: "/users/{id}/device-passwords/{key_id}", Handle: engine.Handle(a.revokeDevicePassword), Action: access.RevokeUserKey, Revokes: true,
 			Doc: engine.Doc{
-				Tag: "Users", Summary: "Revoke a device password of a user", ID: "revokeDevicePassword", Success: "No node accepts the password.",
+				Tag: "Users", Summary: "Revoke a device password of a user", ID: "revokeDevicePassword", Success: "The password is revoked on all nodes.",
 				InPath: "The id of the user, or of the device password.",
 			},
 		},

@@ -11,7 +11,7 @@ import (
 
 var isTrue = engine.Object{{"type", "boolean"}}
 
-const lastAdmin = "The last administrator cannot be removed, disabled or demoted: 409."
+const lastAdmin = "The last administrator cannot be removed, disabled or demoted: the response is 409."
 
 const (
 	inPathClient = "The `client_id`."

@@ -24,8 +24,8 @@ func (a *API) explainRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/clients/{id}/access", Handle: engine.Handle(a.accessReport), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
-				Tag: "Clients", Summary: "List who can use a client", ID: "accessReport", Success: "A part of the people.", InPath: inPathClient,
-				Text:  "At a site it leaves out people who are blocked, and goes by the last feed even if that has expired. At a center, the last part adds the people to whom sites have given access.",
+				Tag: "Clients", Summary: "List who can use a client", ID: "accessReport", Success: "One page of people.", InPath: inPathClient,
+				Text:  "At a site, the list leaves out blocked people, and uses the last feed even if it has expired. At a center, the last page adds the people to whom sites have given access.",
 				Query: partQuery, Fails: []iam.Code{iam.ValidationError},
 			},
 		},
@@ -33,7 +33,7 @@ func (a *API) explainRoutes() []engine.Route {
 			Method: "GET", Path: "/clients/{id}/access/export", Handle: engine.Raw(a.exportAccessReport), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
 				Tag: "Clients", Summary: "Export who can use a client", ID: "exportAccessReport", Success: "One person on each line, as CSV.", InPath: inPathClient, Media: "text/csv",
-				Text: "Text that a spreadsheet would run as a formula begins with an apostrophe.",
+				Text: "Values that a spreadsheet would run as a formula are prefixed with an apostrophe.",
 			},
 		},
 		{
@@ -42,7 +42,7 @@ func (a *API) explainRoutes() []engine.Route {
 				Tag: "Clients", Summary: "Explain the access of a user to a client", ID: "explainAccess", Success: "The decision, its reason and the claims.", InPath: inPathClient,
 				Fails: []iam.Code{iam.ValidationError}, Query: []engine.Parameter{
 					{Name: "user", Text: "The user's id, username or email address.", Schema: isText},
-					{Name: "scope", Text: "What the client asks for. Default: `" + explainedScope + "`.", Schema: isText},
+					{Name: "scope", Text: "The scopes that the client requests. Default: `" + explainedScope + "`.", Schema: isText},
 				},
 			},
 		},

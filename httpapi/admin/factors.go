@@ -21,14 +21,14 @@ func (a *API) factorRoutes() []engine.Route {
 			Method: "DELETE", Path: "/users/{id}/factors", Handle: engine.Handle(a.resetUserFactors), Action: access.RemoveFactors, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Remove all second factors of a user", ID: "resetUserFactors", Success: "All second factors of the user are removed, and all sessions have ended.", InPath: "The user's id.",
-				Text: "For people who lost their phone and their recovery codes. They are notified by e-mail. Connected accounts at identity providers are removed too, unless the person has no password. First make sure that the request really comes from them.",
+				Text: "For people who lost their phone and their recovery codes. They are notified by email. Connected accounts at identity providers are removed too, unless the person has no password. First make sure that the request really comes from them.",
 			},
 		},
 		{
 			Method: "DELETE", Path: "/users/{id}/factors/{factor_id}", Handle: engine.Handle(a.removeUserFactor), Action: access.RemoveFactors, Revokes: true,
 			Doc: engine.Doc{
-				Tag: "Users", Summary: "Remove one second factor of a user", ID: "removeUserFactor", Success: "The factor is removed, and the sessions that it opened have ended.", InPath: "The id of the user, or of the factor.",
-				Text: "The response is 409 for the last factor of somebody who needs one, and for a passkey that is their only way in.", Fails: []iam.Code{iam.Conflict},
+				Tag: "Users", Summary: "Remove one second factor of a user", ID: "removeUserFactor", Success: "The factor is removed, and the sessions that were started with it have ended.", InPath: "The id of the user, or of the factor.",
+				Text: "The response is 409 for the last factor of somebody who needs one, and for a passkey that is their only way to sign in.", Fails: []iam.Code{iam.Conflict},
 			},
 		},
 	}

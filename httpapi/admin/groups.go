@@ -23,7 +23,7 @@ var isText = engine.Object{{"type", "string"}}
 
 // partQuery is the query of a list that is only read from its beginning on.
 var partQuery = []engine.Parameter{
-	{Name: "per_page", Text: "How many results to return at most.", Schema: engine.Object{{"type", "integer"}, {"minimum", 1}, {"maximum", 100}, {"default", 20}}},
+	{Name: "per_page", Text: "Maximum number of results.", Schema: engine.Object{{"type", "integer"}, {"minimum", 1}, {"maximum", 100}, {"default", 20}}},
 	{Name: "cursor", Text: "The `next_cursor` of the previous response.", Schema: isText},
 }
 
@@ -32,9 +32,9 @@ func (a *API) groupRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/groups", Handle: engine.Handle(a.groups), Permission: iam.ScopeReadRoles,
 			Doc: engine.Doc{Tag: "Groups", Summary: "List groups", ID: "listGroups", Success: "One page of groups.", Sorts: []string{"name", "created_at"}, Rising: true, Query: []engine.Parameter{
-				{Name: "role", Text: "Only groups that hold this role themselves.", Schema: isText},
+				{Name: "role", Text: "Only groups that have this role directly.", Schema: isText},
 				{Name: "parent", Text: "Only groups directly inside this one.", Schema: isText},
-				{Name: "provider", Text: "Only groups that this identity provider fills.", Schema: isText},
+				{Name: "provider", Text: "Only groups whose members this identity provider manages.", Schema: isText},
 			}},
 		},
 		{
@@ -56,13 +56,13 @@ func (a *API) groupRoutes() []engine.Route {
 			Method: "DELETE", Path: "/groups/{id}", Handle: engine.Handle(a.deleteGroup), Action: access.DeleteGroup, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Groups", Summary: "Delete a group", ID: "deleteGroup", Success: "The group is deleted.", InPath: inPathGroup, Versioned: true,
-				Text: "The response is 409 if a client names the group, or if other groups are inside it.", Fails: []iam.Code{iam.Forbidden, iam.Conflict},
+				Text: "The response is 409 if a client uses the group, or if other groups are inside it.", Fails: []iam.Code{iam.Forbidden, iam.Conflict},
 			},
 		},
 		{
 			Method: "GET", Path: "/groups/{id}/members", Handle: engine.Handle(a.groupMembers), Permission: iam.ScopeReadUsers, Managers: true,
 			Doc: engine.Doc{
-				Tag: "Groups", Summary: "List the direct members of a group", ID: "listGroupMembers", Success: "A part of the members.", InPath: inPathGroup,
+				Tag: "Groups", Summary: "List the direct members of a group", ID: "listGroupMembers", Success: "One page of members.", InPath: inPathGroup,
 				Text: "To search, or to include groups inside this one, list users with `group`.", Query: partQuery, Fails: []iam.Code{iam.ValidationError},
 			},
 		},
@@ -70,7 +70,7 @@ func (a *API) groupRoutes() []engine.Route {
 			Method: "PATCH", Path: "/groups/{id}/members", Handle: engine.Handle(a.changeGroupMembers), Action: access.ChangeMembers, Managers: true, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Groups", Summary: "Add and remove members", ID: "changeGroupMembers", Success: "How many people were added and removed.", InPath: inPathGroup,
-				Text: "Who loses access to an application also loses their tokens for it. Repeating the request has no effect.", Fails: []iam.Code{iam.Forbidden, iam.Conflict},
+				Text: "Anybody who loses access to an application also loses their tokens for it. Repeating the request has no effect.", Fails: []iam.Code{iam.Forbidden, iam.Conflict},
 			},
 		},
 	}

@@ -19,18 +19,19 @@ func (a *API) importRoutes() []engine.Route {
 			Method: "POST", Path: "/import", Handle: engine.Handle(a.importBatch), Timeout: engine.ImportTimeout, BodyLimit: engine.MaxImportBody, Action: access.Import, Body: engine.BodyJSON, Idempotent: true, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Import", Summary: "Import a batch of rows", ID: "importBatch", Success: "The result for each row. Rows and cursor are saved together, on a majority of the nodes.",
-				Text: "`after` must be the current cursor of the import. Otherwise the response is 409 and contains the cursor. Values that have not changed in the source since the last import keep their current value in Keystone. " +
-					"A batch has at most 2000 rows, and as a log entry at most 256 KiB, which 250 KiB of JSON never exceed. " +
-					"Needs all scopes of administration; rows about superusers are for superusers and the operator. A dry run looks at the batch alone: it knows no rows that only other batches would have brought.",
+				Text: "`after` must be the current cursor of the import. Otherwise the response is 409 and contains the cursor. Values that have " +
+					"not changed in the source since the last import keep their current value in Keystone. A batch can have at most 2000 rows, " +
+					"and 256 KiB once encoded; 250 KiB of JSON always fit. Needs all administrative scopes. Only superusers and the operator can " +
+					"import superusers. A dry run checks this batch only, so it does not see rows that other batches would import.",
 				Fails: []iam.Code{iam.Conflict, iam.Forbidden},
 			},
 		},
 		{
 			Method: "POST", Path: "/import/file", Handle: engine.Handle(a.importFile), Timeout: engine.ImportTimeout, BodyLimit: engine.MaxImportBody, Action: access.Import, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
-				Tag: "Import", Summary: "Preview or import a file", ID: "importFile", Success: "What the file holds, and what came of it or would come of it.",
-				Text: "Takes CSV, LDIF, htpasswd, a Keycloak realm export or an Auth0 export, of at most 16 MiB and 100,000 rows. A file that cannot be read is refused before anything changes. " +
-					"A bad row is reported with its line, and the others are imported. After a timeout, send the same request again: it continues where it stopped. Needs all scopes of administration.",
+				Tag: "Import", Summary: "Preview or import a file", ID: "importFile", Success: "What the file contains, and what was imported or would be imported.",
+				Text: "Accepts CSV, LDIF, htpasswd, a Keycloak realm export or an Auth0 export, of at most 16 MiB and 100,000 rows. A file that cannot be read is refused before anything changes. " +
+					"A bad row is reported with its line, and the others are imported. After a timeout, send the same request again: it continues where it stopped. Needs all administrative scopes.",
 				Fails: []iam.Code{iam.Conflict, iam.Forbidden},
 				Bodies: []engine.Sample{{Name: "preview", Summary: "Preview a CSV file", Value: api.ImportFileRequest{
 					FileName: "people.csv", Content: []byte("username,email\nada,ada@example.com\n"), DryRun: true,
@@ -42,7 +43,7 @@ func (a *API) importRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Import", Summary: "Invite the people of an import", ID: "inviteImported", Success: "Up to 100 links, which are shown only once.", InPath: "The name of the import.",
 				Text: "Invites active people who have never signed in, and have no password, passkey, connected account or unused link. " +
-					"Repeat the request with `after` until the response has no `next`. Needs all scopes of administration.",
+					"Repeat the request with `after` until the response has no `next`. Needs all administrative scopes.",
 				Fails: []iam.Code{iam.NotFound, iam.Conflict, iam.Forbidden},
 			},
 		},
@@ -122,7 +123,7 @@ func (a *API) importedRows(ctx context.Context, x *engine.Exchange, _ engine.Not
 	if text := x.Query("after"); text != "" {
 		var err error
 		if after, err = iam.ParseID(text); err != nil {
-			return api.ImportedRows{}, iam.Invalid("after", "must be the member next of an answer before")
+			return api.ImportedRows{}, iam.Invalid("after", "must be the value of next in an earlier response")
 		}
 	}
 	ids, last, err := a.Accounts.ImportedRows(ctx, x.Param("id"), kind, after)

@@ -27,13 +27,13 @@ func (a *API) infrastructureRoutes() []engine.Route {
 	return []engine.Route{
 		{
 			Method: "GET", Path: path, Handle: engine.Handle(a.infrastructure), Permission: iam.ScopeReadCluster,
-			Doc: engine.Doc{Tag: tag, Summary: "Get mail server, backup schedule and authorities", ID: "readInfrastructure", Success: "What the cluster has set, without the password."},
+			Doc: engine.Doc{Tag: tag, Summary: "Get mail server, backup schedule and authorities", ID: "readInfrastructure", Success: "The cluster's current values, without the password."},
 		},
 		{
 			Method: "PATCH", Path: path, Handle: engine.Handle(a.changeInfrastructure), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: tag, Summary: "Set mail server, backup schedule or authorities", ID: "changeInfrastructure", Success: "What the cluster has set now.",
-				Text:   "Takes all administrative rights, because each of them can expose accounts. No node has to restart. A node whose own configuration has a mail server or a schedule keeps using it.",
+				Tag: tag, Summary: "Set mail server, backup schedule or authorities", ID: "changeInfrastructure", Success: "The cluster's new values.",
+				Text:   "Needs all administrative rights, because each of these settings can expose accounts. No node has to restart. A node whose own configuration has a mail server or a schedule keeps using it.",
 				Fails:  []iam.Code{iam.Forbidden, iam.Conflict},
 				Bodies: []engine.Sample{{Name: "mail", Summary: "A mail server", Value: engine.Object{{"mail", engine.Object{{"host", "smtp.example.com"}, {"from", "auth@example.com"}}}}}},
 			},
@@ -44,7 +44,7 @@ func (a *API) infrastructureRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: path + "/test-backups", Handle: engine.Handle(a.testBackups), Permission: iam.ScopeAdminCluster,
-			Doc: engine.Doc{Tag: tag, Summary: "Write to the folder of scheduled backups", ID: "testBackups", Success: result},
+			Doc: engine.Doc{Tag: tag, Summary: "Test writing to the folder for scheduled backups", ID: "testBackups", Success: result},
 		},
 		{
 			Method: "POST", Path: path + "/test-connection", Handle: engine.Handle(a.testConnection), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,

@@ -15,7 +15,7 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-var groupQuery = engine.Parameter{Name: "group", Text: "Only those for the group with this id or name.", Schema: isText}
+var groupQuery = engine.Parameter{Name: "group", Text: "Only invitations to the group with this ID or name.", Schema: isText}
 
 func (a *API) invitationRoutes() []engine.Route {
 	return []engine.Route{

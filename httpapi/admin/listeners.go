@@ -12,7 +12,7 @@ func (a *API) listenerRoutes() []engine.Route {
 	return []engine.Route{
 		{
 			Method: "GET", Path: "/listeners", Handle: engine.Handle(a.listeners), Permission: iam.ScopeReadClients,
-			Doc: engine.Doc{Tag: "Keys", Summary: "Get the LDAP and RADIUS addresses and their certificate authority", ID: "readListeners", Success: "Those of the node that answers."},
+			Doc: engine.Doc{Tag: "Keys", Summary: "Get the LDAP and RADIUS addresses and their certificate authority", ID: "readListeners", Success: "The addresses and certificate authority of the node that answers."},
 		},
 		{
 			Method: "POST", Path: "/listeners/replace-authority", Handle: engine.Handle(a.replaceAuthority), Permission: iam.ScopeAdminKeys,

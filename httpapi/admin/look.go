@@ -17,7 +17,7 @@ func (a *API) lookRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/clients/{id}/look", Handle: engine.Handle(a.clientLook), Permission: iam.ScopeReadClients,
 			Doc: engine.Doc{
-				Tag: "Clients", Summary: "Get the look of Keystone's pages for an application", ID: "clientLook", Success: "The logo and the colour, or empty values if the application has none.", InPath: inPathClient, Fails: []iam.Code{iam.NotFound},
+				Tag: "Clients", Summary: "Get the look of Keystone's pages for an application", ID: "clientLook", Success: "The logo and the color, or empty values if the application has none.", InPath: inPathClient, Fails: []iam.Code{iam.NotFound},
 			},
 		},
 		{
@@ -27,14 +27,14 @@ func (a *API) lookRoutes() []engine.Route {
 		{
 			Method: "PUT", Path: "/clients/{id}/look", Handle: engine.Handle(a.setClientLook), Action: access.SetClientLook, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: "Clients", Summary: "Change the look of Keystone's pages for an application", ID: "setClientLook", Success: "The new logo and colour of the application.", InPath: inPathClient,
+				Tag: "Clients", Summary: "Change the look of Keystone's pages for an application", ID: "setClientLook", Success: "The new logo and color of the application.", InPath: inPathClient,
 			},
 		},
 		{
 			Method: "PUT", Path: "/look", Handle: engine.Handle(a.setLook), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Change the logo of Keystone's pages", ID: "setLook", Success: "The pages have the new logo.",
-				Text: "Applications can have their own logo. Texts and colours are settings.",
+				Text: "Applications can have their own logo. Texts and colors are settings.",
 			},
 		},
 	}

@@ -38,7 +38,7 @@ func (a *API) roleRoutes() []engine.Route {
 		},
 		{
 			Method: "DELETE", Path: "/roles/{id}", Handle: engine.Handle(a.deleteRole), Permission: iam.ScopeAdminRoles, Revokes: true,
-			Doc: engine.Doc{Tag: "Roles", Summary: "Delete a role", ID: "deleteRole", Success: "The role is deleted.", InPath: inPathRole, Versioned: true, Text: "The response is 409 if a user or a group has the role, or a client or a site names it.", Fails: []iam.Code{iam.Conflict}},
+			Doc: engine.Doc{Tag: "Roles", Summary: "Delete a role", ID: "deleteRole", Success: "The role is deleted.", InPath: inPathRole, Versioned: true, Text: "The response is 409 if a user or a group has the role, or a client or a site uses it.", Fails: []iam.Code{iam.Conflict}},
 		},
 	}
 }

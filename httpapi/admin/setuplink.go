@@ -17,18 +17,20 @@ func (a *API) setupLinkRoutes() []engine.Route {
 			Method: "POST", Path: "/users/{id}/setup-link", Handle: engine.Handle(a.createSetupLink), Action: access.CreateSetupLink, Body: engine.BodyJSON, Created: true,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Create an invitation or a reset link", ID: "createSetupLink", Success: "The link, which is shown only once.", InPath: "The user's id.", Fails: []iam.Code{iam.Conflict},
-				Text: "The person opens the link once and chooses a password or a passkey. Until then nothing changes. It replaces the link before, and takes the same rights as setting the user's password. " +
-					"A second factor of the account stays and is still asked for. With `send_email`, the request waits up to three seconds for the mail server: check `delivery` in the response.",
+				Text: "The person opens the link once and chooses a password or a passkey. Until then nothing changes. The link replaces any " +
+					"earlier link. Creating it needs the same permissions as setting the user's password. If the account has a second factor, it " +
+					"is still required. With `send_email`, the request waits up to three seconds for the mail server: check `delivery` in the " +
+					"response.",
 			},
 		},
 		{
 			Method: "DELETE", Path: "/users/{id}/setup-link", Handle: engine.Handle(a.deleteSetupLink), Action: access.RevokeSetupLink,
-			Doc: engine.Doc{Tag: "Users", Summary: "Withdraw an invitation or a reset link", ID: "deleteSetupLink", Success: "The user has no link that works.", InPath: "The user's id."},
+			Doc: engine.Doc{Tag: "Users", Summary: "Withdraw an invitation or a reset link", ID: "deleteSetupLink", Success: "The link is withdrawn.", InPath: "The user's id."},
 		},
 		{
 			Method: "GET", Path: "/unsent-emails", Handle: engine.Handle(a.unsentEmails), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
-				Tag: "Users", Summary: "List who still needs an email", ID: "listUnsentEmails", Success: "The emails that have not reached the mail server.",
+				Tag: "Users", Summary: "List users whose email has not been sent", ID: "listUnsentEmails", Success: "The emails that have not reached the mail server.",
 				Text: "Lists emails with a link or a code that would still work. An email that has failed is not tried again: create a new link.",
 			},
 		},

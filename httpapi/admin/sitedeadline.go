@@ -19,7 +19,7 @@ func (a *API) extensionRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Create an extension code", ID: "createExtensionCode", InPath: siteRef, Fails: conflict,
 				Success: "The code, and the revocations that the site has not confirmed.",
-				Text:    "The code moves the deadline of the site's current feed once. It also needs `read:users`.",
+				Text:    "The code extends the site's current feed once. This call also needs `read:users`.",
 			},
 		},
 		{
@@ -43,7 +43,7 @@ func (a *API) siteAccountRoutes() []engine.Route {
 	return []engine.Route{
 		{
 			Method: "GET", Path: "/sites/{id}/accounts", Handle: engine.Handle(a.siteAccounts), Permission: iam.ScopeReadUsers,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "List the local accounts of a site", ID: "siteAccounts", Success: "The accounts of its last report.", InPath: siteRef},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "List the local accounts of a site", ID: "siteAccounts", Success: "The local accounts in the site's last report.", InPath: siteRef},
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/accounts/disable", Handle: engine.Handle(a.disableSiteAccount), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true,

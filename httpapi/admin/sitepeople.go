@@ -26,23 +26,23 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		},
 		{
 			Method: "GET", Path: "/users/{id}/sites", Handle: engine.Handle(a.userSites), Permission: iam.ScopeReadUsers,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "List the sites of a user", ID: "userSites", Success: "The sites that select the user, and whether they could sign in there now.", InPath: person},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "List the sites of a user", ID: "userSites", Success: "The sites that the user is sent to, and whether they could sign in there now.", InPath: person},
 		},
 		{
 			Method: "DELETE", Path: "/users/{id}/site-credentials", Handle: engine.Handle(a.endSiteCredentials), Action: access.RemoveFactors, Revokes: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "End a user's credentials at all sites", ID: "endSiteCredentials", Success: "Each site ends them with its next feed.", InPath: person, Fails: conflict,
-				Text: "It ends the password that the center keeps for sites, and the passwords, second factors, sessions, API keys, device passwords and links that were made at sites. Nothing changes at the center.",
+				Text: "Revokes the password that the user has chosen for sites. Also revokes the passwords, second factors, sessions, API keys, device passwords and links that were created at sites. Nothing changes at the center.",
 			},
 		},
 		{
 			Method: "GET", Path: "/site-review", Handle: engine.Handle(a.siteReview), Permission: iam.ScopeReadUsers,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "List whom sites have blocked after a restore", ID: "siteReview", Success: "The people, as the sites have last reported them."},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "List the people whom sites have blocked after a restore", ID: "siteReview", Success: "The people, as the sites have last reported them."},
 		},
 		{
 			Method: "POST", Path: "/site-review/lift", Handle: engine.Handle(a.endSiteReview), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "Lift the blocks of a restore at all sites", ID: "endSiteReview", Success: "The review. Each site lifts the blocks with its next feed.", Fails: conflict,
+				Tag: sitesTag, Summary: "Lift the blocks that sites set after a restore", ID: "endSiteReview", Success: "The review. Each site lifts the blocks with its next feed.", Fails: conflict,
 				Text: "Blocks that a site's administrators have set stay. " + allRights,
 			},
 		},

@@ -50,14 +50,14 @@ func (a *API) siteProfileRoutes() []engine.Route {
 			Method: "PATCH", Path: "/site-profiles/{id}", Handle: engine.Handle(a.patchSiteProfile), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true, Timeout: feedTimeout,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Update a site profile", ID: "patchSiteProfile", Success: "The updated profile.", InPath: profileRef, Versioned: true, Fails: conflict,
-				Text: "Each of its sites follows with its next feed. " + allRights,
+				Text: "Each site with this profile gets the change with its next feed. " + allRights,
 			},
 		},
 		{
 			Method: "DELETE", Path: "/site-profiles/{id}", Handle: engine.Handle(a.deleteSiteProfile), Permission: iam.ScopeAdminCluster,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Delete a site profile", ID: "deleteSiteProfile", Success: "The profile is deleted.", InPath: profileRef, Fails: conflict,
-				Text: "It is refused while a site that is not retired has the profile. " + allRights,
+				Text: "Refused while any site uses the profile, except retired sites. " + allRights,
 			},
 		},
 	}

@@ -21,11 +21,11 @@ const (
 	feedTimeout = 10 * time.Minute
 	// sitePage is how many people or events one answer has.
 	sitePage  = 100
-	allRights = "It takes all administrative rights."
+	allRights = "Needs all administrative rights."
 	siteRef   = "The name or the id of the site."
 )
 
-var cursorParameter = engine.Parameter{Name: "cursor", Text: "The `next_cursor` of the part before.", Schema: engine.Object{{"type", "string"}}}
+var cursorParameter = engine.Parameter{Name: "cursor", Text: "The `next_cursor` of the previous page.", Schema: engine.Object{{"type", "string"}}}
 
 // siteRoutes are those of a center.
 func (a *API) siteRoutes() []engine.Route {
@@ -37,7 +37,7 @@ func (a *API) siteRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/site-preview", Handle: engine.Handle(a.previewSite), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Timeout: feedTimeout,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Preview what travels to a site", ID: "previewSite", Success: "Who and what would travel.", Text: "Nothing is changed. " + allRights, Fails: []iam.Code{iam.NotFound, iam.Conflict}},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Preview what is sent to a site", ID: "previewSite", Success: "The users and applications that would be sent.", Text: "Nothing is changed. " + allRights, Fails: []iam.Code{iam.NotFound, iam.Conflict}},
 		},
 		{
 			Method: "POST", Path: "/sites", Handle: engine.Handle(a.addSite), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Created: true, Revokes: true, Timeout: feedTimeout,
@@ -45,7 +45,7 @@ func (a *API) siteRoutes() []engine.Route {
 		},
 		{
 			Method: "GET", Path: "/sites/{id}", Handle: engine.Handle(a.readSite), Permission: iam.ScopeReadCluster,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Get a site", ID: "readSite", Success: "The site. Its blocks are shown to holders of `read:users`.", InPath: siteRef, Versioned: true},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Get a site", ID: "readSite", Success: "The site. Its blocks are included if you have `read:users`.", InPath: siteRef, Versioned: true},
 		},
 		{
 			Method: "PATCH", Path: "/sites/{id}", Handle: engine.Handle(a.patchSite), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true, Timeout: feedTimeout,
@@ -57,7 +57,7 @@ func (a *API) siteRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/site-reports", Handle: engine.Handle(a.importReport), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, BodyLimit: engine.MaxImportBody, Timeout: feedTimeout,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Import a report file", ID: "importReport", Success: "The site that has made the report.", Text: "A report changes no account.", Versioned: true, Fails: conflict},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Import a report file", ID: "importReport", Success: "The site that has made the report.", Text: "Importing a report does not change any account.", Versioned: true, Fails: conflict},
 		},
 		{
 			Method: "GET", Path: "/sites/{id}/audit", Handle: engine.Handle(a.siteEvents), Permission: iam.ScopeReadAudit,
@@ -65,29 +65,29 @@ func (a *API) siteRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/resume", Handle: engine.Handle(a.resumeSite), Permission: iam.ScopeAdminCluster, Revokes: true,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Resume a site after a restore", ID: "resumeSite", Success: "The site, whose feeds go on.", Text: allRights, InPath: siteRef, Versioned: true, Fails: conflict},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Resume a site after a restore", ID: "resumeSite", Success: "The site, which gets feeds again.", Text: allRights, InPath: siteRef, Versioned: true, Fails: conflict},
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/retire", Handle: engine.Handle(a.retireSite), Permission: iam.ScopeAdminCluster, Revokes: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Retire a site", ID: "retireSite", Success: "The retired site.", InPath: siteRef, Versioned: true,
-				Text: "It cannot be undone. A site that still has its link removes everything that it was fed.",
+				Text: "This cannot be undone. A site that still has its link deletes all data that it got from the center.",
 			},
 		},
 		{
 			Method: "GET", Path: "/sites/{id}/exposed", Handle: engine.Handle(a.exposedPeople), Permission: iam.ScopeReadUsers,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "List whose hashes a site was sent", ID: "exposedPeople", Success: "Up to 100 people.", InPath: siteRef, Query: []engine.Parameter{cursorParameter}, Fails: []iam.Code{iam.ValidationError}},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "List the users whose password hashes were sent to a site", ID: "exposedPeople", Success: "Up to 100 people.", InPath: siteRef, Query: []engine.Parameter{cursorParameter}, Fails: []iam.Code{iam.ValidationError}},
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/exposed/reset", Handle: engine.Handle(a.resetExposed), Action: access.SetPassword, Body: engine.BodyJSON, Revokes: true, Timeout: feedTimeout,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "Reset the passwords that a retired site was sent", ID: "resetExposed", Success: "Up to 100 people, with a link for each whose password has ended.", InPath: siteRef, Fails: conflict,
-				Text: "Their sessions end too. Repeat it with `next_cursor`. It takes the same rights as setting each password.",
+				Tag: sitesTag, Summary: "Reset the passwords that were sent to a retired site", ID: "resetExposed", Success: "Up to 100 people, with a link for each whose password has ended.", InPath: siteRef, Fails: conflict,
+				Text: "Their sessions end too. Repeat the call with `next_cursor`. It needs the same permissions as setting each password.",
 			},
 		},
 		{
 			Method: "POST", Path: "/site-key/rotate", Handle: engine.Handle(a.rotateFeedKey), Permission: iam.ScopeAdminCluster,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Replace the key that signs feeds", ID: "rotateFeedKey", Success: "The new key, which sites take with their next feed.", Text: allRights, Fails: conflict},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Replace the key that signs feeds", ID: "rotateFeedKey", Success: "The new key, which sites accept with their next feed.", Text: allRights, Fails: conflict},
 		},
 	}
 }
@@ -185,7 +185,7 @@ func (a *API) rotateFeedKey(ctx context.Context, x *engine.Exchange, _ engine.No
 	return a.Center.RotateKey(ctx, x.Caller.Permissions(), x.Origin())
 }
 
-func errCursor() error { return iam.Invalid("cursor", "must be the next_cursor of the part before") }
+func errCursor() error { return iam.Invalid("cursor", "must be the next_cursor of the previous page") }
 
 func (a *API) siteEvents(_ context.Context, x *engine.Exchange, _ engine.Nothing) (out api.SiteEvents, err error) {
 	from, err := strconv.ParseUint(x.Query("cursor"), 10, 63)

@@ -25,12 +25,12 @@ func (a *API) userAccessRoutes() []engine.Route {
 		},
 		{
 			Method: "GET", Path: "/users/{id}/grants", Handle: engine.Handle(a.userGrants), Permission: iam.ScopeReadUsers,
-			Doc: engine.Doc{Tag: "Users", Summary: "List the applications with access to a user", ID: "userGrants", Success: "The applications that have access.", InPath: "The user's id."},
+			Doc: engine.Doc{Tag: "Users", Summary: "List the applications that have access to a user's account", ID: "userGrants", Success: "The applications that have access.", InPath: "The user's id."},
 		},
 		{
 			Method: "DELETE", Path: "/users/{id}/grants/{client_id}", Handle: engine.Handle(a.endUserGrant), Action: access.WithdrawConsent, Revokes: true,
 			Doc: engine.Doc{
-				Tag: "Users", Summary: "Remove the access of an application to a user", ID: "endUserGrant", Success: "The application's access is removed, and its tokens are revoked.",
+				Tag: "Users", Summary: "Remove an application's access to a user's account", ID: "endUserGrant", Success: "The application's access is removed, and its tokens are revoked.",
 			},
 		},
 	}

@@ -52,7 +52,7 @@ func (a *API) webhookRoutes() []engine.Route {
 			Timeout: engine.ImportTimeout, // the receiver has 15 seconds, and a syslog server 30
 			Doc: engine.Doc{
 				Tag: tag, Summary: "Test a webhook", ID: "testWebhook", Success: "The result of the test.",
-				Text: "Sends an event of the type `" + streams.TestEvent + "`, which is in no audit log and has the sequence number 0.",
+				Text: "Sends an event of the type `" + streams.TestEvent + "`, which is not recorded in the audit log and has the sequence number 0.",
 			},
 		},
 		{

@@ -29,7 +29,7 @@ func (a *API) Routes() []engine.Route {
 				Text: "With `read:profile` you get events about your own account, and with `read:audit` all events.\n\n" +
 					"Without an `Upgrade` header the answer is a stream of server-sent events. With `Upgrade: websocket` it is a WebSocket with one object in each message. " +
 					"Browsers cannot set headers for it, so they send the access token as a subprotocol: `new WebSocket(url, [\"keystone.v1\", \"bearer.\" + token])`. " +
-					"It is closed with 4401 when the token is not valid any more, and with 1013 when the node cannot go on or the reader is too slow: connect again with `after`.",
+					"It is closed with 4401 when the token is no longer valid, and with 1013 when the node cannot continue or the reader is too slow. Reconnect with `after`.",
 				Headers: []string{"X-Accel-Buffering"},
 				Query: []engine.Parameter{
 					{Name: "after", Text: "Start after this sequence number: the `sequence` of the last message that you received. Without it, the stream starts now. The header `Last-Event-ID` does the same.", Schema: engine.Object{{"type", "integer"}, {"minimum", 0}}},
@@ -77,7 +77,7 @@ func (a *API) begin(x *engine.Exchange) (*stream, error) {
 	if own == "true" || !x.Caller.Grants(iam.ScopeReadAudit) {
 		user, isPerson := x.Caller.User()
 		if !isPerson || !x.Caller.Grants(iam.ScopeReadProfile) {
-			return nil, iam.Errorf(iam.InsufficientScope, "The token does not have the scope %s, nor %s for one's own events.", iam.ScopeReadAudit, iam.ScopeReadProfile)
+			return nil, iam.Errorf(iam.InsufficientScope, "The token does not have the scope %s, nor %s for your own events.", iam.ScopeReadAudit, iam.ScopeReadProfile)
 		}
 		s.person, s.needs = user.String(), iam.ScopeReadProfile
 	}

@@ -10,44 +10,45 @@ type tag struct{ name, text string }
 
 var tags = []tag{
 	{"Authentication", "Obtain, refresh, check and revoke tokens. Bodies may be JSON or forms."},
-	{"OAuth 2.0", "The same under standard names, with forms and the errors of RFC 6749."},
-	{"Account", "Register, and what a person may do with the own account."},
+	{"OAuth 2.0", "The standard OAuth 2.0 endpoints, with form bodies and the errors of RFC 6749."},
+	{"Account", "Registration, and managing your own account."},
 	{"Sessions", "The own logins."},
-	{"Users", "Administration of people."},
-	{"Clients", "Administration of programs that obtain or introspect tokens."},
-	{"Groups", "Administration of groups, through which people hold roles and get access to applications."},
-	{"Roles", "Administration of roles, through which people hold scopes."},
-	{"Scopes", "Administration of scopes, the permissions themselves."},
-	{"Authorization", "May somebody do something, and through which roles?"},
-	{"Import", "Bring in users, roles and clients of another system, in batches that no crash can lose or double."},
-	{"Audit", "What happened, in a chain in which nothing can be changed unseen."},
+	{"Users", "Manage users."},
+	{"Clients", "Manage clients: the applications and services that get or introspect tokens."},
+	{"Groups", "Manage groups, which give their members roles and access to applications."},
+	{"Roles", "Manage roles, which give users scopes."},
+	{"Scopes", "Manage scopes, which are the individual permissions."},
+	{"Authorization", "Check whether a user or client has a permission, and through which roles."},
+	{"Import", "Import users, roles and clients from another system, in batches that are never lost or applied twice."},
+	{"Audit", "The audit log. Its events are chained by hashes, so that any change can be detected."},
 	{"Keys", "The keys that sign tokens."},
 	{"SSH", "Public keys and certificates for Linux hosts."},
 	{"Identity providers", "Other services with which people can sign in, such as Google and Microsoft."},
-	{"Webhooks", "Addresses that Keystone sends the events of the audit log to."},
-	{"Sites", "Clusters that follow a feed of this one, and sign people in without a link."},
-	{"Center", "For a site: its feed, its reports, and what it decides by itself."},
-	{"Cluster", "The nodes, and how much there is of everything."},
+	{"Webhooks", "Webhooks, to which Keystone sends the events of the audit log."},
+	{"Sites", "Manage sites: remote clusters that get their users from this one, and sign people in even without a link."},
+	{"Center", "Operations at a site: import feeds, create reports, and block users."},
+	{"Cluster", "The cluster's nodes, settings and statistics."},
 	{"Platform", "For monitors and tools."},
 }
 
-const aboutTheAPI = `Log users and clients in, and tell services whether a token is good.
-
-**Paths** work with and without a slash at the end; what can be read with GET can be asked for with HEAD. **Bodies** are JSON in
-UTF-8, at most 1 MiB; the calls under ` + "`/api/v1/auth`" + ` take forms as well, those under ` + "`/oauth2`" + ` forms alone. Members that a
-call does not know are refused, except by the token endpoints, which pass over them.
-
-**Errors** all have one shape, on unknown paths (404) and for wrong methods (405, with ` + "`Allow`" + `) too. ` + "`error`" + ` is for programs
-and never changes its meaning, ` + "`error_description`" + ` is for people.
-
-**Credentials**: an access token in ` + "`Authorization: Bearer`" + `. Clients present ` + "`client_id` and `client_secret`" + ` by HTTP Basic or in
-the body, never both. ` + "`admin:x` implies `read:x` and `write:x`" + `.
-
-**Headers**: every answer has an ` + "`X-Request-ID`" + `, which is the caller's where it sent one of at most 64 letters, digits, dots,
-hyphens and underscores, and a ` + "`Keystone-Index`" + `, the log index that the answer reflects at least. Where a call has a limit,
-` + "`X-RateLimit-*`" + ` say what is left of it. Single resources have an ` + "`ETag`" + `; a change with a stale ` + "`If-Match`" + ` is a 412. A POST that takes
-an ` + "`Idempotency-Key`" + ` can be sent again under it within ten minutes, to any node, and gets the outcome of the first.
-`
+const aboutTheAPI = "Sign in users and clients, and let services check tokens.\n\n" +
+	"**Paths** work with and without a trailing slash, and every GET path also supports HEAD. **Bodies** are JSON in UTF-8, at " +
+	"most 1 MiB.\n" +
+	"Calls under `/api/v1/auth` also accept forms, and calls under `/oauth2` accept only forms. Unknown fields are refused, " +
+	"except by the\n" +
+	"token endpoints, which ignore them.\n\n" +
+	"**Errors** all have the same format, also for unknown paths (404) and wrong methods (405, with `Allow`). `error` is a code " +
+	"for programs,\n" +
+	"and never changes its meaning. `error_description` is for people.\n\n" +
+	"**Credentials**: send an access token in `Authorization: Bearer`. Clients send `client_id` and `client_secret` by HTTP Basic " +
+	"or in\n" +
+	"the body, but not both. `admin:x` implies `read:x` and `write:x`.\n\n" +
+	"**Headers**: every response has an `X-Request-ID`. You can send your own, with at most 64 letters, digits, dots, hyphens and\n" +
+	"underscores. `Keystone-Index` is the log index up to which the response includes all changes. If a call has a rate limit,\n" +
+	"`X-RateLimit-*` shows how much is left. Single resources have an `ETag`, and a change with an outdated `If-Match` gets a " +
+	"412. If a POST\n" +
+	"accepts an `Idempotency-Key`, you can repeat it with the same key within ten minutes, on any node, and get the first result " +
+	"again.\n"
 
 // scopeTexts are the scopes that calls need.
 var scopeTexts = map[string]string{
@@ -75,7 +76,7 @@ func securitySchemes(permissions []string) engine.Object {
 		}},
 		{"oauth2", engine.Object{
 			{"type", "oauth2"},
-			{"description", "The same token, obtained from the standard token endpoint. The scope that a call needs is named beside it."},
+			{"description", "The same token, obtained from the standard token endpoint. Each call lists the scope that it needs."},
 			{"flows", engine.Object{{"password", flow}, {"clientCredentials", flow}}},
 		}},
 		{"clientBasic", engine.Object{
@@ -86,70 +87,73 @@ func securitySchemes(permissions []string) engine.Object {
 		{"metricsToken", engine.Object{
 			{"type", "http"},
 			{"scheme", "bearer"},
-			{"description", "The token for the metrics alone, where `KEYSTONE_METRICS_TOKEN` sets one."},
+			{"description", "The token for `/metrics` only, if `KEYSTONE_METRICS_TOKEN` is set."},
 		}},
 	}
 }
 
 var sharedParameters = map[string]engine.Object{
-	"page":     {{"name", "page"}, {"in", "query"}, {"description", "Which page, from 1."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}, {"default", 1}}}},
-	"per_page": {{"name", "per_page"}, {"in", "query"}, {"description", "How many on a page."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}, {"maximum", 100}, {"default", 20}}}},
-	"search":   {{"name", "search"}, {"in", "query"}, {"description", "Only what holds this text, in any letter case. `%` and `_` are ordinary letters."}, {"schema", engine.Object{{"type", "string"}}}},
-	"cursor":   {{"name", "cursor"}, {"in", "query"}, {"description", "The `next_cursor` of the page before: goes on after it without skipping or repeating, however the list changes meanwhile. `page` is not looked at then."}, {"schema", engine.Object{{"type", "string"}, {"maxLength", engine.MaxCursor}}}},
+	"page":     {{"name", "page"}, {"in", "query"}, {"description", "Page number, starting at 1."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}, {"default", 1}}}},
+	"per_page": {{"name", "per_page"}, {"in", "query"}, {"description", "Number of results on a page."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}, {"maximum", 100}, {"default", 20}}}},
+	"search":   {{"name", "search"}, {"in", "query"}, {"description", "Only results that contain this text, ignoring case. `%` and `_` are not wildcards."}, {"schema", engine.Object{{"type", "string"}}}},
+	"cursor":   {{"name", "cursor"}, {"in", "query"}, {"description", "The `next_cursor` of the previous page. No result is skipped or repeated, even if the list changes in the meantime. `page` is then ignored."}, {"schema", engine.Object{{"type", "string"}, {"maxLength", engine.MaxCursor}}}},
 	"IdempotencyKey": {
 		{"name", "Idempotency-Key"},
 		{"in", "header"},
-		{"description", "Under the same key and with the same body the call is made once in ten minutes, however often it is sent."},
+		{"description", "If you repeat the request with the same key and body within ten minutes, the change is made only once."},
 		{"schema", engine.Object{{"type", "string"}}},
 		{"example", "b1f7c0de-retry-1"},
 	},
 	"Consistency": {
 		{"name", engine.HeaderConsistency},
 		{"in", "header"},
-		{"description", "How true the answer has to be: `strict` reflects every change that was acknowledged before the call; `bounded; ms=` may be so many milliseconds late; `local` may be however late. Absent: whatever was taken away before the call is gone. Late answers are for callers with client credentials alone, and are marked by `Keystone-Staleness-Ms`."},
+		{"description", "How current the response must be. `strict`: it includes every change that was confirmed before the call. `bounded; ms=N`: it " +
+			"may be up to N milliseconds out of date. `local`: it may be out of date by any time. Without this header, it includes every " +
+			"revocation made before the call. Only callers with client credentials get outdated responses, which have the header " +
+			"`Keystone-Staleness-Ms`."},
 		{"schema", engine.Object{{"type", "string"}, {"pattern", `^\s*([Ss]trict|[Ll]ocal|[Bb]ounded\s*;\s*ms=[0-9]{1,7})\s*$`}}},
 		{"example", "bounded; ms=500"},
 	},
 	"Strict": {
 		{"name", engine.HeaderConsistency},
 		{"in", "header"},
-		{"description", "`strict`: the answer reflects every change that was acknowledged before the call. Absent: whatever was taken away before the call is gone."},
+		{"description", "`strict`: the response includes every change that was confirmed before the call. Without this header, it includes every revocation made before the call."},
 		{"schema", engine.Object{{"type", "string"}, {"pattern", `^\s*[Ss]trict\s*$`}}},
 		{"example", "strict"},
 	},
 	"IfMatch": {
 		{"name", "If-Match"},
 		{"in", "header"},
-		{"description", "The `ETag` of the version that the caller has seen. If it is not the present one, nothing is changed and the answer is 412."},
+		{"description", "The `ETag` of the version that you have read. If the resource has changed since, nothing is changed and the response is 412."},
 		{"schema", engine.Object{{"type", "string"}}},
 		{"example", `"` + engine.SampleID + `-2s"`},
 	},
 	"IfNoneMatch": {
 		{"name", "If-None-Match"},
 		{"in", "header"},
-		{"description", "The `ETag` of an earlier answer. If it would be the same again, the answer is 304 and empty."},
+		{"description", "The `ETag` of an earlier response. If nothing has changed, the response is 304 and has no body."},
 		{"schema", engine.Object{{"type", "string"}}},
 		{"example", `"` + engine.SampleID + `"`},
 	},
 }
 
 var sharedHeaders = map[string]engine.Object{
-	"X-Request-ID":            {{"description", "Finds the request in the server's log."}, {"schema", engine.Object{{"type", "string"}}}, {"example", engine.SampleID}},
-	"Keystone-Index":          {{"description", "The log index that the answer reflects at least. The one to a change reflects the change."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 1042}},
-	engine.HeaderStaleness:    {{"description", "The answer is so many milliseconds late at most. Absent: it is not."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}}}, {"example", 120}},
-	engine.HeaderFeedAge:      {{"description", "Only at a site: the center made the feed that is applied so many seconds ago."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 3600}},
-	"X-RateLimit-Limit":       {{"description", "How many requests are admitted in the window, where the call has a limit."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 100}},
-	"X-RateLimit-Remaining":   {{"description", "How many are left."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 99}},
-	"X-RateLimit-Reset":       {{"description", "When the next one is free again, in seconds since 1970."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", engine.SampleTime.Unix()}},
+	"X-Request-ID":            {{"description", "The ID of the request, for finding it in the server's log."}, {"schema", engine.Object{{"type", "string"}}}, {"example", engine.SampleID}},
+	"Keystone-Index":          {{"description", "The response includes all changes up to this log index. The response to a change includes that change."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 1042}},
+	engine.HeaderStaleness:    {{"description", "The response is at most this many milliseconds out of date. The header is absent if the response is current."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}}}, {"example", 120}},
+	engine.HeaderFeedAge:      {{"description", "Only at a site: the age of the current feed, in seconds."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 3600}},
+	"X-RateLimit-Limit":       {{"description", "The number of requests allowed in the current window, if the call has a rate limit."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 100}},
+	"X-RateLimit-Remaining":   {{"description", "The number of requests left in the current window."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 99}},
+	"X-RateLimit-Reset":       {{"description", "When the next request is allowed, in seconds since 1970."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", engine.SampleTime.Unix()}},
 	"X-Accel-Buffering":       {{"description", "`no`: tells nginx to pass events on at once."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "no"}},
 	"X-Auth-Subject":          {{"description", "The `sub` of the token."}, {"schema", engine.Object{{"type", "string"}}}, {"example", engine.SampleID}},
 	"X-Auth-Type":             {{"description", "`access`: a person's token, `service`: a client's own."}, {"schema", engine.Object{{"type", "string"}, {"enum", []string{"access", "service"}}}}, {"example", "access"}},
-	"X-Auth-Client-Id":        {{"description", "The client that the token was issued to, or nothing."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "billing"}},
+	"X-Auth-Client-Id":        {{"description", "The client that the token was issued to, or empty."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "billing"}},
 	"X-Auth-Username-Encoded": {{"description", "The username, percent-encoded like the claims."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "zo%C3%AB"}},
-	"X-Auth-Username":         {{"description", "The person's name, or nothing."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "alice"}},
-	"X-Auth-Scope":            {{"description", "The scopes of the token, with spaces between."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "read:profile write:profile"}},
-	"X-Auth-Roles":            {{"description", "The person's roles, with spaces between, or nothing."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "user"}},
-	"Retry-After":             {{"description", "Seconds after which trying again may help."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}}}, {"example", 12}},
+	"X-Auth-Username":         {{"description", "The person's username, or empty."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "alice"}},
+	"X-Auth-Scope":            {{"description", "The scopes of the token, separated by spaces."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "read:profile write:profile"}},
+	"X-Auth-Roles":            {{"description", "The person's roles, separated by spaces, or empty."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "user"}},
+	"Retry-After":             {{"description", "Seconds to wait before trying again."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}}}, {"example", 12}},
 	"ETag":                    {{"description", "The version of the resource, for `If-Match` and caches."}, {"schema", engine.Object{{"type", "string"}}}, {"example", `"` + engine.SampleID + `-2s"`}},
-	"WWW-Authenticate":        {{"description", "Which credentials are taken, on every 401; which scope is missing, on a 403."}, {"schema", engine.Object{{"type", "string"}}}, {"example", `Bearer realm="keystone"`}},
+	"WWW-Authenticate":        {{"description", "On a 401, the accepted kinds of credentials. On a 403, the missing scope."}, {"schema", engine.Object{{"type", "string"}}}, {"example", `Bearer realm="keystone"`}},
 }

@@ -36,7 +36,7 @@ func Document(version string, routes []engine.Route) []byte {
 			{"contact", engine.Object{{"name", "Keystone"}, {"url", "https://github.com/keystone-auth/keystone"}}},
 			{"license", engine.Object{{"name", "MIT"}, {"identifier", "MIT"}}},
 		}},
-		{"servers", []any{engine.Object{{"url", "/"}, {"description", "The node that this document came from; every node answers everything."}}}},
+		{"servers", []any{engine.Object{{"url", "/"}, {"description", "The node that served this document. Every node answers all requests."}}}},
 		{"tags", d.usedTags()},
 		{"paths", paths},
 		{"components", d.components()},
@@ -126,7 +126,7 @@ func (d *collector) oauthProblem() engine.Object {
 		}
 	}
 	return engine.Object{
-		{"description", "A refusal of the standard OAuth endpoints (RFC 6749 §5.2): a standard client needs `error` alone."},
+		{"description", "An error of the standard OAuth endpoints (RFC 6749 §5.2). Standard clients only need `error`."},
 		{"allOf", []any{
 			ref("schemas", "Problem"),
 			engine.Object{{"type", "object"}, {"properties", engine.Object{{"error", engine.Object{{"type", "string"}, {"enum", slices.Sorted(maps.Keys(known))}}}}}},

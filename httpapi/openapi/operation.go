@@ -59,7 +59,7 @@ func fullText(rt *engine.Route, about engine.Doc) string {
 		parts = append(parts, "The help desk can use it with `support:users`, for people who are not protected.")
 	}
 	if rt.Auth == engine.Person {
-		parts = append(parts, "For people: a service token is refused.")
+		parts = append(parts, "Needs a user's token: service tokens are refused.")
 	}
 	return strings.Join(parts, "\n\n")
 }
@@ -88,7 +88,7 @@ func (d *collector) parametersOf(rt *engine.Route, about engine.Doc) []any {
 	for _, found := range inBraces.FindAllStringSubmatch(rt.Path, -1) {
 		text := about.InPath
 		if text == "" {
-			text = "The `" + found[1] + "` of what the call is about."
+			text = "The `" + found[1] + "` of the resource."
 		}
 		out = append(out, engine.Object{
 			{"name", found[1]},
@@ -157,7 +157,7 @@ func isList(t reflect.Type) bool {
 
 func sortParameter(fields []string, rising bool) engine.Object {
 	schema := engine.Object{{"type", "string"}, {"pattern", "^[a-z_]+,(asc|desc)$"}}
-	text := "A field, then a comma, then `asc` or `desc`."
+	text := "Sort order: a field, a comma, and `asc` or `desc`."
 	if len(fields) > 0 {
 		var words []string
 		for _, f := range fields {
@@ -305,7 +305,7 @@ func (d *collector) successMedia(rt *engine.Route, about engine.Doc) engine.Obje
 // unwell is the answer of a node that cannot do its work, where that answer says more than a refusal.
 func (d *collector) unwell(about engine.Doc) engine.Object {
 	return engine.Object{
-		{"description", "This node cannot answer correctly now."},
+		{"description", "This node is not able to answer at the moment."},
 		{"headers", d.headersOf([]string{"X-Request-ID", "Keystone-Index", "Retry-After"})},
 		{"content", engine.Object{{engine.ContentJSON, engine.Object{
 			{"schema", d.of(about.Unwell, false)},

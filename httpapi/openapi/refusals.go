@@ -21,18 +21,18 @@ const (
 
 // refusalNames are the names of the shared responses.
 var refusalNames = map[int]struct{ name, text string }{
-	400: {"BadRequest", "The request cannot be read, or asks for what there is not."},
-	401: {"Unauthorized", "Nothing usable was presented, or what was is not good. `WWW-Authenticate` says what is taken."},
-	403: {"Forbidden", "The caller is known and may not do this."},
-	404: {"NotFound", "There is no such thing, or none that the caller may see."},
-	409: {"Conflict", "What is there already stands against it."},
-	412: {"PreconditionFailed", "`If-Match` names a version that is not the present one: read it again."},
-	413: {"PayloadTooLarge", "The body is larger than is allowed."},
-	415: {"UnsupportedMediaType", "The body is of a kind that this call does not take, or compressed."},
-	422: {"Invalid", "The request can be read and breaks rules: `details` names each field."},
+	400: {"BadRequest", "The request is malformed, or asks for something that is not supported."},
+	401: {"Unauthorized", "The credentials are missing or not valid. `WWW-Authenticate` lists the accepted kinds."},
+	403: {"Forbidden", "The caller is authenticated, but does not have permission."},
+	404: {"NotFound", "The resource does not exist, or the caller may not see it."},
+	409: {"Conflict", "The request conflicts with existing data."},
+	412: {"PreconditionFailed", "`If-Match` does not match the current version: read the resource again."},
+	413: {"PayloadTooLarge", "The body is too large."},
+	415: {"UnsupportedMediaType", "The body has a content type that this call does not accept, or is compressed."},
+	422: {"Invalid", "The request has fields that are not valid: `details` names each one."},
 	423: {"Locked", "The account is locked after too many failures: `locked_until` says how long."},
-	429: {"TooManyRequests", "The caller made too many requests: `Retry-After` says when to go on."},
-	500: {"InternalError", "The server met an error that it did not expect."},
+	429: {"TooManyRequests", "The caller made too many requests: `Retry-After` says when to try again."},
+	500: {"InternalError", "An unexpected error occurred on the server."},
 	503: {"Unavailable", "This node cannot answer now, or there is no majority for a change: try again, or ask another node."},
 }
 
@@ -139,7 +139,7 @@ func problemSample(said, code iam.Code) engine.Object {
 	}
 	switch said {
 	case iam.ValidationError:
-		out = append(out, engine.Member{"details", []any{engine.Object{{"field", "email"}, {"message", "must be an e-mail address"}}}})
+		out = append(out, engine.Member{"details", []any{engine.Object{{"field", "email"}, {"message", "must be an email address"}}}})
 	case iam.RateLimitExceeded, iam.TemporarilyUnavailable:
 		out = append(out, engine.Member{"retry_after", 12})
 	case iam.AccountLocked:

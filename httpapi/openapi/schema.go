@@ -168,7 +168,7 @@ func (b *schemas) describe(name string) engine.Object {
 	}
 	for _, f := range b.ignored[name] {
 		// Not readOnly: validators refuse a request with such a member.
-		properties = append(properties, engine.Member{f.json, b.property(f, false).With("description", "Only for PUT, which ignores it so that it accepts what GET returned.")})
+		properties = append(properties, engine.Member{f.json, b.property(f, false).With("description", "Accepted and ignored by PUT, so that you can send back what GET returned.")})
 	}
 	out := engine.Object{{"type", "object"}}
 	if text := apiDoc[name]; text != "" {

@@ -94,7 +94,7 @@ func (a *API) pageRequest(x *engine.Exchange) (*hosted.Request, error) {
 func parameters(text []byte) (url.Values, error) {
 	values, err := url.ParseQuery(string(text))
 	if err != nil {
-		return values, iam.Errorf(iam.InvalidRequest, "The parameters are not in the form that browsers send them.")
+		return values, iam.Errorf(iam.InvalidRequest, "The parameters are not valid form data.")
 	}
 	return values, nil
 }

@@ -47,7 +47,7 @@ func (a *API) health(x *engine.Exchange) error {
 	refusal := iam.Unavailable(time.Second, "This node knows of no leader: the cluster is forming, electing, or has lost its majority.")
 	trouble, fresh := a.Cluster.Trouble(), a.Cluster.HasLease()
 	if fresh && a.Cluster.ReadOnly() {
-		health.Notice, trouble = "The disks of the cluster are full: nothing can be changed, and reading goes on. Free some space.", nil
+		health.Notice, trouble = "The disks of the cluster are full: nothing can be changed, but reading still works. Free some space.", nil
 	}
 	unleased := false
 	if a.WithoutLease != nil && x.Current() && (!fresh || health.Leader == "") {
@@ -66,7 +66,7 @@ func (a *API) health(x *engine.Exchange) error {
 	case a.Hasher != nil && a.Hasher.Trouble() != nil:
 		refusal = iam.Unavailable(time.Second, "This node cannot check passwords: the processes that compute their hashes fail.")
 	case !fresh && !unleased:
-		refusal = iam.Unavailable(time.Second, "This node holds no lease: it cannot know whether what it holds for good was revoked meanwhile.")
+		refusal = iam.Unavailable(time.Second, "This node holds no lease from the leader, so it cannot know whether tokens were revoked in the meantime.")
 	default:
 		x.Encode(health)
 		return nil

@@ -69,7 +69,7 @@ func serve(h func(context.Context, call) (any, error)) engine.Endpoint {
 		}
 		claims := x.Caller.Claims
 		if claims == nil || claims.Type != token.TypeService {
-			return iam.Errorf(iam.InvalidRequest, "Only a client can receive signals: use an access token of its own, from the grant client_credentials.")
+			return iam.Errorf(iam.InvalidRequest, "Only a client can receive signals: use the client's own access token from the client_credentials grant.")
 		}
 		c := call{Exchange: x, client: claims.ClientID}
 		if x.Route.Body != engine.BodyNone {
@@ -104,7 +104,7 @@ func (c *call) decode() error {
 		return err
 	}
 	if err := json.Unmarshal(body, &c.body); err != nil {
-		return iam.Errorf(iam.InvalidRequest, "The body is not the JSON object that this endpoint takes.")
+		return iam.Errorf(iam.InvalidRequest, "The body is not the JSON object that this endpoint expects.")
 	}
 	return nil
 }

@@ -192,7 +192,7 @@ type status struct {
 func statusOf(s iam.Stream) status {
 	out := status{StreamID: s.ID.String(), Status: states[s.State]}
 	if s.State == iam.StreamBehind {
-		out.Reason = "Events that were not delivered for a week are lost. Enable the stream to go on."
+		out.Reason = "Events that were not delivered for a week are lost. Enable the stream to resume."
 	}
 	return out
 }

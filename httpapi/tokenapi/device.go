@@ -17,7 +17,7 @@ func (a *API) deviceRoutes() []engine.Route {
 	return []engine.Route{{
 		Method: "POST", Path: pathDevice, Handle: engine.Handle(a.device), Limit: engine.LimitAPI, Body: engine.BodyForm, NoStore: true, Standard: true, AnyOrigin: true,
 		Doc: engine.Doc{
-			Tag: "OAuth 2.0", Summary: "Log in on a device without a browser", ID: "oauthDevice", Success: "The code for the user, and the one with which the device polls `/oauth2/token`.",
+			Tag: "OAuth 2.0", Summary: "Log in on a device without a browser", ID: "oauthDevice", Success: "The code for the user, and the code that the device uses to poll `/oauth2/token`.",
 			Text:   "The device authorization endpoint of RFC 8628. The client needs the grant type `" + oauth.GrantDeviceCode + "`.",
 			Fails:  []iam.Code{iam.InvalidClient, iam.UnauthorizedClient, iam.InvalidScope, iam.InvalidTarget, iam.NotFound},
 			Bodies: []engine.Sample{{Name: "device", Summary: "Command-line program", Value: engine.Object{{"client_id", "psql"}, {"scope", "openid profile"}}}},

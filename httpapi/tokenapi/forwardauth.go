@@ -20,19 +20,22 @@ func (a *API) verifyRoutes() []engine.Route {
 			Method: "GET", Path: engine.VerifyPath, Handle: engine.Handle(a.verify).Unless(a.verifyBrowser), Short: a.verifyShort, Auth: engine.Bearer, AnyAudience: true, Limit: engine.LimitRefused, NoStore: true, LogDebug: true,
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Authorize a request for a proxy", Success: "The request is allowed. The headers name the user.",
-				Text: "For `auth_request` in nginx, `forward_auth` in Caddy, `ForwardAuth` in Traefik and `ext_authz` in Envoy, which forward the Authorization header of a request. " +
-					"The response is also in the headers `X-Auth-Subject`, `X-Auth-Type`, `X-Auth-Client-Id`, `X-Auth-Username` (UTF-8), `X-Auth-Username-Encoded` (percent-encoded), `X-Auth-Scope` and `X-Auth-Roles`, which are always present. " +
-					"Each mapped claim of the application is in a header `X-Auth-Claim-NAME`, percent-encoded. " +
-					"A request that brings other values in these headers, in any spelling, is refused with 403. " +
-					"If `application` has a redirect URI that ends with `/.keystone/callback` on the host in `X-Forwarded-Host`, its cookie counts in place of a token, " +
-					"and a browser without one is redirected to sign in, provided that the proxy sends `X-Forwarded-Uri`. " +
-					"With `mode`, the application's `open_paths` pass without credentials and without these headers. " +
-					"Any path below this one works too, with any method.",
+				Text: "For `auth_request` in nginx, `forward_auth` in Caddy, `ForwardAuth` in Traefik and `ext_authz` in Envoy, which forward the " +
+					"Authorization header of a request. The response is also in the headers `X-Auth-Subject`, `X-Auth-Type`, `X-Auth-Client-Id`, " +
+					"`X-Auth-Username` (UTF-8), `X-Auth-Username-Encoded` (percent-encoded), `X-Auth-Scope` and `X-Auth-Roles`, which are always " +
+					"present. Each mapped claim of the application is in a header `X-Auth-Claim-NAME`, percent-encoded. A request that contains " +
+					"other values in these headers, in any spelling, is refused with 403. Browsers can use a cookie instead of a token if " +
+					"`application` has a redirect URI that ends with `/.keystone/callback` on the host in `X-Forwarded-Host`. A browser without " +
+					"the cookie is redirected to sign in, if the proxy sends `X-Forwarded-Uri`. With `mode`, the application's `open_paths` pass " +
+					"without credentials and without these headers. Any path below this one works too, with any method.",
 				Query: []engine.Parameter{
 					{Name: "scope", Text: "Scopes that the token needs, separated by spaces. `admin:x` implies `read:x` and `write:x`.", Schema: engine.Object{{"type", "string"}}},
 					{Name: "audience", Text: "Required audience of the token. Without this parameter, tokens of third-party applications are refused.", Schema: engine.Object{{"type", "string"}}},
 					{Name: "application", Text: "The `client_id` of the application behind the proxy; the header `X-Required-Application` does the same. Its allowed roles and groups, its second factor and its claims apply to tokens of any client. Default: the audience if that is a client, else the token's client.", Schema: engine.Object{{"type", "string"}}},
-					{Name: "mode", Text: "Promises that the proxy overwrites `X-Forwarded-Host` and `X-Forwarded-Uri`, which open paths and one sign-in for several hosts require. `forward`: the proxy passes refusals and redirects on. `check`: it understands only yes and no. `explain`: it asks again after a no, and passes the answer on. `keystone proxy config` sets this parameter.", Schema: engine.Object{{"type", "string"}}},
+					{Name: "mode", Text: "Set this only if the proxy overwrites `X-Forwarded-Host` and `X-Forwarded-Uri`. Open paths and a shared sign-in for several " +
+						"hosts require it. `forward`: the proxy passes refusals and redirects on to the browser. `check`: the proxy understands only " +
+						"allow and deny. `explain`: the proxy asks again after a denial, and passes that response on. `keystone proxy config` sets " +
+						"this parameter.", Schema: engine.Object{{"type", "string"}}},
 				},
 				Headers: []string{"X-Auth-Subject", "X-Auth-Type", "X-Auth-Client-Id", "X-Auth-Username", "X-Auth-Username-Encoded", "X-Auth-Scope", "X-Auth-Roles"},
 				Fails:   []iam.Code{iam.InsufficientScope, iam.Forbidden, iam.RateLimitExceeded, iam.InvalidRequest},
@@ -50,7 +53,7 @@ func (a *API) verify(_ context.Context, x *engine.Exchange, _ engine.Nothing) (a
 	}
 	wanted := x.Query("audience")
 	if wanted != "" && !slices.Contains(claims.Audience, wanted) {
-		return api.Verified{}, iam.Errorf(iam.InvalidToken, "The access token is for another audience than the one in the request.")
+		return api.Verified{}, iam.Errorf(iam.InvalidToken, "The access token is for a different audience than the one in the request.")
 	}
 	if client, known := a.View.Client(claims.ClientID); wanted == "" && known && client.ThirdParty {
 		// Else every application that people sign in to could open the operator's own, in their name or as itself.

@@ -19,7 +19,7 @@ func (a *API) revocationRoutes() []engine.Route {
 		Doc: engine.Doc{
 			Tag: "Authentication", Summary: "Get the revocation list", Success: "A signed JWT with all current revocations.",
 			Text: "For services that verify tokens offline. The Go package `client/verify` and the JavaScript module `/ui/verify.mjs` use it. " +
-				"With `since`, which is `until` of an earlier answer, it holds only what was added, unless that is too long ago: then its `since` is 0.",
+				"To get only the new revocations, set `since` to the `until` of an earlier response. If that is too long ago, you get the whole list, and its `since` is 0.",
 			Media: contentRevocations, Schema: engine.Object{{"type", "string"}},
 			Query:   []engine.Parameter{{Name: "since", Text: "The value of `until` in an earlier response.", Schema: engine.Object{{"type", "integer"}, {"minimum", 0}}}},
 			Cached:  true,
@@ -38,7 +38,7 @@ func (a *API) revocations(x *engine.Exchange) error {
 	if text := x.Query("since"); text != "" {
 		var err error
 		if since, err = strconv.ParseInt(text, 10, 64); err != nil || since < 0 {
-			return iam.Invalid("since", "must be the number until of an earlier answer")
+			return iam.Invalid("since", "must be the value of until in an earlier response")
 		}
 	}
 	ctx, cancel := context.WithTimeout(x.Context(), engine.RequestTimeout)

@@ -16,7 +16,7 @@ func (a *API) tokenRoutes() []engine.Route {
 			Method: "POST", Path: engine.BasePath + "/auth/token", Handle: engine.Handle(a.login), Limit: engine.LimitByGrant, Timeout: engine.HashTimeout, Body: engine.BodyOAuth, NoStore: true,
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Log in a user", ID: "login", Success: "The tokens for a new session.",
-				Text:  "`username` is the username or the e-mail address, in upper or lower case. The response is the same for a wrong password and an unknown user. Only with the right password does it say that an account is disabled. After too many failures the name is locked, even if there is no such account: the response is 423 for any password. If the user has a second factor, the response is 403 `second_factor_required` with an `mfa_token`. Send that with an `otp` within five minutes, instead of the username and password.",
+				Text:  "`username` is the username or the email address, in upper or lower case. The response is the same for a wrong password and an unknown user. It says that an account is disabled only if the password is right. After too many failures the name is locked, even if there is no such account: the response is 423 for any password. If the user has a second factor, the response is 403 `second_factor_required` with an `mfa_token`. Send that with an `otp` within five minutes, instead of the username and password.",
 				Fails: []iam.Code{iam.AccountDisabled, iam.AccountLocked, iam.PasswordExpired, iam.SecondFactorRequired, iam.SecondFactorUnset},
 				Bodies: []engine.Sample{
 					{Name: "password", Summary: "Name and password", Value: engine.Object{{"username", "alice"}, {"password", "Correct-horse-7"}}},
@@ -36,7 +36,7 @@ func (a *API) tokenRoutes() []engine.Route {
 		{
 			Method: "POST", Path: engine.BasePath + "/auth/service-token", Handle: engine.Handle(a.serviceToken), Limit: engine.LimitByGrant, Timeout: engine.HashTimeout, Body: engine.BodyOAuth, NoStore: true,
 			Doc: engine.Doc{
-				Tag: "Authentication", Summary: "Get a service token", Success: "A token of the client itself.",
+				Tag: "Authentication", Summary: "Get a service token", Success: "A token for the client itself.",
 				Text:   "For confidential clients. They send their credentials with HTTP Basic or in the body. Requested scopes that the client does not have are left out.",
 				Fails:  []iam.Code{iam.InvalidTarget},
 				Bodies: []engine.Sample{{Name: "credentials", Summary: "Credentials in the body", Value: engine.Object{{"client_id", "billing"}, {"client_secret", "ksc_5f0c9a"}, {"scope", "read:reports"}, {"audience", "https://reports.example"}}}}, Answers: []engine.Sample{serviceAnswer},
@@ -46,7 +46,7 @@ func (a *API) tokenRoutes() []engine.Route {
 			Method: "POST", Path: engine.BasePath + "/auth/revoke", Handle: engine.Handle(a.revoke), Auth: engine.ClientOrBearer, AnyAudience: true, Limit: engine.LimitAPI, Body: engine.BodyOAuth, NoStore: true, Idempotent: true, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Revoke a token", Success: "The token is revoked, or was not valid.",
-				Text:   clientCredentials + " The answer is the same for what is no token. Others' tokens stay good unless the caller holds `admin:tokens`. A refresh token takes its session along.",
+				Text:   clientCredentials + " The response is the same if the value is not a token. Tokens of others are revoked only if the caller has `admin:tokens`. Revoking a refresh token also ends its session.",
 				Bodies: aboutToken, Answers: []engine.Sample{{Name: "answer", Summary: "Always the same", Value: engine.Object{{"message", "Token revoked successfully"}}}},
 			},
 		},

@@ -32,7 +32,7 @@ func (a *API) userinfo(x *engine.Exchange) error {
 	}
 	body, err := json.Marshal(claims, json.Deterministic(true))
 	if err != nil {
-		return iam.Errorf(iam.InternalError, "The claims have no JSON form.")
+		return iam.Errorf(iam.InternalError, "The claims cannot be encoded as JSON.")
 	}
 	x.Send(body)
 	return nil
