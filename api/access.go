@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// Browser is one in which a person is signed in at Keystone's pages.
+// Browser is a browser in which a person is signed in to Keystone's pages.
 type Browser struct {
 	ID           string    `json:"id"`
 	IPAddress    string    `json:"ip_address"`
@@ -10,13 +10,13 @@ type Browser struct {
 	CreatedAt    time.Time `json:"created_at"`
 	LastActivity time.Time `json:"last_activity"`
 	ExpiresAt    time.Time `json:"expires_at"`
-	// Whether the application that asks was opened in this browser.
+	// Whether the calling application was opened in this browser.
 	Current bool `json:"current"`
 }
 
-// Browsers is where a person is signed in.
+// Browsers lists the browsers in which a person is signed in.
 type Browsers struct {
-	// The browsers, the one that was used last first.
+	// The browsers, most recently used first.
 	Browsers []Browser `json:"browsers"`
 }
 
@@ -25,14 +25,14 @@ type Grant struct {
 	ClientID string `json:"client_id"`
 	// The name of the application.
 	ClientName string `json:"client_name"`
-	// What the application can have, beside telling who the person is.
+	// The scopes that the application may get, in addition to the person's identity.
 	Scopes []string `json:"scopes"`
-	// When the person allowed it last.
+	// When the person last gave consent.
 	GrantedAt time.Time `json:"granted_at"`
 	ExpiresAt time.Time `json:"expires_at"`
 }
 
-// Grants is what a person has allowed applications.
+// Grants lists the applications to which a person has given access.
 type Grants struct {
 	// The applications, the latest first.
 	Grants []Grant `json:"grants"`

@@ -6,7 +6,7 @@ import "time"
 type APIKeyRequest struct { //nolint:revive // a Key signs tokens
 	// Name says what the key is for.
 	Name string `json:"name"`
-	// Scopes are all that the key grants. Its owner must hold them, and none can be for Keystone's own API.
+	// The scopes that the key grants. Its owner must have them, and none can be for Keystone's own API.
 	Scopes []string `json:"scopes,omitzero"`
 	// ExpiresInDays is from 1 to 730. The default is 90.
 	ExpiresInDays int64 `json:"expires_in_days,omitzero"`
@@ -23,7 +23,7 @@ type APIKey struct { //nolint:revive // a Key signs tokens
 	Application string     `json:"application,omitzero"` // the client_id that a person's key is for
 	CreatedAt   time.Time  `json:"created_at"`
 	ExpiresAt   time.Time  `json:"expires_at"`
-	LastUsedAt  *time.Time `json:"last_used_at"` // to within a few minutes; null if it was never used
+	LastUsedAt  *time.Time `json:"last_used_at"` // When the key was last used, to within a few minutes. Null if it was never used.
 	// Suspended says that the key does not work until an administrator resumes it, after a restore or a recovery.
 	Suspended bool `json:"suspended,omitzero"`
 }

@@ -10,7 +10,7 @@ type AndroidApp struct {
 // AppleApp is an app for iOS or macOS that may use the passkeys of Keystone's domain.
 type AppleApp struct {
 	TeamID   string `json:"team_id"`   // the prefix of its App ID: 10 letters and digits
-	BundleID string `json:"bundle_id"` // such as com.example.app
+	BundleID string `json:"bundle_id"` // The bundle ID of the app, such as com.example.app.
 }
 
 // AssetLink is a statement of Google's Digital Asset Links about one Android app.

@@ -10,25 +10,28 @@ import "time"
 type AuditEvent struct {
 	Sequence     uint64    `json:"sequence"`
 	Hash         string    `json:"hash"`          // in hexadecimal digits
-	PreviousHash string    `json:"previous_hash"` // of the event before; zeroes for the first
+	PreviousHash string    `json:"previous_hash"` // The hash of the previous event. All zeroes for the first event.
 	Time         time.Time `json:"time"`
-	Type         string    `json:"type"`                 // such as user.created
-	Actor        string    `json:"actor"`                // the id of a user, a client_id, "operator" or "system"; a client_id that could be taken for one of the others has "client:" before it; empty: nobody who proved it
-	ActorName    string    `json:"actor_name,omitzero"`  // of a person or client that is still there
-	Target       string    `json:"target"`               // whom or what it is about
-	TargetName   string    `json:"target_name,omitzero"` // of a person, client, role or scope that is still there
-	Result       string    `json:"result"`               // success or refused
-	Reason       string    `json:"reason"`               // the code of a refusal; of a change of rights what was given and taken, such as "+admin -user"
-	IPAddress    string    `json:"ip_address"`
-	UserAgent    string    `json:"user_agent"`
-	RequestID    string    `json:"request_id"`
-	SessionID    string    `json:"session_id,omitzero"` // the session that began, went on or ended
-	// Count is how many refusals that were alike the event stands for; absent: itself alone.
+	Type         string    `json:"type"` // The type of the event, such as user.created.
+	// Who caused the event: a user ID, a client_id, "operator" or "system". A client_id that could be mistaken for one of the others has the
+	// prefix "client:". Empty if the caller was not authenticated.
+	Actor      string `json:"actor"`
+	ActorName  string `json:"actor_name,omitzero"`  // The name of the user or client, if it still exists.
+	Target     string `json:"target"`               // The user or resource that the event is about.
+	TargetName string `json:"target_name,omitzero"` // The name of the user, client, role or scope, if it still exists.
+	Result     string `json:"result"`               // success or refused
+	// For a refusal, its error code. For a change of permissions, what was added and removed, such as "+admin -user".
+	Reason    string `json:"reason"`
+	IPAddress string `json:"ip_address"`
+	UserAgent string `json:"user_agent"`
+	RequestID string `json:"request_id"`
+	SessionID string `json:"session_id,omitzero"` // The session that was started, refreshed or ended.
+	// How many identical refusals this event stands for. Absent if only one.
 	Count uint64 `json:"count,omitzero"`
 
 	ClientID    string `json:"client_id,omitzero"`   // the application of a sign-in, a session or a refusal
 	UserID      string `json:"user_id,omitzero"`     // the person of a sign-in, a session or a refusal, if that is known
-	Username    string `json:"username,omitzero"`    // of that person, if the account is still there
+	Username    string `json:"username,omitzero"`    // The username of that person, if the account still exists.
 	Cause       string `json:"cause,omitzero"`       // the true reason of a refusal, which the caller may not have been told, such as wrong_password
 	Explanation string `json:"explanation,omitzero"` // the cause as a sentence
 	// OtherRequestIDs are those of up to 20 further refusals that the event stands for, separated by spaces.
@@ -36,7 +39,8 @@ type AuditEvent struct {
 	// Routine says that the event continues or repeats another one, as a refresh or the exchange of a code does.
 	Routine bool `json:"routine,omitzero"`
 
-	// The site that has reported the event to this center. Its sequence and hashes are those of that site's log. Absent: it happened here.
+	// The site that reported the event to this center. The sequence number and hashes then belong to that site's log. Absent if the event
+	// happened here.
 	Site string `json:"site,omitzero"`
 	// `gap` if events of that site are missing before this one, and `fork` if it contradicts them.
 	SiteBreak string `json:"site_break,omitzero"`
@@ -44,17 +48,17 @@ type AuditEvent struct {
 
 // LiveEvent is one message of a stream of events.
 type LiveEvent struct {
-	Sequence uint64      `json:"sequence"`       // how far the stream has come: begin after it when you connect again
+	Sequence uint64      `json:"sequence"`       // The position of the stream. When you reconnect, start after it.
 	Event    *AuditEvent `json:"event,omitzero"` // absent: the stream is alive, and nothing has happened
-	// Partial says that more was missed than the stream looks at: read the rest from the audit log.
+	// Whether more events were missed than the stream can replay. Read the rest from the audit log.
 	Partial bool `json:"partial,omitzero"`
 }
 
 // AuditEvents is one page of the audit log, the newest first unless another order is asked for.
 type AuditEvents struct {
 	Events []AuditEvent `json:"events"`
-	// Partial says that the search stopped before it had looked at the whole log: total counts what was
-	// found so far, and next_cursor goes on.
+	// Whether the search stopped before the end of the log. If so, total counts the events found so far, and next_cursor continues the
+	// search.
 	Partial bool `json:"partial,omitzero"`
 	Page
 }
@@ -67,14 +71,14 @@ type AuditCheckpoint struct {
 	Hash      string    `json:"hash"`
 	Time      time.Time `json:"time"`
 	Removed   bool      `json:"removed"`   // the events up to this one were removed because of their age or number
-	PublicKey string    `json:"key"`       // in hexadecimal digits
+	PublicKey string    `json:"key"`       // The public key, in hexadecimal.
 	Signature string    `json:"signature"` // in hexadecimal digits
 }
 
-// AuditCheckpoints is what there is to prove the audit log by.
+// AuditCheckpoints holds the signed checkpoints for verifying the audit log.
 type AuditCheckpoints struct {
-	Sequence    uint64            `json:"sequence"` // of the last event; 0 where there is none
-	Hash        string            `json:"hash"`     // of the last event
+	Sequence    uint64            `json:"sequence"` // The sequence number of the last event, or 0 if there is none.
+	Hash        string            `json:"hash"`     // The hash of the last event.
 	Checkpoints []AuditCheckpoint `json:"checkpoints"`
-	Next        uint64            `json:"next,omitzero"` // to be sent as after for the rest
+	Next        uint64            `json:"next,omitzero"` // Send this value as after to get the remaining checkpoints.
 }

@@ -6,12 +6,12 @@ type AuthzCheck struct {
 	Scope   string `json:"scope"`
 }
 
-// AuthzVerdict is the answer.
+// AuthzVerdict is the result of a permission check.
 type AuthzVerdict struct {
 	Allowed bool `json:"allowed"`
 	// Reason is granted_by_role, granted_to_client, superuser, not_held, disabled or unknown_subject.
 	Reason string   `json:"reason"`
-	Roles  []string `json:"roles"` // names of those that grant it
+	Roles  []string `json:"roles"` // The names of the roles that grant the permission.
 }
 
 // AuthzBulkRequest asks up to 1000 questions at once.

@@ -8,6 +8,7 @@ const (
 
 // BackupRequest asks for an encrypted backup.
 type BackupRequest struct {
-	// Passphrase opens the backup. It has at least 20 characters, because whoever has the file can try as many as they like.
+	// The passphrase that encrypts the backup. It needs at least 20 characters, because anybody who has the file can try any number of
+	// guesses.
 	Passphrase string `json:"passphrase"`
 }

@@ -11,20 +11,21 @@ type CacheLeaseRequest struct {
 	Release bool   `json:"release,omitzero"` // the caller has stopped using its cache, so no revocation needs to wait for it
 }
 
-// CacheLease brings a caller the notices after the one that it has acknowledged, and may renew its lease.
+// CacheLease contains the notices since the last one that the caller acknowledged, and may renew the caller's lease.
 type CacheLease struct {
 	Stream string `json:"stream"`
-	Index  uint64 `json:"index"` // of the last notice; it counts notices on this node, not log entries
+	Index  uint64 `json:"index"` // The index of the last notice. It counts notices on this node, not log entries.
 	// How long the caller may answer from its cache, counted from when it sent the request. It must apply the notices first. 0: no renewal.
 	LeaseMs int64    `json:"lease_ms"`
-	Tags    []string `json:"tags,omitzero"`  // forget every answer that has one of these tags
-	Clear   bool     `json:"clear,omitzero"` // forget all answers
+	Tags    []string `json:"tags,omitzero"`  // The caller must remove every cached answer that has one of these tags.
+	Clear   bool     `json:"clear,omitzero"` // Whether the caller must empty its whole cache.
 }
 
 // CacheTerms says how the results of a batch introspection may be cached.
 type CacheTerms struct {
-	Stream  string       `json:"stream"`
-	Index   uint64       `json:"index"`   // the last notice that the results reflect; store nothing if you have seen a later one
+	Stream string `json:"stream"`
+	// The index of the last notice that the results include. Do not cache them if you have seen a later notice.
+	Index   uint64       `json:"index"`
 	Entries []CacheEntry `json:"entries"` // one for each result
 }
 

@@ -14,13 +14,13 @@ const (
 	FeedRetired     = "retired"
 )
 
-// SiteStatus is how a site stands with its center.
+// SiteStatus is the state of a site's feed and of its link to the center.
 type SiteStatus struct {
 	// State is none, requested, applying, valid, ending, expired, clock_behind or retired.
 	State       string `json:"state"`
-	Name        string `json:"name"`        // that the center has given this site
-	Fingerprint string `json:"fingerprint"` // of this site's keys
-	// CenterFingerprint is that of the key which must have signed its feeds.
+	Name        string `json:"name"`        // The name that the center has given this site.
+	Fingerprint string `json:"fingerprint"` // The fingerprint of this site's keys.
+	// The fingerprint of the center's key, with which feeds must be signed.
 	CenterFingerprint string `json:"center_fingerprint"`
 	CenterURL         string `json:"center_url"`
 	// Link is the URL that the site asks for feeds. Empty if they come as files.
@@ -30,24 +30,24 @@ type SiteStatus struct {
 
 	AsOf       *time.Time `json:"as_of"` // the date of the feed
 	ValidUntil *time.Time `json:"valid_until"`
-	People     int        `json:"people"` // in the feed
+	People     int        `json:"people"` // The number of people in the feed.
 	// LocalPeople counts the accounts that the site has made itself.
 	LocalPeople int `json:"local_people"`
 	// SharesPasskeys says that passkeys of the center work here.
 	SharesPasskeys bool `json:"shares_passkeys"`
 	// Restored says that the site was restored from a backup, and has had no feed since.
 	Restored bool `json:"restored"`
-	// ClientsWithoutSecret are fed applications whose secret the site has yet to make.
+	// The applications from the center that have no secret at this site yet.
 	ClientsWithoutSecret []string `json:"clients_without_secret"`
 	BlockCount           int      `json:"block_count"`
 	// Extensions says how ValidUntil can still be moved.
 	Extensions FeedExtensions `json:"extensions"`
 }
 
-// SiteEnrollment is what a cluster hands to a center in order to become its site. It holds no secret.
+// SiteEnrollment is the request that a cluster gives to a center to become its site. It contains no secret.
 type SiteEnrollment struct {
 	Request     string `json:"request"`
-	Fingerprint string `json:"fingerprint"` // that the center will show
+	Fingerprint string `json:"fingerprint"` // The fingerprint of the request, which the center shows too.
 }
 
 // SiteLinkRequest says how a site gets its feeds.
@@ -59,19 +59,19 @@ type SiteLinkRequest struct {
 // FeedRequest brings a feed to a site.
 type FeedRequest struct {
 	Content []byte `json:"content"` // the file
-	// Fingerprint is that of the center, as its administrator has told it. With it the cluster joins that center.
+	// The center's fingerprint, which you get from its administrator. If it is set, the cluster joins that center.
 	Fingerprint string `json:"fingerprint,omitzero"`
-	// Offline says that a site which joins has no link to the center.
+	// Whether the joining site has no link to the center.
 	Offline bool `json:"offline,omitzero"`
-	// DryRun only verifies the file, whoever has signed it.
+	// Whether to only verify the file, regardless of who signed it.
 	DryRun bool `json:"dry_run,omitzero"`
 }
 
-// FeedImport is what a feed says, and what it has changed.
+// FeedImport describes an imported feed, and what it has changed.
 type FeedImport struct {
-	Name        string `json:"name"` // of the site
+	Name        string `json:"name"` // The name of the site.
 	CenterURL   string `json:"center_url"`
-	Fingerprint string `json:"fingerprint"` // of the key that has signed it
+	Fingerprint string `json:"fingerprint"` // The fingerprint of the key that signed the feed.
 	// Trusted says that this site had joined that center before.
 	Trusted    bool      `json:"trusted"`
 	AsOf       time.Time `json:"as_of"`
@@ -79,24 +79,24 @@ type FeedImport struct {
 	People     int       `json:"people"`
 	// Repeated says that the site had this feed already.
 	Repeated bool `json:"repeated"`
-	Added    int  `json:"added"` // people, applications, groups, roles and scopes
+	Added    int  `json:"added"` // How many people, applications, groups, roles and scopes were added.
 	Changed  int  `json:"changed"`
 	Removed  int  `json:"removed"`
 }
 
-// SiteBlocks is a part of the people whom this site has blocked.
+// SiteBlocks is one page of the people whom this site has blocked.
 type SiteBlocks struct {
 	Blocks []SiteBlock `json:"blocks"`
-	// NextCursor continues the list where this part ends; null at its end.
+	// The cursor for the next page, or null on the last page.
 	NextCursor *string `json:"next_cursor"`
 }
 
-// BlockRequest keeps somebody out of this site.
+// BlockRequest blocks a user at this site.
 type BlockRequest struct {
 	Reason string `json:"reason,omitzero"` // at most 200 bytes; the center sees it
 }
 
-// SetupCode lets a fed user set up a first second factor at a site, together with their password.
+// SetupCode lets a user from the center set up a first second factor at a site, together with their password.
 type SetupCode struct {
 	Username  string    `json:"username"`
 	Code      string    `json:"code"` // shown only once

@@ -9,21 +9,21 @@ import (
 type Claim struct {
 	// Where the value comes from: attributes.NAME, id, roles, groups, realm_roles, client_roles.CLIENT, direct_groups, direct_group_names, or a standard claim such as email or preferred_username.
 	From string `json:"from,omitzero"`
-	// Values for people with a role or in a group. They come before from, and the first that fits wins unless the type is list.
+	// Values for people with a role or in a group. They take precedence over from. The first match wins, unless the type is list.
 	When []ClaimCase `json:"when,omitzero"`
-	// The value if nothing else gives one. Alone, it is a fixed value.
+	// The value to use if from and when give none. Without them, it is a fixed value.
 	Value string `json:"value,omitzero"`
-	// What the application gets: string, list, boolean or number. Absent: list for roles and groups, else string.
+	// The JSON type of the claim: string, list, boolean or number. The default is list for roles and groups, otherwise string.
 	Type string `json:"type,omitzero"`
-	// Whether each dot in the name begins an object, as in realm_access.roles.
+	// Whether dots in the name create nested objects, as in realm_access.roles.
 	Nested bool `json:"nested,omitzero"`
 }
 
 // ClaimCase is the value of a claim for the holders of a role, or for the members of a group.
 type ClaimCase struct {
 	Role  string `json:"role,omitzero"`  // its name
-	Group string `json:"group,omitzero"` // its name; groups inside it count
-	Value string `json:"value"`          // of the claim for these people
+	Group string `json:"group,omitzero"` // The name of the group. Members of groups inside it count too.
+	Value string `json:"value"`          // The value of the claim for these people.
 }
 
 // claimObject is a Claim without its methods.

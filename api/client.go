@@ -2,16 +2,16 @@ package api
 
 import "time"
 
-// CreateClientRequest makes a client.
+// CreateClientRequest creates a client.
 type CreateClientRequest struct {
-	ClientID             string   `json:"client_id,omitzero"` // absent: one is made
+	ClientID             string   `json:"client_id,omitzero"` // The client's ID. If it is absent, one is generated.
 	Name                 string   `json:"name"`
 	Description          string   `json:"description,omitzero"`
-	ClientSecret         string   `json:"client_secret,omitzero"` // ksc_, 43 characters of 32 random bytes, and their checksum; absent: one is made
+	ClientSecret         string   `json:"client_secret,omitzero"` // A secret from keystone secret generate client. If it is absent, one is generated.
 	ClientType           string   `json:"client_type,omitzero"`   // "confidential", which is the default, or "public"
 	IsActive             *bool    `json:"is_active,omitzero"`     // absent: true
 	IsTrusted            bool     `json:"is_trusted,omitzero"`
-	Scopes               []string `json:"scopes,omitzero"` // names
+	Scopes               []string `json:"scopes,omitzero"` // The names of the client's scopes.
 	Audiences            []string `json:"audiences,omitzero"`
 	AccessTokenLifetime  int64    `json:"access_token_lifetime,omitzero"`  // seconds, 60 to 86400; absent: the cluster's setting
 	RefreshTokenLifetime int64    `json:"refresh_token_lifetime,omitzero"` // seconds; absent: the cluster's setting
@@ -24,19 +24,19 @@ type CreateClientRequest struct {
 	WebsiteURL           string   `json:"website_url,omitzero"`
 	WebhookURL           string   `json:"webhook_url,omitzero"`
 	SignIn
-	SAML *SAML `json:"saml,omitzero"` // absent: people sign in there otherwise
+	SAML *SAML `json:"saml,omitzero"` // The client's SAML settings. Absent if it does not use SAML.
 
-	// Environment has what an application needs to sign people in with OpenID Connect, as lines for an environment file. The secret is
-	// among them when it is shown. Absent in lists, and for clients that sign nobody in so.
+	// The values that an application needs for OpenID Connect, as lines for an environment file. They include the secret when it is shown.
+	// Absent in lists, and for clients that don't use OpenID Connect.
 	Environment []string `json:"environment,omitzero"`
 
 	ClientOptions
 }
 
-// Client is a program that obtains or introspects tokens.
+// Client is an application or service that gets or introspects tokens.
 type Client struct {
 	ClientID string `json:"client_id"`
-	// ClientSecret is shown once, in the answer that makes it; it is not kept anywhere.
+	// The client's secret. It is shown only once, when it is created, and is not stored.
 	ClientSecret         string     `json:"client_secret,omitzero"`
 	Name                 string     `json:"name"`
 	Description          string     `json:"description"`
@@ -49,7 +49,7 @@ type Client struct {
 	RefreshTokenLifetime int64      `json:"refresh_token_lifetime"`
 	TokenFormat          string     `json:"token_format"`          // empty: the cluster's setting
 	TokenAlgorithm       string     `json:"token_algorithm"`       // empty: the cluster's setting
-	RateLimitPerMinute   int64      `json:"rate_limit_per_minute"` // 0: no limit of its own
+	RateLimitPerMinute   int64      `json:"rate_limit_per_minute"` // Maximum requests a minute. 0 means no separate limit.
 	RateLimitPerHour     int64      `json:"rate_limit_per_hour"`
 	AllowedIPs           []string   `json:"allowed_ips"`
 	ContactEmail         string     `json:"contact_email"`
@@ -78,17 +78,17 @@ type Client struct {
 	CertName              string   `json:"tls_client_auth_name,omitzero"`
 	CertBoundAccessTokens bool     `json:"tls_client_certificate_bound_access_tokens"`
 
-	SAML *SAML `json:"saml,omitzero"` // absent: people sign in there otherwise
+	SAML *SAML `json:"saml,omitzero"` // The client's SAML settings. Absent if it does not use SAML.
 
-	// Environment has what an application needs to sign people in with OpenID Connect, as lines for an environment file. The secret is
-	// among them when it is shown. Absent in lists, and for clients that sign nobody in so.
+	// The values that an application needs for OpenID Connect, as lines for an environment file. They include the secret when it is shown.
+	// Absent in lists, and for clients that don't use OpenID Connect.
 	Environment []string `json:"environment,omitzero"`
 
 	CreatedAt time.Time `json:"created_at"`
 	UpdatedAt time.Time `json:"updated_at"`
 
 	ClientOptions
-	// Fed says that this is a site, and the client comes from its center and is changed there.
+	// Whether the client comes from the center of this site, and can only be changed there.
 	Fed bool `json:"fed,omitzero"`
 
 	// The actions that the caller may take on this client, such as rotate_credentials. Only in responses of the administration API.

@@ -10,29 +10,27 @@ type Health struct {
 	Role         string `json:"role"`   // leader, follower, candidate, nonvoter or forming
 	Leader       string `json:"leader"` // empty when none is known
 	AppliedIndex uint64 `json:"applied_index"`
-	// Notice is what to look after on a node that can answer, such as full disks.
+	// A problem that needs attention although the node can answer, such as full disks.
 	Notice string `json:"notice,omitempty"`
 }
 
-// Cluster is what the node that was asked knows of all nodes.
+// Cluster is the status of all nodes, as seen by the node that answers.
 type Cluster struct {
-	// Stale is true when the node that was asked cannot reach a leader with a majority: then the answer is what that
-	// node knows by itself, and may be out of date. The access token was then checked by its signature and expiry, and
-	// a revocation of the last moments may have been missed.
+	// Whether the answering node cannot reach a leader with a majority. The response may then be out of date. The access token was only
+	// checked by its signature and expiry, so a very recent revocation may have been missed.
 	Stale     bool   `json:"stale"`
 	ReadOnly  bool   `json:"read_only"` // the disks of the cluster are full: nothing can be changed
 	ClusterID string `json:"cluster_id"`
 	Leader    string `json:"leader"`
 	Term      uint64 `json:"term"`
-	// Commands is the highest version of commands that the log has needed: no node of an earlier one can join.
+	// The command version that the cluster uses. Nodes that support only an earlier version cannot join.
 	Commands uint64 `json:"commands"`
 	Mixed    bool   `json:"mixed"` // the nodes that answer run more than one version, as in the middle of an upgrade
 	// Held says that a node holds a newer command version back, so that the cluster can still return to the previous release.
 	Held  bool   `json:"held,omitempty"`
 	Nodes []Node `json:"nodes"`
-	Epoch *Epoch `json:"epoch,omitzero"` // absent in the first one
-	// SecretSettled says that nothing in the state needs another cluster secret than the one that counts on the
-	// node that was asked.
+	Epoch *Epoch `json:"epoch,omitzero"` // The current epoch. Absent until all tokens are revoked for the first time, for example by a restore.
+	// Whether all data is encrypted with the cluster secret that the answering node uses, so that no older secret is needed.
 	SecretSettled bool `json:"secret_settled"`
 }
 
@@ -46,21 +44,21 @@ func (c Cluster) HoldingNodes() (names []string) {
 	return names
 }
 
-// Epoch is a time in the life of the cluster: whatever was issued before it is dead.
+// Epoch is a period in the life of the cluster. All tokens and sessions from earlier epochs are invalid.
 type Epoch struct {
 	Number   uint64    `json:"number"` // counts from 1
 	RaisedAt time.Time `json:"raised_at"`
 	Reason   string    `json:"reason"`
 }
 
-// RaiseEpochRequest makes everything dead that was issued up to now.
+// RaiseEpochRequest revokes all tokens and sessions that were issued so far.
 type RaiseEpochRequest struct {
-	Reason string `json:"reason"` // for the audit log and whoever looks at the cluster; up to 200 bytes
+	Reason string `json:"reason"` // The reason, for the audit log and the cluster status. Up to 200 bytes.
 }
 
-// TransferRequest has another node lead.
+// TransferRequest makes another node the leader.
 type TransferRequest struct {
-	To string `json:"to,omitempty"` // its name; without one any other node that votes
+	To string `json:"to,omitempty"` // The name of the new leader. The default is any other voting node.
 }
 
 // FinishedUpgrade is the result of finishing an upgrade.
@@ -69,7 +67,7 @@ type FinishedUpgrade struct {
 	Changed  bool   `json:"changed"`  // false if the cluster used this version already
 }
 
-// Leadership says who leads.
+// Leadership names the leader.
 type Leadership struct {
 	Leader string `json:"leader"`
 }
@@ -78,13 +76,13 @@ type Leadership struct {
 type Node struct {
 	Name     string `json:"name"`
 	ID       string `json:"id"`
-	Address  string `json:"address"` // of the cluster port
+	Address  string `json:"address"` // The address of the node's cluster port.
 	HTTP     string `json:"http"`
 	Role     string `json:"role"`
 	State    string `json:"state"` // alive, dead or unknown
 	Version  string `json:"version"`
-	Commands uint64 `json:"commands"` // the highest version of commands that it knows; 0 when it does not answer
-	Format   uint64 `json:"format"`   // of the state files that it can read; 0 when it does not answer
+	Commands uint64 `json:"commands"` // The highest command version that the node supports. 0 if it does not answer.
+	Format   uint64 `json:"format"`   // The newest format of state files that the node can read. 0 if it does not answer.
 	// HoldCommands is its KEYSTONE_HOLD_COMMAND_VERSION: the highest command version that it lets the cluster switch to by itself.
 	HoldCommands uint64 `json:"hold_commands,omitempty"`
 	AppliedIndex uint64 `json:"applied_index"`
@@ -92,20 +90,17 @@ type Node struct {
 	// StateHash is the hash of the node's state at StateHashIndex, in hexadecimal digits.
 	StateHash      string `json:"state_hash"`
 	StateHashIndex uint64 `json:"state_hash_index"`
-	// Agrees tells whether the hash is that of the node that was asked; null when they have no
-	// common index to compare at.
+	// Whether the node's state hash matches that of the answering node. Null if they have no common log index to compare at.
 	Agrees *bool `json:"agrees"`
-	// Secrets are fingerprints of the cluster secrets that the node takes, the one that counts first. They tell
-	// secrets apart and say nothing about them.
+	// Fingerprints of the cluster secrets that the node accepts. The first is the one that it uses. They reveal nothing about the secrets.
 	Secrets []string `json:"secrets,omitzero"`
-	// OtherSettings are the names of settings that the configuration of the node has and the cluster does not. Those
-	// of the cluster count.
+	// The names of settings whose value in the node's configuration differs from the cluster's. The cluster's values apply.
 	OtherSettings []string `json:"other_settings,omitzero"`
-	// HasLease says that the node may answer from its own state. Without one it refuses what could have been revoked.
+	// Whether the node has a lease, and so may answer from its own state. Without one, it refuses requests that depend on revocations.
 	HasLease  bool       `json:"has_lease"`
-	DiskFree  uint64     `json:"disk_free_bytes"` // on the disk with the node's data; 0: not known
+	DiskFree  uint64     `json:"disk_free_bytes"` // Free space on the disk with the node's data. 0 if it is not known.
 	StartedAt *time.Time `json:"started_at"`      // null: not known
-	// Trouble is what keeps the node from its work, such as a full disk or a wrong clock.
+	// The problem that stops the node from working, such as a full disk or a wrong clock.
 	Trouble string `json:"trouble,omitempty"`
 	// DamagedCopies are the subfolders of its data folder in which the node keeps data that it found damaged.
 	DamagedCopies []string `json:"damaged_copies,omitempty"`
@@ -113,7 +108,7 @@ type Node struct {
 	LDAPURLs []string `json:"ldap_urls,omitempty"`
 	// Callers is how many services cache introspection answers under a lease from this node.
 	Callers int `json:"callers,omitempty"`
-	// SlowCallers are those that have delayed this node's confirmations lately, at most 20.
+	// The services with a cache lease that have recently delayed revocations on this node, at most 20.
 	SlowCallers []SlowCaller `json:"slow_callers,omitempty"`
 }
 

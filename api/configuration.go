@@ -2,36 +2,36 @@ package api
 
 import "time"
 
-// Configuration describes how a cluster is set up. An entry describes all of its resource: a member that it leaves out has its default.
-// Only secrets, is_active, enabled and the keys of directories stay as they are. A list that is absent is not looked at.
+// Configuration describes how a cluster is set up. Each entry describes a whole resource: fields that it leaves out get their default,
+// except for secrets, is_active, enabled and the keys of directories. Resources are not touched if their list is absent.
 type Configuration struct {
 	// Settings of the cluster by name. Those that are left out stay as they are, and null restores the default.
 	Settings map[string]*string `json:"settings,omitzero"`
 	// The mail server, the backup schedule and the trusted authorities are like settings: left out they stay, and null removes them.
 	InfrastructureChange
-	// Scopes, which are known by their name.
+	// The scopes, identified by their name.
 	Scopes []PatchScopeRequest `json:"scopes,omitzero"`
-	// Roles, which are known by their name.
+	// The roles, identified by their name.
 	Roles []RoleSpec `json:"roles,omitzero"`
-	// Identity providers, which are known by their name.
+	// Identity providers, identified by their name.
 	Providers []ProviderRequest `json:"providers,omitzero"`
-	// Groups, which are known by their name. Their members are not part of a configuration.
+	// The groups, identified by their name. Their members are not part of a configuration.
 	Groups []GroupSpec `json:"groups,omitzero"`
-	// Clients, which are known by their client_id.
+	// The clients, identified by their client_id.
 	Clients []ClientSpec `json:"clients,omitzero"`
-	// Profiles of sites, which are known by their name.
+	// Site profiles, identified by their name.
 	SiteProfiles []SiteProfileSpec `json:"site_profiles,omitzero"`
-	// Sites, which are known by their name. An entry with a request adds a site. Pruning retires none.
+	// The sites, identified by their name. An entry with a request adds a site. Pruning never retires a site.
 	Sites []SiteSpec `json:"sites,omitzero"`
-	// Webhooks, which are known by their url.
+	// The webhooks, identified by their url.
 	Webhooks []WebhookSpec `json:"webhooks,omitzero"`
-	// Logos and colors of Keystone's pages, which are known by their client_id.
+	// Logos and colors of Keystone's pages, identified by their client_id.
 	Looks []LookSpec `json:"looks,omitzero"`
 }
 
-// LookSpec is a look in a configuration.
+// LookSpec is a logo and color in a configuration.
 type LookSpec struct {
-	// The application whose people see it. Absent: the organization's logo, which all others see.
+	// The application whose users see this look. If it is absent, this is the organization's default logo.
 	ClientID string `json:"client_id,omitzero"`
 	LookRequest
 }
@@ -45,11 +45,12 @@ type WebhookSpec struct {
 
 // ApplyRequest makes the cluster match a configuration.
 type ApplyRequest struct {
-	// What the cluster is to be like.
+	// The desired configuration.
 	Configuration Configuration `json:"configuration"`
-	// Whether only to check, and to say what would change.
+	// Whether to only check the configuration, and report what would change.
 	DryRun bool `json:"dry_run,omitzero"`
-	// Whether to delete what a list of the configuration leaves out. What is built in, or what others own, stays.
+	// Whether to delete resources that the configuration's lists leave out. Built-in resources, and those managed by directories or imports,
+	// stay.
 	Prune bool `json:"prune,omitzero"`
 }
 
@@ -62,13 +63,13 @@ const (
 
 // Applied says what a configuration has changed, or would change. It contains no secrets.
 type Applied struct {
-	// Whether nothing was changed because the request said so.
+	// Whether this was a dry run, which changes nothing.
 	DryRun bool `json:"dry_run"`
 	// The changes, in the order in which they are made.
 	Changes []AppliedChange `json:"changes"`
-	// How many resources of the configuration are as it says already.
+	// How many resources already match the configuration.
 	Unchanged int `json:"unchanged"`
-	// What people should know, such as what was not deleted, and why.
+	// Remarks for people to read, such as what was not deleted, and why.
 	Notes []string `json:"notes"`
 	// Who would lose access. Only in a dry run.
 	Loss *AccessLoss `json:"access_loss,omitzero"`
@@ -80,13 +81,13 @@ type AppliedChange struct {
 	Action string `json:"action"`
 	// `settings`, `scope`, `role`, `group`, `provider`, `client`, `site_profile`, `site`, `webhook` or `look`.
 	Kind string `json:"kind"`
-	// The name of the resource. A webhook goes by its title or its host. Empty for settings and for the organization's look.
+	// The name of the resource. For a webhook, its title or its host. Empty for settings and for the organization's look.
 	Name string `json:"name"`
-	// What an update changes.
+	// The fields that an update changes.
 	Members []ChangedMember `json:"members,omitzero"`
 }
 
-// ChangedMember is a member of a resource, or a setting, that gets another value.
+// ChangedMember is a field of a resource, or a setting, whose value changes.
 type ChangedMember struct {
 	Name string `json:"name"`
 	// The value before, as JSON. Absent: the default, or a secret.
@@ -95,7 +96,7 @@ type ChangedMember struct {
 	To string `json:"to,omitzero"`
 }
 
-// AccessLoss counts the enabled accounts from which a configuration takes something.
+// AccessLoss counts the enabled accounts that would lose access through a change.
 type AccessLoss struct {
 	// How many people lose an application, a role, a scope, a group, an identity provider, a site, an API key or their sign-in.
 	People int `json:"people"`
@@ -105,9 +106,9 @@ type AccessLoss struct {
 	Rights int `json:"rights"`
 	// How many people can no longer sign in with each identity provider, by name.
 	Providers map[string]int `json:"providers"`
-	// How many people each site no longer gets, by name.
+	// For each site by name, how many people are removed from it.
 	Sites map[string]int `json:"sites,omitempty"`
-	// How many people each site keeps, but with fewer roles, scopes or groups, by name.
+	// For each site by name, how many people stay but lose roles, scopes or groups.
 	SiteRights map[string]int `json:"site_rights,omitempty"`
 	// What sites lose apart from people, such as an application.
 	SiteLosses []SiteLoss `json:"site_losses,omitzero"`
@@ -117,19 +118,19 @@ type AccessLoss struct {
 	APIKeys int `json:"api_keys,omitzero"`
 	// How many device passwords stop working.
 	DevicePasswords int `json:"device_passwords,omitzero"`
-	// How many people have no second factor and would have to set one up. That alone does not count them among people.
+	// How many people have no second factor and would have to set one up. This alone does not add them to the field people.
 	SecondFactor int `json:"second_factor,omitzero"`
-	// How many people are signed out of at least one browser or application. That alone does not count them among people.
+	// How many people are signed out of at least one browser or application. This alone does not add them to the field people.
 	SignedOut int `json:"signed_out,omitzero"`
 	// The usernames of up to 20 people who are affected in any of these ways. Only for callers who may read users.
 	Usernames []string `json:"usernames,omitzero"`
 	// Whether the caller is among the affected people.
 	AffectsCaller bool `json:"affects_caller,omitzero"`
-	// For how many of the names in the request the change would be refused. They are left out of the other numbers.
+	// How many of the names in the request could not be changed. They are left out of the other numbers.
 	Refused int `json:"refused,omitzero"`
 	// What happens later, if the change sets or shortens a grace period for second factors.
 	AfterGracePeriod *GracePeriodLoss `json:"after_grace_period,omitzero"`
-	// Whether there were too many people to look at all. The numbers are lower bounds then.
+	// Whether there were too many people to check them all. The numbers are then lower bounds.
 	Partial bool `json:"partial"`
 }
 

@@ -7,16 +7,16 @@ type Credential struct {
 	// Type is password, site_password, passkey, authenticator_app, recovery_codes, email_codes, sms_codes, connected_account,
 	// setup_link, setup_code, one_time_code, group_invitation, api_key, device_password or client_secret. Later releases may add types.
 	Type  string `json:"type"`
-	Title string `json:"title"`         // the type, for people
-	ID    string `json:"id,omitzero"`   // absent where an owner can have only one of the type
-	Name  string `json:"name,omitzero"` // of the key, the factor or the provider
+	Title string `json:"title"`         // The name of the type, for display.
+	ID    string `json:"id,omitzero"`   // Absent if an owner can have only one credential of this type.
+	Name  string `json:"name,omitzero"` // The name of the key, the factor or the provider.
 	// Owner is the user or client that it belongs to.
 	Owner CredentialParty `json:"owner"`
 	// MadeBy is absent unless somebody other than the owner is known to have made it.
 	MadeBy *CredentialParty `json:"made_by,omitzero"`
-	// EndsWithMaker says that a lock-down of its maker ends it.
+	// Whether the credential is revoked when the user or client that created it is locked down.
 	EndsWithMaker bool       `json:"ends_with_maker"`
-	Suspended     bool       `json:"suspended,omitzero"` // it does not work at present
+	Suspended     bool       `json:"suspended,omitzero"` // Whether the credential is suspended, so that it does not work at present.
 	CreatedAt     *time.Time `json:"created_at"`         // null if it is not known
 	ExpiresAt     *time.Time `json:"expires_at"`         // null if it does not expire
 	LastUsedAt    *time.Time `json:"last_used_at"`       // null if no use is recorded
@@ -34,25 +34,25 @@ type Credentials struct {
 	Credentials []Credential `json:"credentials"`
 	// MadeForOthers are up to 1,000 credentials. Those that a lock-down would not end come first.
 	MadeForOthers []Credential `json:"made_for_others"`
-	Truncated     bool         `json:"truncated,omitzero"` // more were made for others than are listed
+	Truncated     bool         `json:"truncated,omitzero"` // Whether more credentials were created for others than are listed.
 }
 
 // MadeCredentials are what a user or a client had made for others when it was locked down. Those with ends_with_maker have ended. The
 // others still work, and need a review.
 type MadeCredentials struct {
-	Credentials []Credential `json:"credentials"`        // up to 1,000, first those that still work
-	Truncated   bool         `json:"truncated,omitzero"` // there were more
+	Credentials []Credential `json:"credentials"`        // Up to 1,000 credentials. Those that still work come first.
+	Truncated   bool         `json:"truncated,omitzero"` // Whether there were more credentials than are listed.
 }
 
 // SuspendedAPIKeys are the keys that wait for a decision after a restore or a recovery.
 type SuspendedAPIKeys struct {
 	APIKeys []Credential `json:"api_keys"`         // oldest first
-	Warning string       `json:"warning,omitzero"` // show it before anybody resumes keys
+	Warning string       `json:"warning,omitzero"` // A warning to show before anybody resumes keys.
 }
 
 // SuspendedAPIKeysRequest chooses suspended keys, by either ids or all.
 type SuspendedAPIKeysRequest struct {
-	IDs []string `json:"ids,omitzero"` // of suspended keys
+	IDs []string `json:"ids,omitzero"` // The IDs of suspended keys.
 	All bool     `json:"all,omitzero"` // all suspended keys
 }
 

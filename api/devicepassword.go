@@ -4,7 +4,7 @@ import "time"
 
 // DevicePasswordRequest asks for a password with which one of a person's devices signs in to one LDAP or RADIUS application.
 type DevicePasswordRequest struct {
-	Name     string `json:"name"`      // of the device, such as Phone
+	Name     string `json:"name"`      // The name of the device, such as Phone.
 	ClientID string `json:"client_id"` // of the application
 	// After how many days it stops working, at most 3650. Absent: 3650.
 	ExpiresInDays int64 `json:"expires_in_days,omitzero"`
@@ -13,9 +13,9 @@ type DevicePasswordRequest struct {
 // DevicePassword is a generated password for one device and one application.
 type DevicePassword struct {
 	ID       string `json:"id"`
-	Name     string `json:"name"`      // of the device
-	ClientID string `json:"client_id"` // of the application
-	// Only in the answer that creates it.
+	Name     string `json:"name"`      // The name of the device.
+	ClientID string `json:"client_id"` // The client_id of the application.
+	// The password. It is shown only in the response that creates it.
 	Password  string    `json:"password,omitzero"`
 	CreatedAt time.Time `json:"created_at"`
 	ExpiresAt time.Time `json:"expires_at"` // when it stops working
@@ -25,7 +25,7 @@ type DevicePassword struct {
 	Suspended bool `json:"suspended,omitzero"`
 }
 
-// DevicePasswords are those of one person.
+// DevicePasswords lists one person's device passwords.
 type DevicePasswords struct {
 	DevicePasswords []DevicePassword `json:"device_passwords"` // oldest first
 }

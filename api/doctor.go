@@ -9,11 +9,11 @@ const (
 	SeverityNext     = "next"     // a step in setting the cluster up
 )
 
-// Checkup says what an operator should look after.
+// Checkup lists the problems and next steps that the doctor has found.
 type Checkup struct {
 	// The findings, the most urgent first. Empty: there is nothing to do.
 	Findings []Finding `json:"findings"`
-	// The node that was asked. Findings about TLS and mail are about its configuration.
+	// The node that answered. Findings about TLS and mail apply to its configuration.
 	Node string `json:"node"`
 	// When the checks ran.
 	CheckedAt time.Time `json:"checked_at"`

@@ -2,37 +2,37 @@ package api
 
 import "strings"
 
-// AccessExplanation says whether a person can use an application, why, and what the application learns.
+// AccessExplanation says whether a person can use an application, why, and which claims the application gets.
 type AccessExplanation struct {
 	UserID   string `json:"user_id"`
 	Username string `json:"username"`
 	ClientID string `json:"client_id"`
 	Allowed  bool   `json:"allowed"`
-	// admitted, or the cause of the refusal, such as not_assigned, user_disabled or client_disabled.
+	// Either admitted, or the cause of the refusal, such as not_assigned, user_disabled or client_disabled.
 	Decision string `json:"decision"`
 	// The decision as a sentence.
 	Reason string `json:"reason"`
-	// What would admit the person. Absent if they are admitted.
+	// What would give the person access. Absent if they have access.
 	Remedy string `json:"remedy,omitzero"`
 	// Whether the application is limited to some roles and groups.
 	Restricted bool `json:"restricted"`
-	// How the person comes to each role and group that the application allows.
+	// How the person gets each role and group that the application allows.
 	Paths []AccessPath `json:"paths"`
-	// Whether signing in to the application takes a second factor.
+	// Whether the application requires a second factor.
 	SecondFactorRequired bool `json:"second_factor_required"`
-	// Whether the person has set one up.
+	// Whether the person has set up a second factor.
 	HasSecondFactor bool     `json:"has_second_factor"`
-	Roles           []string `json:"roles"`  // all that the person holds, also through groups
-	Groups          []string `json:"groups"` // all that the person is in, also through nesting
-	Scopes          []string `json:"scopes"` // for which the claims are shown
-	// What the application learns about the person, by destination: access_token, id_token and userinfo, or saml, or ldap and ssh. Introspection and
-	// proxy headers say what the access token says. Empty if the person is refused.
+	Roles           []string `json:"roles"`  // All roles that the person has, including through groups.
+	Groups          []string `json:"groups"` // All groups that the person is in, including through nested groups.
+	Scopes          []string `json:"scopes"` // The scopes for which the claims are shown.
+	// The claims that the application gets, by destination: access_token, id_token and userinfo, or saml, or ldap. Introspection and proxy
+	// headers match the access token. Empty if the person is refused.
 	Claims map[string]map[string]any `json:"claims"`
 }
 
 // AccessPath leads from a person to a role or a group that an application allows.
 type AccessPath struct {
-	// From a group that the person is a direct member of, outwards. Empty if the person has the role directly.
+	// The chain of groups, from the person's own group to the outermost parent. Empty if the person has the role directly.
 	Groups []string `json:"groups"`
 	// The allowed role, which the last of the groups holds. Absent if that group itself is allowed.
 	Role string `json:"role,omitzero"`
@@ -47,15 +47,15 @@ func (p AccessPath) String() string {
 	return strings.Join(steps, " > ")
 }
 
-// AccessReport is a part of the people who can use an application.
+// AccessReport is one page of the people who can use an application.
 type AccessReport struct {
 	ClientID string `json:"client_id"`
 	// Whether the application is limited to some roles and groups.
 	Restricted bool         `json:"restricted"`
 	Users      []AccessUser `json:"users"`
-	// SiteUsers are the local accounts of sites, and the fed people whom a site has given access itself. Only the last part has them.
+	// The local accounts of sites, and users from the center to whom a site has given access locally. Only on the last page.
 	SiteUsers []SiteAccessUser `json:"site_users,omitzero"`
-	// NextCursor continues the list where this part ends; null at its end. A part can be short, or empty, before the end.
+	// The cursor for the next page, or null on the last page. Earlier pages can be short or empty.
 	NextCursor *string `json:"next_cursor"`
 }
 
@@ -67,6 +67,6 @@ type AccessUser struct {
 	FullName string `json:"full_name"`
 	// Whether the person has set up a second factor.
 	HasSecondFactor bool `json:"has_second_factor"`
-	// How the person comes to each role and group that the application allows.
+	// How the person gets each role and group that the application allows.
 	Paths []AccessPath `json:"paths"`
 }

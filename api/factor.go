@@ -2,15 +2,15 @@ package api
 
 import "time"
 
-// Factor is something by which a person proves who they are beside the password.
+// Factor is a second factor: a way to prove who you are in addition to the password.
 type Factor struct {
 	ID         string     `json:"id"`
-	Kind       string     `json:"kind"` // totp: an authenticator app; passkey; email or sms: codes that are sent; or recovery_codes
+	Kind       string     `json:"kind"` // One of totp (an authenticator app), passkey, email, sms or recovery_codes.
 	Name       string     `json:"name,omitzero"`
 	CreatedAt  time.Time  `json:"created_at"`
 	LastUsedAt *time.Time `json:"last_used_at,omitzero"` // absent: never
-	CodesLeft  *int       `json:"codes_left,omitzero"`   // of recovery_codes
-	Phone      string     `json:"phone,omitzero"`        // of sms, partly hidden
+	CodesLeft  *int       `json:"codes_left,omitzero"`   // The number of unused codes, for recovery_codes.
+	Phone      string     `json:"phone,omitzero"`        // The phone number, partly hidden, for sms.
 }
 
 // Factors are all factors of a person, the oldest first.
@@ -22,14 +22,14 @@ type Factors struct {
 type NewTOTP struct {
 	ID     string `json:"id"`
 	Secret string `json:"secret"` // Base32, for apps that cannot scan
-	URI    string `json:"uri"`    // otpauth://
+	URI    string `json:"uri"`    // The otpauth:// URI for the app.
 	QR     string `json:"qr"`     // the URI as a QR code in SVG
 }
 
-// ConfirmTOTPRequest shows that an authenticator app works.
+// ConfirmTOTPRequest confirms that an authenticator app works.
 type ConfirmTOTPRequest struct {
-	Code string `json:"code"`          // that the app shows now
-	Name string `json:"name,omitzero"` // to tell the app from others
+	Code string `json:"code"`          // The code that the app shows now.
+	Name string `json:"name,omitzero"` // A name to tell this app from others.
 }
 
 // FactorAdded is a factor that was set up.
@@ -47,7 +47,7 @@ type RenameFactorRequest struct {
 // SendCodeRequest asks for a code in the second step of a login.
 type SendCodeRequest struct {
 	MFAToken string `json:"mfa_token"`
-	Method   string `json:"method"`             // email or sms, if it is among the methods of second_factor_required
+	Method   string `json:"method"`             // Either email or sms. It must be one of the methods in the second_factor_required error.
 	ClientID string `json:"client_id,omitzero"` // as in the first request of the login
 }
 
@@ -59,12 +59,12 @@ type CodeSent struct {
 	Delivery string `json:"delivery,omitzero"`
 }
 
-// NewSMSRequest asks for a code to a phone number that is to become a second factor.
+// NewSMSRequest sends a code to a phone number, to set it up as a second factor.
 type NewSMSRequest struct {
-	Phone string `json:"phone"` // in international form
+	Phone string `json:"phone"` // The phone number in international format.
 }
 
-// ConfirmCodeRequest shows that a code has arrived.
+// ConfirmCodeRequest confirms a code that was sent by email or SMS.
 type ConfirmCodeRequest struct {
 	Code string `json:"code"`
 }

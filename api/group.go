@@ -9,21 +9,21 @@ type Group struct {
 	Description string   `json:"description"`
 	Roles       []string `json:"roles"`   // names
 	Parents     []string `json:"parents"` // names of the groups that this one is inside
-	// The identity provider that decides who is a member. Empty if administrators or SCIM do.
+	// The identity provider that manages the group's members. Empty if administrators or SCIM manage them.
 	Provider string `json:"provider"`
 	// The key of the group at its provider, or in the directory that provisions it by SCIM.
 	ExternalID string `json:"external_id"`
-	// The help desk can't act for the members and managers of a protected group.
+	// Whether the group is protected: the help desk can't change the accounts of its members and managers.
 	Protected bool `json:"protected"`
 	// Names of the groups whose members may add and remove the members of this one.
 	ManagedBy []string `json:"managed_by"`
-	// People whom an application refuses can ask the managers to add them to this group.
+	// Whether people can ask the managers to add them to this group when an application refuses them.
 	AllowRequests bool `json:"allow_requests"`
-	// How many direct members it has. They are counted up to 10000: that many may be more.
+	// The number of direct members. Counting stops at 10000.
 	MemberCount int       `json:"member_count"`
 	CreatedAt   time.Time `json:"created_at"`
 	UpdatedAt   time.Time `json:"updated_at"`
-	// Fed says that this is a site, and the group comes from its center and is changed there.
+	// Whether the group comes from the center of this site, and can only be changed there.
 	Fed bool `json:"fed,omitzero"`
 	Posix
 
@@ -37,22 +37,22 @@ type Groups struct {
 	Page
 }
 
-// GroupSpec creates or changes a group. Members that are left out stay as they are, and null restores the default.
+// GroupSpec creates or changes a group. Fields that are left out stay as they are, and null restores the default.
 type GroupSpec struct {
 	// Any text of at most 255 characters. Names that differ only in letter case are the same.
 	Name        Patch[string]   `json:"name,omitzero"`
 	Description Patch[string]   `json:"description,omitzero"`
 	Roles       Patch[[]string] `json:"roles,omitzero"`   // names
 	Parents     Patch[[]string] `json:"parents,omitzero"` // names of the groups that this one is inside
-	// The identity provider that decides who is a member.
+	// The identity provider that manages the group's members.
 	Provider Patch[string] `json:"provider,omitzero"`
 	// The key of the group at its provider, such as a value of the groups claim or a DN.
 	ExternalID Patch[string] `json:"external_id,omitzero"`
-	// The help desk can't act for the members and managers of a protected group.
+	// Whether the group is protected: the help desk can't change the accounts of its members and managers.
 	Protected Patch[bool] `json:"protected,omitzero"`
 	// Names of the groups whose members may add and remove the members of this one.
 	ManagedBy Patch[[]string] `json:"managed_by,omitzero"`
-	// People whom an application refuses can ask the managers to add them to this group.
+	// Whether people can ask the managers to add them to this group when an application refuses them.
 	AllowRequests Patch[bool] `json:"allow_requests,omitzero"`
 	// The name of the group on Linux hosts. No other group may ever have had it. Choosing it needs all administrative scopes.
 	PosixName Patch[string] `json:"posix_name,omitzero"`
@@ -67,7 +67,7 @@ const MaxMemberChanges = 1000
 type MembersRequest struct {
 	Add    []string `json:"add,omitzero"`
 	Remove []string `json:"remove,omitzero"`
-	// When the memberships of add end, also of those who are members already. Absent: they have no end.
+	// When the memberships of the people in add end, including those who are already members. If it is absent, they have no end.
 	Until *time.Time `json:"until,omitzero"`
 }
 
@@ -88,10 +88,10 @@ type GroupMember struct {
 	MembershipTerms
 }
 
-// GroupMembers is a part of the direct members of a group.
+// GroupMembers is one page of the direct members of a group.
 type GroupMembers struct {
 	Members []GroupMember `json:"members"`
-	// NextCursor continues the list where this part ends; null at its end.
+	// The cursor for the next page, or null on the last page.
 	NextCursor *string `json:"next_cursor"`
 }
 
@@ -103,11 +103,11 @@ type ImportGroup struct {
 	Roles       []string `json:"roles,omitempty"`       // names
 	Parents     []string `json:"parents,omitempty"`     // names
 	Provider    string   `json:"provider,omitempty"`    // name of the identity provider that decides who is a member
-	ExternalID  string   `json:"external_id,omitempty"` // its key there, or in the directory that provisions it
-	Protected   bool     `json:"protected,omitempty"`   // the help desk can't act for its members and managers
+	ExternalID  string   `json:"external_id,omitempty"` // The group's key in the other system, or in the directory that provisions it.
+	Protected   bool     `json:"protected,omitempty"`   // Whether the group is protected: the help desk can't change the accounts of its members and managers.
 	// The ids that the groups in managed_by have at the source. They can come later in the import, so they are not names.
 	ManagerIDs []string `json:"manager_ids,omitempty"`
-	// People whom an application refuses can ask the managers to add them to this group.
+	// Whether people can ask the managers to add them to this group when an application refuses them.
 	AllowRequests bool      `json:"allow_requests,omitempty"`
 	Provisioned   bool      `json:"provisioned,omitempty"` // a directory has created it by SCIM
 	CreatedAt     time.Time `json:"created_at,omitzero"`

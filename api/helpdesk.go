@@ -27,8 +27,8 @@ type UsableApplication struct {
 
 // UsableApplications are the applications that a person or the members of a group can use.
 type UsableApplications struct {
-	Applications []UsableApplication `json:"applications"`       // by name, up to 1,000
-	Truncated    bool                `json:"truncated,omitzero"` // there are more
+	Applications []UsableApplication `json:"applications"`       // Up to 1,000 applications, sorted by name.
+	Truncated    bool                `json:"truncated,omitzero"` // Whether there are more applications than are listed.
 }
 
 // Offboarding is what off-boarding a person has ended, or would end.
@@ -45,7 +45,7 @@ type Offboarding struct {
 	Applications []UsableApplication `json:"applications"`
 	Groups       []string            `json:"groups"`   // names of the groups that the person leaves
 	Roles        []string            `json:"roles"`    // names of the roles that the person loses; the default role stays
-	Sessions     int                 `json:"sessions"` // how many end, at applications and in browsers
+	Sessions     int                 `json:"sessions"` // How many sessions end, in applications and in browsers.
 	Consents     int                 `json:"consents"` // how many applications lose the access that the person gave them
 	// The password, second factors, API keys, links and codes that end.
 	Credentials []Credential `json:"credentials"`

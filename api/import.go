@@ -9,18 +9,17 @@ const (
 	ConflictFail   = "fail"   // refuse the whole batch, of which nothing is kept
 )
 
-// ImportRequest is a batch of rows from another system, all of which are kept in one step together with
-// how far the import has come. Rows refer to roles and scopes by name, which is what they have in common
-// with this cluster: its own may have other ids. Rows that exist here under their id are replaced.
+// ImportRequest is a batch of rows from another system. The rows and the import's progress are saved in one step. Rows refer to roles and
+// scopes by name, because their IDs may differ in this cluster. Existing rows with the same ID are replaced.
 type ImportRequest struct {
-	Source     string `json:"source"`      // name of the import, of which the cluster keeps the cursor
-	After      string `json:"after"`       // the cursor as the caller knows it; another one means that somebody else imports as well
-	Cursor     string `json:"cursor"`      // the cursor once this batch is kept
+	Source string `json:"source"` // The name of the import, under which the cluster stores the cursor.
+	// The current cursor, as far as the caller knows. If the cluster has a different one, another import is running.
+	After      string `json:"after"`
+	Cursor     string `json:"cursor"`      // The cursor to store with this batch.
 	OnConflict string `json:"on_conflict"` // skip, rename or fail
-	// DryRun tells what would come of the batch, wherever the import stands, and keeps nothing. It does not know of
-	// rows that only other batches would have brought.
+	// Whether to only report what the batch would do, regardless of the cursor. A dry run does not see rows that other batches would import.
 	DryRun bool `json:"dry_run,omitempty"`
-	// IgnoreRateLimits leaves the rate limits of clients as they are here, and new ones without any.
+	// Whether to keep the existing rate limits of clients, and give new clients none.
 	IgnoreRateLimits bool `json:"ignore_rate_limits,omitempty"`
 	// Partial is for a source such as a file, which knows only some people and only some of their fields.
 	Partial *ImportPartial `json:"partial,omitempty"`
@@ -59,10 +58,10 @@ type ImportRole struct {
 // ImportUser is a user of another system.
 type ImportUser struct {
 	ID           string `json:"id"`
-	ExternalID   string `json:"external_id,omitempty"` // the key that the user has there, where that is no UUID
+	ExternalID   string `json:"external_id,omitempty"` // The user's key in the other system, if it is not a UUID.
 	Username     string `json:"username"`
 	Email        string `json:"email"`         // empty if the user has none
-	PasswordHash string `json:"password_hash"` // as it is there; one of an unknown form means that the password must be reset
+	PasswordHash string `json:"password_hash"` // The password hash from the other system. If its format is unknown, the password must be reset.
 	ProfileChange
 	Active            bool      `json:"is_active"`
 	Verified          bool      `json:"is_verified"`
@@ -73,18 +72,19 @@ type ImportUser struct {
 	PasswordChangedAt time.Time `json:"password_changed_at,omitzero"`
 	CreatedAt         time.Time `json:"created_at,omitzero"`
 	UpdatedAt         time.Time `json:"updated_at,omitzero"`
-	// Apps are the authenticator apps of the user, at most five. Without the member, those here stay as they are; an empty
-	// list removes those that this import has brought.
+	// The user's authenticator apps, at most five. If the field is absent, existing apps stay. An empty list removes the apps that this
+	// import added.
 	Apps []ImportApp `json:"authenticator_apps,omitzero"`
-	// Identities are the accounts that the user can log in with at other identity providers, at most ten. Without the member, those
-	// here stay as they are; an empty list removes those that this import has brought.
+	// The user's accounts at other identity providers, at most ten. If the field is absent, existing accounts stay. An empty list removes the
+	// accounts that this import added.
 	Identities []ImportIdentity `json:"linked_identities,omitzero"`
-	// Factors are the other second factors of the user. Without the member, those here stay as they are; an empty list removes those
-	// that this import has brought.
+	// The user's other second factors. If the field is absent, existing factors stay. An empty list removes the factors that this import
+	// added.
 	Factors []ImportFactor `json:"second_factors,omitzero"`
-	// Groups are the names of the groups that the user is a direct member of. Those here stay as they are until the source changes its list.
+	// The names of the groups that the user is a direct member of. The user's groups in Keystone stay as they are until the source changes
+	// this list.
 	Groups []string `json:"groups,omitzero"`
-	// Memberships are the sources and ends of some of the roles and groups. The others get the source import, or their group's provider.
+	// The source and end time of some of the roles and groups. The others get the source import, or their group's provider.
 	Memberships []ImportMembership `json:"memberships,omitzero"`
 	UserDetails
 	Posix
@@ -94,7 +94,7 @@ type ImportUser struct {
 type ImportIdentity struct {
 	Provider string `json:"provider"`           // its name here, or one that begins with its kind, such as google_oauth2
 	Subject  string `json:"subject"`            // the ID of the user there; at Microsoft the object ID (oid)
-	Account  string `json:"account,omitempty"`  // that the user knows it by, such as an e-mail address
+	Account  string `json:"account,omitempty"`  // The name that the user knows the account by, such as an email address.
 	Verbatim bool   `json:"verbatim,omitempty"` // provider and subject are exactly as Keystone stores them, as in an export
 }
 
@@ -102,12 +102,12 @@ type ImportIdentity struct {
 // is stored.
 type ImportApp struct {
 	Secret    string `json:"secret"`
-	Encoding  string `json:"encoding,omitempty"`  // of the secret: base32 (the default), hex or text, as in Keycloak
-	Type      string `json:"type,omitempty"`      // totp (the default); hotp is refused with a note
+	Encoding  string `json:"encoding,omitempty"`  // The encoding of the secret: base32 (the default), hex, or text as in Keycloak.
+	Type      string `json:"type,omitempty"`      // Must be totp (the default). An app of the type hotp is refused with a note.
 	Algorithm string `json:"algorithm,omitempty"` // SHA1 (the default), SHA256 or SHA512
-	Digits    int64  `json:"digits,omitempty"`    // of a code: 6 (the default) to 8
-	Period    int64  `json:"period,omitempty"`    // seconds for which a code is shown: 30 (the default), 15 to 120
-	Name      string `json:"name,omitempty"`      // that the user gave it
+	Digits    int64  `json:"digits,omitempty"`    // The number of digits in a code: 6 (the default) to 8.
+	Period    int64  `json:"period,omitempty"`    // How many seconds each code is shown: 15 to 120. The default is 30.
+	Name      string `json:"name,omitempty"`      // The name that the user gave the app.
 }
 
 // ExportedApp is the authenticator app of a user, with its secret in plain text.
@@ -145,8 +145,8 @@ type ImportClient struct {
 	ClientDetails
 }
 
-// ImportSession is a refresh token of the old system that is still alive. The first refresh with it, where
-// the cluster accepts tokens of that system, makes a session of this one.
+// ImportSession is a refresh token of the old system that is still valid. If the cluster accepts that system's tokens, the first refresh
+// turns it into a Keystone session.
 type ImportSession struct {
 	ID        string    `json:"id"`
 	UserID    string    `json:"user_id"`
@@ -157,7 +157,7 @@ type ImportSession struct {
 	UserAgent string    `json:"user_agent,omitempty"`
 }
 
-// ImportDeleted is a row that is gone in the other system.
+// ImportDeleted is a row that was deleted in the other system.
 type ImportDeleted struct {
 	Kind string `json:"kind"` // scope, role, group, user, client or session
 	ID   string `json:"id"`
@@ -173,7 +173,7 @@ const (
 	ImportKept      = "kept" // only in notes: it is there, but not as it came
 )
 
-// ImportResponse says what came of a batch.
+// ImportResponse is the result of importing a batch.
 type ImportResponse struct {
 	Cursor    string `json:"cursor"`
 	Created   int    `json:"created"`
@@ -181,7 +181,7 @@ type ImportResponse struct {
 	Unchanged int    `json:"unchanged"`
 	Deleted   int    `json:"deleted"`
 	Refused   int    `json:"refused"`
-	// Notes tell of every row that was refused, or was kept in another form than it came.
+	// One note for every row that was refused, or imported with changes.
 	Notes []ImportNote `json:"notes,omitempty"`
 }
 
@@ -189,12 +189,12 @@ type ImportResponse struct {
 type ImportNote struct {
 	Kind    string `json:"kind"` // scope, role, group, user, client or session
 	ID      string `json:"id"`
-	Outcome string `json:"outcome"` // created, updated, unchanged, deleted, refused, or kept: it is there, but not as it came
+	Outcome string `json:"outcome"` // One of created, updated, unchanged, deleted, refused, or kept if the row was imported with changes.
 	Field   string `json:"field,omitempty"`
 	Reason  string `json:"reason"`
 }
 
-// ImportState is how far an import has come. Its counts are those of all batches together.
+// ImportState is the progress of an import. Its counts cover all batches.
 type ImportState struct {
 	Source    string    `json:"source"`
 	Cursor    string    `json:"cursor"`
@@ -207,13 +207,13 @@ type ImportState struct {
 	UpdatedAt time.Time `json:"updated_at"`
 }
 
-// Imports are the imports that there have been, by name.
+// Imports lists all imports, sorted by name.
 type Imports struct {
 	Imports []ImportState `json:"imports"`
 }
 
-// ImportedRows are ids of rows that an import has brought and that its source may delete.
+// ImportedRows are the IDs of imported rows, which the source may delete.
 type ImportedRows struct {
 	IDs  []string `json:"ids"`
-	Next string   `json:"next,omitempty"` // for after, to go on; none at the end
+	Next string   `json:"next,omitempty"` // Send this value as after to get more links. Absent at the end.
 }

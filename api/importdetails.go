@@ -4,21 +4,22 @@ import "time"
 
 // RoleDetails is what an export of Keystone says about a role beyond the documented tables.
 type RoleDetails struct {
-	SecondFactor  bool   `json:"second_factor,omitempty"`  // its holders need one
-	DirectoryName string `json:"directory_name,omitempty"` // of the group in the directory that provisions it
-	ExternalID    string `json:"external_id,omitempty"`    // of that group
-	Protected     bool   `json:"protected,omitempty"`      // the help desk can't act for its holders
+	SecondFactor  bool   `json:"second_factor,omitempty"`  // Whether people with this role need a second factor.
+	DirectoryName string `json:"directory_name,omitempty"` // The name of the group in the directory that provisions the role.
+	ExternalID    string `json:"external_id,omitempty"`    // The key of that group in the directory.
+	Protected     bool   `json:"protected,omitempty"`      // Whether the role is protected: the help desk can't change the accounts of people who have it.
 	BuiltIn       bool   `json:"built_in,omitempty"`       // it is Keystone's own role support or audit-reader
 }
 
 // UserDetails is what an export of Keystone says about a user beyond the documented tables.
 type UserDetails struct {
-	PreviousHashes  []string  `json:"previous_hashes,omitempty"`  // of earlier passwords, the latest first, at most 24
-	MustConfirm     bool      `json:"must_confirm,omitempty"`     // the user cannot sign in until the email address is confirmed
-	ConfirmedApart  time.Time `json:"confirmed_apart,omitzero"`   // when it was confirmed, if in a browser where the user was not signed in
-	DirectoryName   string    `json:"directory_name,omitempty"`   // userName in the directory that provisions the user
+	PreviousHashes []string `json:"previous_hashes,omitempty"` // The hashes of up to 24 earlier passwords, latest first.
+	MustConfirm    bool     `json:"must_confirm,omitempty"`    // the user cannot sign in until the email address is confirmed
+	// When the email address was confirmed, if that happened in a browser where the user was not signed in.
+	ConfirmedApart  time.Time `json:"confirmed_apart,omitzero"`
+	DirectoryName   string    `json:"directory_name,omitempty"`   // The userName in the directory that provisions the user.
 	OwningDirectory string    `json:"owning_directory,omitempty"` // name of the LDAP provider that owns the account
-	Hold            string    `json:"hold,omitempty"`             // disabled or locked_down, if an administrator did that: SCIM and imports cannot undo it
+	Hold            string    `json:"hold,omitempty"`             // Set to disabled or locked_down if an administrator did that. SCIM and imports cannot undo it.
 
 	MustChangePassword bool      `json:"must_change_password,omitempty"` // the person has to choose another password on the sign-in page
 	ExpiresAt          time.Time `json:"expires_at,omitzero"`            // when the account stops working
@@ -29,46 +30,46 @@ type ClientDetails struct {
 	Audiences           []string    `json:"audiences,omitempty"`
 	TokenFormat         string      `json:"token_format,omitempty"`
 	TokenAlgorithm      string      `json:"token_algorithm,omitempty"`
-	PreviousSecretHash  string      `json:"previous_secret_hash,omitempty"`      // of the secret before the last rotation
+	PreviousSecretHash  string      `json:"previous_secret_hash,omitempty"`      // The hash of the secret from before the last rotation.
 	PreviousSecretUntil time.Time   `json:"previous_secret_until,omitzero"`      // when that secret expires
-	Registrant          string      `json:"registrant,omitempty"`                // registration or document, if no administrator created the client
+	Registrant          string      `json:"registrant,omitempty"`                // How the client registered itself: registration or document. Absent if an administrator created it.
 	RegistrationDigest  []byte      `json:"registration_token_digest,omitempty"` // SHA-256 of its registration access token
 	SAML                *ImportSAML `json:"saml,omitempty"`
-	Hold                string      `json:"hold,omitempty"` // disabled or locked_down, if an administrator did that: SCIM and imports cannot undo it
+	Hold                string      `json:"hold,omitempty"` // Set to disabled or locked_down if an administrator did that. SCIM and imports cannot undo it.
 
 	AllowedRoles  []string         `json:"allowed_roles,omitempty"`  // names; the client is refused if one does not exist
-	AllowedGroups []string         `json:"allowed_groups,omitempty"` // names; the client is refused if one does not exist
-	SecondFactor  bool             `json:"second_factor,omitempty"`  // people need one to use the application
-	Claims        map[string]Claim `json:"claims,omitempty"`         // further claims that it gets about people, by name
+	AllowedGroups []string         `json:"allowed_groups,omitempty"` // The names of the allowed groups. The client is refused if one does not exist.
+	SecondFactor  bool             `json:"second_factor,omitempty"`  // Whether people need a second factor to use the application.
+	Claims        map[string]Claim `json:"claims,omitempty"`         // Additional claims that the client gets about people, by name.
 
-	AndroidApps    []AndroidApp `json:"android_apps,omitempty"`    // that can use passkeys
+	AndroidApps    []AndroidApp `json:"android_apps,omitempty"`    // Android apps that can use passkeys.
 	AppleApps      []AppleApp   `json:"apple_apps,omitempty"`      // that can use passkeys
 	PasskeyOrigins []string     `json:"passkey_origins,omitempty"` // websites that can add passkeys
 
 	AllowInsecureRedirects bool `json:"allow_insecure_redirects,omitempty"` // its redirect and logout URIs may use http:// with any host
 
-	OpenPaths []string `json:"open_paths,omitempty"` // of a website behind a proxy, which need no sign-in
+	OpenPaths []string `json:"open_paths,omitempty"` // Paths of a website behind a proxy that need no sign-in.
 
 	CacheLease bool `json:"cache_lease,omitempty"` // its services may cache introspection answers under a lease
 
-	Protocol  string `json:"protocol,omitempty"`  // ldap or radius, for an application that gets no tokens
-	Passwords string `json:"passwords,omitempty"` // which ones such an application accepts
+	Protocol  string `json:"protocol,omitempty"`  // Either ldap or radius, for an application that gets no tokens.
+	Passwords string `json:"passwords,omitempty"` // Which passwords an LDAP or RADIUS client accepts.
 
 	Linux     bool   `json:"linux,omitempty"`      // the client is a group of Linux hosts
 	SudoGroup string `json:"sudo_group,omitempty"` // whose members may use sudo there; the client is refused if it does not exist
 
 	RADIUS *RADIUSOptions `json:"radius,omitempty"` // the settings of a RADIUS client; its shared secret is never exported or imported
 
-	Workload *Workload `json:"workload,omitempty"` // that authenticates as the client; its bearer token is never exported or imported
+	Workload *Workload `json:"workload,omitempty"` // The workload that authenticates as the client. Its bearer token is never exported or imported.
 
 	AllowWildcardRedirects bool                `json:"allow_wildcard_redirects,omitempty"` // its redirect and logout URIs may end with /*
-	WebOrigins             []string            `json:"web_origins,omitempty"`              // that can call the OAuth endpoints with credentials
-	DefaultScopes          []string            `json:"default_scopes,omitempty"`           // that count as requested in every sign-in
+	WebOrigins             []string            `json:"web_origins,omitempty"`              // Origins of web pages that can call the OAuth endpoints with credentials.
+	DefaultScopes          []string            `json:"default_scopes,omitempty"`           // Scopes that are added to every sign-in request.
 	KeycloakTokens         bool                `json:"keycloak_tokens,omitempty"`          // its tokens have Keycloak's claims
-	LimitRoles             bool                `json:"limit_roles,omitempty"`              // it learns of no roles when token_roles is empty
-	TokenRoles             []string            `json:"token_roles,omitempty"`              // names of the only roles that it learns of
-	ServiceRoles           []string            `json:"service_roles,omitempty"`            // names of the roles in its own tokens
-	RoleNames              map[string]RoleName `json:"role_names,omitempty"`               // what Keycloak's claims call these roles
+	LimitRoles             bool                `json:"limit_roles,omitempty"`              // Whether the client gets only the roles in token_roles, even if that list is empty.
+	TokenRoles             []string            `json:"token_roles,omitempty"`              // The names of the only roles that appear in the client's tokens and claims.
+	ServiceRoles           []string            `json:"service_roles,omitempty"`            // The names of the roles in the client's own service tokens.
+	RoleNames              map[string]RoleName `json:"role_names,omitempty"`               // The names of roles in Keycloak's claims.
 }
 
 // ImportSAML is the stored registration of an application that uses SAML.
@@ -104,13 +105,13 @@ type ImportFactor struct {
 	Kind        string    `json:"kind"` // passkey, recovery_codes, email or sms
 	Name        string    `json:"name,omitempty"`
 	Credential  []byte    `json:"credential_id,omitempty"`   // of a passkey
-	PublicKey   []byte    `json:"public_key,omitempty"`      // of a passkey, as a COSE key
+	PublicKey   []byte    `json:"public_key,omitempty"`      // The public key of a passkey, as a COSE key.
 	Counter     uint32    `json:"sign_count,omitempty"`      // of a passkey
 	Synced      bool      `json:"backup_eligible,omitempty"` // of a passkey
 	Transports  []string  `json:"transports,omitempty"`      // of a passkey
-	Model       []byte    `json:"aaguid,omitempty"`          // of a passkey
+	Model       []byte    `json:"aaguid,omitempty"`          // The AAGUID of a passkey.
 	CodeDigests [][]byte  `json:"code_digests,omitempty"`    // SHA-256 of each unused recovery code
-	Phone       string    `json:"phone,omitempty"`           // to which codes are sent
+	Phone       string    `json:"phone,omitempty"`           // The phone number to which codes are sent.
 	Suspended   bool      `json:"suspended,omitempty"`       // email codes do not count until another factor was used
 	CreatedAt   time.Time `json:"created_at,omitzero"`
 	LastUsed    time.Time `json:"last_used,omitzero"`

@@ -20,11 +20,11 @@ const (
 	MaxImportFileRows  = 100_000
 )
 
-// ImportPartial keeps a batch from taking away what its source does not know. A user or client that came another way is refused,
-// even under the same id. A role or group that exists stays as it is, in whatever letter case it is named.
-// Users get the default role too.
+// ImportPartial stops a batch from removing data that its source does not know about. A user or client that was not created by this
+// import is refused, even under the same ID. An existing role or group stays as it is, regardless of letter case. Users also get the
+// default role.
 type ImportPartial struct {
-	// Fields are the members of users that the source has, such as email or attributes.NAME. Others keep their values here.
+	// The user fields that the source has, such as email or attributes.NAME. Other fields keep their values.
 	Fields []string `json:"fields"`
 	// DefinesGroups says that the source has the roles and parents of its groups. It then updates those that it has created.
 	DefinesGroups bool `json:"defines_groups,omitempty"`
@@ -37,14 +37,14 @@ type ImportFileRequest struct {
 	FileName string `json:"file_name"` // such as people.csv; the format is detected from the content
 	Content  []byte `json:"content"`   // the unchanged bytes of the file, in Base64; at most 16 MiB and 100,000 rows
 	DryRun   bool   `json:"dry_run,omitempty"`
-	// Name of the import. A file updates only people who came under the same name. Absent: made of file_name, or of the realm.
+	// The name of the import. A file updates only people who were imported under the same name. The default is derived from file_name, or
+	// from the realm.
 	Name       string `json:"name,omitempty"`
 	OnConflict string `json:"on_conflict,omitempty"` // skip (the default), rename or fail
 	// Encoding of a file that is neither Unicode nor Windows-1252, such as windows-1251 or shift_jis.
 	Encoding string `json:"encoding,omitempty"`
-	// Columns gives columns of a CSV file another meaning than the detected one: from the header to one of the fields in the
-	// report, to attributes.NAME, or to "" to ignore the column. In LDIF, JSON and YAML files it names the fields that say whether
-	// an account is enabled.
+	// Overrides the detected meaning of CSV columns. It maps a header to one of the fields in the report, to attributes.NAME, or to "" to
+	// ignore the column. In LDIF, JSON and YAML files, it names the fields that say whether an account is enabled.
 	Columns map[string]string `json:"columns,omitempty"`
 	// IgnoreUnknownStatus imports the file although it has a column or an attribute that Keystone does not know, and that may say that
 	// an account is disabled, locked or expired. Without it such a file is refused, unless columns gives that column a meaning.
@@ -54,23 +54,23 @@ type ImportFileRequest struct {
 	VerifyAddresses bool `json:"verify_addresses,omitempty"`
 }
 
-// ImportFileReport says what a file holds, and what came of it or would come of it.
+// ImportFileReport says what a file contains, and what was imported or would be imported.
 type ImportFileReport struct {
 	Source   string `json:"source"`   // name of the import
 	Format   string `json:"format"`   // csv, xlsx, ldif, htpasswd, json, keycloak, auth0 or authelia
-	Encoding string `json:"encoding"` // in which the file was read
+	Encoding string `json:"encoding"` // The encoding in which the file was read.
 	DryRun   bool   `json:"dry_run"`
 	Resumed  bool   `json:"resumed"` // an earlier run had imported the beginning of this file, which is not counted here
 	Finished bool   `json:"finished"`
-	// EarlierImport is the name of an import of which this file seems to be a copy, as people (1).csv is of people.csv. Only under
-	// that name does the file update its people.
+	// The name of an earlier import of which this file seems to be a copy, as people (1).csv is of people.csv. The file updates those people
+	// only if you import it under that name.
 	EarlierImport string `json:"earlier_import,omitempty"`
-	// Columns are those of a CSV file, and Fields the meanings that a column can have.
+	// The columns of a CSV file. The field fields lists the meanings that a column can have.
 	Columns []ImportColumn `json:"columns,omitempty"`
 	Fields  []string       `json:"fields,omitempty"`
 	Counts  []ImportCounts `json:"counts"`
-	People  []ImportPerson `json:"people"` // the first 20, as they were read
-	// Notes name rows that were refused, or kept in another form than they came: at most 1000 of each, by line.
+	People  []ImportPerson `json:"people"` // The first 20 people, as they were read.
+	// The rows that were refused, or imported with changes: at most 1000 of each, sorted by line.
 	Notes        []ImportFileNote `json:"notes"`
 	NotesLeftOut int              `json:"notes_left_out"`
 	// WithoutPassword counts the people for whom the file has no usable password hash.
@@ -110,10 +110,10 @@ type ImportPerson struct {
 
 // ImportFileNote tells what was done with one row of a file, and why.
 type ImportFileNote struct {
-	Line    int    `json:"line"`    // where the row begins
+	Line    int    `json:"line"`    // The line on which the row begins.
 	Kind    string `json:"kind"`    // role, group, user or client
-	Name    string `json:"name"`    // of the row, if it has one
-	Outcome string `json:"outcome"` // refused, or kept: it is there, but not as it came
+	Name    string `json:"name"`    // The name in the row, if it has one.
+	Outcome string `json:"outcome"` // Either refused, or kept if the row was imported with changes.
 	Field   string `json:"field,omitempty"`
 	Reason  string `json:"reason"`
 }
@@ -126,14 +126,14 @@ type ImportLeftBehind struct {
 
 // ImportInvitationsRequest asks for invitation links for the people of an import who cannot sign in yet.
 type ImportInvitationsRequest struct {
-	After     string `json:"after,omitempty"`     // the member next of the answer before
+	After     string `json:"after,omitempty"`     // The value of next in the previous response.
 	ExpiresIn int64  `json:"expires_in,omitzero"` // seconds for which the links work; absent: 7 days
 }
 
 // ImportInvitations are up to 100 new links. They are shown only once.
 type ImportInvitations struct {
 	Invitations []ImportInvitation `json:"invitations"`
-	Next        string             `json:"next,omitempty"` // for after, to go on; none at the end
+	Next        string             `json:"next,omitempty"` // Send this value as after to get more links. Absent at the end.
 }
 
 // ImportInvitation is the link with which one person chooses a password or a passkey.
@@ -142,6 +142,6 @@ type ImportInvitation struct {
 	Email     string    `json:"email"` // empty if the user has none
 	Name      string    `json:"name"`
 	URL       string    `json:"url"`
-	Code      string    `json:"code,omitzero"` // can be typed on the page /join in place of the link
+	Code      string    `json:"code,omitzero"` // A short code that can be typed on the page /join instead of opening the link.
 	ExpiresAt time.Time `json:"expires_at"`
 }

@@ -2,17 +2,17 @@ package api
 
 import "time"
 
-// Infrastructure is what the cluster uses of its site: a mail server, a folder for backups, and certificate authorities.
+// Infrastructure holds the cluster's mail server, backup schedule and trusted certificate authorities.
 type Infrastructure struct {
 	Mail    *MailServer     `json:"mail,omitzero"`    // absent: none is set
 	Backups *BackupSchedule `json:"backups,omitzero"` // absent: none is set
-	// Authorities are trusted for connections that Keystone opens, beside those of each node.
+	// The certificate authorities that Keystone trusts for outgoing connections, in addition to those of each node.
 	Authorities    []Authority `json:"authorities"`
 	AuthoritiesPEM string      `json:"authorities_pem"` // the same certificates as PEM
 
-	Node           string `json:"node"`             // that answered
-	NodeHasMail    bool   `json:"node_has_mail"`    // its own configuration says how to send email, and wins
-	NodeHasBackups bool   `json:"node_has_backups"` // its own configuration has a backup schedule, and wins
+	Node           string `json:"node"`             // The node that answered.
+	NodeHasMail    bool   `json:"node_has_mail"`    // Whether the node's own configuration has mail settings, which override the cluster's.
+	NodeHasBackups bool   `json:"node_has_backups"` // Whether the node's own configuration has a backup schedule, which overrides the cluster's.
 }
 
 // MailServer is an SMTP server.
@@ -24,7 +24,7 @@ type MailServer struct {
 	Username string `json:"username,omitzero"` // absent: without authentication
 
 	OAuthTokenURL string `json:"oauth_token_url,omitzero"` // token endpoint for XOAUTH2, as Microsoft 365 needs it; absent: the password is sent
-	OAuthClientID string `json:"oauth_client_id,omitzero"` // of the OAuth client, whose secret is given as the password
+	OAuthClientID string `json:"oauth_client_id,omitzero"` // The ID of the OAuth client, whose secret is given as the password.
 	OAuthScope    string `json:"oauth_scope,omitzero"`     // default: https://outlook.office365.com/.default
 }
 
@@ -38,7 +38,7 @@ type MailServerRequest struct {
 // BackupSchedule says where and how often the leader makes backups.
 type BackupSchedule struct {
 	Folder       string   `json:"folder"`                 // absolute path that exists on every node
-	Recipients   []string `json:"recipients"`             // public keys of age (age1…) for which backups are encrypted
+	Recipients   []string `json:"recipients"`             // The age public keys (age1…) for which backups are encrypted.
 	EveryMinutes int      `json:"every_minutes,omitzero"` // time between backups; default: a day
 	Keep         int      `json:"keep,omitzero"`          // how many backups are kept; default: 14
 }
@@ -47,7 +47,7 @@ type BackupSchedule struct {
 type Authority struct {
 	Subject   string    `json:"subject"`    // its distinguished name
 	SHA256    string    `json:"sha256"`     // fingerprint, in hexadecimal
-	ExpiresAt time.Time `json:"expires_at"` // end of its validity
+	ExpiresAt time.Time `json:"expires_at"` // When the certificate expires.
 }
 
 // InfrastructureChange replaces the parts that it names. Null removes a part.
@@ -64,12 +64,12 @@ type MailTestRequest struct {
 
 // ConnectionTestRequest asks for a TLS handshake with a server.
 type ConnectionTestRequest struct {
-	Server string `json:"server"` // host:port, a host on port 443, or an https:// or ldaps:// URL
+	Server string `json:"server"` // A host:port, a host on port 443, or an https:// or ldaps:// URL.
 }
 
 // InfrastructureTest is the result of a test on one node.
 type InfrastructureTest struct {
 	Works   bool   `json:"works"`   // whether it worked
 	Problem string `json:"problem"` // what is wrong; empty if it works
-	Node    string `json:"node"`    // that made the test
+	Node    string `json:"node"`    // The node that ran the test.
 }

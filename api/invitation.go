@@ -5,7 +5,7 @@ import "time"
 // GroupInvitationRequest asks for an invitation with which people create an account, or use their own, and join groups.
 type GroupInvitationRequest struct {
 	Groups []string `json:"groups"`        // names of 1 to 20 groups
-	Note   string   `json:"note,omitzero"` // for whom or what the invitation is; managers see it, guests do not
+	Note   string   `json:"note,omitzero"` // A note about who or what the invitation is for. Managers see it, but guests do not.
 	// How many people can use the invitation, from 1 to 1000. The default is 1.
 	MaxUses int `json:"max_uses,omitzero"`
 	// For how many seconds the invitation can be used, from 60 to 30 days. The default is 7 days. It never lasts beyond until.
@@ -29,7 +29,7 @@ type GroupInvitation struct {
 
 	URL     string `json:"url,omitzero"`      // the link, shown only when the invitation is created
 	QRCode  string `json:"qr_svg,omitzero"`   // the link as a QR code, an SVG document
-	Code    string `json:"code,omitzero"`     // a short code that can be typed in place of the link
+	Code    string `json:"code,omitzero"`     // A short code that can be typed instead of opening the link.
 	CodeURL string `json:"code_url,omitzero"` // the page on which the code is typed
 }
 
@@ -41,7 +41,7 @@ type GroupInvitations struct {
 // NewAccessRequest asks the managers of a group for a membership. It needs an application, a group or both.
 type NewAccessRequest struct {
 	Application string `json:"application,omitzero"` // the client_id of the application that refuses you
-	Group       string `json:"group,omitzero"`       // the group's name; needed if several groups open the application
+	Group       string `json:"group,omitzero"`       // The group's name. It is needed if several groups give access to the application.
 	Reason      string `json:"reason,omitzero"`      // at most 300 characters, shown to the managers
 }
 
@@ -57,12 +57,12 @@ type AccessRequest struct {
 	UserID      string    `json:"user_id"`
 	Username    string    `json:"username"`
 	FullName    string    `json:"full_name"`
-	Group       string    `json:"group"`                // its name
+	Group       string    `json:"group"`                // The name of the group.
 	Application string    `json:"application,omitzero"` // the client_id of the application that the person wants to use
 	Reason      string    `json:"reason"`
 	State       string    `json:"state"` // waiting or declined
 	CreatedAt   time.Time `json:"created_at"`
-	// When a waiting request is dropped, or when the person can ask again after it was declined.
+	// When a waiting request expires, or when the person can ask again after a declined request.
 	ExpiresAt time.Time `json:"expires_at"`
 	// MayApprove says that the caller may approve the request. Only in responses of the administration API.
 	MayApprove bool `json:"may_approve,omitzero"`
@@ -70,10 +70,10 @@ type AccessRequest struct {
 	MayDecline bool `json:"may_decline,omitzero"`
 }
 
-// AccessRequests is a part of a list of access requests, oldest first.
+// AccessRequests is one page of access requests, oldest first.
 type AccessRequests struct {
 	Requests []AccessRequest `json:"requests"`
-	// NextCursor continues the list where this part ends; null at its end.
+	// The cursor for the next page, or null on the last page.
 	NextCursor *string `json:"next_cursor"`
 }
 

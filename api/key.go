@@ -2,33 +2,32 @@ package api
 
 import "time"
 
-// Key is a signing key, without anything that could sign.
+// Key is a signing key, without its private part.
 type Key struct {
 	ID        string    `json:"kid"`
 	Algorithm string    `json:"algorithm"`
 	Created   time.Time `json:"created"`
 	SignFrom  time.Time `json:"sign_from"`
-	// VerifyUntil is when the key is forgotten; null while that is not known.
+	// When the key is deleted. Null while that is not known.
 	VerifyUntil *time.Time `json:"verify_until"`
-	// Status is published, before the key signs; signing; or retired, while it still verifies.
+	// One of published (before the key signs), signing, or retired (while it still verifies tokens).
 	Status string `json:"status"`
 	// PublicKey is the public half in PEM (SubjectPublicKeyInfo). Empty for the shared secret of HS256.
 	PublicKey string `json:"public_key"`
 }
 
-// Keys is every signing key, in the order in which they begin to sign.
+// Keys lists all signing keys, in the order in which they start to sign.
 type Keys struct {
 	Keys []Key `json:"keys"`
 }
 
 // RotateKeyRequest makes a new signing key.
 type RotateKeyRequest struct {
-	// Immediately is for a key that was stolen: the new one signs at once, and every token that was signed
-	// by another is dead.
+	// Use this if a key was stolen. The new key signs at once, and all tokens signed with other keys become invalid.
 	Immediately bool `json:"immediately,omitzero"`
 }
 
-// Stats is how much there is in the cluster, and on the node that was asked.
+// Stats has counts for the cluster, and for the node that answers.
 type Stats struct {
 	Users       int `json:"users"`
 	ActiveUsers int `json:"active_users"`
@@ -42,7 +41,7 @@ type Stats struct {
 	CountedAt        time.Time `json:"counted_at"`
 	RememberedTokens int       `json:"remembered_tokens"` // verified tokens in the memory of this node
 	StoreBytes       int64     `json:"store_bytes"`       // size of this node's state
-	LogIndex         uint64    `json:"log_index"`         // that this node's state reflects
+	LogIndex         uint64    `json:"log_index"`         // The log index up to which this node has applied all changes.
 	UptimeSeconds    int64     `json:"uptime_seconds"`
 	Node             string    `json:"node"`
 	Version          string    `json:"version"`

@@ -16,10 +16,10 @@ type LDAPSettings struct {
 	GroupFilter string   `json:"group_filter"` // Finds all groups.
 	// The certificate authority that the application must trust, in PEM. Absent: the node doesn't know who issued its certificate.
 	CACertificate string            `json:"ca_certificate,omitzero"`
-	Applications  []LDAPApplication `json:"applications"` // The same values in the terms of some applications.
+	Applications  []LDAPApplication `json:"applications"` // The same values, under the names that specific applications use.
 }
 
-// LDAPApplication has ready settings for one application.
+// LDAPApplication has ready-made settings for one application.
 type LDAPApplication struct {
 	Name     string        `json:"name"`     // Such as gitea or nextcloud.
 	Tested   bool          `json:"tested"`   // Keystone's tests sign in to the real application with these settings.
@@ -29,6 +29,6 @@ type LDAPApplication struct {
 
 // LDAPSetting is one setting of an application.
 type LDAPSetting struct {
-	Name  string `json:"name"`  // As the application calls it.
+	Name  string `json:"name"`  // The name of the setting in the application.
 	Value string `json:"value"` // Replace CLIENT_SECRET with the client's secret.
 }

@@ -11,6 +11,6 @@ type Listeners struct {
 	// The certificate authority that clients must trust, in PEM. Absent: the node doesn't know who issued its certificate, or needs none.
 	CACertificate string `json:"ca_certificate,omitzero"`
 	CAFingerprint string `json:"ca_fingerprint,omitzero"` // The SHA-256 digest of that certificate.
-	// The cluster runs that authority itself, because the node has no certificate.
+	// Whether the cluster runs that authority itself, because the node has no certificate.
 	ClusterAuthority bool `json:"cluster_authority"`
 }

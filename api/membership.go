@@ -30,21 +30,22 @@ type ImportMembership struct {
 	Until    time.Time `json:"until,omitzero"`     // when the membership ends
 }
 
-// AccessPreviewRequest describes one change that is not to be made yet.
+// AccessPreviewRequest describes a change to preview without making it.
 type AccessPreviewRequest struct {
-	// client, group, members, provider, role, scope, settings, site, site_profile or user. With members, name is a group and change has add and remove.
+	// One of client, group, members, provider, role, scope, settings, site, site_profile or user. With members, name is a group, and change
+	// has add and remove.
 	Kind string `json:"kind"`
-	// The id or name, as in the path of its own route. Not needed for the settings.
+	// The ID or name of the resource, as in its API path. Not needed for the settings.
 	Name string `json:"name,omitzero"`
-	// Up to 1,000 ids or names in place of name, to preview the same change for each of them.
+	// Up to 1,000 IDs or names instead of name, to preview the same change for each of them.
 	Names []string `json:"names,omitzero"`
-	// For users, in place of change: end_sessions, lock, lock_down, block, set_password or remove_factors.
+	// For users, instead of change: end_sessions, lock, lock_down, block, set_password or remove_factors.
 	Action string `json:"action,omitzero"`
-	// The body that its PATCH request would have. For users it may have is_active, is_superuser, roles, groups and expires_at, and
-	// also add_roles and remove_roles.
+	// The body of the PATCH request to preview. For users, it can have is_active, is_superuser, roles, groups, expires_at, add_roles and
+	// remove_roles.
 	Change map[string]any `json:"change,omitzero"`
-	// The caller wants to know only what sites lose. A cluster without sites then answers at once, and checks nothing.
+	// Whether to report only what sites lose. A cluster without sites then answers at once, and checks nothing.
 	SitesOnly bool `json:"sites_only,omitzero"`
-	// Preview its deletion instead.
+	// Whether to preview deleting the resource instead of changing it.
 	Delete bool `json:"delete,omitzero"`
 }

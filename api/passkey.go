@@ -8,6 +8,6 @@ type PasskeyOptions struct {
 
 // NewPasskeyRequest adds a passkey that was made from PasskeyOptions.
 type NewPasskeyRequest struct {
-	Name       string         `json:"name"`       // to tell the passkey from others
-	Credential map[string]any `json:"credential"` // what PublicKeyCredential.toJSON returns
+	Name       string         `json:"name"`       // A name to tell this passkey from others.
+	Credential map[string]any `json:"credential"` // The result of PublicKeyCredential.toJSON.
 }

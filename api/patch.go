@@ -5,8 +5,7 @@ import (
 	"reflect"
 )
 
-// Patch is a member of a PATCH request (RFC 7396): one that is missing changes nothing, and null sets it
-// back to what it is when nobody says anything.
+// Patch is a field of a PATCH request (RFC 7396). A missing field changes nothing, and null restores the default.
 type Patch[T any] struct {
 	Sent  bool
 	Value T // the zero value for null

@@ -2,27 +2,28 @@ package api
 
 import "time"
 
-// UpdateProfileRequest changes one's own account. What is absent stays as it is.
+// UpdateProfileRequest changes the caller's own account. Fields that are absent stay as they are.
 type UpdateProfileRequest struct {
-	// Email is the address that the account is to have. Another one than now takes current_password or a login of
-	// the last five minutes, and becomes the account's once it is verified.
+	// The new email address. Changing it needs current_password, or a sign-in within the last five minutes. The change takes effect once the
+	// address is verified.
 	Email *string `json:"email,omitzero"`
 	ProfileChange
-	// CurrentPassword proves that it is the owner who wants another e-mail address.
+	// The account's password, which proves that the owner is the one who changes the email address.
 	CurrentPassword string `json:"current_password,omitzero"`
 }
 
-// UpdateUserRequest changes somebody's account. What is absent stays as it is.
+// UpdateUserRequest changes a user's account. Fields that are absent stay as they are.
 type UpdateUserRequest struct {
 	Username *string `json:"username,omitzero"`
-	Email    *string `json:"email,omitzero"` // another one has to be verified again, unless is_verified says otherwise; empty: none
+	Email    *string `json:"email,omitzero"` // The email address. A new one must be verified again, unless is_verified is set. Empty removes it.
 	ProfileChange
 	IsActive    *bool     `json:"is_active,omitzero"`
 	IsVerified  *bool     `json:"is_verified,omitzero"`
-	IsSuperuser *bool     `json:"is_superuser,omitzero"` // by superusers and the operator alone
-	Roles       *[]string `json:"roles,omitzero"`        // names; all that the user is to have
-	Groups      *[]string `json:"groups,omitzero"`       // names; all that the user is to be a direct member of
-	Owner       *string   `json:"owner,omitzero"`        // local, or ldap: and the name of a provider; a change removes the password and ends all sessions
+	IsSuperuser *bool     `json:"is_superuser,omitzero"` // Only superusers and the operator can set it.
+	Roles       *[]string `json:"roles,omitzero"`        // The names of all of the user's roles. Replaces the current list.
+	Groups      *[]string `json:"groups,omitzero"`       // The names of all groups that the user is a direct member of. Replaces the current list.
+	// Where the password is kept: local, or ldap:NAME for an LDAP provider. A change removes the password and ends all sessions.
+	Owner *string `json:"owner,omitzero"`
 	// When some of the user's roles end, by name. null: never. Roles that are left out keep their end.
 	RoleEnds *map[string]*time.Time `json:"role_ends,omitzero"`
 	// MustChangePassword says whether the person has to choose another password at the next sign-in with this one.
@@ -31,7 +32,7 @@ type UpdateUserRequest struct {
 	ExpiresAt Patch[*time.Time] `json:"expires_at,omitzero"`
 }
 
-// RolesRequest says which roles a user is to have.
+// RolesRequest replaces the roles of a user.
 type RolesRequest struct {
 	Roles []string `json:"roles"` // names
 }
@@ -42,27 +43,27 @@ type Users struct {
 	Page
 }
 
-// ChangePasswordRequest is a person's wish for another password.
+// ChangePasswordRequest changes the caller's own password.
 type ChangePasswordRequest struct {
 	CurrentPassword string `json:"current_password"`
 	NewPassword     string `json:"new_password"`
 }
 
-// EmailRequest asks for a message to an address.
+// EmailRequest asks Keystone to send an email to an address.
 type EmailRequest struct {
 	Email string `json:"email"`
 }
 
-// ConfirmResetRequest exchanges the token of a message for a new password.
+// ConfirmResetRequest sets a new password with the token from the emailed link.
 type ConfirmResetRequest struct {
 	Token       string `json:"token"`
 	NewPassword string `json:"new_password"`
 }
 
-// ConfirmEmailRequest exchanges the token of a message for the mark that the address is one's own.
+// ConfirmEmailRequest confirms an email address with the token from the emailed link.
 type ConfirmEmailRequest struct {
 	Token string `json:"token"`
-	// CurrentPassword shows that the mailbox and the account belong to the same person.
+	// The account's password, which proves that the mailbox and the account belong to the same person.
 	CurrentPassword string `json:"current_password,omitzero"`
 }
 
@@ -73,10 +74,10 @@ type SetPasswordRequest struct {
 	MustChangePassword bool `json:"must_change_password,omitzero"`
 }
 
-// PasswordSet is the answer to that.
+// PasswordSet is the response to setting a user's password.
 type PasswordSet struct {
 	Message string `json:"message"`
-	// TemporaryPassword is the one that was made. It is shown only once, for only its hash is kept.
+	// The generated password. It is shown only once, because only its hash is stored.
 	TemporaryPassword  string `json:"temporary_password,omitzero"`
 	SessionsTerminated int    `json:"sessions_terminated"`
 }

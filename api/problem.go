@@ -2,15 +2,15 @@ package api
 
 import "time"
 
-// Problem is the body of every answer that is not a success.
+// Problem is the body of every error response.
 type Problem struct {
-	// Code is one of the words of the contract, such as invalid_grant; it never changes its meaning.
+	// The error code, such as invalid_grant. A code never changes its meaning.
 	Code string `json:"error"`
 	// Description is a sentence for people.
 	Description string    `json:"error_description"`
 	Timestamp   time.Time `json:"timestamp"`
 	Path        string    `json:"path,omitzero"` // absent where the request could not be read
-	// RequestID finds the request in the server's log; it is the X-Request-ID of the answer.
+	// The ID for finding the request in the server's log. It is the same as the X-Request-ID header of the response.
 	RequestID string `json:"request_id"`
 	// Details says what is wrong with each field, for validation_error.
 	Details []FieldProblem `json:"details,omitzero"`
@@ -20,8 +20,8 @@ type Problem struct {
 	LockedUntil *time.Time `json:"locked_until,omitzero"`
 	// MFAToken continues the login within five minutes, for second_factor_required.
 	MFAToken string `json:"mfa_token,omitzero"`
-	// Methods are how the login can go on: otp, recovery_code, or email and sms, whose codes have to be asked for. A passkey works on
-	// the sign-in page alone.
+	// The second factors with which the sign-in can continue: otp, recovery_code, email or sms. Codes by email and SMS must be requested
+	// first. Passkeys work only on the sign-in page.
 	Methods []string `json:"methods,omitzero"`
 }
 
@@ -31,19 +31,20 @@ type FieldProblem struct {
 	Message string `json:"message"`
 }
 
-// Message is the answer of a call that has nothing else to say.
+// Message is a response that contains only a message.
 type Message struct {
 	Message string `json:"message"`
 }
 
-// Effective is where something holds that was taken away. No node answers by the state before it: those
-// that have not said that they know are not allowed to answer any more without asking.
+// Effective confirms that a revocation is in force. No node uses the earlier state any more: a node that has not confirmed the change
+// must ask the leader before it answers.
 type Effective struct {
-	Index    uint64  `json:"index"`     // of the log, which every answer reflects from now on
-	Nodes    string  `json:"nodes"`     // how many have said that they know, of how many, such as 3/3
-	WaitedMs float64 `json:"waited_ms"` // milliseconds from the change until this was so
-	// Callers is how many services answer from a cache under a lease. None of them accepts what was taken away. Absent if there are none.
+	Index    uint64  `json:"index"`     // The log index of the change. Every later response includes it.
+	Nodes    string  `json:"nodes"`     // How many nodes have confirmed the change, out of all nodes, such as 3/3.
+	WaitedMs float64 `json:"waited_ms"` // Milliseconds from the change until it was in force on all nodes.
+	// How many services cache introspection answers under a lease. None of them accepts the revoked access any more. Absent if there are
+	// none.
 	Callers int `json:"callers,omitzero"`
-	// PendingSites are the sites of this cluster where it does not hold yet. Absent if there are none.
+	// The sites where the revocation is not in force yet. Absent if there are none.
 	PendingSites *PendingSites `json:"pending_sites,omitzero"`
 }

@@ -1,6 +1,6 @@
 package api
 
-// Profile is what is known about a person beside the names to log in with.
+// Profile is the information about a person other than their username and email address.
 type Profile struct {
 	FirstName     string            `json:"first_name"`
 	LastName      string            `json:"last_name"`
@@ -12,14 +12,14 @@ type Profile struct {
 	Attributes    map[string]string `json:"attributes,omitempty"` // absent where there are none
 }
 
-// ProfileChange is what is to be said about a person. What is absent stays as it is, or empty in a new account.
+// ProfileChange changes a person's profile. Fields that are absent stay as they are, or are empty in a new account.
 type ProfileChange struct {
 	FirstName     *string            `json:"first_name,omitzero"`
 	LastName      *string            `json:"last_name,omitzero"`
 	DisplayName   *string            `json:"display_name,omitzero"`
 	Bio           *string            `json:"bio,omitzero"`
-	Phone         *string            `json:"phone,omitzero"`          // another one has to be verified again
-	PhoneVerified *bool              `json:"phone_verified,omitzero"` // by administrators alone
+	Phone         *string            `json:"phone,omitzero"`          // The phone number. A new number must be verified again.
+	PhoneVerified *bool              `json:"phone_verified,omitzero"` // Only administrators can set it.
 	Locale        *string            `json:"locale,omitzero"`
-	Attributes    *map[string]string `json:"attributes,omitzero"` // all that the user is to have; by administrators alone
+	Attributes    *map[string]string `json:"attributes,omitzero"` // Replaces all of the user's attributes. Only administrators can set it.
 }

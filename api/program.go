@@ -1,10 +1,10 @@
 package api
 
-// ReplaceClientRequest says everything about a client anew: what is missing is as in a client that was just
-// made. What names it, its type and its secret stay.
+// ReplaceClientRequest replaces all fields of a client. Missing fields get the defaults of a new client. The client_id, the type and the
+// secret stay.
 type ReplaceClientRequest struct {
-	ClientID             string   `json:"client_id,omitzero"`   // as in the path, or absent
-	ClientType           string   `json:"client_type,omitzero"` // as it is, or absent
+	ClientID             string   `json:"client_id,omitzero"`   // The same client_id as in the path, or absent.
+	ClientType           string   `json:"client_type,omitzero"` // The client's current type, or absent.
 	Name                 string   `json:"name"`
 	Description          string   `json:"description,omitzero"`
 	IsActive             *bool    `json:"is_active,omitzero"` // absent: true
@@ -22,16 +22,16 @@ type ReplaceClientRequest struct {
 	WebsiteURL           string   `json:"website_url,omitzero"`
 	WebhookURL           string   `json:"webhook_url,omitzero"`
 	SignIn
-	SAML *SAML `json:"saml,omitzero"` // absent: people sign in there otherwise
+	SAML *SAML `json:"saml,omitzero"` // The client's SAML settings. Absent if it does not use SAML.
 
 	ClientOptions
 }
 
-// PatchClientRequest changes what it names of a client; null sets a member back.
+// PatchClientRequest changes the given fields of a client. Null restores a field's default.
 type PatchClientRequest struct {
 	Name                 Patch[string]   `json:"name,omitzero"`
 	Description          Patch[string]   `json:"description,omitzero"`
-	ClientType           Patch[string]   `json:"client_type,omitzero"` // as it is
+	ClientType           Patch[string]   `json:"client_type,omitzero"` // The client's current type. It cannot be changed.
 	IsActive             Patch[*bool]    `json:"is_active,omitzero"`   // null: true
 	IsTrusted            Patch[bool]     `json:"is_trusted,omitzero"`
 	Scopes               Patch[[]string] `json:"scopes,omitzero"`
@@ -50,7 +50,7 @@ type PatchClientRequest struct {
 	RedirectURIs             Patch[[]string] `json:"redirect_uris,omitzero"`
 	FirstParty               Patch[*bool]    `json:"first_party,omitzero"` // null: false if there are redirect_uris and none ends with /.keystone/callback, else true
 	RequestableScopes        Patch[[]string] `json:"requestable_scopes,omitzero"`
-	GrantTypes               Patch[[]string] `json:"grant_types,omitzero"`  // null: as of a new client
+	GrantTypes               Patch[[]string] `json:"grant_types,omitzero"`  // Null restores the default of a new client.
 	RequirePKCE              Patch[*bool]    `json:"require_pkce,omitzero"` // null: true
 	IDTokenSignedResponseAlg Patch[string]   `json:"id_token_signed_response_alg,omitzero"`
 	PostLogoutRedirectURIs   Patch[[]string] `json:"post_logout_redirect_uris,omitzero"`
@@ -64,15 +64,15 @@ type PatchClientRequest struct {
 	CertName              Patch[string]   `json:"tls_client_auth_name,omitzero"`
 	CertBoundAccessTokens Patch[bool]     `json:"tls_client_certificate_bound_access_tokens,omitzero"`
 
-	SAML Patch[*SAML] `json:"saml,omitzero"` // all of it; null: people sign in there otherwise
+	SAML Patch[*SAML] `json:"saml,omitzero"` // Replaces all SAML settings. Null turns SAML off.
 
 	ClientOptions
 }
 
 // RotateSecretRequest gives a client a new secret.
 type RotateSecretRequest struct {
-	ClientSecret string `json:"client_secret,omitzero"` // as of a new client; absent: one is made
-	GraceSeconds int64  `json:"grace_seconds,omitzero"` // how long the old one is good still, 0 to 2592000
+	ClientSecret string `json:"client_secret,omitzero"` // The new secret, in the same format as for a new client. If it is absent, one is generated.
+	GraceSeconds int64  `json:"grace_seconds,omitzero"` // How many seconds the old secret keeps working, 0 to 2592000.
 }
 
 // Clients is one page of the clients.
@@ -81,25 +81,25 @@ type Clients struct {
 	Page
 }
 
-// RoleRequest makes a role, or says everything about one anew.
+// RoleRequest creates a role, or replaces all of its fields.
 type RoleRequest struct {
 	Name        string   `json:"name"`
 	Description string   `json:"description,omitzero"`
 	Scopes      []string `json:"scopes,omitzero"` // names
 	// SecondFactor says that whoever has the role needs a second factor to log in. Left out, it stays as it is.
 	SecondFactor *bool `json:"second_factor,omitzero"`
-	// The help desk can't act for the holders of a protected role. Left out, it stays as it is.
+	// Whether the role is protected: the help desk can't change the accounts of people who have it. If it is left out, it stays as it is.
 	Protected *bool `json:"protected,omitzero"`
 }
 
-// PatchRoleRequest changes what it names of a role; null sets a member back.
+// PatchRoleRequest changes the given fields of a role. Null restores a field's default.
 type PatchRoleRequest struct {
 	Name        Patch[string]   `json:"name,omitzero"`
 	Description Patch[string]   `json:"description,omitzero"`
 	Scopes      Patch[[]string] `json:"scopes,omitzero"`
 
 	SecondFactor Patch[bool] `json:"second_factor,omitzero"`
-	// The help desk can't act for the holders of a protected role.
+	// Whether the role is protected: the help desk can't change the accounts of people who have it.
 	Protected Patch[bool] `json:"protected,omitzero"`
 }
 
@@ -111,13 +111,14 @@ type Role struct {
 	Scopes      []string `json:"scopes"` // names
 	// SecondFactor says that whoever has the role needs a second factor to log in.
 	SecondFactor bool `json:"second_factor"`
-	// The help desk can't act for the holders of a protected role. Roles with administrative scopes are protected without this field.
+	// Whether the role is protected: the help desk can't change the accounts of people who have it. Roles with administrative scopes are
+	// always protected.
 	Protected bool `json:"protected"`
 	// Keystone has created the role, and it can't be deleted under this name.
 	BuiltIn bool `json:"built_in,omitzero"`
-	// UserCount is how many users hold the role. It is counted up to 10000: that many may be more.
+	// How many users have the role. Counting stops at 10000.
 	UserCount int `json:"user_count"`
-	// Fed says that this is a site, and the role comes from its center and is changed there.
+	// Whether the role comes from the center of this site, and can only be changed there.
 	Fed bool `json:"fed,omitzero"`
 }
 
@@ -127,7 +128,7 @@ type Roles struct {
 	Page
 }
 
-// PatchScopeRequest changes what it names of a scope; null sets a member back. A scope keeps its name.
+// PatchScopeRequest changes the given fields of a scope. Null restores a field's default. The name cannot be changed.
 type PatchScopeRequest struct {
 	Name        Patch[string] `json:"name,omitzero"`
 	Description Patch[string] `json:"description,omitzero"`

@@ -7,7 +7,7 @@ type Provider struct {
 	ID string `json:"id"`
 	// Part of the address to which the provider sends people back.
 	Name string `json:"name"`
-	// What people read on the button.
+	// The text on the sign-in button.
 	Title string `json:"title"`
 	Kind  string `json:"kind"`
 	// The address of the provider, or the entity ID of a SAML identity provider.
@@ -27,29 +27,29 @@ type Provider struct {
 	TrustEmail bool `json:"trust_email"`
 	// The servers of an LDAP directory, in the order in which they are asked. The first is the issuer.
 	Addresses []string `json:"addresses"`
-	// Where an LDAP directory has its people.
+	// The base DN of people in an LDAP directory.
 	BaseDN string `json:"base_dn"`
-	// Where it has its groups. Empty: below base_dn.
+	// The base DN of groups in an LDAP directory. Empty means base_dn.
 	GroupBaseDN string `json:"group_base_dn"`
-	// What people of an LDAP directory must fit as well.
+	// An additional LDAP filter that people must match.
 	UserFilter string `json:"user_filter"`
-	// The roles that groups of an LDAP directory stand for.
+	// The roles that members of LDAP groups get.
 	GroupRoles []string `json:"group_roles"`
 	// Whether people's groups at the provider become groups here.
 	SyncGroups bool `json:"sync_groups"`
 	// Whether hashes of the directory's passwords are kept for sites.
 	CachePasswords bool `json:"cache_passwords"`
-	// The claim or SAML attribute that lists them. Empty: groups.
+	// The claim or SAML attribute that lists a person's groups. Empty means groups.
 	GroupsClaim string `json:"groups_claim"`
 	// Where a SAML identity provider finds Keystone's metadata.
 	MetadataURL string `json:"metadata_url"`
-	// Where a SAML identity provider publishes its own. Empty if they were given as a document.
+	// The URL of the SAML identity provider's metadata. Empty if the metadata was given as a document.
 	SAMLMetadataURL string `json:"saml_metadata_url"`
-	// The attributes of a SAML identity provider that stand for claims.
+	// Maps attributes of a SAML identity provider to claims.
 	SAMLAttributes []string `json:"saml_attributes"`
 	// Whether people who sign out of Keystone are signed out of a SAML identity provider too.
 	SAMLSignOut bool `json:"saml_sign_out"`
-	// Whether a SAML identity provider finds a certificate for encryption in Keystone's metadata.
+	// Whether Keystone's metadata includes a certificate for encryption.
 	SAMLEncryption bool      `json:"saml_encryption"`
 	Enabled        bool      `json:"enabled"`
 	CreatedAt      time.Time `json:"created_at"`
@@ -67,50 +67,50 @@ type ProviderSettings struct {
 	Title Patch[string] `json:"title,omitzero"`
 	// The ID that the provider gave Keystone.
 	ClientID Patch[string] `json:"client_id,omitzero"`
-	// The secret that came with it. For Apple, the private key in PEM. Null for a provider that knows Keystone without one.
+	// The client secret from the provider. For Apple, the private key in PEM. Null if the provider needs no secret.
 	ClientSecret Patch[string] `json:"client_secret,omitzero"`
 	AppleTeamID  Patch[string] `json:"apple_team_id,omitzero"`
 	AppleKeyID   Patch[string] `json:"apple_key_id,omitzero"`
-	// Only people of these may sign in: domains of Google Workspace, or IDs of Microsoft tenants. Empty: everybody.
+	// The Google Workspace domains or Microsoft tenant IDs whose people may sign in. Empty means everybody.
 	Organizations Patch[[]string] `json:"organizations,omitzero"`
 	// Whether people without an account get one, also where registration is closed.
 	SignUp Patch[bool] `json:"sign_up,omitzero"`
-	// Whether a second factor at the provider counts as one. Otherwise people with a second factor prove it here too.
+	// Whether to accept a second factor that was used at the provider. Otherwise, people with a second factor must also use it here.
 	TrustMFA Patch[bool] `json:"trust_mfa,omitzero"`
-	// Whether e-mail addresses count as verified although the provider does not say so.
+	// Whether email addresses count as verified even if the provider does not mark them as verified.
 	TrustEmail Patch[bool] `json:"trust_email,omitzero"`
 	Enabled    Patch[bool] `json:"enabled,omitzero"`
-	// Up to five servers of an LDAP directory, with the same entries. When one fails, the next is asked. The first becomes the issuer.
-	// Null: the issuer alone.
+	// Up to five servers of an LDAP directory, with the same entries. If one fails, the next is tried. The first becomes the issuer. Null
+	// means only the issuer.
 	Addresses Patch[[]string] `json:"addresses,omitzero"`
-	// The DN below which an LDAP directory has its people.
+	// The base DN of people in an LDAP directory.
 	BaseDN Patch[string] `json:"base_dn,omitzero"`
-	// The DN below which it has its groups. Null: base_dn.
+	// The base DN of groups in an LDAP directory. Null means base_dn.
 	GroupBaseDN Patch[string] `json:"group_base_dn,omitzero"`
-	// A filter that people of an LDAP directory must fit as well.
+	// An additional LDAP filter that people must match.
 	UserFilter Patch[string] `json:"user_filter,omitzero"`
 	// Roles for the members of groups in an LDAP directory: each is a role, an equals sign and the DN of a group.
 	GroupRoles Patch[[]string] `json:"group_roles,omitzero"`
 	// Whether people's groups at the provider become groups here. They are created as needed, and filled at each sign-in.
 	SyncGroups Patch[bool] `json:"sync_groups,omitzero"`
-	// Whether a hash of the directory password is kept at each sign-in of somebody whom a site selects. It works at sites only.
+	// Whether to store a hash of the directory password at each sign-in of somebody who is sent to a site. The hash is used only at sites.
 	CachePasswords Patch[bool] `json:"cache_passwords,omitzero"`
-	// The claim or SAML attribute that lists them. Null: groups.
+	// The claim or SAML attribute that lists a person's groups. Null means groups.
 	GroupsClaim Patch[string] `json:"groups_claim,omitzero"`
-	// The metadata of a SAML identity provider: the address where it publishes them, or the document.
+	// The metadata of a SAML identity provider, as a URL or as the XML document.
 	SAMLMetadata Patch[string] `json:"saml_metadata,omitzero"`
-	// What attributes of a SAML identity provider stand for, if they don't have a usual name: each is the name of an attribute, an
-	// equals sign and sub, email, preferred_username, given_name, family_name or name.
+	// Maps attributes of a SAML identity provider that have unusual names to claims. Each entry is ATTRIBUTE=CLAIM, where the claim is sub,
+	// email, preferred_username, given_name, family_name or name.
 	SAMLAttributes Patch[[]string] `json:"saml_attributes,omitzero"`
 	// Whether people who sign out of Keystone are signed out of a SAML identity provider too, and so of its other applications.
 	SAMLSignOut Patch[bool] `json:"saml_sign_out,omitzero"`
-	// Whether a SAML identity provider finds a certificate for encryption in Keystone's metadata. It must encrypt with AES-GCM.
+	// Whether Keystone's metadata includes a certificate for encryption. The SAML identity provider must encrypt with AES-GCM.
 	SAMLEncryption Patch[bool] `json:"saml_encryption,omitzero"`
 }
 
 // ProviderRequest adds an identity provider.
 type ProviderRequest struct {
-	// What it speaks. All but oidc know their issuer and title.
+	// The kind of provider. All kinds except oidc have a default issuer and title.
 	Kind string `json:"kind"`
 	// The address of the provider. It can't be changed later, except by the addresses of an LDAP directory.
 	Issuer string `json:"issuer,omitempty"`

@@ -21,5 +21,5 @@ type ProxyOptions struct {
 type ProxyConfig struct {
 	Proxy    string `json:"proxy"`     // nginx, caddy, traefik or envoy
 	FileName string `json:"file_name"` // the usual name of the file
-	Text     string `json:"text"`      // its content
+	Text     string `json:"text"`      // The content of the file.
 }

@@ -17,7 +17,7 @@ type RADIUSOptions struct {
 
 // RADIUSAttribute is a VLAN, or an attribute with its value.
 type RADIUSAttribute struct {
-	Group     string `json:"group,omitzero"`     // whose members get it; absent: everybody
+	Group     string `json:"group,omitzero"`     // The group whose members get the attribute. If it is absent, everybody gets it.
 	VLAN      int64  `json:"vlan,omitzero"`      // from 1 to 4094
 	Attribute string `json:"attribute,omitzero"` // its number, as TYPE or VENDOR.TYPE
 	Text      string `json:"text,omitzero"`      // the value of an attribute that is a text
@@ -26,8 +26,8 @@ type RADIUSAttribute struct {
 
 // UnconfirmedDevice is an access point, gateway or switch that has not confirmed that it disconnected a person.
 type UnconfirmedDevice struct {
-	ClientID string `json:"client_id,omitzero"` // of the RADIUS client; absent if a node could not be asked
-	Address  string `json:"address,omitzero"`   // of the device; absent if a node could not be asked
+	ClientID string `json:"client_id,omitzero"` // The client_id of the RADIUS client. Absent if a node could not be reached.
+	Address  string `json:"address,omitzero"`   // The address of the device. Absent if a node could not be reached.
 	Station  string `json:"station,omitzero"`   // the person's phone or laptop, as the device named it in Calling-Station-Id
 	Reason   string `json:"reason"`             // why it is not confirmed, as a sentence
 }

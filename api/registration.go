@@ -1,6 +1,6 @@
 package api
 
-// ClientMetadata is what an application says of itself when it registers (RFC 7591 §2).
+// ClientMetadata is the metadata that an application sends when it registers (RFC 7591 §2).
 type ClientMetadata struct {
 	ClientID string `json:"client_id,omitzero"` // only to change a registration
 	// The name that people see when they are asked whether the application may have access.
@@ -12,7 +12,7 @@ type ClientMetadata struct {
 	// Absent: authorization_code. Grants that only administrators can give are left out.
 	GrantTypes    []string `json:"grant_types,omitzero"`
 	ResponseTypes []string `json:"response_types,omitzero"`
-	// What the application may ask people for. The server decides it, whatever is sent.
+	// The scopes that the application may request. The server decides them, and ignores the value that is sent.
 	Scope                 string   `json:"scope,omitzero"`
 	JWKS                  KeySet   `json:"jwks,omitzero"`
 	JWKSURI               string   `json:"jwks_uri,omitzero"`

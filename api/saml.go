@@ -5,44 +5,45 @@ import "time"
 // SAML says how an application signs people in by SAML 2.0. Its entity ID is its client_id, and its redirect_uris are its assertion
 // consumer services.
 type SAML struct {
-	// The application's own metadata as XML, from which everything is taken that the request does not say. Never in answers.
+	// The application's metadata as XML. It supplies all fields that the request leaves out. It is never returned.
 	Metadata string `json:"metadata,omitzero"`
-	// The address where the application publishes its metadata, which is read once, instead of metadata. Never in answers.
+	// The URL of the application's metadata, instead of metadata. It is read once, and never returned.
 	MetadataURL string `json:"metadata_url,omitzero"`
 	// Its single logout service.
 	LogoutURI string `json:"logout_uri,omitzero"`
-	// How that takes messages: "redirect" or "post". Absent: "redirect".
+	// The binding of the single logout service: "redirect" (the default) or "post".
 	LogoutBinding string `json:"logout_binding,omitzero"`
-	// The X.509 certificates in PEM with whose keys it signs its requests.
+	// The X.509 certificates, in PEM, for verifying the application's signed requests.
 	Certificates []string `json:"certificates,omitzero"`
-	// By what it knows people: "persistent", "email", "username" or "transient". Absent: as it asks, or else "persistent".
+	// How users are identified to the application: "persistent", "email", "username" or "transient". The default is the format that it
+	// requests, or else "persistent".
 	NameID string `json:"name_id,omitzero"`
-	// The attributes that it gets, with the claims that they stand for. Absent: email, name, given_name, family_name and
-	// preferred_username.
+	// The attributes that the application gets, each with the claim that supplies its value. The default is email, name, given_name,
+	// family_name and preferred_username.
 	Attributes map[string]string `json:"attributes,omitzero"`
 	// Whether requests without a valid signature are refused.
 	RequireSignedRequests bool `json:"require_signed_requests,omitzero"`
 	// Whether a sign-in can begin at Keystone, at /saml/sso?client_id=ENTITY_ID, without a request of the application.
 	IDPInitiated bool `json:"idp_initiated,omitzero"`
-	// Its assertion consumer services by the index that its requests may name them with. They count only if they are redirect_uris.
+	// The application's assertion consumer services, by the index that its requests use. They count only if they are also in redirect_uris.
 	ACSIndexes map[string]string `json:"acs_indexes,omitzero"`
-	// The attributes that its metadata insist on. Those that Keystone does not know have to be added to attributes or claims.
+	// The attributes that the application's metadata requires. If Keystone does not know one, add it to attributes or claims.
 	RequiredAttributes []string `json:"required_attributes,omitzero"`
-	// Where it takes the answers to its own logout requests. Absent: at logout_uri.
+	// Where the application receives logout responses. The default is logout_uri.
 	LogoutResponseURI string `json:"logout_response_uri,omitzero"`
 }
 
-// SAMLProvider is what applications that use SAML have to know of the cluster.
+// SAMLProvider has the addresses and certificates that SAML applications need.
 type SAMLProvider struct {
-	EntityID    string `json:"entity_id"` // which is the address of the metadata too
+	EntityID    string `json:"entity_id"` // Keystone's entity ID, which is also the URL of its metadata.
 	MetadataURL string `json:"metadata_url"`
 	SignOnURL   string `json:"sign_on_url"`
 	LogoutURL   string `json:"logout_url"`
-	// The certificate of the key that signs, and perhaps the next one.
+	// The certificate of the current signing key, and the next certificate if there is one.
 	Certificates []SAMLCertificate `json:"certificates"`
 }
 
-// SAMLCertificate is one by which applications check Keystone's SAML messages.
+// SAMLCertificate is a certificate with which applications verify Keystone's SAML messages.
 type SAMLCertificate struct {
 	Certificate string    `json:"certificate"` // in PEM
 	Fingerprint string    `json:"fingerprint"` // SHA-256

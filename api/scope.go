@@ -1,6 +1,6 @@
 package api
 
-// CreateScopeRequest makes a scope, which roles and clients can then be given.
+// CreateScopeRequest creates a scope, which can then be given to roles and clients.
 type CreateScopeRequest struct {
 	Name        string `json:"name"` // by convention action:resource
 	Description string `json:"description,omitzero"`
@@ -15,6 +15,6 @@ type Scope struct {
 	Description string `json:"description"`
 	Resource    string `json:"resource"`
 	Action      string `json:"action"`
-	// Fed says that this is a site, and the scope comes from its center and is changed there.
+	// Whether the scope comes from the center of this site, and can only be changed there.
 	Fed bool `json:"fed,omitzero"`
 }

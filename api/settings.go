@@ -1,40 +1,39 @@
 package api
 
-// ClusterSettings are what all nodes of the cluster go by.
+// ClusterSettings are the settings that all nodes share.
 type ClusterSettings struct {
 	Settings []ClusterSetting `json:"settings"`
-	// Changeable is false as long as some nodes run a version in which each node goes by its own configuration.
+	// Whether the settings can be changed. It is false while some nodes run an older release that has no shared settings.
 	Changeable bool `json:"changeable"`
 }
 
-// ClusterSetting is one of them. Its name is that of the variable with which a new cluster is configured.
+// ClusterSetting is one setting that all nodes share. It has the same name as its environment variable.
 type ClusterSetting struct {
 	Name        string `json:"name"`
 	Value       string `json:"value"`
 	Default     string `json:"default"`
 	Description string `json:"description"`
-	// Configured is the value in the configuration of the node that was asked, where somebody has set one. It counts
-	// in a new cluster alone.
+	// The value in the configuration of the answering node, if one is set. It is only used to create a new cluster.
 	Configured *string `json:"configured,omitzero"`
 }
 
-// Look is how Keystone's pages look. What is empty is as Keystone has it.
+// Look is the logo and color of Keystone's pages. Empty fields mean Keystone's default.
 type Look struct {
 	// A PNG or SVG image in Base64.
 	Logo string `json:"logo"`
-	// The colour of buttons and links as #rrggbb.
+	// The color of buttons and links as #rrggbb.
 	Color string `json:"color"`
 }
 
-// LookRequest says how Keystone's pages look. What is left out is as Keystone has it.
+// LookRequest sets the logo and color of Keystone's pages. Fields that are left out get Keystone's default.
 type LookRequest struct {
 	// A PNG or SVG image of at most 64 KiB, in Base64.
 	Logo string `json:"logo,omitzero"`
-	// The colour of buttons and links as #rrggbb, for one application. For all others it is the setting KEYSTONE_BRAND_COLOR.
+	// The color of buttons and links as #rrggbb, for one application. The default color is the setting KEYSTONE_BRAND_COLOR.
 	Color string `json:"color,omitzero"`
 }
 
-// ChangeSettingsRequest changes settings by name: null brings back the default, and what is not named stays.
+// ChangeSettingsRequest changes settings by name. Null restores the default, and settings that are left out stay as they are.
 type ChangeSettingsRequest struct {
 	Settings map[string]*string `json:"settings"`
 }

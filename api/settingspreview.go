@@ -12,7 +12,7 @@ type SettingEffect struct {
 	Code    string `json:"code"`    // such as `passkeys` or `issuer_stays`; a code never changes its meaning
 	Summary string `json:"summary"` // what is affected, as a sentence for people
 	Remedy  string `json:"remedy"`  // what to do about it
-	Blocks  bool   `json:"blocks"`  // the change is refused until that is done
+	Blocks  bool   `json:"blocks"`  // Whether the change is refused until this problem is solved.
 	// Up to 10,000 names of the users, clients, identity providers or sites concerned, if the caller may read them.
 	Subjects []string `json:"subjects,omitzero"`
 }

@@ -19,7 +19,7 @@ type SetupLinkRequest struct {
 // SetupLink is an invitation or a reset. It is shown only once, because only its digest is stored.
 type SetupLink struct {
 	Purpose   string    `json:"purpose"`          // invitation or reset
-	Username  string    `json:"username"`         // with which the person signs in afterwards
+	Username  string    `json:"username"`         // The username with which the person signs in afterwards.
 	URL       string    `json:"url,omitzero"`     // absent if the link was mailed
 	QRCode    string    `json:"qr_svg,omitzero"`  // the URL as a QR code, an SVG document; absent if the link was mailed
 	SentTo    string    `json:"sent_to,omitzero"` // the address to which the link is mailed; delivery says whether that has worked
@@ -51,7 +51,7 @@ type UnsentEmail struct {
 	Delivery        string    `json:"delivery"`                  // queued or failed
 	DeliveryProblem string    `json:"delivery_problem,omitzero"` // why the email was not sent
 	Node            string    `json:"node"`                      // the node that tried to send it, whose log has the details
-	ExpiresAt       time.Time `json:"expires_at"`                // of the link or code
+	ExpiresAt       time.Time `json:"expires_at"`                // When the link or code expires.
 }
 
 // UnsentEmails are the emails that have not reached the mail server.

@@ -5,13 +5,13 @@ import "encoding/json"
 // KeySet is a JWK Set (RFC 7517 §5) as it was sent.
 type KeySet = json.RawMessage
 
-// SignIn says how an application signs people in at Keystone's pages. Members that RFC 7591 has are called as there.
+// SignIn says how an application signs people in on Keystone's pages. Its fields have the names from RFC 7591 where that has them.
 type SignIn struct {
-	// Where people are sent back to after they signed in. A request must name one of them exactly; only the port of
-	// http://127.0.0.1 and http://[::1] is free.
+	// The URLs to which people return after signing in. A request must match one exactly, except for the port of http://127.0.0.1 and
+	// http://[::1].
 	RedirectURIs []string `json:"redirect_uris,omitzero"`
-	// Whether the application is the operator's own: people are not asked for consent, and it can get every scope that they
-	// hold. Absent: false if there are redirect_uris, unless one is that of a website behind a proxy (/.keystone/callback); else true.
+	// Whether the application is your own. Its users are not asked for consent, and it can get every scope that they have. The default is
+	// false if there are redirect_uris and none ends with /.keystone/callback, otherwise true.
 	FirstParty *bool `json:"first_party,omitzero"`
 	// Scopes that a third-party application can ask people for, beside openid, profile, email, phone, address, groups and
 	// offline_access.
@@ -36,8 +36,8 @@ type SignIn struct {
 	// SHA-256 thumbprints, in base64url, of the certificates with which the client authenticates (self_signed_tls_client_auth,
 	// RFC 8705). It has no secret then.
 	CertThumbprints []string `json:"tls_client_auth_thumbprints,omitzero"`
-	// A name in its certificates, if an authority issues them that KEYSTONE_MTLS_CA has (tls_client_auth): DNS:billing.internal,
-	// URI:spiffe://example.org/billing, IP:10.0.0.7, email:billing@example.org, or the subject, such as CN=billing,O=Example.
+	// A name in the client's certificates, if an authority in KEYSTONE_MTLS_CA issues them (tls_client_auth). Examples: DNS:billing.internal,
+	// URI:spiffe://example.org/billing, IP:10.0.0.7, email:billing@example.org, or a subject such as CN=billing,O=Example.
 	CertName string `json:"tls_client_auth_name,omitzero"`
 	// Whether the client gets only access tokens that are bound to its certificate (RFC 8705).
 	CertBoundAccessTokens bool `json:"tls_client_certificate_bound_access_tokens,omitzero"`

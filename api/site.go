@@ -2,32 +2,33 @@ package api
 
 import "time"
 
-// SiteSpec adds or changes a site. Members that are left out stay as they are, and null restores the default.
+// SiteSpec adds or changes a site. Fields that are left out stay as they are, and null restores the default.
 type SiteSpec struct {
 	// Name has 1 to 50 lower-case letters, digits, dots, hyphens and underscores.
 	Name Patch[string] `json:"name,omitzero"`
-	// Request is the text that the site has made for its enrollment. Only a new site takes one.
+	// The output of keystone site request at the site. Only for a new site.
 	Request string `json:"request,omitzero"`
-	// URL is where people sign in at the site. The default is that of the request.
+	// The URL at which people sign in at the site. The default is the URL in the site's request.
 	URL Patch[string] `json:"url,omitzero"`
-	// Whoever has one of these roles travels, unless they administer Keystone.
+	// Users with one of these roles are sent to the site, unless they administer Keystone.
 	Roles Patch[[]string] `json:"roles,omitzero"`
-	// Whoever is in one of these groups travels, unless they administer Keystone.
+	// Members of these groups are sent to the site, unless they administer Keystone.
 	Groups  Patch[[]string] `json:"groups,omitzero"`
-	Clients Patch[[]string] `json:"clients,omitzero"` // the client_id of each application that travels
-	// AllRoles lets people keep the roles and groups that neither the selection nor one of the clients names.
+	Clients Patch[[]string] `json:"clients,omitzero"` // The client_id of each application that is sent to the site.
+	// Whether to send all roles and groups of the people, and not only those that the selection or the clients use.
 	AllRoles Patch[bool] `json:"all_roles,omitzero"`
 	// NoPasswords sends no password hashes. People sign in with a passkey, or with a password that only the site has.
 	NoPasswords Patch[bool] `json:"no_passwords,omitzero"`
-	// MaxAge is for how many seconds a feed is valid: one hour to 365 days. The default is 14 days.
+	// How many seconds a feed is valid: one hour to 365 days. The default is 14 days.
 	MaxAge Patch[int64] `json:"max_age,omitzero"`
-	// AdminGroups are the groups whose members administer the site, if they travel there. They select nobody.
+	// The groups whose members administer the site, if they are sent there. Being in one of these groups is not enough to be sent.
 	AdminGroups Patch[[]string] `json:"admin_groups,omitzero"`
-	// MaxExtension is by how many seconds an extension code can extend a feed: 0, or one hour to 90 days. A new site has 14 days, and null is 0.
+	// The maximum number of seconds by which an extension code can extend a feed: 0, or one hour to 90 days. A new site has 14 days, and null
+	// means 0.
 	MaxExtension Patch[int64] `json:"max_extension,omitzero"`
-	// EmergencyExtension is by how many seconds two site administrators can extend an expired feed: 0, or one hour to 90 days. The default is 0.
+	// The maximum number of seconds by which two site administrators can extend an expired feed: 0, or one hour to 90 days. The default is 0.
 	EmergencyExtension Patch[int64] `json:"emergency_extension,omitzero"`
-	// Settings are security settings, by name, that the site gets in place of the center's values.
+	// Security settings, by name, that the site gets instead of the center's values.
 	Settings Patch[map[string]string] `json:"settings,omitzero"`
 	// Profile names the profile that defines the site. The site's roles, groups, clients and admin_groups are then added to the profile's,
 	// and its other limits are the profile's. A site that leaves its profile keeps the definition that it had.
@@ -38,36 +39,36 @@ type SiteSpec struct {
 	DropPeople bool `json:"drop_people,omitzero"`
 }
 
-// SitePreviewRequest asks what would travel to a site.
+// SitePreviewRequest asks which users and applications would be sent to a site.
 type SitePreviewRequest struct {
 	Site string `json:"site,omitzero"` // the name of a site that exists; empty for a new one
 	SiteSpec
 }
 
-// SitePreview is who and what travels to a site.
+// SitePreview lists the users and applications that are sent to a site.
 type SitePreview struct {
 	URL         string `json:"url"`
-	Fingerprint string `json:"fingerprint"` // of the site's keys: compare it with what the site shows
-	// People are all who travel.
+	Fingerprint string `json:"fingerprint"` // The fingerprint of the site's keys. Compare it with the one that the site shows.
+	// All people who are sent.
 	People SomePeople `json:"people"`
-	// WithoutCredentials have neither a password hash that travels nor a passkey. They need a reset link at the site.
+	// The people for whom neither a password hash nor a passkey is sent. They need a reset link at the site.
 	WithoutCredentials SomePeople `json:"without_credentials"`
-	// NeedSetupCode need a second factor and have no passkey that works there. They need a setup code at the site.
+	// The people who need a second factor and have no passkey that works at the site. They need a setup code there.
 	NeedSetupCode SomePeople `json:"need_setup_code"`
-	// Administrators are selected, and stay behind.
+	// The selected people who are not sent, because they administer Keystone.
 	Administrators SomePeople `json:"administrators"`
-	// Dropped travel now, and would be removed from the site.
+	// The people who are sent now, and would be removed from the site.
 	Dropped SomePeople `json:"dropped"`
-	// NeedsConfirmation says that the change takes drop_people.
+	// Whether the change must be confirmed with drop_people.
 	NeedsConfirmation bool `json:"needs_confirmation"`
-	PasswordHashes    int  `json:"password_hashes"` // how many travel
+	PasswordHashes    int  `json:"password_hashes"` // How many password hashes are sent.
 	// SharesPasskeys says that the site's address is below the passkey domain, so that passkeys work there.
 	SharesPasskeys bool     `json:"shares_passkeys"`
 	Roles          []string `json:"roles"`
 	Groups         []string `json:"groups"`
 	Clients        []string `json:"clients"`
 	Scopes         []string `json:"scopes"`
-	// Losses say what the change takes from the site apart from people, such as an application.
+	// What the change removes from the site apart from people, such as an application.
 	Losses []string `json:"losses"`
 	// Warnings say what would not work at the site, such as an application that lacks a variable.
 	Warnings []string `json:"warnings"`
@@ -89,13 +90,13 @@ const (
 	SiteUnconfirmed = "unconfirmed"
 )
 
-// Site is a cluster that follows a feed of this one.
+// Site is a remote cluster that gets its users and applications from this one through a feed.
 type Site struct {
 	ID          string   `json:"id"`
 	Name        string   `json:"name"`
 	URL         string   `json:"url"`
 	State       string   `json:"state"`       // active, expired, unconfirmed, paused or retired
-	Fingerprint string   `json:"fingerprint"` // of its keys
+	Fingerprint string   `json:"fingerprint"` // The fingerprint of the site's keys.
 	Roles       []string `json:"roles"`
 	Groups      []string `json:"groups"`
 	Clients     []string `json:"clients"`
@@ -106,27 +107,27 @@ type Site struct {
 	AdminGroups        []string          `json:"admin_groups"`
 	MaxExtension       int64             `json:"max_extension"`       // seconds
 	EmergencyExtension int64             `json:"emergency_extension"` // seconds
-	Settings           map[string]string `json:"settings"`            // that the site gets in place of the center's values
-	Variables          map[string]string `json:"variables"`           // without name and host
-	Profile            string            `json:"profile"`             // its name; empty if the site has none
+	Settings           map[string]string `json:"settings"`            // Security settings that the site gets instead of the center's values.
+	Variables          map[string]string `json:"variables"`           // The site's variables, without the built-in name and host.
+	Profile            string            `json:"profile"`             // The name of the site's profile. Empty if it has none.
 	// Added is what the site adds to its profile. The lists above include the profile's. Absent without a profile.
 	Added *SiteSelection `json:"added,omitzero"`
 
-	// Attention lists why the site needs somebody, the most urgent reason first: paused, expired, unconfirmed, audit_fork, ending,
-	// no_feed, disabled_applications, missing_secrets, audit_gap and older_release.
+	// Why the site needs attention, the most urgent reason first: paused, expired, unconfirmed, audit_fork, ending, no_feed,
+	// disabled_applications, missing_secrets, audit_gap and older_release.
 	Attention []string `json:"attention"`
-	// Warnings say what does not work at the site as its definition says.
+	// The parts of the site's definition that do not work at the site.
 	Warnings []string `json:"warnings"`
-	// Format is the newest content of feeds that the site has announced: 1 for release 0.3.0, and 2 since 0.4.0.
+	// The newest feed format that the site supports: 1 for release 0.3.0, and 2 since 0.4.0.
 	Format uint64 `json:"format"`
 	// StricterSettings are the security settings that the site has made stricter, as of its last report.
 	StricterSettings []SiteSettingDifference `json:"stricter_settings"`
 	MissingSecrets   int                     `json:"missing_secrets"` // how many applications wait for a secret there, as of its last report
 
-	People int `json:"people"` // in the newest feed that was handed out
-	// Deadline is when all feeds that were handed out have expired. Everything that was revoked so far holds at the site by then.
+	People int `json:"people"` // The number of people in the newest feed.
+	// When all feeds issued so far will have expired. By then, every revocation made so far is in force at the site.
 	Deadline *time.Time `json:"deadline"`
-	// PendingRevocations counts the people, clients, roles and groups that have lost something which the site has not confirmed.
+	// How many people, clients, roles and groups have lost access that the site has not confirmed yet.
 	PendingRevocations int `json:"pending_revocations"`
 
 	LastContact *time.Time `json:"last_contact"` // when its last report arrived over the link, or was written to a file; null if there is none
@@ -134,9 +135,9 @@ type Site struct {
 	FeedAsOf *time.Time `json:"feed_as_of"`
 	// FeedValidUntil is when that feed expires.
 	FeedValidUntil *time.Time `json:"feed_valid_until"`
-	Version        string     `json:"version"`     // of Keystone at the site
+	Version        string     `json:"version"`     // The version of Keystone at the site.
 	BlockCount     int        `json:"block_count"` // how many people the site has blocked
-	// Blocks are the first 500 of them. Lists of sites leave them out.
+	// The first 500 blocks. They are left out in lists of sites.
 	Blocks []SiteBlock `json:"blocks,omitzero"`
 	// AuditGaps counts the places where entries of its audit log are missing here.
 	AuditGaps uint64 `json:"audit_gaps"`
@@ -150,18 +151,18 @@ type Site struct {
 // Sites is one page of the sites.
 type Sites struct {
 	Sites []Site `json:"sites"`
-	// Fingerprint is that of the key which signs feeds. Empty before the first site is added.
+	// The fingerprint of the key that signs feeds. Empty until the first site is added.
 	Fingerprint string `json:"fingerprint"`
 	Page
 }
 
-// SiteBlock keeps somebody out of one site.
+// SiteBlock stops a user from signing in at one site.
 type SiteBlock struct {
 	UserID    string    `json:"user_id"`
 	Username  string    `json:"username"` // empty if this cluster has no such account
 	BlockedAt time.Time `json:"blocked_at"`
 	Reason    string    `json:"reason"`
-	// Review says that nobody chose the block: a restored center has given the person something back.
+	// Whether the block was set automatically, because a restore of the center gave the person back access that had been revoked.
 	Review bool `json:"review"`
 	// The caller may lift this block. Only at the site that has it.
 	MayLift bool `json:"may_lift,omitzero"`
@@ -174,10 +175,10 @@ type SiteFile struct {
 	AsOf     time.Time `json:"as_of"`
 	// ValidUntil is when a feed expires.
 	ValidUntil time.Time `json:"valid_until,omitzero"`
-	People     int       `json:"people,omitzero"` // in a feed
-	// Fingerprint is that of the key which has signed a feed.
+	People     int       `json:"people,omitzero"` // The number of people, if the file is a feed.
+	// The fingerprint of the key that signed the feed.
 	Fingerprint string `json:"fingerprint,omitzero"`
-	AuditEvents int    `json:"audit_events,omitzero"` // in a report
+	AuditEvents int    `json:"audit_events,omitzero"` // The number of audit events, if the file is a report.
 }
 
 // MaxSiteFileBytes is how large a SiteFile can be.
@@ -188,17 +189,17 @@ type SiteReportRequest struct {
 	Content []byte `json:"content"` // the file
 }
 
-// SiteEvent is an audit event that a site has reported. Nobody but the site vouches for it.
+// SiteEvent is an audit event that a site has reported. The center cannot verify it independently.
 type SiteEvent struct {
 	AuditEvent
 	// Break is gap if events before this one are missing, and fork if it contradicts them.
 	Break string `json:"break,omitzero"`
 }
 
-// SiteEvents is a part of a site's audit log, the newest first.
+// SiteEvents is one page of a site's audit log, newest first.
 type SiteEvents struct {
 	Events []SiteEvent `json:"events"`
-	// NextCursor continues the list where this part ends; null at its end.
+	// The cursor for the next page, or null on the last page.
 	NextCursor *string `json:"next_cursor"`
 }
 
@@ -209,28 +210,29 @@ type ExposedPerson struct {
 	Email    string `json:"email"`
 	// NeedsReset says that the password here may still be one that the site has seen.
 	NeedsReset bool `json:"needs_reset"`
-	// HasSecondFactor says that the password alone does not open the account here.
+	// Whether the person has a second factor, so that the password alone is not enough to sign in here.
 	HasSecondFactor bool `json:"has_second_factor"`
 	// Directory names the LDAP provider that has the password. Only the directory can change it.
 	Directory string `json:"directory,omitzero"`
 	// ResetURL is the link with which the person chooses a new password. It is shown only by the request that has reset the old one.
 	ResetURL string `json:"reset_url,omitzero"`
-	// Problem is why that request did not reset the password, or made no link.
+	// Why the reset request did not reset this password, or created no link.
 	Problem string `json:"problem,omitzero"`
 }
 
-// ExposedPeople is a part of those whose password hashes a site was ever sent, and who still have an account.
+// ExposedPeople is one page of the existing users whose password hashes were ever sent to a site.
 type ExposedPeople struct {
 	People []ExposedPerson `json:"people"`
-	// RestoredAt is when this center was last restored, if it had the site by then. Whoever was first sent after the backup is missing.
+	// When this center was last restored, if the site existed by then. People who were first sent to the site after that backup are missing
+	// from the list.
 	RestoredAt time.Time `json:"restored_at,omitzero"`
-	// NextCursor continues the list where this part ends; null at its end.
+	// The cursor for the next page, or null on the last page.
 	NextCursor *string `json:"next_cursor"`
 }
 
-// ResetExposedRequest resets the passwords of the next hundred people that a retired site was sent.
+// ResetExposedRequest resets the passwords of the next hundred people who were sent to a retired site.
 type ResetExposedRequest struct {
-	Cursor string `json:"cursor,omitzero"` // the next_cursor of the answer before
+	Cursor string `json:"cursor,omitzero"` // The next_cursor of the previous response.
 }
 
 // FeedKey is the key that signs feeds.
@@ -238,12 +240,12 @@ type FeedKey struct {
 	Fingerprint string `json:"fingerprint"`
 }
 
-// PendingSites are the sites at which a revocation does not hold yet.
+// PendingSites are the sites at which a revocation is not in force yet.
 type PendingSites struct {
 	Count int `json:"count"`
-	// Deadline is when it holds at all of them at the latest.
+	// The latest time by which the revocation is in force at all of these sites.
 	Deadline time.Time `json:"deadline"`
-	// First are the 20 with the latest deadlines.
+	// The 20 sites with the latest deadlines.
 	First []PendingSite `json:"first"`
 }
 

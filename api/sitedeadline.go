@@ -2,24 +2,24 @@ package api
 
 import "time"
 
-// ExtensionCodeRequest asks the center for a code that moves a site's deadline.
+// ExtensionCodeRequest asks the center for a code that extends a site's feed.
 type ExtensionCodeRequest struct {
-	// Duration is by how many seconds the deadline moves, rounded down to whole hours. The default is the site's max_extension.
+	// The number of seconds to extend the feed by, rounded down to whole hours. The default is the site's max_extension.
 	Duration int64 `json:"duration,omitzero"`
 }
 
-// ExtensionCode moves the deadline of a site's current feed once.
+// ExtensionCode extends a site's current feed once.
 type ExtensionCode struct {
 	Site     string `json:"site"`
 	Code     string `json:"code"`     // 29 characters, shown only once
 	Duration int64  `json:"duration"` // seconds
 	// Revocations are the first 1,000 that the site has not confirmed. Its administrators should block these people.
 	Revocations []PendingRevocation `json:"revocations"`
-	// RevocationCount counts all of them.
+	// The total number of revocations that the site has not confirmed.
 	RevocationCount int `json:"revocation_count"`
 }
 
-// PendingRevocation is something that was taken away at the center and may still work at a site.
+// PendingRevocation is access that was revoked at the center, and may still work at a site.
 type PendingRevocation struct {
 	// Kind is user, local_account, client, group, role, or other, as for a change of the site's definition.
 	Kind string `json:"kind"`
@@ -29,12 +29,12 @@ type PendingRevocation struct {
 	Change string `json:"change"`
 }
 
-// ExtendFeedRequest moves the deadline of this site's feed with a code from the center.
+// ExtendFeedRequest extends this site's feed with a code from the center.
 type ExtendFeedRequest struct {
 	Code string `json:"code"`
 }
 
-// FeedExtensions says how the deadline of a site's current feed can still be moved.
+// FeedExtensions says how a site's current feed can still be extended.
 type FeedExtensions struct {
 	// MaxExtension is the most seconds that an extension code adds. 0 if the feed allows no code.
 	MaxExtension int64 `json:"max_extension"`
@@ -42,27 +42,27 @@ type FeedExtensions struct {
 	CodeUsed bool `json:"code_used"`
 	// EmergencyExtension is how many seconds two administrators can add after the deadline. 0 if the feed does not allow that.
 	EmergencyExtension int64 `json:"emergency_extension"`
-	// EmergencyUsed says that they have done so.
+	// Whether two administrators have used the emergency extension.
 	EmergencyUsed bool `json:"emergency_used"`
 	// EmergencyRequestedBy is the username of the administrator who waits for a second one to confirm.
 	EmergencyRequestedBy string `json:"emergency_requested_by,omitzero"`
 }
 
-// SiteAccounts are the people to whom a site has given access itself, as of its last report.
+// SiteAccounts are the people to whom a site has given access locally, as of its last report.
 type SiteAccounts struct {
-	// Accounts are the local accounts, and the fed people with local additions. Administrators come first.
+	// The local accounts, and users from the center with local additions. Administrators come first.
 	Accounts []SiteAccount `json:"accounts"`
-	// Total counts all that the site has. A report has room for several hundred.
+	// The total number of such accounts at the site. A report can list several hundred.
 	Total int `json:"total"`
 	// ReportedAt is the date of the report. Null if no report has listed accounts, as with a site on Keystone 0.3.0.
 	ReportedAt *time.Time `json:"reported_at"`
 }
 
-// SiteAccount is a local account of a site, or a fed person with local additions. Nobody but the site vouches for it.
+// SiteAccount is a local account of a site, or a user from the center with local additions. The center cannot verify this data.
 type SiteAccount struct {
 	ID       string `json:"id"`
 	Username string `json:"username"` // empty for an account that the center has disabled and the site no longer reports
-	// Local is false for a fed person, of whom only the site's additions are listed.
+	// Whether this is a local account. For a user from the center, only the site's additions are listed.
 	Local bool `json:"local"`
 	// Active says that the account is not disabled, expired or blocked at the site.
 	Active bool `json:"active"`
@@ -73,7 +73,7 @@ type SiteAccount struct {
 	Roles []string `json:"roles"`
 	// Memberships are the roles and groups that the site has given directly.
 	Memberships []SiteMembership `json:"memberships"`
-	// DisabledByCenter says that feeds disable the account. It is still active until the site has applied one.
+	// Whether the center's feeds disable the account. It stays active until the site has applied such a feed.
 	DisabledByCenter bool `json:"disabled_by_center"`
 }
 
@@ -92,7 +92,7 @@ func (m SiteMembership) String() string {
 	return m.Kind + " " + m.Name + " until " + m.Until.UTC().Format("2006-01-02 15:04 UTC")
 }
 
-// SiteAccessUser is somebody who can use an application at a site because of what that site has given them.
+// SiteAccessUser is somebody who can use an application at a site through access that the site has given locally.
 type SiteAccessUser struct {
 	Site string `json:"site"`
 	SiteAccount

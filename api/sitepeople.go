@@ -26,10 +26,10 @@ const (
 type SiteReadiness struct {
 	Site     string `json:"site"`      // its name
 	Ready    int    `json:"ready"`     // how many of the selected people could sign in
-	NotReady int    `json:"not_ready"` // how many could not
-	// People are up to 100 of those who could not.
+	NotReady int    `json:"not_ready"` // How many of the selected people could not sign in.
+	// Up to 100 of the people who could not sign in.
 	People []UnreadyPerson `json:"people"`
-	// NextCursor continues the list where this part ends; null at its end.
+	// The cursor for the next page, or null on the last page.
 	NextCursor *string `json:"next_cursor"`
 }
 
@@ -43,19 +43,19 @@ type UnreadyPerson struct {
 
 // PersonSites says at which sites a person could sign in now.
 type PersonSites struct {
-	Sites []PersonSite `json:"sites"` // all that select the person
+	Sites []PersonSite `json:"sites"` // All sites that the person is sent to.
 	// MayChoosePassword says that the person signs in through OpenID Connect or SAML, and can choose a password for sites.
 	MayChoosePassword bool `json:"may_choose_password"`
 	// PasswordSetAt is when the password for sites was chosen, or cached from the directory. Null if the center keeps none.
 	PasswordSetAt *time.Time `json:"password_set_at"`
 }
 
-// PersonSite is one site that selects a person.
+// PersonSite is one site that a person is sent to.
 type PersonSite struct {
 	Name   string `json:"name"`            // of the site
 	URL    string `json:"url"`             // where people sign in there
 	Ready  bool   `json:"ready"`           // the person could sign in there now
-	Reason string `json:"reason,omitzero"` // why not, as a code such as needs_setup_code
+	Reason string `json:"reason,omitzero"` // Why the person could not sign in, as a code such as needs_setup_code.
 	Advice string `json:"advice,omitzero"` // the reason in words, and what an administrator can do about it
 	// LastSignIn is the person's latest sign-in that the site has reported.
 	LastSignIn *time.Time `json:"last_sign_in"`
@@ -66,16 +66,16 @@ type PasswordForSitesRequest struct {
 	NewPassword string `json:"new_password"`
 }
 
-// SiteReview lists the people whom sites have blocked because a restore of the center gave them something back.
+// SiteReview lists the people whom sites have blocked because a restore of the center gave them back revoked access.
 type SiteReview struct {
-	People []ReviewedPerson `json:"people"` // by username
+	People []ReviewedPerson `json:"people"` // The people, sorted by username.
 }
 
 // ReviewedPerson is somebody whom sites have blocked for a review.
 type ReviewedPerson struct {
 	ID       string   `json:"id"`
 	Username string   `json:"username"` // empty if the account was deleted
-	Sites    []string `json:"sites"`    // whose last report has the block
+	Sites    []string `json:"sites"`    // The sites whose last report lists the block.
 	// Lifted says that the center has lifted the block, which these sites have yet to confirm.
 	Lifted bool `json:"lifted"`
 }
@@ -83,21 +83,21 @@ type ReviewedPerson struct {
 // EndSiteReviewRequest lifts the blocks of a review at all sites.
 type EndSiteReviewRequest struct {
 	Users     []string `json:"users,omitzero"`     // up to 500 usernames or ids
-	Everybody bool     `json:"everybody,omitzero"` // in place of users
+	Everybody bool     `json:"everybody,omitzero"` // Whether to lift the blocks of everybody, instead of listing users.
 }
 
-// SiteHoldings are the clients that a site was sent, with the keys and addresses that retiring the site removes.
+// SiteHoldings are the clients that were sent to a site, with the keys and addresses that retiring the site removes.
 type SiteHoldings struct {
-	Clients []HeldClient `json:"clients"` // by client_id
+	Clients []HeldClient `json:"clients"` // The clients, sorted by client_id.
 }
 
-// HeldClient is a client that a site was sent.
+// HeldClient is a client that was sent to a site.
 type HeldClient struct {
 	ClientID string `json:"client_id"`
 	// Keys says that the client still has keys or certificates that the site held. Retiring removes them, for all sites.
 	Keys bool `json:"keys"`
 	// Addresses are its redirect and logout URIs and web origins at the site's host or below it. Retiring removes them.
 	Addresses []string `json:"addresses"`
-	// OtherAddresses are its other redirect URIs. Remove those yourself that lead to the site.
+	// The client's other redirect URIs. If any of them lead to the site, remove them yourself.
 	OtherAddresses []string `json:"other_addresses"`
 }

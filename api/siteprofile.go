@@ -12,19 +12,19 @@ type SiteProfileSpec struct {
 	// Members of these groups are sent to every site of the profile, unless they administer Keystone.
 	Groups  Patch[[]string] `json:"groups,omitzero"`
 	Clients Patch[[]string] `json:"clients,omitzero"` // the client_id of each application that is sent
-	// Members of these groups administer the sites that they are sent to. The groups select nobody.
+	// Members of these groups administer the sites that they are sent to. Being in one of these groups is not enough to be sent.
 	AdminGroups Patch[[]string] `json:"admin_groups,omitzero"`
-	// AllRoles lets people keep the roles and groups that neither the selection nor one of the clients names.
+	// Whether to send all roles and groups of the people, and not only those that the selection or the clients use.
 	AllRoles Patch[bool] `json:"all_roles,omitzero"`
 	// NoPasswords sends no password hashes.
 	NoPasswords Patch[bool] `json:"no_passwords,omitzero"`
-	// MaxAge is for how many seconds a feed is valid: one hour to 365 days. The default is 14 days.
+	// How many seconds a feed is valid: one hour to 365 days. The default is 14 days.
 	MaxAge Patch[int64] `json:"max_age,omitzero"`
-	// MaxExtension is by how many seconds an extension code can extend a feed: 0, or one hour to 90 days. The default is 14 days.
+	// The maximum number of seconds by which an extension code can extend a feed: 0, or one hour to 90 days. The default is 14 days.
 	MaxExtension Patch[*int64] `json:"max_extension,omitzero"`
-	// EmergencyExtension is by how many seconds two site administrators can extend an expired feed: 0, or one hour to 90 days. The default is 0.
+	// The maximum number of seconds by which two site administrators can extend an expired feed: 0, or one hour to 90 days. The default is 0.
 	EmergencyExtension Patch[int64] `json:"emergency_extension,omitzero"`
-	// Settings are security settings, by name, that the sites get in place of the center's values.
+	// Security settings, by name, that the sites get instead of the center's values.
 	Settings Patch[map[string]string] `json:"settings,omitzero"`
 	// DropPeople confirms a selection that removes 20 or more people from the sites, or more than half of the people of one site.
 	DropPeople bool `json:"drop_people,omitzero"`
@@ -49,15 +49,15 @@ type SiteProfile struct {
 	MaxAge             int64             `json:"max_age"`             // seconds
 	MaxExtension       int64             `json:"max_extension"`       // seconds
 	EmergencyExtension int64             `json:"emergency_extension"` // seconds
-	Settings           map[string]string `json:"settings"`            // that the sites get in place of the center's values
-	SiteCount          int               `json:"site_count"`          // how many sites have it, without the retired ones
+	Settings           map[string]string `json:"settings"`            // Security settings that the sites get instead of the center's values.
+	SiteCount          int               `json:"site_count"`          // How many sites use the profile, not counting retired sites.
 	CreatedAt          time.Time         `json:"created_at"`
 	UpdatedAt          time.Time         `json:"updated_at"`
 }
 
 // SiteProfiles are all profiles.
 type SiteProfiles struct {
-	Profiles []SiteProfile `json:"profiles"` // by name
+	Profiles []SiteProfile `json:"profiles"` // The profiles, sorted by name.
 }
 
 // The reasons for which a site needs attention, the most urgent first.
@@ -77,14 +77,14 @@ const (
 // SiteSummary counts the sites that are not retired.
 type SiteSummary struct {
 	Sites         int `json:"sites"`
-	NeedAttention int `json:"need_attention"` // for at least one reason
-	// Reasons count the sites for each reason that applies to any, the most urgent first.
+	NeedAttention int `json:"need_attention"` // How many sites need attention for at least one reason.
+	// The number of sites for each reason, the most urgent first. Reasons without sites are left out.
 	Reasons []AttentionCount `json:"reasons"`
 }
 
 // AttentionCount is how many sites need attention for one reason.
 type AttentionCount struct {
-	Reason string `json:"reason"` // as in the attention of a site
+	Reason string `json:"reason"` // The reason, with the same values as a site's attention field.
 	Sites  int    `json:"sites"`
 }
 
@@ -95,9 +95,9 @@ type SiteSettingDifference struct {
 	AtSite   string `json:"at_site"`  // the value in the site's last report
 }
 
-// SiteLoss is something other than people that a change takes from sites.
+// SiteLoss is something other than people that a change removes from sites.
 type SiteLoss struct {
 	Text  string   `json:"text"`  // what happens, such as: The application wiki is removed
-	Count int      `json:"count"` // at how many sites
-	Sites []string `json:"sites"` // the names of the first 20
+	Count int      `json:"count"` // The number of affected sites.
+	Sites []string `json:"sites"` // The names of the first 20 affected sites.
 }

@@ -1,15 +1,15 @@
 package api
 
-// ClientSpec is what an administrator decides about a client. POST, PUT and PATCH all come to one. Members that are left out stay as
-// they are, and null restores the default.
+// ClientSpec holds the fields of a client that an administrator can set. Fields that are left out stay as they are, and null restores the
+// default.
 type ClientSpec struct {
 	ClientID     string `json:"client_id,omitzero"`     // it cannot be changed
-	ClientSecret string `json:"client_secret,omitzero"` // of a new client
+	ClientSecret string `json:"client_secret,omitzero"` // The secret, for a new client only.
 	PatchClientRequest
 }
 
-// ClientOptions are the members of a client that all its requests and responses share, each as a Patch. A PUT that leaves one out
-// keeps it.
+// ClientOptions are the fields of a client that all requests and responses share, each as a Patch. A PUT keeps the fields that it leaves
+// out.
 type ClientOptions struct {
 	// Only people with one of these roles, or in one of the allowed_groups, can use the application. Both empty: everybody.
 	AllowedRoles Patch[[]string] `json:"allowed_roles,omitzero"`
@@ -17,40 +17,44 @@ type ClientOptions struct {
 	AllowedGroups Patch[[]string] `json:"allowed_groups,omitzero"`
 	// Whether people need a second factor to use the application.
 	SecondFactor Patch[bool] `json:"second_factor,omitzero"`
-	// Further claims that the application gets about people, by name. A change replaces all of them.
+	// Additional claims that the application gets about people, by name. A change replaces all of them.
 	Claims Patch[map[string]Claim] `json:"claims,omitzero"`
-	// Android apps that can use everybody's passkeys, at most 5. Adding one takes all administrative rights.
+	// Android apps that can use everybody's passkeys, at most 5. Adding one needs all administrative rights.
 	AndroidApps Patch[[]AndroidApp] `json:"android_apps,omitzero"`
-	// Apps for iOS and macOS that can use everybody's passkeys, at most 5. Adding one takes all administrative rights.
+	// Apps for iOS and macOS that can use everybody's passkeys, at most 5. Adding one needs all administrative rights.
 	AppleApps Patch[[]AppleApp] `json:"apple_apps,omitzero"`
-	// Websites outside the passkey domain that can add passkeys, at most 5. Adding one takes all administrative rights.
+	// Websites outside the passkey domain that can add passkeys, at most 5. Adding one needs all administrative rights.
 	PasskeyOrigins Patch[[]string] `json:"passkey_origins,omitzero"`
 	// Whether its redirect and logout URIs may use http:// with any host. Whoever can read that traffic can sign in as its users.
 	AllowInsecureRedirects Patch[bool] `json:"allow_insecure_redirects,omitzero"`
-	// Paths of a website behind a proxy that need no sign-in and get no identity headers. One with a slash at its end includes everything below it.
+	// Paths of a website behind a proxy that need no sign-in and get no identity headers. A path that ends with a slash includes everything
+	// below it.
 	OpenPaths Patch[[]string] `json:"open_paths,omitzero"`
-	// Whether its redirect and logout URIs may end with /*, which stands for all pages below that path. Each of them can then get people's codes.
+	// Whether the client's redirect and logout URIs may end with /*, which matches all pages below that path. Each of these pages can then
+	// receive authorization codes.
 	AllowWildcardRedirects Patch[bool] `json:"allow_wildcard_redirects,omitzero"`
 	// Origins of web pages that can call the OAuth endpoints with credentials, as keycloak-js does.
 	WebOrigins Patch[[]string] `json:"web_origins,omitzero"`
-	// Scopes that count as requested in every sign-in: some of profile, email, phone, address and groups.
+	// Scopes that are added to every sign-in request: any of profile, email, phone, address and groups.
 	DefaultScopes Patch[[]string] `json:"default_scopes,omitzero"`
-	// Whether its access tokens have Keycloak's claims, such as realm_access, and its refresh tokens the form of a JWT.
+	// Whether the client's access tokens have Keycloak's claims, such as realm_access, and its refresh tokens are JWTs.
 	KeycloakTokens Patch[bool] `json:"keycloak_tokens,omitzero"`
-	// Whether it learns of no roles when token_roles is empty.
+	// Whether the client gets only the roles in token_roles, even if that list is empty.
 	LimitRoles Patch[bool] `json:"limit_roles,omitzero"`
-	// The only roles that its tokens and claims name. Empty: all of a person's roles, unless limit_roles is set.
+	// The only roles that appear in the client's tokens and claims. Empty means all of a person's roles, unless limit_roles is set.
 	TokenRoles Patch[[]string] `json:"token_roles,omitzero"`
-	// Roles that its own tokens name, with keycloak_tokens. They give it no scopes.
+	// Roles to put into the client's own service tokens, with keycloak_tokens. They give the client no scopes.
 	ServiceRoles Patch[[]string] `json:"service_roles,omitzero"`
-	// What realm_access and resource_access call these roles. Of the others, shop:refund is the role refund of the client shop.
+	// The names of roles in realm_access and resource_access. A role that is not listed, such as shop:refund, appears as the role refund of
+	// the client shop.
 	RoleNames Patch[map[string]RoleName] `json:"role_names,omitzero"`
-	// Whether its services may cache introspection answers under a lease, for which revocations wait. Turning it on needs admin:cluster.
+	// Whether the client's services may cache introspection answers. Revocations then wait until these caches are updated. Turning it on
+	// needs admin:cluster.
 	CacheLease Patch[bool] `json:"cache_lease,omitzero"`
 
 	// `ldap` or `radius` for an application that sends people's passwords to Keystone, and gets no tokens. It can't be changed.
 	Protocol Patch[string] `json:"protocol,omitzero"`
-	// Which passwords such an application accepts: `default`, `device`, `with-code` or `alone`. `alone` needs all administrative scopes.
+	// Which passwords an LDAP or RADIUS client accepts: `default`, `device`, `with-code` or `alone`. `alone` needs all administrative scopes.
 	Passwords Patch[string] `json:"passwords,omitzero"`
 	// The VLANs, attributes and other settings of a RADIUS client. A change replaces the whole object.
 	RADIUS Patch[*RADIUSOptions] `json:"radius,omitzero"`
@@ -63,15 +67,16 @@ type ClientOptions struct {
 	Workload Patch[*Workload] `json:"workload,omitzero"`
 }
 
-// RoleName is what Keycloak's claims call a role.
+// RoleName is the name of a role in Keycloak's claims.
 type RoleName struct {
-	Name   string `json:"name"`            // of the role in the claim
-	Client string `json:"client,omitzero"` // in whose resource_access it is; absent: it is in realm_access
+	Name string `json:"name"` // The name of the role in the claim.
+	// The client under which the role appears in resource_access. If it is absent, the role appears in realm_access.
+	Client string `json:"client,omitzero"`
 }
 
-// RoleSpec is what an administrator or a directory decides about a role.
+// RoleSpec holds the fields of a role that an administrator or a directory can set.
 type RoleSpec struct {
 	PatchRoleRequest
-	DirectoryName Patch[string] `json:"directory_name,omitzero"` // of the group in the directory that provisions it
+	DirectoryName Patch[string] `json:"directory_name,omitzero"` // The name of the group in the directory that provisions the role.
 	ExternalID    Patch[string] `json:"external_id,omitzero"`    // the key of that group
 }

@@ -5,15 +5,15 @@ import "encoding/json"
 // TokenRequest logs a person in.
 type TokenRequest struct {
 	GrantType    string `json:"grant_type,omitzero"` // "password", or absent
-	Username     string `json:"username,omitzero"`   // name or e-mail address, in any letter case
+	Username     string `json:"username,omitzero"`   // The username or email address, in any letter case.
 	Password     string `json:"password,omitzero"`
-	Scope        string `json:"scope,omitzero"` // space-separated; absent: all that is held
+	Scope        string `json:"scope,omitzero"` // Scopes, separated by spaces. The default is all scopes that the user or client has.
 	ClientID     string `json:"client_id,omitzero"`
 	ClientSecret string `json:"client_secret,omitzero"` // for a confidential client, unless it sends Basic
 
-	// OTP is a code of an authenticator app, one that was sent, or a recovery code, for people with a second factor.
+	// A code from an authenticator app, an email or an SMS, or a recovery code. Only for people with a second factor.
 	OTP string `json:"otp,omitzero"`
-	// MFAToken takes the place of username and password in the second request of a login. It is in the answer second_factor_required.
+	// Replaces username and password in the second request of a sign-in. It comes from the second_factor_required error.
 	MFAToken string `json:"mfa_token,omitzero"`
 }
 
@@ -21,7 +21,7 @@ type TokenRequest struct {
 type RefreshRequest struct {
 	GrantType    string `json:"grant_type,omitzero"` // "refresh_token", or absent
 	RefreshToken string `json:"refresh_token"`
-	Scope        string `json:"scope,omitzero"` // narrower only
+	Scope        string `json:"scope,omitzero"` // Scopes, separated by spaces. They can only narrow the scopes of the session.
 	ClientID     string `json:"client_id,omitzero"`
 	ClientSecret string `json:"client_secret,omitzero"`
 }
@@ -36,25 +36,24 @@ type ServiceTokenRequest struct {
 	Audience     StringList `json:"audience,omitzero"`
 }
 
-// GrantRequest is a request to the standard token endpoint, which takes every grant as a form
-// (RFC 6749 §4.3.2, §4.4.2, §6).
+// GrantRequest is a form sent to the standard token endpoint, for any grant type (RFC 6749 §4.3.2, §4.4.2, §6).
 type GrantRequest struct {
 	GrantType          string     `json:"grant_type"`
 	Username           string     `json:"username,omitzero"`
 	Password           string     `json:"password,omitzero"`
 	RefreshToken       string     `json:"refresh_token,omitzero"`
-	Code               string     `json:"code,omitzero"`          // of authorization
+	Code               string     `json:"code,omitzero"`          // The authorization code.
 	RedirectURI        string     `json:"redirect_uri,omitzero"`  // as in the authorization request
 	CodeVerifier       string     `json:"code_verifier,omitzero"` // the secret behind its code_challenge (RFC 7636)
-	DeviceCode         string     `json:"device_code,omitzero"`   // with which a device polls (RFC 8628)
+	DeviceCode         string     `json:"device_code,omitzero"`   // The code with which a device polls (RFC 8628).
 	Scope              string     `json:"scope,omitzero"`
 	Audience           StringList `json:"audience,omitzero"`
 	Resource           StringList `json:"resource,omitzero"` // the same as audience (RFC 8707)
 	ClientID           string     `json:"client_id,omitzero"`
 	ClientSecret       string     `json:"client_secret,omitzero"`
 	SubjectToken       string     `json:"subject_token,omitzero"`        // the access token that is exchanged (RFC 8693)
-	SubjectTokenType   string     `json:"subject_token_type,omitzero"`   // urn:ietf:params:oauth:token-type:access_token
-	RequestedTokenType string     `json:"requested_token_type,omitzero"` // the same, or absent
+	SubjectTokenType   string     `json:"subject_token_type,omitzero"`   // Must be urn:ietf:params:oauth:token-type:access_token.
+	RequestedTokenType string     `json:"requested_token_type,omitzero"` // The same value as subject_token_type, or absent.
 	ActorToken         string     `json:"actor_token,omitzero"`          // not supported: the client itself is the actor
 }
 
@@ -66,30 +65,30 @@ type PushedRequest struct {
 	ResponseType        string `json:"response_type,omitzero"` // "code"
 	RedirectURI         string `json:"redirect_uri,omitzero"`  // one of the client's redirect_uris
 	Scope               string `json:"scope,omitzero"`
-	State               string `json:"state,omitzero"`                 // comes back with the answer
+	State               string `json:"state,omitzero"`                 // A value that is returned unchanged in the authorization response.
 	CodeChallenge       string `json:"code_challenge,omitzero"`        // SHA-256 of the code_verifier in base64url (RFC 7636)
 	CodeChallengeMethod string `json:"code_challenge_method,omitzero"` // "S256"
-	Request             string `json:"request,omitzero"`               // a signed JWT with all parameters of the request, in place of them (RFC 9101)
-	KeyThumbprint       string `json:"dpop_jkt,omitzero"`              // of the key to which the tokens will be bound (RFC 9449 §10)
+	Request             string `json:"request,omitzero"`               // A signed JWT that contains all parameters of the request, and replaces them (RFC 9101).
+	KeyThumbprint       string `json:"dpop_jkt,omitzero"`              // The thumbprint of the key to which the tokens will be bound (RFC 9449 §10).
 }
 
-// PushedResponse is what the browser brings to the authorization endpoint in place of the request (RFC 9126 §2.2).
+// PushedResponse has the request_uri that the browser sends to the authorization endpoint instead of the parameters (RFC 9126 §2.2).
 type PushedResponse struct {
-	RequestURI string `json:"request_uri"` // for the parameter of the same name
+	RequestURI string `json:"request_uri"` // The value for the request_uri parameter of the authorization request.
 	ExpiresIn  int64  `json:"expires_in"`  // seconds
 }
 
 // TokenResponse is the answer of every grant (RFC 6749 §5.1).
 type TokenResponse struct {
 	AccessToken  string `json:"access_token"`
-	RefreshToken string `json:"refresh_token,omitzero"` // none for services
-	IDToken      string `json:"id_token,omitzero"`      // who logged in, for clients that asked for the scope openid
+	RefreshToken string `json:"refresh_token,omitzero"` // The refresh token. Services get none.
+	IDToken      string `json:"id_token,omitzero"`      // The ID token, for clients that requested the scope openid.
 	TokenType    string `json:"token_type"`             // "Bearer", or "DPoP" for a token that is bound to a key
 	ExpiresIn    int64  `json:"expires_in"`             // seconds
 	Scope        string `json:"scope"`
 	TokenID      string `json:"jti"`
 	SessionID    string `json:"session_id,omitzero"`        // none for services
-	IssuedType   string `json:"issued_token_type,omitzero"` // of a token that was exchanged for another one (RFC 8693)
+	IssuedType   string `json:"issued_token_type,omitzero"` // The type of the token, after a token exchange (RFC 8693).
 
 	RefreshExpiresIn int64 `json:"refresh_expires_in,omitzero"` // seconds for which the refresh token is valid; only for clients with keycloak_tokens
 }
@@ -98,11 +97,11 @@ type TokenResponse struct {
 type DeviceRequest struct {
 	ClientID     string     `json:"client_id,omitzero"`
 	ClientSecret string     `json:"client_secret,omitzero"` // may be left out: only the token endpoint needs it
-	Scope        string     `json:"scope,omitzero"`         // space-separated; absent: all that the person holds
-	Resource     StringList `json:"resource,omitzero"`      // for which services the tokens are to be good (RFC 8707)
+	Scope        string     `json:"scope,omitzero"`         // Scopes, separated by spaces. The default is all scopes that the person has.
+	Resource     StringList `json:"resource,omitzero"`      // The services that the tokens are for (RFC 8707).
 }
 
-// DeviceResponse is what the device shows, and with what it polls the token endpoint (RFC 8628 §3.2).
+// DeviceResponse has the code that the device shows, and the code with which it polls the token endpoint (RFC 8628 §3.2).
 type DeviceResponse struct {
 	DeviceCode              string `json:"device_code"`
 	UserCode                string `json:"user_code"`
@@ -112,7 +111,7 @@ type DeviceResponse struct {
 	Interval                int64  `json:"interval"`                  // seconds between two polls
 }
 
-// RevokeRequest makes a token dead (RFC 7009 §2.1).
+// RevokeRequest revokes a token (RFC 7009 §2.1).
 type RevokeRequest struct {
 	Token         string `json:"token"`
 	TokenTypeHint string `json:"token_type_hint,omitzero"` // taken and not needed
@@ -123,18 +122,18 @@ type RevokeRequest struct {
 // IntrospectRequest asks about a token (RFC 7662 §2.1).
 type IntrospectRequest struct {
 	Token         string `json:"token"`
-	TokenTypeHint string `json:"token_type_hint,omitzero"` // taken and not needed
+	TokenTypeHint string `json:"token_type_hint,omitzero"` // Accepted, but ignored.
 	ClientID      string `json:"client_id,omitzero"`
 	ClientSecret  string `json:"client_secret,omitzero"`
 }
 
-// Introspection is what a token says (RFC 7662 §2.2). Of one that is not active only Active is sent.
+// Introspection describes a token (RFC 7662 §2.2). If the token is not active, only Active is sent.
 type Introspection struct {
 	Active    bool       `json:"active"`
 	Scope     string     `json:"scope,omitzero"`
 	ClientID  string     `json:"client_id,omitzero"`
 	Username  string     `json:"username,omitzero"`
-	Email     string     `json:"email,omitzero"` // of people; do not take it for a name unless email_verified is true
+	Email     string     `json:"email,omitzero"` // The person's email address. Do not use it to identify the person unless email_verified is true.
 	Verified  *bool      `json:"email_verified,omitzero"`
 	TokenType string     `json:"token_type,omitzero"`
 	ExpiresAt int64      `json:"exp,omitzero"`
@@ -150,12 +149,11 @@ type Introspection struct {
 	ACR       string     `json:"acr,omitzero"` // how strong the login was: pwd for a password alone; absent when that is not known
 	AMR       []string   `json:"amr,omitzero"` // how the person logged in, in the terms of RFC 8176; absent when that is not known
 
-	// Confirmation has the member jkt if the token is bound to a key: the SHA-256 thumbprint of the key that signs DPoP
-	// proofs (RFC 9449 §6). It has the member x5t#S256 if the token is bound to a certificate: the SHA-256 thumbprint of the
-	// one that the client shows in the TLS handshake (RFC 8705 §3.2).
+	// Cnf has the field jkt if the token is bound to a key: the SHA-256 thumbprint of the key that signs DPoP proofs (RFC 9449 §6). It has
+	// the field x5t#S256 if the token is bound to a certificate: the SHA-256 thumbprint of the client's TLS certificate (RFC 8705 §3.2).
 	Confirmation map[string]string `json:"cnf,omitzero"`
 
-	// Actor has the member sub if the token was exchanged for another one: the client that acts for the person (RFC 8693 §4.1).
+	// Act has the field sub if the token came from a token exchange. It names the client that acts for the person (RFC 8693 §4.1).
 	Actor map[string]string `json:"act,omitzero"`
 
 	// Claims are the mapped claims of the token's client, which are further members of the answer. Package client fills them in, as
@@ -189,7 +187,7 @@ type LogoutResponse struct {
 	SessionsTerminated int    `json:"sessions_terminated"`
 }
 
-// ServerMetadata tells standard clients where everything is (RFC 8414 §2).
+// ServerMetadata lists the server's endpoints and features for standard clients (RFC 8414 §2).
 type ServerMetadata struct {
 	Issuer                            string   `json:"issuer"`
 	AuthorizationEndpoint             string   `json:"authorization_endpoint"`
@@ -226,10 +224,11 @@ type ServerMetadata struct {
 	UILocalesSupported                []string `json:"ui_locales_supported"`
 	ClaimsParameterSupported          bool     `json:"claims_parameter_supported"`
 	RequestParameterSupported         bool     `json:"request_parameter_supported"`
-	RequestURIParameterSupported      bool     `json:"request_uri_parameter_supported"` // true where it is absent
-	IssuerParameterSupported          bool     `json:"authorization_response_iss_parameter_supported"`
-	BackchannelLogoutSupported        bool     `json:"backchannel_logout_supported"`
-	BackchannelSessionSupported       bool     `json:"backchannel_logout_session_supported"`
+	// Whether the request_uri parameter is supported. It is always sent, because the standard's default is true.
+	RequestURIParameterSupported bool `json:"request_uri_parameter_supported"`
+	IssuerParameterSupported     bool `json:"authorization_response_iss_parameter_supported"`
+	BackchannelLogoutSupported   bool `json:"backchannel_logout_supported"`
+	BackchannelSessionSupported  bool `json:"backchannel_logout_session_supported"`
 
 	// Whether access tokens can be bound to the certificate of their client (RFC 8705 §3).
 	CertBoundAccessTokens bool `json:"tls_client_certificate_bound_access_tokens,omitzero"`
@@ -249,7 +248,7 @@ type MTLSEndpoints struct {
 
 // ResourceMetadata tells clients how to get a token for the API (RFC 9728 §2).
 type ResourceMetadata struct {
-	Resource               string   `json:"resource"`              // what the parameter resource of an authorization request names
+	Resource               string   `json:"resource"`              // The value for the resource parameter of an authorization request.
 	AuthorizationServers   []string `json:"authorization_servers"` // issuers whose tokens are accepted
 	Name                   string   `json:"resource_name"`
 	Documentation          string   `json:"resource_documentation"`
@@ -276,11 +275,11 @@ func (l *StringList) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// Verified tells a proxy whose request it may let through. The same stands in the headers of the answer, which are
-// X-Auth-Subject, X-Auth-Type, X-Auth-Client-Id, X-Auth-Username, X-Auth-Scope and X-Auth-Roles.
+// Verified tells a proxy who sent the request. The same values are in the response headers X-Auth-Subject, X-Auth-Type, X-Auth-Client-Id,
+// X-Auth-Username, X-Auth-Scope and X-Auth-Roles.
 type Verified struct {
 	Subject  string   `json:"sub"`
-	Type     string   `json:"type"` // access: a person's, service: a client's own
+	Type     string   `json:"type"` // Either access for a person's token, or service for a client's own token.
 	ClientID string   `json:"client_id,omitzero"`
 	Username string   `json:"username,omitzero"`
 	Scope    string   `json:"scope"` // space-separated

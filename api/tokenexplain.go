@@ -3,7 +3,7 @@ package api
 // TokenQuestion asks whether a token is active, and if not, why.
 type TokenQuestion struct {
 	Token string `json:"token"` // an access token or an API key
-	// The client that received the token. Absent: one that may introspect every token.
+	// The client that received the token. The default is a client that may introspect every token.
 	ClientID string `json:"client_id,omitzero"`
 }
 
@@ -16,7 +16,7 @@ type TokenExplanation struct {
 	Remedy      string   `json:"remedy,omitzero"` // what to do about it
 	Notes       []string `json:"notes"`           // why a service may refuse the token although it is active
 	Genuine     bool     `json:"genuine"`         // whether this cluster issued the token
-	// What the token says. Anybody can have written it unless `genuine` is true.
+	// The claims in the token. They may be forged unless `genuine` is true.
 	Claims map[string]any `json:"claims,omitzero"`
 	// What introspection answers, if the token is active.
 	Answer map[string]any `json:"answer,omitzero"`

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// RegisterRequest makes an account for whoever asks. It has no members that give rights.
+// RegisterRequest creates an account for the caller. It has no fields that give permissions.
 type RegisterRequest struct {
 	Username string `json:"username"`       // up to 50 letters of one script, digits and . _ - '
 	Email    string `json:"email,omitzero"` // needed only where registration asks for a confirmed address
@@ -10,15 +10,15 @@ type RegisterRequest struct {
 	ProfileChange
 }
 
-// CreateUserRequest makes an account with roles.
+// CreateUserRequest creates an account with roles.
 type CreateUserRequest struct {
 	Username string `json:"username"`
 	Email    string `json:"email,omitzero"`    // absent: the user has none
 	Password string `json:"password,omitzero"` // needed unless without_password is set
 	ProfileChange
-	Roles      []string `json:"roles,omitzero"`       // names; absent: the role of those who register
+	Roles      []string `json:"roles,omitzero"`       // The names of the user's roles. The default is the role for new registrations.
 	Groups     []string `json:"groups,omitzero"`      // names
-	IsVerified bool     `json:"is_verified,omitzero"` // whether the e-mail address is confirmed already
+	IsVerified bool     `json:"is_verified,omitzero"` // Whether the email address is already verified.
 	// WithoutPassword creates an account that nobody can sign in to yet. Invite its person with a setup link.
 	WithoutPassword bool `json:"without_password,omitzero"`
 	// MustChangePassword makes the password temporary: the person has to choose another one on the sign-in page.
@@ -40,19 +40,21 @@ type User struct {
 	IsVerified  bool       `json:"is_verified"`
 	IsSuperuser bool       `json:"is_superuser"`
 	Roles       []string   `json:"roles"`      // names
-	Scopes      []string   `json:"scopes"`     // names, through all roles
-	LastLogin   *time.Time `json:"last_login"` // null before the first
+	Scopes      []string   `json:"scopes"`     // The names of the scopes that the person has through all roles.
+	LastLogin   *time.Time `json:"last_login"` // When the person last signed in. Null if they never did.
 	CreatedAt   time.Time  `json:"created_at"`
 	UpdatedAt   time.Time  `json:"updated_at"`
-	ExternalID  string     `json:"external_id,omitempty"` // the key of the user in the system that an import came from, where that is no UUID
-	LockedUntil *time.Time `json:"locked_until,omitzero"` // only while too many wrong passwords keep the person out
-	Owner       string     `json:"owner,omitempty"`       // who has the password: local, or ldap: and the name of a provider
-	Hold        string     `json:"hold,omitempty"`        // disabled or locked_down if an administrator did that, or help_desk: SCIM and imports cannot undo it
+	ExternalID  string     `json:"external_id,omitempty"` // The user's key in the system that they were imported from, if it is not a UUID.
+	LockedUntil *time.Time `json:"locked_until,omitzero"` // When the lock ends. Only set while the account is locked.
+	Owner       string     `json:"owner,omitempty"`       // Where the password is kept: local, or ldap:NAME for an LDAP provider.
+	// Set to disabled or locked_down if an administrator did that, or to help_desk if the help desk disabled the account. SCIM and imports
+	// cannot undo it.
+	Hold string `json:"hold,omitempty"`
 
-	Groups          []string `json:"groups"`           // names of those that the person is a direct member of
-	EffectiveGroups []string `json:"effective_groups"` // these, and the groups that they are inside
-	EffectiveRoles  []string `json:"effective_roles"`  // the roles, and those held through groups
-	// Who gave each direct role and group, and until when. It also lists those that do not count now, which roles and groups leave out.
+	Groups          []string `json:"groups"`           // The names of the groups that the person is a direct member of.
+	EffectiveGroups []string `json:"effective_groups"` // The person's direct groups, and all groups that contain them.
+	EffectiveRoles  []string `json:"effective_roles"`  // The person's direct roles, and the roles that they have through groups.
+	// Who gave each direct role and group, and until when. Unlike roles and groups, it also lists memberships that are not in effect.
 	Memberships []Membership `json:"memberships,omitzero"`
 
 	Posix // only in responses of the administration API
@@ -67,14 +69,14 @@ type User struct {
 	IsInvited       bool `json:"is_invited,omitzero"`        // the person has never signed in, has no password, and has an invitation that still works
 	SelfRegistered  bool `json:"self_registered,omitzero"`   // the person registered with this email address, and nobody has verified it
 
-	// Only while the account is locked without an end: administrator, or failed_sign_ins. locked_until is then in the year 9998.
+	// Who locked the account: administrator or failed_sign_ins. Only set while the lock has no end; locked_until is then in the year 9998.
 	LockedBy string `json:"locked_by,omitzero"`
 	// Why the help desk can't act for the person, such as "is in the protected group Finance". Only in responses of the administration API.
 	ProtectedBecause string `json:"protected_because,omitzero"`
 
 	Fed            bool `json:"fed,omitzero"`              // at a site: the account comes from the center, and is changed there
 	SitePassword   bool `json:"site_password,omitzero"`    // at a site: the password was set here, and works only here
-	Blocked        bool `json:"blocked,omitzero"`          // at a site: the person is kept out here
+	Blocked        bool `json:"blocked,omitzero"`          // Whether the person is blocked at this site.
 	NeedsSetupCode bool `json:"needs_setup_code,omitzero"` // at a site: an administrator's code is needed to set up the first second factor
 
 	// The actions that the caller may take on this user, such as set_password. Only in responses of the administration API.
@@ -89,8 +91,8 @@ type Session struct {
 	CreatedAt    time.Time `json:"created_at"`
 	LastActivity time.Time `json:"last_activity"`
 	ExpiresAt    time.Time `json:"expires_at"`
-	Current      bool      `json:"current"`              // the one that the request's token belongs to
-	Application  string    `json:"application,omitzero"` // the client_id that it was opened for
+	Current      bool      `json:"current"`              // Whether this is the session of the token in the request.
+	Application  string    `json:"application,omitzero"` // The client_id of the application that the session belongs to.
 }
 
 // Sessions is one page of a person's sessions, the newest first.
@@ -99,29 +101,29 @@ type Sessions struct {
 	Page
 }
 
-// UserSession is a session with whose it is.
+// UserSession is a session together with its user.
 type UserSession struct {
 	Session
 	UserID   string `json:"user_id"`
 	Username string `json:"username"`
-	ClientID string `json:"client_id"` // the application that it was opened for; empty: none
+	ClientID string `json:"client_id"` // The application that the session belongs to. Empty if there is none.
 	// The caller may end this session.
 	MayEnd bool `json:"may_end,omitzero"`
 }
 
-// UserSessions is a part of the sessions of all users, the newest first.
+// UserSessions is one page of the sessions of all users, newest first.
 type UserSessions struct {
 	Sessions []UserSession `json:"sessions"`
-	Next     string        `json:"next,omitzero"` // to be sent as after for more; absent: there are none
+	Next     string        `json:"next,omitzero"` // Send this value as after to get more sessions. Absent if there are no more.
 }
 
-// Page says which part of a list an answer holds.
+// Page says which page of a list a response contains.
 type Page struct {
 	Total   int `json:"total"`
 	Number  int `json:"page"`
 	PerPage int `json:"per_page"`
 	Pages   int `json:"pages"`
-	// NextCursor continues the list where this page ends; null at its end.
+	// The cursor for the next page, or null on the last page.
 	NextCursor *string `json:"next_cursor"`
 }
 

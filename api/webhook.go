@@ -5,7 +5,7 @@ import "time"
 // Webhook is an address that Keystone sends the events of the audit log to.
 type Webhook struct {
 	ID string `json:"id"`
-	// What it is for, as administrators read it.
+	// A description of the webhook, for administrators.
 	Title string `json:"title"`
 	URL   string `json:"url"`
 	// The types of events that are sent. A star at the end stands for anything, as in `user.*`. Empty: all events.
@@ -17,7 +17,7 @@ type Webhook struct {
 	FailingSince time.Time `json:"failing_since,omitzero"`
 	// The HTTP status with which the receiver refused the events. Absent: there was no answer.
 	FailingStatus int `json:"failing_status,omitzero"`
-	// The sequence number of the last event that was delivered or that the webhook does not want.
+	// The sequence number of the last event that was delivered or skipped.
 	Sequence  uint64    `json:"sequence"`
 	CreatedAt time.Time `json:"created_at"`
 }
@@ -70,7 +70,7 @@ type WebhookSecret struct {
 	Secret string `json:"secret"`
 }
 
-// WebhookReplay says from where on events are sent again.
+// WebhookReplay says from which point events are sent again.
 type WebhookReplay struct {
 	// Events after this sequence number.
 	After *uint64 `json:"after,omitempty"`

@@ -3,8 +3,8 @@ package api
 // Workload is a pod or a CI job that authenticates as a client with a token from its own platform, and holds no secret from Keystone.
 type Workload struct {
 	Issuer  string `json:"issuer"`  // the `iss` claim of the platform's tokens
-	Subject string `json:"subject"` // their exact `sub` claim
-	// Values that further claims must have. A slash leads into a nested object, as in `kubernetes.io/namespace`.
+	Subject string `json:"subject"` // The exact `sub` claim of the platform's tokens.
+	// Values that additional claims must have. A slash selects a nested field, as in `kubernetes.io/namespace`.
 	Claims map[string]string `json:"claims,omitzero"`
 	// The issuer's public keys, for networks from which they can't be fetched. Without `jwks` and `jwks_uri`, discovery finds them.
 	JWKS    KeySet `json:"jwks,omitzero"`

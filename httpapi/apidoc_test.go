@@ -37,7 +37,7 @@ func TestAPIDoc(t *testing.T) {
 
 // TestCommentsAreSentences holds the rewriting of comments.
 func TestCommentsAreSentences(t *testing.T) {
-	names := map[string]string{"Code": "error", "RequestID": "request_id", "Active": "active"}
+	names := map[string]string{"Code": "error", "RequestID": "request_id", "Active": "active", "LDAP": "ldap"}
 	f := func(field, comment, want string) {
 		t.Helper()
 		if got := description(comment, field, names); got != want {
@@ -50,6 +50,8 @@ func TestCommentsAreSentences(t *testing.T) {
 	f("Code", `"password", or absent`, `"password", or absent.`)
 	f("", "Of one that is not active only Active is sent.", "Of one that is not active only `active` is sent.")
 	f("", "Says so. Active ones count.", "Says so. Active ones count.")
+	f("LDAP", "The URL for LDAP, from KEYSTONE_LDAP.", "The URL for LDAP, from KEYSTONE_LDAP.")
+	f("", "It is in the header X-Auth-Code.", "It is in the header X-Auth-Code.")
 }
 
 func apiDocSource(dir string) ([]byte, error) {
@@ -138,7 +140,9 @@ func description(comment, field string, names map[string]string) string {
 		found, before := text[at[0]:at[1]], strings.TrimRight(text[:at[0]], ` "(`)
 		starts := before == "" || strings.HasSuffix(before, ".")
 		wire, known := names[found]
-		if known && wire != "" && unicode.IsUpper(rune(found[0])) && (!starts || found == field) {
+		partOfName := strings.HasSuffix(text[:at[0]], "_") || strings.HasSuffix(text[:at[0]], "-")
+		acronym := !starts && found == strings.ToUpper(found)
+		if known && wire != "" && unicode.IsUpper(rune(found[0])) && (!starts || found == field) && !partOfName && !acronym {
 			out.WriteString(text[last:at[0]] + "`" + wire + "`")
 			last = at[1]
 		}
