@@ -22,7 +22,7 @@ import (
 
 func clientCommand() *cobra.Command {
 	return cli.Group("client", "Manage clients: the applications and services that use Keystone",
-		clientListCommand(), clientShowCommand(), clientCreateCommand(), clientUpdateCommand(), clientRotateCommand(), clientLockDownCommand(), clientCredentialsCommand(), clientLDAPCommand(),
+		clientListCommand(), clientShowCommand(), clientCreateCommand(), clientUpdateCommand(), clientRotateCommand(), clientLockDownCommand(), clientCredentialsCommand(), clientLDAPCommand(), clientLinuxCommand(),
 		cli.AskOnlyAtTerminal(removal("CLIENT_ID", "Delete a client and revoke its tokens", "  keystone client delete billing", (*client.Client).DeleteClient)))
 }
 
@@ -226,6 +226,7 @@ func clientCreateCommand() *cobra.Command {
 	cmd := named("create", "CLIENT_ID", "Create a client", `  keystone client create shop --redirect-uri https://shop.example/callback   # people sign in there with Keystone
   keystone client create app --public --redirect-uri com.example.app:/callback
   keystone client create --saml-metadata wiki.xml   # an application that uses SAML
+  keystone client create servers --linux --allowed-group Staff --sudo-group Admins   # Linux hosts
   keystone client create wifi --radius --allowed-ip 10.0.0.0/24 --vlan Crew=20   # access points
   keystone client create billing --name Billing --scope read:orders --audience https://orders.example.org`, func(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) error {
 		p, err := clientChange(cmd.Flags())
@@ -255,6 +256,8 @@ func clientCreateCommand() *cobra.Command {
 			return notMade("the client", made != "", "secret", made, err)
 		case created.Protocol.Value == iam.ProtocolRADIUS:
 			return showRADIUSConnection(ctx, cmd, c, created)
+		case created.Linux.Value:
+			return showLinuxConnection(ctx, cmd, c, created)
 		case created.Protocol.Value == iam.ProtocolLDAP:
 			return showLDAPConnection(ctx, cmd, c, created)
 		case created.SAML != nil:

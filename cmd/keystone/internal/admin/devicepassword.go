@@ -118,5 +118,9 @@ func protocolRows(o api.ClientOptions) []table.Row {
 	if o.Protocol.Value == "" {
 		return nil
 	}
-	return []table.Row{{"protocol", o.Protocol.Value}, {"passwords", cmp.Or(o.Passwords.Value, iam.PasswordsDefault)}}
+	rows := []table.Row{{"protocol", o.Protocol.Value}, {"passwords", cmp.Or(o.Passwords.Value, iam.PasswordsDefault)}}
+	if o.Linux.Value {
+		rows = append(rows, table.Row{"Linux hosts", yes(true)}, table.Row{"sudo group", cmp.Or(o.SudoGroup.Value, "none")})
+	}
+	return rows
 }

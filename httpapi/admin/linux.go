@@ -1,0 +1,39 @@
+package admin
+
+import (
+	"context"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/httpapi/engine"
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/linuxsettings"
+)
+
+func (a *API) linuxRoutes() []engine.Route {
+	return []engine.Route{{
+		Method: "GET", Path: "/clients/{id}/linux", Handle: engine.Handle(a.linuxSettings), Permission: iam.ScopeReadClients,
+		Doc: engine.Doc{
+			Tag: "Clients", Summary: "Get the files for a group of Linux hosts", ID: "readLinuxSettings",
+			Success: "The settings of SSSD, sshd, PAM and sudo, without the secret.", InPath: "The client_id.",
+		},
+	}}
+}
+
+func (a *API) linuxSettings(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (out api.LinuxSettings, err error) {
+	client, err := a.reportedClient(ctx, x)
+	if err != nil {
+		return out, err
+	}
+	if !client.Linux {
+		return out, iam.Errorf(iam.NotFound, "This client is not a group of Linux hosts. Create one with keystone client create NAME --linux.")
+	}
+	trust, err := a.Authority.Trust(ctx)
+	if err != nil {
+		return out, err
+	}
+	cluster := linuxsettings.Cluster{URL: a.View.Settings().Origin(), Nodes: a.Cluster.Status(ctx).Nodes, CACertificate: trust.PEM()}
+	if cluster.SSHAuthority, err = a.SSH.PublicKey(ctx); err != nil {
+		return out, err
+	}
+	return linuxsettings.For(client.ClientID, cluster), nil
+}
