@@ -59,7 +59,7 @@ func (o *outbox) tokenTo(t testing.TB, to, subject string, nth int) (token strin
 	return token
 }
 
-const resetSubject, verifySubject = "Reset your password", "Confirm your e-mail address"
+const resetSubject, verifySubject = "Reset your password", "Confirm your email address"
 
 func withMail(t testing.TB) (*outbox, option) {
 	o := new(outbox)
@@ -179,7 +179,7 @@ func TestStolenTokenIsNoAccount(t *testing.T) {
 		{"the owner", email(`,"current_password":"` + password + `"`), 200, []string{`"email":"` + old, `"pending_email":"` + wanted}, nil},
 		{"the rest of the profile", put("/users/me", `{"email":"`+old+`","bio":"x"}`).as(s.user.AccessToken), 200, []string{`"bio":"x"`}, nil},
 	})
-	outbox.told(t, old, "Your e-mail address is about to change")
+	outbox.told(t, old, "Your email address is about to change")
 	second := outbox.tokenTo(t, wanted, verifySubject, 2)
 	confirm := func(token string) call {
 		return post("/users/email-verification/confirm", `{"token":"`+token+`"}`).as(s.user.AccessToken)
@@ -195,7 +195,7 @@ func TestStolenTokenIsNoAccount(t *testing.T) {
 		{"it shows", fetch("/users/me").as(s.user.AccessToken), 200, []string{`"email":"` + wanted, `"is_verified":true`}, []string{"pending_email"}},
 		{"what went to the old address", post("/users/password-reset/confirm", `{"token":"`+reset+`","new_password":"`+newPassword+`"}`), 400, nil, nil},
 	})
-	outbox.told(t, old, "Your e-mail address was changed")
+	outbox.told(t, old, "Your email address was changed")
 	for _, m := range outbox.all() {
 		if m.To == wanted && m.Subject == resetSubject {
 			t.Error("a password could be reset by an address that was not proven")

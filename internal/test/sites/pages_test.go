@@ -103,7 +103,7 @@ func TestPagesAtASite(t *testing.T) {
 	must(f.admin().PatchClient(ctx, "log", api.PatchClientRequest{RedirectURIs: list("https://log.example/callback")}))(t)
 	f.carry(s)
 	s.restartAt(15 * day)
-	const reason = "no update of its accounts for too long"
+	const reason = "list of accounts is out of date"
 	s.signInOnPage("noor").Shows(reason)
 	s.usePasskey(passkey).Shows(reason)
 	authorize := "/oauth2/authorize?response_type=code&client_id=log&redirect_uri=https://log.example/callback&code_challenge_method=S256&code_challenge=" + strings.Repeat("A", 43)

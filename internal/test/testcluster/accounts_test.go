@@ -52,7 +52,7 @@ func TestPeopleManageTheirAccounts(t *testing.T) {
 		shows(`id="username-fault"`).shows(`id="email-fault"`)
 
 	// Opening the link of a message changes nothing: mail scanners do it too.
-	confirm := mail.linkTo(t, "dora@example.org", "Confirm your e-mail address")
+	confirm := mail.linkTo(t, "dora@example.org", "Confirm your email address")
 	newBrowser(t, c).open(confirm).shows("dora@example.org")
 	newBrowser(t, c).open(confirm+"&ui_locales=de").shows("E-Mail-Adresse bestätigen").submit("current_password", testcluster.Password).shows("E-Mail-Adresse bestätigt")
 	testcluster.Poll(t, "the link opens again", func() error { // nodes that were not asked may follow a moment later
@@ -93,7 +93,7 @@ func TestProfile(t *testing.T) {
 	if strings.Contains(phone.Page, "new@example.org") {
 		t.Error("the address changed before it was confirmed")
 	}
-	newBrowser(t, c).open(mail.linkTo(t, "new@example.org", "Confirm your e-mail address")).submit("current_password", testcluster.Password).shows(`id="done-login"`)
+	newBrowser(t, c).open(mail.linkTo(t, "new@example.org", "Confirm your email address")).submit("current_password", testcluster.Password).shows(`id="done-login"`)
 	phone.open(issuer + "/account").shows("new@example.org")
 }
 

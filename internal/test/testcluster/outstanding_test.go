@@ -304,7 +304,7 @@ func (h *holder) collectLinks() {
 	h.must(nil, h.owner.RequestPasswordReset(h.t.Context(), h.user.Email))
 	h.links = map[reach]string{resetLink: h.mail.linkTo(h.t, h.user.Email, "Reset your password")}
 	h.must(h.owner.UpdateProfile(h.t.Context(), api.UpdateProfileRequest{Email: new("new-" + h.user.Email)}))
-	h.links[addressLink] = h.mail.linkTo(h.t, "new-"+h.user.Email, "Confirm your e-mail address")
+	h.links[addressLink] = h.mail.linkTo(h.t, "new-"+h.user.Email, "Confirm your email address")
 	h.links[setupLink] = h.setupLink(h.name).URL
 	for r, button := range map[reach]string{setupLink: "setup-submit", resetLink: "reset-submit", addressLink: "verify-submit"} {
 		h.has("link to "+button, r, func() bool { return strings.Contains(newBrowser(h.t, h.Cluster).open(h.links[r]).Page, button) })

@@ -319,7 +319,7 @@ func checkAccountPages(v *visitor) {
 	v.changeClient(func(c *iam.Client) { c.WebsiteURL = "https://" + v.name + ".example/start" })
 	v.must(v.operator.UpdateUser(v.t.Context(), v.name, api.UpdateUserRequest{IsVerified: new(false)}))
 	b := v.loginPage().logIn(v.name).follow("nav-account").shows(`id="unverified"`).submit("verify", "1").shows(`id="changed"`)
-	b.open(v.mail.linkTo(v.t, v.name+"@example.org", "Confirm your e-mail address")).submit()
+	b.open(v.mail.linkTo(v.t, v.name+"@example.org", "Confirm your email address")).submit()
 	if strings.Contains(b.open(issuer+"/account").Page, `id="unverified"`) {
 		v.t.Error("the address is still not verified")
 	}

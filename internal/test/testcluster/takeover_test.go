@@ -56,7 +56,7 @@ func checkMailboxProofs(t *testing.T, e *entrance) {
 				v.must(v.node().Client().Register(t.Context(), api.RegisterRequest{Username: v.name, Email: email, Password: testcluster.Password}))
 			}
 			access := v.session().AccessToken
-			c.confirm(v, v.mail.linkTo(t, email, "Confirm your e-mail address"), access)
+			c.confirm(v, v.mail.linkTo(t, email, "Confirm your email address"), access)
 			if session, password := active(t, v.Cluster, access), v.passwordGrant()(); session != c.kept || password != c.kept || !v.isVerified() {
 				t.Fatalf("session %t, password %t, verified %t", session, password, v.isVerified())
 			}
@@ -74,7 +74,7 @@ func checkChangedAddresses(t *testing.T, e *entrance) {
 		v := e.newVisitor(t, wayIn{})
 		account, email := v.account(), "boss-of-"+v.name+"@example.org"
 		v.must(account.UpdateProfile(t.Context(), api.UpdateProfileRequest{Email: &email}))
-		link := v.mail.linkTo(t, email, "Confirm your e-mail address")
+		link := v.mail.linkTo(t, email, "Confirm your email address")
 		newBrowser(t, v.Cluster).open(link).with("verify-submit").shows(`id="current_password-fault"`)
 		if !byHolder {
 			account = v.node().Client()
@@ -147,7 +147,7 @@ func TestConfirmInRegisteringBrowser(t *testing.T) {
 	})
 	register := func(name string) (*browser, string) {
 		b := newBrowser(t, c).open(issuer+"/register").submit("username", name, "email", name+"@example.org", "password", testcluster.Password)
-		return b, mail.linkTo(t, name+"@example.org", "Confirm your e-mail address")
+		return b, mail.linkTo(t, name+"@example.org", "Confirm your email address")
 	}
 	b, own := register("dora")
 	_, other := register("eve")

@@ -64,7 +64,7 @@ const tasks = {
 		await page.keyboard.type("ada ok");
 		await page.getByRole("option", { name: "Ada Okafor" }).click();
 		await confirm(page, "End sessions");
-		await page.getByText("In force on 3/3 nodes").waitFor();
+		await page.getByText("All nodes have confirmed").waitFor();
 		expect("after", await taken(), "401 401 401");
 		await page.context().close();
 	},
@@ -341,7 +341,7 @@ const tasks = {
 		await boxes.nth(1).check();
 		await page.getByRole("button", { name: "End 2 sessions" }).click();
 		await page.getByRole("group", { name: "End 2 sessions" }).getByRole("button", { name: "End 2 sessions" }).click();
-		await page.getByText("In force on 3/3 nodes").waitFor();
+		await page.getByText("All nodes have confirmed").waitFor();
 		const answers = await Promise.all(tokens.map((token) => fetch(`${cluster.url}/api/v1/users/me`, { headers: { Authorization: `Bearer ${token}` } })));
 		expect("his tokens, the oldest first", answers.map((answer) => answer.status).join(" "), "200 401 401");
 		await page.context().close();
@@ -368,7 +368,7 @@ const tasks = {
 		await page.getByRole("button", { name: new RegExp(`^Withdraw .*${kid.slice(0, 8)}`) }).click();
 		await page.getByText("All its tokens are rejected immediately").waitFor();
 		await page.getByRole("group").getByRole("button", { name: /^Withdraw/ }).click();
-		await page.getByText("In force on 3/3 nodes").waitFor();
+		await page.getByText("All nodes have confirmed").waitFor();
 		const answer = await fetch(`${cluster.url}/api/v1/users/me`, { headers: { Authorization: `Bearer ${token}` } });
 		expect("her token", answer.status, 401);
 		cluster.admin.token = await logIn(cluster, cluster.admin.username, cluster.admin.password);

@@ -197,7 +197,7 @@ const steps = {
 		await page.getByRole("link", { name: "開発部 Backend" }).click();
 		await page.getByLabel("Select Ada Okafor").check();
 		await confirm(page, "Remove from the group");
-		await page.getByText("1 person removed. In force on 3/3 nodes").waitFor();
+		await page.getByText("1 person removed. All nodes have confirmed").waitFor();
 		expect("her token on each node", (await introspect()).map(({ active }) => active).join(), "false,false,false");
 		await look("member removed");
 	},

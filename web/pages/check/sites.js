@@ -169,7 +169,7 @@ const steps = {
 		await openTab(atCenter, "Blocks (1)");
 		await atCenter.getByRole("link", { name: "bruno" }).click();
 		await confirm(atCenter, "Disable");
-		await atCenter.getByText(/Pending at 1 site: ship7\. It holds there with the next feed, and at the latest on \w+ \d/).waitFor();
+		await atCenter.getByText(/Pending at 1 site: ship7\. It takes effect there with the next feed, and at the latest on \w+ \d/).waitFor();
 		await go(atCenter, "Sites");
 		await atCenter.getByRole("row", { name: /ship7.* in 21 days 1 1 Active/ }).waitFor(); // the deadline includes 14 days for an extension code
 		await look("sites", atCenter);
@@ -213,7 +213,7 @@ const steps = {
 		await atCenter.getByLabel("Remove 3 people from the site").check();
 		await look("settings", atCenter);
 		await button(atCenter, "Save").click();
-		await atCenter.getByText("The site follows with its next feed").waitFor();
+		await atCenter.getByText("The site gets the change with its next feed").waitFor();
 		await atSite.getByText("answered with status 404").waitFor();
 		await confirm(atSite, "Change the link", (question) => question.getByLabel("Address").fill(center.url));
 		await atSite.getByText("1 fed, 1 local").waitFor();
@@ -233,7 +233,7 @@ const steps = {
 		await button(atCenter, "Preview").click();
 		await card(atCenter, "Preview").getByText("the site has no variable domain").waitFor();
 		await button(atCenter, "Save").click();
-		await atCenter.getByText("The site follows with its next feed").waitFor();
+		await atCenter.getByText("The site gets the change with its next feed").waitFor();
 		await go(atCenter, "Sites");
 		await atCenter.getByRole("link", { name: "Applications disabled: 1" }).click();
 		await atCenter.getByRole("row", { name: /ship7.* ships .*Applications disabled/ }).waitFor();
@@ -245,7 +245,7 @@ const steps = {
 		await atCenter.getByLabel("Take this away from the sites").check();
 		await look("profile", atCenter);
 		await button(atCenter, "Save").click();
-		await atCenter.getByText("Each site follows with its next feed").waitFor();
+		await atCenter.getByText("Each site gets the change with its next feed").waitFor();
 		await open(atCenter, "Sites", "ship7");
 	},
 

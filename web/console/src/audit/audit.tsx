@@ -108,7 +108,7 @@ function Export({ filters, searched }: { filters: Filters; searched: boolean }) 
 		download(await must(call.GET("/api/v1/admin/audit/export", { params: { query: filters }, parseAs: "blob" })), "keystone-audit", "jsonl");
 		return null;
 	};
-	const question = searched && "The export follows the filters, but not the search.";
+	const question = searched && "The export uses the filters, but ignores the search.";
 	return (
 		<div className="stack">
 			<Actions actions={[{ label: "Export", icon: Download, question, run }]} />
@@ -191,7 +191,7 @@ function Details({ event, others }: { event: AuditEvent; others: AuditEvent[] })
 					</ul>
 				</section>
 			)}
-			<p className="hint">Each entry holds the hash of the one before it, so nothing can be changed unseen. Check the whole log with: keystone audit verify</p>
+			<p className="hint">Each entry contains the hash of the previous entry, so any change can be detected. Check the whole log with: keystone audit verify</p>
 		</>
 	);
 }

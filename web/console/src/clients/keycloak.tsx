@@ -32,9 +32,9 @@ export default function ClientKeycloak({ client }: { client: Editable<Client> })
 			{(client) => (
 				<>
 					<Check label="Issue tokens like Keycloak's" name="keycloak_tokens" defaultChecked={client.keycloak_tokens ?? false} hint="Access tokens get realm_access, resource_access and azp, and keycloak-js can refresh them." />
-					<Picker legend="Roles in tokens" name="token_roles" source={roleSource} chosen={client.token_roles ?? []} hint="The application learns only of these roles. Leave this empty for all roles." />
+					<Picker legend="Roles in tokens" name="token_roles" source={roleSource} chosen={client.token_roles ?? []} hint="Only these roles appear in the application's tokens. Leave this empty for all roles." />
 					<Check label="An empty list means no roles" name="limit_roles" defaultChecked={client.limit_roles ?? false} />
-					<Picker legend="Roles of its service account" name="service_roles" source={roleSource} chosen={client.service_roles ?? []} hint="The client's own tokens name these roles. They give it no scopes." />
+					<Picker legend="Roles of its service account" name="service_roles" source={roleSource} chosen={client.service_roles ?? []} hint="These roles appear in the client's own service tokens. They give it no scopes." />
 					<Lines
 						label="Role names"
 						name="role_names"
@@ -42,7 +42,7 @@ export default function ClientKeycloak({ client }: { client: Editable<Client> })
 						placeholder="app-admin = admin"
 						hint="One role per line. Write refunds = refund @ shop for a role of the client shop. A role named shop:refund needs no line."
 					/>
-					<Several legend="Default scopes" name="default_scopes" chosen={client.default_scopes ?? []} options={defaultScopes} hint="These count as requested in every sign-in." />
+					<Several legend="Default scopes" name="default_scopes" chosen={client.default_scopes ?? []} options={defaultScopes} hint="These scopes are added to every sign-in request." />
 					<Lines label="Web origins" name="web_origins" values={client.web_origins ?? []} placeholder="https://shop.example" hint="Pages of these origins can ask for tokens with keycloak-js. One origin per line." />
 				</>
 			)}

@@ -129,7 +129,7 @@ export function ProtocolFields({ protocol, linux, client }: { protocol?: string;
 						<summary>More settings for devices</summary>
 						<div className="fields">
 							<Field label="Port for Disconnect-Request" name="disconnect_port" type="number" min={1} max={65535} defaultValue={radius?.disconnect_port} placeholder="3799" />
-							<Check label="Send no Disconnect-Request" name="no_disconnect" defaultChecked={radius?.no_disconnect} hint="Somebody who loses access then stays connected until the device asks again." />
+							<Check label="Send no Disconnect-Request" name="no_disconnect" defaultChecked={radius?.no_disconnect} hint="Somebody who loses access then stays connected until the device next checks with Keystone." />
 							<Check
 								label="Accept requests without a Message-Authenticator"
 								name="message_authenticator_optional"

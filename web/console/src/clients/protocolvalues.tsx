@@ -81,7 +81,7 @@ function LinuxValues({ client }: { client: Client }) {
 						))}
 						<Snippet label="Write the files to a folder" text={`keystone client linux ${id} --output ${id}-setup`} />
 						<Snippet label="Copy the folder to each host, and run this there" text={`sudo apt install sssd-ldap libnss-sss libpam-sss curl\nsudo ${id}-setup/install.sh`} />
-						<p className="quiet">The script asks for the client's secret, which CLIENT_SECRET stands for in sssd.conf.</p>
+						<p className="quiet">The script asks for the client's secret, and puts it in place of CLIENT_SECRET in sssd.conf.</p>
 						<Select label="Show a file" name="file" options={files.map(({ path }): [string, string] => [path, path])} value={chosen} onChange={(event) => choose(event.target.value)} />
 						{file && <Snippet label={file.purpose} text={file.content} />}
 					</>

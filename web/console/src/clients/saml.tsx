@@ -58,7 +58,7 @@ export function NewSAML({ back, done }: { back: () => void; done: (client: Clien
 					<Lines label="Assertion consumer service (ACS)" name="redirect_uris" placeholder="https://wiki.example.com/saml/acs" hint="People return here after signing in. One address per line." />
 				</>
 			)}
-			<Field label="Name" name="name" hint="People see it when they sign in. Empty: the host name of the application." />
+			<Field label="Name" name="name" hint="People see it when they sign in. Leave this empty to use the application's host name." />
 			<InsecureRedirects />
 			<FirstParty checked />
 			<AccessFields />
@@ -71,7 +71,7 @@ export function SAMLValues() {
 	const may = useMay();
 	const query = api.useQuery("get", "/api/v1/admin/saml", {}, { enabled: may("read:keys") });
 	if (!may("read:keys")) {
-		return <p className="quiet">Somebody who may see the signing keys can tell you what to enter at the application.</p>;
+		return <p className="quiet">Ask an administrator who can see the signing keys for the values to enter in the application.</p>;
 	}
 	return (
 		<section aria-labelledby="saml">
@@ -159,7 +159,7 @@ export function SAMLSettings({ client }: { client: Editable<Client> }) {
 				<>
 					<Lines label="Assertion consumer service (ACS)" name="redirect_uris" values={saml.redirect_uris} hint="People return here after signing in. One address per line." />
 					<InsecureRedirects checked={saml.allow_insecure_redirects} />
-					<Select label="Name ID" name="name_id" options={nameIDs} defaultValue={saml.name_id} hint="By what the application knows people. After a change, it may take them for new ones." />
+					<Select label="Name ID" name="name_id" options={nameIDs} defaultValue={saml.name_id} hint="How users are identified to the application. After a change, it may treat existing users as new ones." />
 					<Pairs
 						legend="Attributes"
 						name="attributes"
@@ -167,7 +167,7 @@ export function SAMLSettings({ client }: { client: Editable<Client> }) {
 						columns={["Attribute", "Claim"]}
 						add="Add an attribute"
 						suggestions={[...Object.keys(client.row.claims ?? {}), ...claims]}
-						hint="The name that the application expects, and the claim that fills it. Without any, it gets the usual five."
+						hint="The name that the application expects, and the claim that supplies its value. If you add none, it gets the five default attributes."
 					/>
 					<MissingAttributes client={client.row} />
 					<div className="pair">
@@ -182,7 +182,7 @@ export function SAMLSettings({ client }: { client: Editable<Client> }) {
 							]}
 						/>
 					</div>
-					<Field label="Its address for responses" name="logout_response_uri" type="url" defaultValue={saml.logout_response_uri} hint="Only if that is another one." />
+					<Field label="Its address for responses" name="logout_response_uri" type="url" defaultValue={saml.logout_response_uri} hint="Only if the application receives logout responses at a different address." />
 					<Lines label="Certificates of the application" name="certificates" values={saml.certificates} hint="In PEM. Keystone checks the signatures of its requests with them." />
 					<Check label="Requests must be signed" name="require_signed_requests" defaultChecked={saml.require_signed_requests} />
 					<Check label="Sign-in can begin at Keystone" name="idp_initiated" defaultChecked={saml.idp_initiated} hint="From “My applications”. For applications that send no requests, such as the AWS console." />

@@ -55,12 +55,12 @@ export function Security({ client }: { client: Editable<Client> }) {
 function SecurityFields({ client }: { client: Client }) {
 	return (
 		<>
-			<Lines label="Allowed networks" name="allowed_ips" values={client.allowed_ips} placeholder="10.0.0.0/8" hint="The client can authenticate only from these. They do not limit browsers or API keys. Leave this empty to allow all." />
+			<Lines label="Allowed networks" name="allowed_ips" values={client.allowed_ips} placeholder="10.0.0.0/8" hint="The client can authenticate only from these networks. This does not limit browsers or API keys. Leave this empty to allow all." />
 			<div className="pair">
 				<Field label="Requests per minute" name="rate_limit_per_minute" type="number" min={0} defaultValue={client.rate_limit_per_minute} hint="0: no separate limit" />
 				<Field label="Requests per hour" name="rate_limit_per_hour" type="number" min={0} defaultValue={client.rate_limit_per_hour} hint="0: no separate limit" />
 			</div>
-			<Check label="Trusted" name="is_trusted" defaultChecked={client.is_trusted} hint="It can introspect every token, check other people's permissions, and pass on administrators' rights." />
+			<Check label="Trusted" name="is_trusted" defaultChecked={client.is_trusted} hint="It can introspect every token, check other people's permissions, and get tokens with administrators' permissions." />
 			<Check
 				label="Authorization requests must be pushed (PAR)"
 				name="require_pushed_authorization_requests"

@@ -71,14 +71,14 @@ export function SignIn({ client }: { client: Editable<Client> }) {
 				<>
 					<Lines label="Redirect URIs" name="redirect_uris" values={client.redirect_uris} hint="People return here after signing in. One address per line." />
 					<InsecureRedirects checked={client.allow_insecure_redirects} />
-					<Check label="Allow addresses that end with /*" name="allow_wildcard_redirects" defaultChecked={client.allow_wildcard_redirects ?? false} hint="Every page below that path can then get people's codes." />
+					<Check label="Allow addresses that end with /*" name="allow_wildcard_redirects" defaultChecked={client.allow_wildcard_redirects ?? false} hint="Every page below that path can then receive people's authorization codes." />
 					{(kindOf(client).id === "proxy" || Boolean(client.open_paths?.length)) && (
 						<>
 							<input type="hidden" name="has_open_paths" />
 							<OpenPaths paths={client.open_paths} />
 						</>
 					)}
-					<Check label="Require PKCE" name="require_pkce" defaultChecked={client.require_pkce} hint="A stolen code is then useless. Turn this off only for an application that can't do it." />
+					<Check label="Require PKCE" name="require_pkce" defaultChecked={client.require_pkce} hint="A stolen authorization code is then useless. Turn this off only for an application that does not support PKCE." />
 					<Several legend="Grant types" name="grant_types" chosen={client.grant_types} options={grantTypes.filter(({ value }) => client.client_type !== "public" || value !== "client_credentials")} />
 					<Lines label="Post-logout redirect URIs" name="post_logout_redirect_uris" values={client.post_logout_redirect_uris} hint="People can return here after signing out." />
 					<Field
@@ -130,7 +130,7 @@ export function Tokens({ client }: { client: Editable<Client> }) {
 								name="cache_lease"
 								defaultChecked={client.cache_lease ?? false}
 								disabled={!mayLease && !client.cache_lease}
-								hint="Revocations still hold at once, but wait up to a second for a service that hangs. Turning this on needs admin:cluster."
+								hint="Revocations still take effect at once, but can wait up to a second for a service that does not respond. Turning this on needs admin:cluster."
 							/>
 						</>
 					)}

@@ -60,7 +60,7 @@ export function ClientWorkload({ client }: { client: Editable<Client> }) {
 					<Lines label="Certificate authority of that server" name="workload.ca" values={workload?.ca ? [workload.ca] : []} placeholder="-----BEGIN CERTIFICATE-----" />
 					<Field label="Bearer token for that server" name="workload.bearer_token" type="password" autoComplete="off" hint={workload?.has_bearer_token ? "A token is stored. Leave this empty to keep it." : undefined} />
 					{workload?.has_bearer_token && <Check label="Remove the stored bearer token" name="forget_bearer_token" />}
-					<Lines label="Pasted keys" name="workload.jwks" values={workload?.jwks ? [JSON.stringify(workload.jwks, null, 2)] : []} placeholder='{"keys": [...]}' hint="For a network from which Keystone can't fetch them." />
+					<Lines label="Pasted keys" name="workload.jwks" values={workload?.jwks ? [JSON.stringify(workload.jwks, null, 2)] : []} placeholder='{"keys": [...]}' hint="Paste the keys here if Keystone can't fetch them." />
 				</>
 			)}
 		</EditCard>

@@ -103,5 +103,5 @@ function NewGroup({ close }: { close: () => void }) {
 }
 
 export const Parents = ({ group }: { group?: Group }) => (
-	<Picker legend="Inside these groups" name="parents" source={groupSource} chosen={group?.parents} except={group?.name} hint="Its members count as members of these too." />
+	<Picker legend="Inside these groups" name="parents" source={groupSource} chosen={group?.parents} except={group?.name} hint="This group's members also count as members of these groups." />
 );

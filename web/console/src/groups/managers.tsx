@@ -33,7 +33,7 @@ export function Managers({ group }: { group: Editable<Group> }) {
 							chosen={group.managed_by}
 							hint="The members of these groups add, remove and invite people on their account page. That does not work while this group gives administrative or support rights."
 						/>
-						<Check label="Allow access requests" name="allow_requests" defaultChecked={group.allow_requests} hint="People whom an application refuses can ask to join this group, if it opens that application." />
+						<Check label="Allow access requests" name="allow_requests" defaultChecked={group.allow_requests} hint="If an application refuses somebody and this group gives access to it, they can ask to join the group." />
 					</>
 				)}
 			</EditCard>
@@ -118,7 +118,7 @@ const inviteAction = (group: Group): Action => ({
 			<Lifetime invitation />
 			<Field label="Number of people" name="max_uses" type="number" min={1} max={1000} defaultValue={1} required />
 			<Field label="Access ends" name="until" type="datetime-local" hint="The memberships and the new accounts end then. Leave this empty for no end." />
-			<Field label="Note" name="note" maxLength={100} hint="For whom the invitation is. Guests don't see it." />
+			<Field label="Note" name="note" maxLength={100} hint="Who the invitation is for. Guests don't see this note." />
 			<Picker legend="Further groups" name="groups" source={groupSource} except={group.name} />
 		</>
 	),

@@ -20,7 +20,7 @@ import type { Group } from "./groups";
 // changeMembers takes a group's name or ID, and people's usernames or IDs.
 export async function changeMembers(id: string, { add, remove, until }: { add?: string[]; remove?: string[]; until?: string }) {
 	const { added, removed, updated, effective } = await must(call.PATCH("/api/v1/admin/groups/{id}/members", { params: { path: { id } }, body: { add, remove, until } }));
-	const moved = updated ? ` The end changed for ${counted(updated, "member")}.` : "";
+	const moved = updated ? ` The end date changed for ${counted(updated, "member")}.` : "";
 	return <Receipt effective={effective}>{add ? `${counted(added, "person", "people")} added.${moved}` : `${counted(removed, "person", "people")} removed.`}</Receipt>;
 }
 
@@ -45,7 +45,7 @@ export function Members({ group }: { group: Group }) {
 		fields: (
 			<>
 				<Picker legend="People" name="add" source={localUserSource} />
-				<Field label="Until" name="until" type="datetime-local" hint="Leave this empty for no end. For people who are members already, this replaces their end." />
+				<Field label="Until" name="until" type="datetime-local" hint="Leave this empty for no end. For people who are members already, this replaces their end date." />
 			</>
 		),
 		loss: (entered) => (entered.all("add").length > 0 ? { kind: "members", name: group.id, change: { add: entered.all("add") } } : undefined), // its roles may keep them from sites

@@ -28,7 +28,7 @@ export function GroupPage({ id, close }: { id: string; close: () => void }) {
 	const about = group && [group.description, `Direct members: ${membersOf(group)}`, group.parents.length > 0 && `Inside ${group.parents.join(", ")}`].filter(Boolean).join(" · ");
 	return (
 		<Page list="Groups" title={group?.name ?? "Group"} about={group && <>{about} <Origin of={group} /></>}>
-			{group?.fed && <FedNote what="group" path={`/groups?search=${encodeURIComponent(group.name)}`}>Local people can be put into it here.</FedNote>}
+			{group?.fed && <FedNote what="group" path={`/groups?search=${encodeURIComponent(group.name)}`}>You can add local accounts to it here.</FedNote>}
 			<Loaded query={query} size="30rem">
 				{({ row, version }) => {
 					const group: Editable<Group> = {
@@ -66,7 +66,7 @@ function Rights({ group }: { group: Editable<Group> }) {
 			<EditCard title="Roles and nesting" of={group} read={(entered) => ({ roles: entered.all("roles"), parents: entered.all("parents") })}>
 				{(group) => (
 					<>
-						<Picker legend="Roles" name="roles" source={roleSource} chosen={group.roles} hint="Every member has these, also in the groups inside this one." />
+						<Picker legend="Roles" name="roles" source={roleSource} chosen={group.roles} hint="Every member has these roles, including the members of groups inside this one." />
 						<Parents group={group} />
 					</>
 				)}
@@ -85,7 +85,7 @@ function Rights({ group }: { group: Editable<Group> }) {
 								{total > groups.length && <li>and {count.format(total - groups.length)} more</li>}
 							</ul>
 						) : (
-							<p className="quiet">None. To put a group inside, choose this one on its page.</p>
+							<p className="quiet">None. To put a group inside this one, open that group and choose this one as its parent.</p>
 						)
 					}
 				</Loaded>
@@ -127,8 +127,8 @@ function Settings({ group, close }: { group: Editable<Group>; close: () => void 
 					<>
 						<Field label="Name" name="name" defaultValue={group.name} readOnly={!allows(group, "administer_group")} required hint="Applications that read the groups claim see it." />
 						<Field label="Description" name="description" defaultValue={group.description} />
-						<Check label="Protected" name="protected" defaultChecked={group.protected} disabled={!allows(group, "administer_group")} hint="The help desk can't act for its members and managers. Groups with administrative roles are always protected." />
-						<Field label="Identity provider" name="provider" defaultValue={group.provider} readOnly={!allows(group, "administer_group")} hint="The name of the one that decides who is a member. Empty: administrators or SCIM do." />
+						<Check label="Protected" name="protected" defaultChecked={group.protected} disabled={!allows(group, "administer_group")} hint="The help desk can't change the accounts of its members and managers. Groups with administrative roles are always protected." />
+						<Field label="Identity provider" name="provider" defaultValue={group.provider} readOnly={!allows(group, "administer_group")} hint="The name of the identity provider that manages the members. Leave this empty if administrators or SCIM manage them." />
 						<Field label="Its name there" name="external_id" defaultValue={group.external_id} hint="A value of the provider's groups claim, or a DN." />
 					</>
 				)}
@@ -136,7 +136,7 @@ function Settings({ group, close }: { group: Editable<Group>; close: () => void 
 			{group.row.posix_name && <Posix group={{ ...group, allowed: allows(group.row, "change_group_posix") && !group.row.fed }} />}
 			{allows(group.row, "delete_group") && !group.row.fed && (
 				<Card title="Delete this group">
-					<p>The members keep their accounts, and lose what the group gave them. No application may name it, and no group may be inside it.</p>
+					<p>The members keep their accounts, and lose what the group gave them. You can't delete a group that an application uses, or that contains other groups.</p>
 					<Actions actions={[{ label: "Delete", icon: Trash2, danger: true, question: <>Delete {group.row.name} for good?<WhoLoses kind="group" name={group.row.id} delete /></>, run: remove }]} />
 				</Card>
 			)}

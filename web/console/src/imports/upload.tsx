@@ -68,7 +68,7 @@ export function UploadCard() {
 				<Check
 					label="Ignore columns that may say who is disabled"
 					name="ignore_unknown_status"
-					hint="People whom such a column keeps out will be enabled here. The preview lets you give a column of a table its meaning."
+					hint="People who are disabled by such a column will be enabled in Keystone. In the preview, you can set the meaning of each column instead."
 					checked={options.ignore_unknown_status ?? false}
 					disabled={importing}
 					onChange={({ target }) => preview(file, { ...options, ignore_unknown_status: target.checked })}
@@ -87,7 +87,7 @@ export function UploadCard() {
 			{report && <Outcome report={report} />}
 			{file && report?.earlier_import && (
 				<Note tone="warn">
-					This file seems to be a copy of one that was imported before. Only under that name does it update those people.{" "}
+					This file seems to be a copy of one that was imported before. It updates those people only if you import it under the same name.{" "}
 					<button type="button" onClick={() => preview(file, { ...options, name: report.earlier_import })}>
 						Use the name {report.earlier_import}
 					</button>
@@ -145,7 +145,7 @@ function OptionFields({ options, report, change }: { options: Options; report?: 
 				<summary>More options</summary>
 				<div className="fields pair">
 					<Select label="If a name is taken" name="on_conflict" options={conflicts} value={options.on_conflict ?? "skip"} onChange={({ target }) => change({ on_conflict: target.value as Options["on_conflict"] })} />
-					<Field label="Name of the import" key={options.name} defaultValue={options.name} placeholder={report?.source} hint="A file updates only people who came under the same name." {...typed("name")} />
+					<Field label="Name of the import" key={options.name} defaultValue={options.name} placeholder={report?.source} hint="A file updates only people who were imported under the same name." {...typed("name")} />
 					<Field label="Encoding" placeholder={report?.encoding} hint="If letters look wrong: windows-1251, shift_jis or another." {...typed("encoding")} />
 				</div>
 			</details>

@@ -53,7 +53,7 @@ export function Providers() {
 				]}
 				action={create}
 				empty={
-					<Empty title="People sign in with Keystone alone">
+					<Empty title="There are no identity providers yet">
 						<p>Let them use an account that they already have, at Google, Microsoft or your company.</p>
 						{create}
 					</Empty>
@@ -81,7 +81,7 @@ function NewProvider({ close, created }: { close: () => void; created: (provider
 		>
 			<Select label="Provider" name="kind" options={kinds} value={kind} onChange={(event) => setKind(event.target.value as Provider["kind"])} />
 			{unnamed && <Field label="Name" name="name" required placeholder="acme" hint="Part of the redirect URI." />}
-			{issuers[kind] && <Field label="Issuer" name="issuer" type="url" required={kind === "oidc"} placeholder={issuers[kind]} hint={kind === "oidc" ? "As the provider writes it." : "Leave this empty unless you know it."} />}
+			{issuers[kind] && <Field label="Issuer" name="issuer" type="url" required={kind === "oidc"} placeholder={issuers[kind]} hint={kind === "oidc" ? "Enter it exactly as the provider shows it." : "Leave this empty unless you know it."} />}
 			<Settings key={kind} kind={kind} title={unnamed ? "" : (kinds.find(([value]) => value === kind)?.[1] ?? "")} />
 		</Form>
 	);
@@ -106,7 +106,7 @@ function Settings({ kind, title, provider }: { kind: Provider["kind"]; title: st
 	if (kind === "saml") return <SAMLSettings provider={provider} />;
 	return (
 		<>
-			<Field key={title} label="Button" name="title" required defaultValue={provider?.title ?? title} hint="People read “Continue with …”." />
+			<Field key={title} label="Button" name="title" required defaultValue={provider?.title ?? title} hint="The button says “Continue with …”." />
 			<Field label="Client ID" name="client_id" required defaultValue={provider?.client_id} />
 			{apple && <Field label="Team ID" name="apple_team_id" required defaultValue={provider?.apple_team_id} />}
 			{apple && <Field label="Key ID" name="apple_key_id" required defaultValue={provider?.apple_key_id} />}
@@ -120,7 +120,7 @@ function Settings({ kind, title, provider }: { kind: Provider["kind"]; title: st
 			)}
 			<SignUp provider={provider} own={kind === "oidc"} />
 			<Check label="Trust its second factor" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="Otherwise people with a second factor are asked for it here too." />
-			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email} hint="Only if the provider gives everybody their own address and doesn’t say that it is verified." />
+			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email} hint="Turn this on only if the provider assigns everybody their own address, but doesn’t mark it as verified." />
 			<GroupSettings provider={provider} claim="Claim that lists the groups" />
 		</>
 	);
@@ -129,7 +129,7 @@ function Settings({ kind, title, provider }: { kind: Provider["kind"]; title: st
 function GroupSettings({ provider, claim }: { provider?: Provider; claim?: string }) {
 	return (
 		<>
-			<Check label="Take over people's groups" name="sync_groups" defaultChecked={provider?.sync_groups} hint="Groups are created as needed, and filled each time somebody signs in." />
+			<Check label="Take over people's groups" name="sync_groups" defaultChecked={provider?.sync_groups} hint="Groups are created as needed, and their members are updated each time somebody signs in." />
 			{claim && <Field label={claim} name="groups_claim" defaultValue={provider?.groups_claim} placeholder="groups" />}
 		</>
 	);
@@ -140,7 +140,7 @@ function DirectorySettings({ title, provider }: { title: string; provider?: Prov
 	return (
 		<>
 			<Field label="Title" name="title" required defaultValue={provider?.title ?? title} />
-			<Lines label="Servers" name="addresses" values={provider?.addresses} placeholder="ldaps://ldap.example.org" hint="One per line: ldaps://, or ldap:// for StartTLS. When one fails, the next is asked." />
+			<Lines label="Servers" name="addresses" values={provider?.addresses} placeholder="ldaps://ldap.example.org" hint="One per line: ldaps://, or ldap:// for StartTLS. If a server fails, the next one is tried." />
 			<Field label="Search account" name="client_id" required defaultValue={provider?.client_id} placeholder="cn=keystone,dc=example,dc=org" hint="The DN of an account that may search people and groups." />
 			<Field label="Its password" name="client_secret" type="password" required={!provider} hint={provider && "Leave this empty to keep the password."} />
 			<Field label="Base DN" name="base_dn" required defaultValue={provider?.base_dn} placeholder="dc=example,dc=org" />
@@ -148,7 +148,7 @@ function DirectorySettings({ title, provider }: { title: string; provider?: Prov
 			<Field label="Filter" name="user_filter" defaultValue={provider?.user_filter} placeholder="(objectClass=person)" hint="Only people who match it can sign in. Leave this empty to allow everybody." />
 			<Lines label="Roles for groups" name="group_roles" values={provider?.group_roles} hint="One per line, such as editor=cn=editors,dc=example,dc=org." />
 			<GroupSettings provider={provider} />
-			<Check label="Cache passwords for sites" name="cache_passwords" defaultChecked={provider?.cache_passwords} hint="Keeps a hash at each sign-in of somebody whom a site selects, so that they can sign in there. It works at sites only." />
+			<Check label="Cache passwords for sites" name="cache_passwords" defaultChecked={provider?.cache_passwords} hint="Stores a password hash whenever somebody who is sent to a site signs in, so that they can sign in there too. The hash is used only at sites." />
 			<SignUp provider={provider} own />
 		</>
 	);
@@ -158,17 +158,17 @@ function DirectorySettings({ title, provider }: { title: string; provider?: Prov
 function SAMLSettings({ provider }: { provider?: Provider }) {
 	return (
 		<>
-			<Field label="Button" name="title" required defaultValue={provider?.title} hint="People read “Continue with …”." />
+			<Field label="Button" name="title" required defaultValue={provider?.title} hint="The button says “Continue with …”." />
 			<Lines
 				label="Metadata"
 				name="saml_metadata"
 				values={provider?.saml_metadata_url ? [provider.saml_metadata_url] : undefined}
-				hint={provider && !provider.saml_metadata_url ? "Leave this empty to keep the metadata." : "The address where the provider publishes them, or the XML document."}
+				hint={provider && !provider.saml_metadata_url ? "Leave this empty to keep the metadata." : "The address where the provider publishes its metadata, or the XML document."}
 			/>
 			<Lines label="Attributes" name="saml_attributes" values={provider?.saml_attributes} hint="Only if they have unusual names. One per line, such as workEmail=email." />
 			<SignUp provider={provider} own />
 			<Check label="Trust its second factor" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="Otherwise people with a second factor are asked for it here too." />
-			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email ?? true} hint="Only if the provider gives everybody their own address. New accounts need this, and it opens those that SCIM has created." />
+			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email ?? true} hint="Turn this on only if the provider assigns everybody their own address. It is needed to create accounts, and to sign in to accounts that SCIM has created." />
 			<Check label="Sign people out there too" name="saml_sign_out" defaultChecked={provider?.saml_sign_out} hint="When they sign out of Keystone. This can sign them out of other applications." />
 			<Check label="Encrypt assertions" name="saml_encryption" defaultChecked={provider?.saml_encryption} hint="The provider must read Keystone’s metadata again, and use AES-GCM." />
 			<GroupSettings provider={provider} claim="Attribute that lists the groups" />

@@ -22,7 +22,7 @@ const unused: Record<string, string> = {
 	"write:roles": "Create and change roles and groups",
 	"read:scopes": "See scopes",
 	"write:scopes": "Create and change scopes",
-	"read:tokens": "Introspect the tokens of others",
+	"read:tokens": "Introspect other users' and clients' tokens",
 	"read:audit": "Read the audit log",
 	"read:keys": "See signing keys",
 	"read:cluster": "See the cluster and its settings",

@@ -42,7 +42,7 @@ function Part({ title, about, overridden, fields, read, removal, test }: PartPro
 				return (
 					<Card title={title} narrow>
 						<p className="quiet">{about}</p>
-						{overridden?.(now) && <Note>Node {now.node} has this in its own configuration, and follows that instead.</Note>}
+						{overridden?.(now) && <Note>Node {now.node} has its own setting for this in its configuration, and uses that instead.</Note>}
 						<Form
 							key={String(!remove)}
 							submit="Save"
@@ -88,16 +88,16 @@ export function MailServer() {
 	return (
 		<Part
 			title="Mail server"
-			about="Keystone works without one. With one, it can email invitations, reset links, codes and security notices."
+			about="Keystone works without a mail server. With one, it can email invitations, reset links, codes and security notices."
 			overridden={(now) => now.node_has_mail}
 			fields={({ mail }) => (
 				<>
 					<Field label="Host" name="host" required defaultValue={mail?.host} placeholder="smtp.example.com" />
 					<Select label="Encryption" name="tls" options={protections} defaultValue={mail?.tls} />
-					<Field label="Port" name="port" type="number" min={1} max={65535} defaultValue={mail?.port} hint="Leave it empty for the usual one." />
+					<Field label="Port" name="port" type="number" min={1} max={65535} defaultValue={mail?.port} hint="Leave it empty to use the default." />
 					<Field label="Sender" name="from" required defaultValue={mail?.from} placeholder="auth@example.com" />
-					<Field label="Username" name="username" defaultValue={mail?.username} hint="Leave it empty if the server asks for none." />
-					<Field label="Password" name="password" type="password" autoComplete="new-password" hint={mail?.username && "Leave it empty to keep it. A new host, port, username or OAuth client needs it again."} />
+					<Field label="Username" name="username" defaultValue={mail?.username} hint="Leave it empty if the server needs no sign-in." />
+					<Field label="Password" name="password" type="password" autoComplete="new-password" hint={mail?.username && "Leave it empty to keep the current password. If you change the host, port, username or OAuth client, enter it again."} />
 					<Field label="OAuth token URL" name="oauth_token_url" type="url" defaultValue={mail?.oauth_token_url} placeholder="https://login.microsoftonline.com/TENANT/oauth2/v2.0/token" hint="For Microsoft 365. Leave it empty to sign in with a password." />
 					<Field label="OAuth client ID" name="oauth_client_id" defaultValue={mail?.oauth_client_id} hint="Enter its secret as the password, and the mailbox as the username." />
 					<Field label="OAuth scope" name="oauth_scope" defaultValue={mail?.oauth_scope} placeholder="https://outlook.office365.com/.default" />
@@ -119,7 +119,7 @@ export function MailServer() {
 			removal={({ mail }) => !!mail && { question: `Stop sending email through ${mail.host}?`, change: { mail: null } }}
 			test={{
 				label: "Send a test",
-				question: "The test uses what is saved.",
+				question: "The test uses the saved settings.",
 				fields: <Field label="Send it to" name="to" type="email" required />,
 				run: async (entered) => outcome(await must(call.POST("/api/v1/admin/infrastructure/test-mail", { body: { to: entered.text("to") } })), "has sent the message"),
 			}}
@@ -135,8 +135,8 @@ export function BackupSchedule() {
 			overridden={(now) => now.node_has_backups}
 			fields={({ backups }) => (
 				<>
-					<Field label="Folder" name="folder" required defaultValue={backups?.folder} placeholder="/var/lib/keystone-backups" hint="It must exist on every node, shared or not." />
-					<Lines label="Public keys" name="recipients" values={backups?.recipients} placeholder="age1…" hint="Create one with age-keygen, and keep its file away from the nodes: only that opens the backups." />
+					<Field label="Folder" name="folder" required defaultValue={backups?.folder} placeholder="/var/lib/keystone-backups" hint="The folder must exist on every node. It can be a shared or a local folder." />
+					<Lines label="Public keys" name="recipients" values={backups?.recipients} placeholder="age1…" hint="Create a key with age-keygen, and keep its private key file away from the nodes. You need that file to decrypt the backups." />
 					<Field label="Minutes between backups" name="every_minutes" type="number" min={1} required defaultValue={backups?.every_minutes ?? 1440} hint="1440 is once a day." />
 					<Field label="Backups to keep" name="keep" type="number" min={1} required defaultValue={backups?.keep ?? 14} />
 				</>
@@ -176,7 +176,7 @@ export function Authorities() {
 			removal={({ authorities }) => authorities.length > 0 && { question: "Stop trusting these authorities? Connections that rely on them will fail.", change: { authorities_pem: null } }}
 			test={{
 				label: "Test a server",
-				question: "The test uses what is saved.",
+				question: "The test uses the saved settings.",
 				fields: <Field label="Server" name="server" required placeholder="ldaps://dc1.example.com" />,
 				run: async (entered) => outcome(await must(call.POST("/api/v1/admin/infrastructure/test-connection", { body: { server: entered.text("server") } })), "trusts its certificate"),
 			}}

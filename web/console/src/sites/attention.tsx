@@ -13,11 +13,11 @@ export interface Concern {
 
 // reasons are the values of a site's attention. The center decides which apply, so that it can count and filter all sites.
 export const reasons: Record<string, Concern> = {
-	paused: { label: "Paused", tone: "bad", advice: "This cluster was restored, so the site gets no feeds. Repeat what was revoked since the backup, then resume the site." },
-	expired: { label: "Expired", tone: "bad", advice: "The site refuses fed people until it gets a new feed or an extension." },
-	unconfirmed: { label: "May have expired", tone: "bad", advice: "The feed that the site has confirmed is over, and no report says that a later one has arrived." },
+	paused: { label: "Paused", tone: "bad", advice: "This cluster was restored, so the site gets no feeds. Repeat any revocations that were made after the backup, then resume the site." },
+	expired: { label: "Expired", tone: "bad", advice: "The site refuses users from the center until it gets a new feed or an extension." },
+	unconfirmed: { label: "May have expired", tone: "bad", advice: "The last feed that the site confirmed has expired, and no report confirms a newer one." },
 	audit_fork: { label: "Audit fork", tone: "bad", advice: "Its audit log contradicts earlier reports. Ask whether the site was restored." },
-	ending: { label: "Past half time", tone: "warn", advice: "More than half of its feed's time is over. Check its link, or take a new feed there." },
+	ending: { label: "Past half time", tone: "warn", advice: "More than half of its feed's lifetime has passed. Check the site's link, or take a new feed there." },
 	no_feed: { label: "No feed yet", tone: "warn", advice: "Download the first feed, and take it to the site." },
 	disabled_applications: { label: "Applications disabled", tone: "warn", advice: "The site lacks a variable, or cannot enforce a restriction." },
 	missing_secrets: { label: "Secrets missing", tone: "warn", advice: "Applications cannot work there until somebody runs this at the site: keystone site secrets FOLDER" },

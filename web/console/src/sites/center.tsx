@@ -43,7 +43,7 @@ const columns: Column<Site>[] = [
 export const importReport: Action = {
 	label: "Import a report",
 	icon: Upload,
-	question: "A report confirms a feed, and brings the blocks and the audit log of a site. It changes no account.",
+	question: "A report confirms which feed a site has, and contains the site's blocks and audit log. Importing it changes no account.",
 	fields: <FileField label="Report file" />,
 	run: async (entered) => {
 		const site = await must(call.POST("/api/v1/admin/site-reports", { body: { content: await contentOf(entered) } }));
@@ -58,7 +58,7 @@ export const importReport: Action = {
 const rotateKey: Action = {
 	label: "Replace the key",
 	icon: RefreshCw,
-	question: "Sign feeds with a new key? The old one vouches for it, so sites take it with their next feed.",
+	question: "Sign feeds with a new key? The old key signs the new one, so sites accept it with their next feed.",
 	run: async () => {
 		const { fingerprint } = await must(call.POST("/api/v1/admin/site-key/rotate"));
 		return <Note tone="good">The key is replaced. The new fingerprint is {fingerprint}.</Note>;
@@ -110,7 +110,7 @@ export function Center({ requested }: { requested: boolean }) {
 							<ProfileList manages={manages} />
 							{manages && (
 								<Card title="Reports">
-									<p>A site with a link reports by itself. Bring the reports of the others as files.</p>
+									<p>A site with a link sends its reports automatically. For other sites, import their report files here.</p>
 									<Actions actions={[importReport]} />
 								</Card>
 							)}

@@ -66,7 +66,7 @@ function Request({ made }: { made: boolean }) {
 								</button>
 							</div>
 							<Fingerprint of="site" text={fingerprint} />
-							<p className="hint">The center shows this fingerprint too. Compare the two separately from the request, such as by phone.</p>
+							<p className="hint">The center shows this fingerprint too. Compare the two through a different channel than the request, for example by phone.</p>
 						</Outcome>
 					)}
 				</Loaded>
@@ -109,13 +109,13 @@ function Join({ done }: { done: (feed: Feed) => void }) {
 						send={(entered) => must(call.POST("/api/v1/admin/center/feed", { body: { content: checked.content, fingerprint: entered.text("fingerprint"), offline: entered.checked("offline") } }))}
 					>
 						<Field label="Fingerprint of the center" name="fingerprint" required pattern=".*\S.*" hint="Enter what the center's administrator has told you. Don't copy it from above: anybody can sign a feed." />
-						<Check label="This site has no link to the center" name="offline" hint="Feeds and reports then travel as files. You can change that later." />
-						<p>Joining turns registration off, and the center's password rules apply here. A local account with the name of a fed one is renamed.</p>
+						<Check label="This site has no link to the center" name="offline" hint="You then carry feeds and reports as files. You can change that later." />
+						<p>Joining turns registration off, and the center's password rules apply here. A local account is renamed if an account from the center has the same name.</p>
 					</Form>
 				</Outcome>
 			) : (
 				<Form submit="Check the feed" send={check} done={setChecked}>
-					<FileField label="Feed file" hint="Nothing changes until you have seen where it comes from." />
+					<FileField label="Feed file" hint="You see which center signed the feed before anything changes." />
 				</Form>
 			)}
 		</Card>

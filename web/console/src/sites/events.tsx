@@ -16,7 +16,7 @@ export function SiteEvents({ site: { id, name } }: { site: Site }) {
 	});
 	return (
 		<Card title={`Audit log of ${name}`}>
-			<p>These entries come from its reports. Nobody but the site vouches for them. Its local accounts appear by their IDs.</p>
+			<p>These entries come from the site's reports, and the center cannot verify them. The site's local accounts are shown by their IDs.</p>
 			<Loaded query={query} size="10rem">
 				{({ pages }) => {
 					const events = pages.flatMap((page) => page.events);
@@ -49,7 +49,7 @@ function Break({ kind }: { kind: string }) {
 		</p>
 	) : (
 		<p>
-			<Badge tone="bad">Fork</Badge> This entry contradicts those before it, as after a restore.
+			<Badge tone="bad">Fork</Badge> This entry contradicts earlier entries, for example after a restore.
 		</p>
 	);
 }

@@ -29,7 +29,7 @@ export function Exposed({ site }: { site: Site }) {
 	const due = query.hasNextPage || listed.some((person) => person.needs_reset);
 	return (
 		<Card title="Passwords that it was sent">
-			<p>Whoever takes the site can guess these passwords from their hashes, and try them here. {!retired && "If that happens, retire the site, and then reset them here."}</p>
+			<p>Anybody who steals the site's machines can guess these passwords from their hashes, and try them here. {!retired && "If that happens, retire the site, and then reset them here."}</p>
 			{restored && <Note tone="warn">This center was restored from a backup. Whoever was first sent to the site after that backup is not listed.</Note>}
 			{retired && resets && <Actions actions={[due && resetAll(site)]} />}
 			<Loaded query={query} size="6rem">

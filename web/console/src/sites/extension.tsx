@@ -17,7 +17,7 @@ const hour = 3600;
 export const extensionCode = (site: Schemas["Site"]): Action => ({
 	label: "Create an extension code",
 	icon: CalendarPlus,
-	question: `The code moves the deadline of the feed that ${site.name} has now, once. You can read it out over the phone.`,
+	question: `The code extends the current feed of ${site.name}, and works once. You can read it out over the phone.`,
 	fields: <Field label="Days" name="days" type="number" min={1} step={1} hint={`Leave it empty for the maximum of ${duration(site.max_extension)}.`} autoFocus />,
 	run: async (entered) => {
 		const body = { duration: Number(entered.text("days")) * 24 * hour };
@@ -61,13 +61,13 @@ function Revocations({ made: { revocations, revocation_count: total } }: { made:
 
 function extended(status: Status) {
 	forget(); // a token from after the deadline opens almost nothing
-	return <Note tone="good">The feed is valid until {exactly(status.valid_until ?? "")}. Block the people whom the center has revoked since its last feed.</Note>;
+	return <Note tone="good">The feed is valid until {exactly(status.valid_until ?? "")}. Block the people whose access the center has revoked since its last feed.</Note>;
 }
 
 const enterCode: Action = {
 	label: "Enter an extension code",
 	icon: CalendarPlus,
-	question: "Ask the center for a code, and for the people whom it has revoked since the last feed.",
+	question: "Ask the center for a code, and for the list of people whose access it has revoked since the last feed.",
 	fields: <Field label="Extension code" name="code" required autoComplete="off" spellCheck={false} placeholder="XXXX-XXXX-XXXX-XXXX-XXXX-XXXX" autoFocus />,
 	run: async (entered) => extended(await must(call.POST("/api/v1/admin/center/extension", { body: { code: entered.text("code") } }))),
 };
@@ -108,7 +108,7 @@ export const blockByName: Action = {
 	label: "Block somebody",
 	icon: Ban,
 	danger: true,
-	question: "Sign somebody out, and keep them out of this site? No feed lifts the block.",
+	question: "Sign somebody out, and keep them out of this site? New feeds do not lift the block.",
 	fields: (
 		<>
 			<Field label="Username, email address or ID" name="user" required autoFocus />

@@ -34,6 +34,6 @@ export const downloadLastFeed = (site: Site): Action => ({
 	run: async () => {
 		const file = await must(call.POST("/api/v1/admin/sites/{id}/last-feed", { params: { path: { id: site.id } } }));
 		saveSiteFile(file);
-		return <Note tone="good">Your browser saves {file.file_name}. When {site.name} imports it, the site removes everything that it was fed.</Note>;
+		return <Note tone="good">Your browser saves {file.file_name}. When {site.name} imports it, the site deletes all data from the center.</Note>;
 	},
 });

@@ -112,7 +112,7 @@ const downloadFeed = (site: Site): Action => ({
 const resume = (site: Site): Action => ({
 	label: "Resume",
 	icon: CirclePlay,
-	question: `Send feeds to ${site.name} again? Be sure that it was not retired since the backup, and that you have repeated what was revoked since then.`,
+	question: `Send feeds to ${site.name} again? Make sure that it was not retired after the backup, and that you have repeated all revocations made since then.`,
 	run: async () => <Receipt effective={(await must(call.POST("/api/v1/admin/sites/{id}/resume", pathOf(site.id)))).effective}>{site.name} gets feeds again.</Receipt>,
 });
 
@@ -120,7 +120,7 @@ const retire = (site: Site): Action => ({
 	label: "Retire",
 	icon: PowerOff,
 	danger: true,
-	question: `Retire ${site.name} for good? It gets no more feeds, so ${people(site.people)} would lose access there. With a link it removes everything that it was fed. Without one, it admits people until its feed expires.`,
+	question: `Retire ${site.name} for good? It gets no more feeds, so ${people(site.people)} would lose access there. If it has a link, it deletes all data from the center. Otherwise, people can sign in there until its feed expires.`,
 	fields: (
 		<>
 			<Holdings id={site.id} />
@@ -135,7 +135,7 @@ const retire = (site: Site): Action => ({
 		const admitsUntil = deadline && Date.parse(deadline) > Date.now() && exactly(deadline);
 		return (
 			<Note tone={admitsUntil ? "warn" : "good"}>
-				{site.name} is retired. {admitsUntil && `Unless its link works, it admits fed people until ${admitsUntil} at the latest.`}
+				{site.name} is retired. {admitsUntil && `Unless its link works, users from the center can sign in there until ${admitsUntil} at the latest.`}
 			</Note>
 		);
 	},
@@ -156,7 +156,7 @@ function Overview({ site }: { site: Site }) {
 						["Version", site.version],
 					]}
 				/>
-				<p className="hint">What you revoke here holds at the site with its next feed, and at the latest at the deadline. It is pending until a report confirms it.</p>
+				<p className="hint">A revocation takes effect at the site with its next feed, and at the latest at the deadline. It stays pending until a report confirms it.</p>
 			</Card>
 			<Card title="What travels">
 				<Facts

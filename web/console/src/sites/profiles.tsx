@@ -26,7 +26,7 @@ export function ProfileList({ manages }: { manages: boolean }) {
 	const profiles = useProfiles() ?? [];
 	return (
 		<Card title="Profiles">
-			<p>A profile defines many sites at once. One change of it reaches all of them.</p>
+			<p>A profile defines many sites at once. A change to the profile applies to all of them.</p>
 			{profiles.length > 0 && (
 				<ul className="lines roomy">
 					{profiles.map(({ id, name, site_count: sites }) => (
@@ -67,7 +67,7 @@ export function NewProfile() {
 		address.set({ id }, true);
 	};
 	return (
-		<Page list="Sites" title="Create a profile" about="Nothing travels until a site has the profile.">
+		<Page list="Sites" title="Create a profile" about="Nothing is sent until a site uses the profile.">
 			<Card title="What travels">
 				<Form submit="Create the profile" send={create}>
 					<ProfileFields />
@@ -102,7 +102,7 @@ export function ProfilePage({ id }: { id: string }) {
 						)}
 						{saved && (
 							<Outcome>
-								<Receipt effective={saved.effective}>Saved. Each site follows with its next feed.</Receipt>
+								<Receipt effective={saved.effective}>Saved. Each site gets the change with its next feed.</Receipt>
 							</Outcome>
 						)}
 						{manages ? <EditProfile key={version} start={{ row, version }} done={setSaved} /> : <ProfileFacts profile={row} />}

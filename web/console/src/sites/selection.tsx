@@ -31,7 +31,7 @@ export function NewSite() {
 		address.set({ open: id }, true);
 	};
 	return (
-		<Page list="Sites" title="Add a site" about="Nothing travels before you have seen who and what it is.">
+		<Page list="Sites" title="Add a site" about="You see a preview before anything is sent.">
 			<Selection save={add} />
 		</Page>
 	);
@@ -62,7 +62,7 @@ export function EditSite({ latest }: { latest: Versioned<Site> }) {
 		<div className="fields" onChange={() => setSaved(undefined)}>
 			{saved && (
 				<Outcome>
-					<Receipt effective={saved.effective}>Saved. The site follows with its next feed.</Receipt>
+					<Receipt effective={saved.effective}>Saved. The site gets the change with its next feed.</Receipt>
 				</Outcome>
 			)}
 			{overtaken && (
@@ -123,7 +123,7 @@ function Selection({ site, save }: { site?: Site; save: (spec: Spec) => Promise<
 						</Form>
 					</Outcome>
 				) : (
-					<p className="quiet">Choose Preview to see who and what would travel. You can {site ? "save" : "add the site"} then.</p>
+					<p className="quiet">Choose Preview to see who and what would be sent. You can {site ? "save" : "add the site"} then.</p>
 				)}
 			</Card>
 		</div>
@@ -139,7 +139,7 @@ function RequestFields() {
 	};
 	return (
 		<>
-			<Lines label="Request of the site" name="request" placeholder="keystone-site-request.…" hint="The site makes it in its console under Sites, or with: keystone site request" />
+			<Lines label="Request of the site" name="request" placeholder="keystone-site-request.…" hint="The site creates it in its console under Sites, or with: keystone site request" />
 			<Field label="Or choose its file" name="request_file" type="file" onChange={load} />
 		</>
 	);
@@ -152,7 +152,7 @@ function SelectionFields({ site }: { site?: Site }) {
 	return (
 		<>
 			<Field label="Name" name="name" defaultValue={site?.name} required maxLength={50} placeholder="ship7" hint="Lower-case letters, digits, dots, hyphens and underscores." />
-			<Field label="Address" name="url" type="url" defaultValue={site?.url} required={Boolean(site)} hint={`Where people sign in at the site.${site ? "" : " Empty: the one in the request."}`} />
+			<Field label="Address" name="url" type="url" defaultValue={site?.url} required={Boolean(site)} hint={`Where people sign in at the site.${site ? "" : " Leave this empty to use the address in the request."}`} />
 			{names.length > 0 && (
 				<Select
 					label="Profile"

@@ -17,12 +17,12 @@ import type { Status } from "./origin";
 import { BlockList, ShowMore, byCursor, dated, people } from "./parts";
 
 const verdicts: Record<string, [tone: Tone, title: string, meaning: string]> = {
-	applying: ["plain", "The first feed is being applied.", "Fed people can sign in when that is done."],
-	valid: ["good", "The feed is valid.", "Fed people can sign in until it expires."],
-	ending: ["warn", "More than half of the feed's time is over.", "Get a new feed before it expires, or fed people will be refused."],
-	expired: ["bad", "The feed has expired.", "Fed people are refused until you import a new feed or extend this one. Local accounts keep working."],
-	clock_behind: ["bad", "The clock of this site is behind the date of its feed.", "Fed people are refused until you set it."],
-	retired: ["bad", "The center has retired this site.", "What was fed is removed. Local accounts keep working."],
+	applying: ["plain", "The first feed is being applied.", "Users from the center can sign in when that is done."],
+	valid: ["good", "The feed is valid.", "Users from the center can sign in until it expires."],
+	ending: ["warn", "More than half of the feed's lifetime has passed.", "Get a new feed before it expires, or users from the center will be refused."],
+	expired: ["bad", "The feed has expired.", "Users from the center are refused until you import a new feed or extend this one. Local accounts keep working."],
+	clock_behind: ["bad", "The clock of this site is behind the date of its feed.", "Users from the center are refused until you correct the clock."],
+	retired: ["bad", "The center has retired this site.", "All data from the center is removed. Local accounts keep working."],
 };
 
 // ThisSite is how this cluster stands with its center.
@@ -77,8 +77,8 @@ export function FeedOutcome({ feed }: { feed: Schemas["FeedImport"] }) {
 const importFeed: Action = {
 	label: "Import a feed",
 	icon: Upload,
-	question: "The center makes it on the page of this site, or with: keystone site feed",
-	fields: <FileField label="Feed file" hint="A damaged, older or foreign file changes nothing." />,
+	question: "The center creates it on the page of this site, or with: keystone site feed",
+	fields: <FileField label="Feed file" hint="Nothing changes if the file is damaged, outdated or meant for another site." />,
 	run: async (entered) => {
 		const feed = await must(call.POST("/api/v1/admin/center/feed", { body: { content: await contentOf(entered) } }));
 		forget(); // a token from after the deadline opens almost nothing
@@ -116,7 +116,7 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 	const turnOff: Action = {
 		label: "Turn the link off",
 		icon: Link2Off,
-		question: "Stop asking the center? What it revokes then holds here only when somebody brings a feed, or this one expires.",
+		question: "Stop fetching feeds from the center? Its revocations then take effect here only when somebody imports a feed, or the current feed expires.",
 		run: async () => {
 			await setLink("");
 			return <Note tone="good">The link is off.</Note>;
@@ -132,7 +132,7 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 			<Facts
 				facts={[
 					["Address", status.center_url],
-					["Link", status.link || "Off: feeds and reports travel as files"],
+					["Link", status.link || "Off: feeds and reports are carried as files"],
 					["Center's fingerprint", status.center_fingerprint],
 					["Site's fingerprint", status.fingerprint],
 				]}
@@ -141,7 +141,7 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 				<>
 					<Actions actions={[change, status.link !== "" && turnOff]} />
 					<p className="hint">
-						If the center was set up anew, <Link href="/sites?open=join">join it again</Link>.
+						If the center was set up again, <Link href="/sites?open=join">join it again</Link>.
 					</p>
 				</>
 			)}
@@ -152,7 +152,7 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 function AwaitingSecrets({ clients }: { clients: string[] }) {
 	return (
 		<Card title="Applications that await a secret">
-			<p>Secrets never travel. Open each application, and create one that works at this site.</p>
+			<p>Secrets are never sent to sites. Open each application, and create a secret that works at this site.</p>
 			<ul className="lines roomy">
 				{clients.map((id) => (
 					<li key={id}>
@@ -182,7 +182,7 @@ function Blocks() {
 	};
 	return (
 		<Card title="Blocks">
-			<p>Block somebody to keep them out of this site at once. No feed lifts a block, and the center sees it in the next report.</p>
+			<p>Block somebody to keep them out of this site at once. New feeds do not lift a block. The center sees it in the next report.</p>
 			<Loaded query={query} size="2.5rem">
 				{() => <BlockList blocks={blocks} />}
 			</Loaded>

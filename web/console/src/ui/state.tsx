@@ -89,14 +89,21 @@ export function Empty({ title, children }: { title: string; children?: ReactNode
 	);
 }
 
-// Receipt says where it is so what was just done.
+// confirmation says how many nodes have confirmed a change. The others refuse requests until they have caught up.
+export function confirmation({ nodes }: Schemas["Effective"]): string {
+	const [confirmed, all] = nodes.split("/");
+	return confirmed === all ? "All nodes have confirmed." : `${confirmed} of ${all} nodes have confirmed. The others refuse requests until they catch up.`;
+}
+
+// Receipt reports a change, and whether it is in force everywhere.
 export function Receipt({ effective, children }: { effective?: Schemas["Effective"]; children?: ReactNode }) {
 	return (
 		<Note tone={effective?.pending_sites ? "warn" : "good"}>
 			{children}
 			{effective && (
 				<>
-					{children && " "}In force on {effective.nodes} nodes after {effective.waited_ms.toLocaleString("en", { maximumFractionDigits: 1 })} ms.
+					{children && " "}
+					{confirmation(effective)}
 					<Pending sites={effective.pending_sites} />
 				</>
 			)}
@@ -111,5 +118,5 @@ export function Pending({ sites }: { sites?: Schemas["PendingSites"] }) {
 	}
 	const names = sites.first.slice(0, 5).map(({ name }) => name);
 	const more = sites.count > names.length ? ` and ${sites.count - names.length} more` : "";
-	return ` Pending at ${counted(sites.count, "site")}: ${names.join(", ")}${more}. It holds there with the next feed, and at the latest on ${exactly(sites.deadline)}.`;
+	return ` Pending at ${counted(sites.count, "site")}: ${names.join(", ")}${more}. It takes effect there with the next feed, and at the latest on ${exactly(sites.deadline)}.`;
 }

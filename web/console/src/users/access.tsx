@@ -27,7 +27,7 @@ export function UserAccess({ user }: { user: Editable<User> }) {
 					<>
 						<Picker legend="Groups" name="groups" source={groupSource} chosen={user.groups} />
 						<Picker legend="Roles" name="roles" source={roleSource} chosen={user.roles} />
-						{superuser && <Check label="Superuser" name="is_superuser" defaultChecked={user.is_superuser} hint="Has every scope, whatever the roles say." />}
+						{superuser && <Check label="Superuser" name="is_superuser" defaultChecked={user.is_superuser} hint="Has every scope, regardless of roles." />}
 					</>
 				)}
 			</EditCard>

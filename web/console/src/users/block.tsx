@@ -23,7 +23,7 @@ export const blockAction = (user: User): Action => ({
 	label: "Block",
 	icon: Ban,
 	danger: true,
-	question: `Sign ${nameOf(user)} out, and keep them out of this site? No feed lifts the block.`,
+	question: `Sign ${nameOf(user)} out, and keep them out of this site? New feeds do not lift the block.`,
 	loss: { kind: "user", name: user.id, action: "block" },
 	fields: <Field label="Reason" name="reason" maxLength={200} hint="Optional. The center sees it." autoFocus />,
 	run: async (entered) => {
@@ -40,7 +40,7 @@ export const blockAction = (user: User): Action => ({
 export const setupCodeAction = (user: User): Action => ({
 	label: "Create a setup code",
 	icon: Ticket,
-	question: `Be sure that it is ${nameOf(user)} who asks. The code replaces an earlier one.`,
+	question: `Make sure that the request really comes from ${nameOf(user)}. The code replaces an earlier one.`,
 	run: async () => {
 		const { code, expires_at: until } = await must(call.POST("/api/v1/admin/users/{id}/setup-code", { params: { path: { id: user.id } } }));
 		return (

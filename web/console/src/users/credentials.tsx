@@ -9,7 +9,7 @@ import { Secret } from "../ui/copy";
 import { type Editable, EditCard } from "../ui/edit";
 import { Check, type Entered, Field, Select } from "../ui/form";
 import { Card } from "../ui/page";
-import { Loaded, Note, Pending, Receipt } from "../ui/state";
+import { confirmation, Loaded, Note, Pending, Receipt } from "../ui/state";
 import { Time, exactly, localTime } from "../ui/time";
 import { setupCodeAction } from "./block";
 import { oneTimeCodeAction } from "./helpdesk";
@@ -21,7 +21,7 @@ export const Temporary = ({ checked }: { checked?: boolean }) => (
 );
 
 export const Expiry = ({ at }: { at?: string | null }) => (
-	<Field label="The account expires" name="expires_at" type="datetime-local" defaultValue={localTime(at)} hint="Empty: never. Its sessions and tokens end then too." />
+	<Field label="The account expires" name="expires_at" type="datetime-local" defaultValue={localTime(at)} hint="Leave this empty for no expiry. The account's sessions and tokens end at that time too." />
 );
 
 // The field has no seconds, so a time that nobody has touched stays as it is.
@@ -73,7 +73,7 @@ function Password({ user }: { user: User }) {
 		loss: { kind: "user", name: user.id, action: "set_password" },
 		fields: (
 			<>
-				<Field label="New password" name="new_password" hint="Leave this empty, and Keystone makes one." autoFocus />
+				<Field label="New password" name="new_password" hint="Leave this empty to generate one." autoFocus />
 				<Temporary checked />
 			</>
 		),
@@ -83,7 +83,7 @@ function Password({ user }: { user: User }) {
 			return made ? (
 				<Note tone="good">
 					<p>
-						The new password of {name} is shown only now. In force on {effective?.nodes} nodes.
+						The new password of {name} is shown only now. {effective && confirmation(effective)}
 						<Pending sites={effective?.pending_sites} />
 					</p>
 					<Secret text={made} label="Password" />
@@ -145,7 +145,7 @@ function Factors({ user }: { user: User }) {
 		label: "Remove one",
 		icon: Trash2,
 		danger: true,
-		question: `Remove one second factor of ${name}? The sessions that it opened end.`,
+		question: `Remove one second factor of ${name}? Sessions that were started with it end.`,
 		fields: <Select label="Factor" name="factor" options={factors.map((factor) => [factor.id, `${kinds[factor.kind] ?? factor.kind}: ${factor.name ?? factor.phone ?? `added ${exactly(factor.created_at)}`}`])} />,
 		run: async (entered) => {
 			const { effective } = await must(call.DELETE("/api/v1/admin/users/{id}/factors/{factor_id}", { params: { path: { id: user.id, factor_id: entered.text("factor") } } }));

@@ -16,7 +16,7 @@ const lifetimes = [1, 4, 24].map((hours): [string, string] => [String(hours * 36
 export const oneTimeCodeAction = (user: User): Action => ({
 	label: "Create a one-time code",
 	icon: Ticket,
-	question: `Be sure that it is ${nameOf(user)} who asks. The code replaces their second factor for one sign-in. Their factors stay.`,
+	question: `Make sure that the request really comes from ${nameOf(user)}. The code replaces their second factor for one sign-in. Their factors stay.`,
 	fields: <Select label="Valid for" name="expires_in" options={lifetimes} autoFocus />,
 	run: async (entered) => {
 		const { code, expires_at: until } = await must(call.POST("/api/v1/admin/users/{id}/one-time-code", { ...pathOf(user), body: { expires_in: entered.number("expires_in") } }));

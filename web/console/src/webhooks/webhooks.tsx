@@ -247,7 +247,7 @@ function WebhookActions({ hook, edit, close }: { hook: Webhook; edit: () => Prom
 		!isSyslog(hook) && {
 			label: "New secret",
 			icon: KeyRound,
-			question: "Create a new secret? Requests are signed with the old one too for 24 hours, so that you can change the receiver.",
+			question: "Create a new secret? For 24 hours, requests are also signed with the old secret, so that you have time to update the receiver.",
 			run: async () => {
 				const { secret } = await must(call.POST("/api/v1/admin/webhooks/{id}/rotate-key", path));
 				return <NewSecret secret={secret}>The old one works for another 24 hours.</NewSecret>;
