@@ -86,6 +86,8 @@ type ImportUser struct {
 	Groups []string `json:"groups,omitzero"`
 	// The source and end time of some of the roles and groups. The others get the source import, or their group's provider.
 	Memberships []ImportMembership `json:"memberships,omitzero"`
+	// SSHKeys are the public keys that the user has at the source. Keys that were added here stay.
+	SSHKeys []ImportSSHKey `json:"ssh_keys,omitempty"`
 	UserDetails
 	Posix
 }

@@ -62,3 +62,13 @@ type SSHAuthority struct {
 	Fingerprint string    `json:"fingerprint"` // as ssh-keygen -l shows it
 	CreatedAt   time.Time `json:"created_at"`
 }
+
+// ImportSSHKey is an SSH public key of an imported user.
+type ImportSSHKey struct {
+	ID        string `json:"id,omitempty"`   // absent: derived from the key
+	Name      string `json:"name,omitempty"` // absent: the key's comment
+	PublicKey string `json:"public_key"`     // as in an authorized_keys file, without options
+	// Whether it was added after a sign-in with a second factor. Other keys don't work where one is required.
+	SecondFactor bool      `json:"second_factor,omitempty"`
+	CreatedAt    time.Time `json:"created_at,omitzero"`
+}

@@ -67,7 +67,8 @@ type ImportedUser struct {
 	// Memberships are the terms of some of the Roles and Groups.
 	Memberships []ImportedMembership `cbor:"360,keyasint,omitempty"`
 
-	Posix iam.PosixChoice `cbor:"600,keyasint,omitzero"`
+	Posix   iam.PosixChoice `cbor:"600,keyasint,omitzero"`
+	SSHKeys []iam.SSHKey    `cbor:"610,keyasint,omitempty"`
 }
 
 // ImportedClient is a client of another system, of which the scopes are known by their names. The hash
@@ -118,7 +119,7 @@ func (*ImportBatch) Revokes() bool { return false }
 // needsVersion is 2 to 5 where the batch uses members that came with it, or has a hash of an unknown form, which nodes of version 1
 // would take for one that can be used.
 func (c *ImportBatch) needsVersion() uint64 {
-	if c.hasDelegation() || c.hasMemberships() || c.hasPosix() || slices.ContainsFunc(c.Clients, func(p ImportedClient) bool { return clientNeeds(p.Client) == 5 }) {
+	if c.hasDelegation() || c.hasMemberships() || c.hasPosix() || c.hasSSHKeys() || slices.ContainsFunc(c.Clients, func(p ImportedClient) bool { return clientNeeds(p.Client) == 5 }) {
 		return 5
 	}
 	if c.hasDetails() || c.hasGroups() {

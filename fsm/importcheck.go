@@ -145,7 +145,7 @@ func checkImportedUser(r ImportedUser) error {
 	if err := checkImportedApps(r); err != nil {
 		return err
 	}
-	if err := cmp.Or(checkImportedLinks(r), checkImportedFactors(r), checkGroupLinks("groups", r.Groups, iam.MaxGroupsOfUser), checkUserDetails(u), checkImportedMemberships(r)); err != nil {
+	if err := cmp.Or(checkImportedLinks(r), checkImportedFactors(r), checkImportedSSHKeys(r), checkGroupLinks("groups", r.Groups, iam.MaxGroupsOfUser), checkUserDetails(u), checkImportedMemberships(r)); err != nil {
 		return err
 	}
 	return checkMoments(moment{"created_at", u.CreatedAt}, moment{"updated_at", u.UpdatedAt}, moment{"locked_until", u.LockedUntil},

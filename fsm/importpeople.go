@@ -56,7 +56,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	row.User.Groups = groupStandIns(row.Groups)
 	marks := userDetails.marks(b.m, &row.User)
 	same := p.same(rec.Marks) && bytes.Equal(marks, rec.Details) && sameApps(rec, row) && sameLinks(rec, row) && len(row.Factors)+len(rec.Factors) == 0 &&
-		slices.Equal(b.termsAtSource(row), rec.Memberships) && b.samePosix(id, row.Posix)
+		slices.Equal(b.termsAtSource(row), rec.Memberships) && b.samePosix(id, row.Posix) && slices.Equal(sshKeyIDs(row.SSHKeys), rec.SSHKeys)
 	switch {
 	case exists && known && same && !b.mends(old.PasswordHash, row.User.PasswordHash):
 		b.done(iam.ImportUser, id, iam.ImportUnchanged)
@@ -96,7 +96,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	}
 	outcome := b.takePosix(posixOwnerOfUser(u), row.Posix, b.putUser(old, u, exists))
 	apps, factors, links := b.apps(row, &rec), b.factors(row, &rec), b.links(row, &rec)
-	if (apps || factors || links) && outcome == iam.ImportUnchanged {
+	if keys := b.sshKeys(row, &rec); (apps || factors || links || keys) && outcome == iam.ImportUnchanged {
 		outcome = iam.ImportUpdated
 	}
 	if b.unusable(u.PasswordHash) && outcome != iam.ImportUnchanged && !(row.TellsLinks && len(b.tx.LinksOf(id)) > 0) {

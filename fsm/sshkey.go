@@ -59,7 +59,7 @@ func (c *AddSSHKey) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Errorf(iam.Conflict, "A person can have at most %d SSH keys: remove one first.", iam.MaxSSHKeys)
 	}
 	tx.PutSSHKey(k)
-	noteSSHKeyChange(tx, m, "ssh_key.added", k)
+	noteSSHKeyChange(tx, m, "ssh_key.added", k.User, k.Fingerprint())
 	return k, nil
 }
 
@@ -72,13 +72,16 @@ func loginOfCaller(tx *store.Tx, caller iam.ID) access.Login {
 	return access.LoginOfBrowser(b)
 }
 
-// noteSSHKeyChange writes the audit entry, and dates the user's row because LDAP serves the keys as a part of it.
-func noteSSHKeyChange(tx *store.Tx, m Meta, event string, k iam.SSHKey) {
-	if u, exists := tx.User(k.User); exists {
+// noteSSHKeyChange writes the audit entry, and dates the user's row because LDAP and exports have the keys as a part of it.
+func noteSSHKeyChange(tx *store.Tx, m Meta, event string, user iam.ID, fingerprints ...string) {
+	if len(fingerprints) == 0 {
+		return
+	}
+	if u, exists := tx.User(user); exists && u.Version != m.Index {
 		u.UpdatedAt, u.Version = m.At, m.Index
 		tx.PutUser(u)
 	}
-	granted(tx, m, event, k.User.String(), []string{k.Fingerprint()})
+	granted(tx, m, event, user.String(), fingerprints)
 }
 
 // RemoveSSHKey removes an SSH key of that user. A key that a site removes does not come back with the next feed. It has no value.
@@ -105,7 +108,7 @@ func (c *RemoveSSHKey) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Errorf(iam.NotFound, "There is no such SSH key.")
 	}
 	tx.DeleteSSHKey(k.User, k.ID)
-	noteSSHKeyChange(tx, m, "ssh_key.removed", k)
+	noteSSHKeyChange(tx, m, "ssh_key.removed", k.User, k.Fingerprint())
 	return nil, nil
 }
 
@@ -114,7 +117,7 @@ func removeSSHKeys(tx *store.Tx, m Meta, user iam.ID) {
 	removeMatchingSSHKeys(tx, m, user, func(iam.SSHKey) bool { return true })
 }
 
-func removeMatchingSSHKeys(tx *store.Tx, m Meta, user iam.ID, matches func(iam.SSHKey) bool) {
+func removeMatchingSSHKeys(tx *store.Tx, m Meta, user iam.ID, matches func(iam.SSHKey) bool) (removed bool) {
 	var fingerprints []string
 	for _, k := range tx.SSHKeysOf(user) {
 		if matches(k) {
@@ -122,7 +125,8 @@ func removeMatchingSSHKeys(tx *store.Tx, m Meta, user iam.ID, matches func(iam.S
 			fingerprints = append(fingerprints, k.Fingerprint())
 		}
 	}
-	granted(tx, m, "ssh_key.removed", user.String(), fingerprints)
+	noteSSHKeyChange(tx, m, "ssh_key.removed", user, fingerprints...)
+	return len(fingerprints) > 0
 }
 
 // putSSHKeys makes a fed user's keys follow the feed. was and is describe the user's row in the feed before and in this one.

@@ -11,6 +11,7 @@ type exportedUser struct {
 	api.Posix
 	Email       string                 `json:"email,omitempty"`  // as it was typed, if the domain is not in lower case
 	Groups      []string               `json:"groups,omitempty"` // names
+	SSHKeys     []api.ImportSSHKey     `json:"ssh_keys,omitempty"`
 	Memberships []api.ImportMembership `json:"memberships,omitempty"`
 }
 

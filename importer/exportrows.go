@@ -183,6 +183,7 @@ func userRows(s *side, t *target, u *iam.User) [][]any {
 		typed = u.Username
 	}
 	more := exportedUser{UserDetails: userDetails(u), Posix: s.posix(u.ID), Groups: sortedNames(u.Groups, s.groupName), Memberships: s.exportedMemberships(u)}
+	more.SSHKeys = s.exportedSSHKeys(u.ID)
 	if u.Email != lowerDomain(u.Email) {
 		more.Email = u.Email
 	}

@@ -120,7 +120,7 @@ func (r *row) extendUser(u *api.ImportUser) {
 	var more exportedUser
 	r.decode("details", r.extension.Details, &more)
 	u.UserDetails, u.Groups, u.Memberships, u.Factors = more.UserDetails, more.Groups, more.Memberships, r.factors
-	u.Posix = more.Posix
+	u.Posix, u.SSHKeys = more.Posix, more.SSHKeys
 	u.PreviousHashes, u.ExternalID = r.extension.PreviousHashes, cmp.Or(u.ExternalID, r.extension.ExternalID)
 	// The spelling counts unless the name was changed in the documented table since.
 	if sameName(r.extension.Username, u.Username) {

@@ -88,6 +88,7 @@ func (v *verifier) user(s *api.ImportUser, here *iam.User) (f findings) {
 	f.details(s.UserDetails, details, v.detailed)
 	v.posix(&f, s.Posix, here.ID)
 	v.waysToSignIn(&f, s, here.ID)
+	v.sshKeys(&f, s, here.ID)
 	v.password(&f, s, here)
 	v.moves(&f, "last_login", s.LastLogin, here.LastLogin)
 	v.moves(&f, "locked_until", s.LockedUntil, here.LockedUntil)

@@ -10,7 +10,7 @@ import (
 // commandGroups are the sections of keystone --help, each with the names of its commands.
 var commandGroups = []struct{ title, commands string }{
 	{"Start Keystone", "dev init serve"},
-	{"Manage people and their access", "access admin api-key device-password group invitation provider request role session user"},
+	{"Manage people and their access", "access admin api-key device-password group invitation provider request role session ssh user"},
 	{"Connect applications and services", "authority client key look proxy saml scope token webhook"},
 	{"Configure", "apply config dump secret settings"},
 	{"Run clusters and sites", "backup cluster restore site upgrade"},

@@ -17,6 +17,7 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/dev"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/sshcmd"
 )
 
 func main() { os.Exit(run()) }
@@ -50,7 +51,7 @@ For a cluster:  keystone init      starts one on this machine, and prints how ot
 	}
 	root.SetFlagErrorFunc(cli.FlagError)
 	root.AddCommand(serveCommand(), initCommand(), dev.Command(), clusterCommand(), healthCommand(), secretCommand(), versionCommand(), config.EnvironmentTopic())
-	root.AddCommand(operator.LoginCommand(), operator.LogoutCommand())
+	root.AddCommand(operator.LoginCommand(), operator.LogoutCommand(), sshcmd.Command())
 	root.AddCommand(config.Command(), cli.CompletionCommand())
 	root.AddCommand(admin.Commands()...)
 	root.AddCommand(importCommand(), syncCommand())

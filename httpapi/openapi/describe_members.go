@@ -185,7 +185,7 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"SuspendedAPIKeys.warning": leftOut{}, "SuspendedAPIKeysRequest.ids": leftOut{}, "SuspendedAPIKeysRequest.all": true, "SessionsEnded.made_for_others": leftOut{},
 	"SSHKeyRequest.public_key": sampleSSHKey, "SSHKey.public_key": sampleSSHKey, "SSHCertificateRequest.public_key": sampleSSHKey, "SSHAuthority.public_key": sampleSSHKey,
 	"SSHKey.fingerprint": sampleSSHFingerprint, "SSHCertificate.fingerprint": sampleSSHFingerprint, "SSHAuthority.fingerprint": sampleSSHFingerprint,
-	"SSHKeyRequest.name": "Work laptop", "SSHKey.name": "Work laptop", "SSHKey.suspended": leftOut{}, "SSHKey.fed": leftOut{},
+	"SSHKeyRequest.name": "Work laptop", "SSHKey.name": "Work laptop", "SSHKey.suspended": leftOut{}, "SSHKey.fed": leftOut{}, "ImportUser.ssh_keys": leftOut{},
 	"SSHLoginRequest.client_id": "servers", "SSHCertificate.client_id": "servers", "SSHCertificate.serial": 4711, "SSHCertificate.posix_name": "ada",
 	"SSHCertificate.principal": "keystone:servers:ada", "SSHCertificate.certificate": "ssh-ed25519-cert-v01@openssh.com AAAA…", "SSHCertificateRequest.device_code": "ksd_AQAHm8k",
 	"Listeners.ldap": "ldap://auth.example.com:389", "Listeners.ldaps": "ldaps://auth.example.com:636", "Listeners.radius": "auth.example.com:1812",

@@ -62,6 +62,7 @@ func (a *API) Routes() []engine.Route {
 	both(hosted.PathAPIKeys, a.Site.SignedIn(a.Site.APIKeys))
 	rows[len(rows)-2].Limit = engine.LimitPage // it reads all clients
 	both(hosted.PathDevicePasswords, a.Site.SignedIn(a.Site.DevicePasswords))
+	both(hosted.PathSSH, a.Site.SignedIn(a.Site.SSH))
 	both(hosted.PathWiFi, a.Site.SignedIn(a.Site.DevicePasswords))
 	both(hosted.PathAuthority, a.Site.SignedIn(a.Site.AuthorityCertificate))
 	both(hosted.PathData, a.Site.SignedIn(a.Site.Data))

@@ -47,6 +47,9 @@ func (s *Site) account(ctx context.Context, q *Request, b *iam.Browser, faults [
 		page.APIKeys = PathAPIKeys
 	}
 	page.Sites = s.sitesPathFor(user)
+	if page.SSH, err = s.sshPathFor(user.ID); err != nil {
+		return nil, err
+	}
 	if page.DevicePasswords, _, err = s.devicePages(user.ID); err != nil {
 		return nil, err
 	}

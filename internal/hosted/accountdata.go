@@ -100,6 +100,7 @@ type ownData struct {
 	KnownDevices    []ownDevice         `json:"known_devices"` // where no second factor is asked for
 	APIKeys         []ownAPIKey         `json:"api_keys"`
 	DevicePasswords []ownDevicePassword `json:"device_passwords"`
+	SSHKeys         []ownSSHKey         `json:"ssh_keys"`
 	Applications    []ownApplication    `json:"applications"`
 	Events          []ownEvent          `json:"events"` // the latest ones
 }
@@ -238,6 +239,9 @@ func (s *Site) download(ctx context.Context, id iam.ID) (*Reply, error) {
 	}
 	for _, k := range passwords {
 		data.DevicePasswords = append(data.DevicePasswords, ownDevicePassword{k.Name, k.ClientID, k.CreatedAt.Std(), k.ExpiresAt.Std()})
+	}
+	if data.SSHKeys, err = s.ownSSHKeys(ctx, id); err != nil {
+		return nil, err
 	}
 	apps, err := s.SignIn.Apps(id)
 	if err != nil {

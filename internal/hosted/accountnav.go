@@ -14,7 +14,7 @@ func navigationFor(p pages.Page) *pages.Navigation {
 	switch p := p.(type) {
 	case pages.Applications:
 		n.Current = PathApplications
-	case pages.Account, pages.ChangePassword, pages.APIKeys, pages.Sites:
+	case pages.Account, pages.ChangePassword, pages.APIKeys, pages.SSH, pages.Sites:
 		n.Current = PathAccount
 	case pages.DevicePasswords:
 		n.Current = PathAccount

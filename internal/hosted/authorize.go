@@ -162,7 +162,7 @@ func (s *Site) Consent(ctx context.Context, q *Request) (*Reply, error) {
 		Scopes: s.describe(p.Scopes), ReturnsTo: hostOf(r.RedirectURI),
 	}
 	if r.Device != nil {
-		page.Device = &pages.Device{Code: r.Device.UserCode, Address: r.Device.IP}
+		page.Device, page.SSH = &pages.Device{Code: r.Device.UserCode, Address: r.Device.IP}, p.Client.Linux
 	}
 	return s.show(q, new(Reply), http.StatusOK, page)
 }

@@ -70,6 +70,8 @@ type Imported struct {
 	Factors []ID `cbor:"12,keyasint,omitempty"`
 	// Memberships are the sources and ends that a user's roles and groups had at the source.
 	Memberships []MembershipTerms `cbor:"360,keyasint,omitempty"`
+	// SSHKeys are like Apps, for SSH keys.
+	SSHKeys []ID `cbor:"610,keyasint,omitempty"`
 }
 
 // Local is the id of the row here.

@@ -52,6 +52,7 @@ func (s Service) settlePartial(ctx context.Context, r *api.ImportRequest) (settl
 		r.Clients = slices.DeleteFunc(r.Clients, func(c api.ImportClient) bool { return p.isForeign(iam.ImportClient, c.ID) })
 		for i := range r.Users {
 			p.completeUser(&r.Users[i])
+			p.keepSSHKeys(&r.Users[i])
 		}
 		return nil
 	})

@@ -127,6 +127,7 @@ func (in *importIn) user(id iam.ID, u api.ImportUser) fsm.ImportedUser {
 	in.tidied(iam.ImportUser, id, iam.TidyUser(&out.User, iam.Now()))
 	importUserDetails(&out.User, u.UserDetails)
 	out.Memberships, out.Posix = importedMemberships(u.Memberships), in.posix(iam.ImportUser, id, u.Posix)
+	out.SSHKeys = in.sshKeys(id, u.SSHKeys)
 	out.TellsFactors = u.Factors != nil
 	for _, f := range u.Factors {
 		out.Factors = append(out.Factors, importedFactor(id, f))

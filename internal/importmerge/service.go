@@ -3,6 +3,7 @@
 package importmerge
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/keystone-auth/keystone/api"
@@ -35,7 +36,7 @@ func (s Service) Import(ctx context.Context, t accounts.Target, r api.ImportRequ
 	if err := s.link(in); err != nil {
 		return api.ImportResponse{}, 0, err
 	}
-	if err := s.postponePosix(in); err != nil {
+	if err := cmp.Or(s.postponePosix(in), s.postponeSSHKeys(in)); err != nil {
 		return api.ImportResponse{}, 0, err
 	}
 	out, index, err := s.Accounts.Import(ctx, t, &in.batch, r.DryRun)

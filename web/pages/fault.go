@@ -217,6 +217,8 @@ func (t *texts) sentence(f Fault) string {
 		return t.DevicePasswords.Refused
 	case DevicePasswordNeedsFactor:
 		return t.DevicePasswords.NeedsFactor
+	case SSHKeyPrivate, SSHKeyCertificate, SSHKeyOptions, SSHKeySeveral, SSHKeyWeak, SSHKeyUnreadable, SSHKeyExists, SSHKeyName, SSHKeyNeedsSignIn:
+		return t.SSH.fault(f.Code)
 	case SetupLinkExpired:
 		return t.Setup.LinkExpired
 	case AccountExpired:

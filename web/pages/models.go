@@ -72,6 +72,8 @@ type Consent struct {
 	Scopes    []Scope
 	ReturnsTo string // host of the redirect URI, or the scheme of a native app; "" for a device
 	Device    *Device
+
+	SSH bool // the application is a group of Linux hosts, and the device gets a certificate for them
 }
 
 // Device is one that waits for access.
@@ -170,6 +172,7 @@ const (
 type Account struct {
 	APIKeys         string // address of that page; "" = people have none
 	DevicePasswords string // address of that page; "" = no application accepts one from this person
+	SSH             string // address of that page; "" = the person has no key, and no host admits them
 	Sites           string // address of that page; "" = no site selects the person
 	Person          Person
 	Now             time.Time // "last active" is counted from it

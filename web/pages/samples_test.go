@@ -213,6 +213,20 @@ var samples = []sample{
 		DevicePasswords{Form: sent, Back: "/account", Revoked: true, SignIn: "/login?again=1", Applications: []Field{{Name: "NAS", Value: "nas"}}, Faults: []Fault{{Code: DevicePasswordRefused}}},
 		"fault changed device-passwords-login device-passwords-back",
 	},
+	{
+		"ssh",
+		SSH{
+			Form: sent, Back: "/account", PosixName: "lena", Added: true, Logins: []Field{{Name: "Servers", Value: "keystone ssh login servers --url https://auth.example.org"}},
+			Keys: []SSHKey{
+				{ID: "1", Name: "Laptop", Fingerprint: "SHA256:uNiVztksCsDhcc0u9e8BujQXVUpKZIDTMczCvj3tD2s", Added: now, Limited: true},
+				{ID: "2", Name: "Desk", Fingerprint: "SHA256:p2QAMXNIC1TJYWeIOttrVc98/R1BUFWu3/LiyKgUfQM", Added: now, Suspended: true, Fed: true},
+			},
+			Certificates: []SSHCertificate{{ID: "3", Hosts: "Servers", Fingerprint: "SHA256:+DiY3wvvV6TuJJhbpZisF/zLDA0zPMSvHdkr4UvCOqU", Until: now.Add(time.Hour)}},
+		},
+		"changed ssh-account ssh-certificates ssh-keys public_key name ssh-key-add ssh-back",
+	},
+	{"ssh-private-key", SSH{Form: sent, Back: "/account", Faults: []Fault{{Code: SSHKeyPrivate, Field: "public_key"}}}, "public_key public_key-fault"},
+	{"ssh-later", SSH{Form: sent, Back: "/account", Removed: true, SignIn: "/login?again=1"}, "changed ssh-login"},
 	{"applications-none", Applications{}, "applications-none"},
 	{"account-unverified", Account{Person: lena, Now: now, Unverified: true, Verify: sent}, "unverified verify-send"},
 	{"reset-done", Done{What: PasswordChanged, Next: "/login"}, "done-login"},

@@ -170,6 +170,7 @@ type texts struct {
 
 	DevicePasswords devicePasswordTexts
 	WiFi            wifiTexts
+	SSH             sshTexts
 	Refusals        refusalTexts
 
 	Mail mailTexts

@@ -219,7 +219,7 @@ var table = append([]rule{
 		why:  "every way to change the configuration asks it, so it knows no protocol",
 	},
 	{
-		name: "internal/importmerge", packages: append(useCases, "api", "internal/accounts", "internal/resource"),
+		name: "internal/importmerge", packages: append(useCases, "api", "internal/sshkey", "internal/accounts", "internal/resource"),
 		why: "how imported rows merge with stored ones does not depend on how they arrive",
 	},
 	{

@@ -1,0 +1,73 @@
+package sshcmd
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/crypto/ssh"
+
+	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/sshkey"
+)
+
+// The files of keystone ssh sync.
+const (
+	authorityFile  = "authority.pub"
+	revocationFile = "revoked.krl"
+)
+
+func syncCommand() *cobra.Command {
+	cmd := urlFlags(&cobra.Command{
+		Use: "sync", Short: "Fetch the SSH authority and the revocation list on a Linux host", Args: cobra.NoArgs,
+		Long: `Fetch the SSH authority's public key and the revocation list, and save them as ` + authorityFile + ` and ` + revocationFile + `.
+Name these files in TrustedUserCAKeys and RevokedKeys of sshd, and run this command every minute. It needs no credentials.
+
+Each file is replaced atomically. If an answer is missing or damaged, the old files stay and the command fails.`,
+		Example: "  keystone ssh sync --url https://auth.example.org --dir /etc/ssh/keystone",
+	})
+	dir := cmd.Flags().String("dir", "/etc/ssh/keystone", "folder for the two files")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		c, err := connect(cmd)
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		ctx, cancel := context.WithTimeout(cmd.Context(), operator.AskTimeout)
+		defer cancel()
+		authority, list, err := fetchHostFiles(ctx, c)
+		if err != nil {
+			return fmt.Errorf("the files in %s were not changed: %w", *dir, err)
+		}
+		if err := os.MkdirAll(*dir, 0o755); err != nil { //nolint:gosec // both files are public
+			return err
+		}
+		// The list comes first, so that sshd never trusts an authority without it.
+		if err := replaceFile(filepath.Join(*dir, revocationFile), list, 0o644); err != nil {
+			return err
+		}
+		return replaceFile(filepath.Join(*dir, authorityFile), authority, 0o644)
+	}
+	return cmd
+}
+
+func fetchHostFiles(ctx context.Context, c *client.Client) (authority, list []byte, err error) {
+	if authority, err = c.SSHAuthorityKey(ctx); err != nil {
+		return nil, nil, err
+	}
+	key, err := sshkey.Parse(authority)
+	if err != nil {
+		return nil, nil, fmt.Errorf("the answer for %s is not one SSH public key: check --url", authorityFile)
+	}
+	if list, err = c.SSHRevocationList(ctx); err != nil {
+		return nil, nil, err
+	}
+	if err := sshkey.CheckRevocationList(list, key.PublicKey); err != nil {
+		return nil, nil, fmt.Errorf("the answer for %s can't be used: %w", revocationFile, err)
+	}
+	return append(bytes.TrimSpace(ssh.MarshalAuthorizedKey(key.PublicKey)), " keystone\n"...), list, nil
+}

@@ -1,0 +1,16 @@
+package importfile
+
+import (
+	"strings"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/iam"
+)
+
+// setSSHKeys takes one key more than a user can have, so that the cluster's report says when some were left out.
+func (r *row) setSSHKeys(values []string) {
+	r.told = append(r.told, "ssh_keys")
+	for _, value := range values[:min(len(values), iam.MaxSSHKeys+1)] {
+		r.user.SSHKeys = append(r.user.SSHKeys, api.ImportSSHKey{PublicKey: strings.ToValidUTF8(value[:min(len(value), 2*iam.MaxSSHKeySize)], "")})
+	}
+}
