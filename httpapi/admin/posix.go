@@ -7,7 +7,6 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/httpapi/engine"
 	"github.com/keystone-auth/keystone/internal/access"
-	"github.com/keystone-auth/keystone/internal/accounts"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -16,7 +15,7 @@ func (a *API) posixRoutes() []engine.Route {
 	return []engine.Route{{
 		Method: "PATCH", Path: "/users/{id}/posix", Handle: engine.Handle(a.setUserPosix), Action: access.ChangeUserPosix, Body: engine.BodyJSON, Revokes: true,
 		Doc: engine.Doc{
-			Tag: "Users", Summary: "Change the name or numbers of a user on Linux hosts", ID: "setUserPosix", Success: "The updated user.", InPath: "The user's id.",
+			Tag: "Users", Summary: "Change the name or numbers of a user on Linux hosts", ID: "setUserPosix", Success: "The updated user.", InPath: "The user's id.", Versioned: true,
 			Text:  "It needs all administrative scopes, because a name or a number gives access to files and sudo rules on hosts. Nobody can change their own.",
 			Fails: []iam.Code{iam.Forbidden, iam.Conflict},
 		},
@@ -35,10 +34,11 @@ func (a *API) setUserPosix(ctx context.Context, x *engine.Exchange, r api.PosixR
 	if r.GIDNumber != nil {
 		choice.PrimaryGroup, badGID = iam.PosixNumber("gid_number", *r.GIDNumber)
 	}
-	if err := cmp.Or(badName, badUID, badGID); err != nil {
+	t, err := a.target(ctx, x)
+	if err := cmp.Or(badName, badUID, badGID, err); err != nil {
 		return api.User{}, err
 	}
-	user, index, err := a.Accounts.SetPosix(ctx, accounts.Target{Ref: x.Key("id"), By: by(x), Origin: x.Origin()}, choice)
+	user, index, err := a.Accounts.SetPosix(ctx, t, choice)
 	if err != nil {
 		return api.User{}, err
 	}

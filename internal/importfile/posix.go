@@ -14,8 +14,8 @@ func (r *row) posixNumber(field, text string) int64 {
 	case text == "":
 	case err != nil:
 		r.note(field, "was left out: it is not a whole number")
-	case refusal != nil && field == fieldGIDNumber && r.kind != kindGroup: // everybody in the file may have the same
-		r.leave("primary groups with a system number, such as one below 1000")
+	case refusal != nil && field == fieldGIDNumber: // everybody in the file may have the same
+		r.leave("group numbers that hosts use for system groups, such as those below 1000")
 	case refusal != nil:
 		r.note(field, "was left out: hosts use this number for a system account, or it is too large")
 	default:

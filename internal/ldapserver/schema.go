@@ -32,6 +32,7 @@ var (
 	textSyntax      = &syntax{"15", "caseIgnoreMatch", "", "caseIgnoreSubstringsMatch", normalText}
 	asciiSyntax     = &syntax{"26", "caseIgnoreIA5Match", "", "caseIgnoreIA5SubstringsMatch", normalText}
 	exactSyntax     = &syntax{"26", "caseExactIA5Match", "", "caseExactIA5SubstringsMatch", normalExactText}
+	pathSyntax      = &syntax{"26", "caseExactIA5Match", "", "", normalExactText}
 	phoneSyntax     = &syntax{"50", "telephoneNumberMatch", "", "telephoneNumberSubstringsMatch", normalPhone}
 	dnSyntax        = &syntax{"12", "distinguishedNameMatch", "", "", normalDN}
 	uniqueDNSyntax  = &syntax{"34", "uniqueMemberMatch", "", "", normalDN}
@@ -81,8 +82,8 @@ var attributeTypes = []*AttributeType{
 	{Name: "uidNumber", oid: "1.3.6.1.1.1.1.0", syntax: integerSyntax},
 	{Name: "gidNumber", oid: "1.3.6.1.1.1.1.1", syntax: integerSyntax},
 	{Name: "gecos", oid: "1.3.6.1.1.1.1.2", syntax: asciiSyntax},
-	{Name: "homeDirectory", oid: "1.3.6.1.1.1.1.3", syntax: exactSyntax},
-	{Name: "loginShell", oid: "1.3.6.1.1.1.1.4", syntax: exactSyntax},
+	{Name: "homeDirectory", oid: "1.3.6.1.1.1.1.3", syntax: pathSyntax},
+	{Name: "loginShell", oid: "1.3.6.1.1.1.1.4", syntax: pathSyntax},
 	{Name: "memberUid", oid: "1.3.6.1.1.1.1.12", syntax: exactSyntax},
 	{Name: "sshPublicKey", oid: "1.3.6.1.4.1.24552.500.1.1.1.13", syntax: octetSyntax},
 	{Name: "loginExpirationTime", oid: "2.16.840.1.113719.1.1.4.1.38", syntax: timeSyntax}, // of Novell's eDirectory, which SSSD can check
