@@ -29,7 +29,7 @@ def examples(page):
 
 
 FASTAPI, FLASK, STARLETTE, CALLER, FAKE = examples("guides/python.md")
-BEFORE, AFTER = examples("migrate.md")
+BEFORE, AFTER = examples("migrate-fastapi.md")
 
 
 @pytest.fixture
