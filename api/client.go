@@ -7,7 +7,7 @@ type CreateClientRequest struct {
 	ClientID             string   `json:"client_id,omitzero"` // The client's ID. If it is absent, one is generated.
 	Name                 string   `json:"name"`
 	Description          string   `json:"description,omitzero"`
-	ClientSecret         string   `json:"client_secret,omitzero"` // A secret from keystone secret generate client. If it is absent, one is generated.
+	ClientSecret         string   `json:"client_secret,omitzero"` // A secret from keystone secret generate client or radius. If it is absent, one is generated.
 	ClientType           string   `json:"client_type,omitzero"`   // "confidential", which is the default, or "public"
 	IsActive             *bool    `json:"is_active,omitzero"`     // absent: true
 	IsTrusted            bool     `json:"is_trusted,omitzero"`

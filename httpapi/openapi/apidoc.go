@@ -320,7 +320,7 @@ var apiDoc = map[string]string{
 	"CreateClientRequest.access_token_lifetime":    "Seconds, 60 to 86400; absent: the cluster's setting.",
 	"CreateClientRequest.allowed_ips":              "CIDR ranges; absent: from everywhere.",
 	"CreateClientRequest.client_id":                "The client's ID. If it is absent, one is generated.",
-	"CreateClientRequest.client_secret":            "A secret from keystone secret generate client. If it is absent, one is generated.",
+	"CreateClientRequest.client_secret":            "A secret from keystone secret generate client or radius. If it is absent, one is generated.",
 	"CreateClientRequest.client_type":              "\"confidential\", which is the default, or \"public\".",
 	"CreateClientRequest.environment":              "The values that an application needs for OpenID Connect, as lines for an environment file. They include the secret when it is shown. Absent in lists, and for clients that don't use OpenID Connect.",
 	"CreateClientRequest.is_active":                "Absent: true.",

@@ -150,7 +150,9 @@ func (n *Node) maintainAuthority() {
 			}
 			pause = time.Hour
 			if err := n.authority.Maintain(ctx); err != nil && ctx.Err() == nil {
-				n.config.Logger.Warn("can't create or renew the certificate authority for LDAP and RADIUS yet", "error", err)
+				if retry > time.Second { // a new cluster's first attempt comes before it has agreed on a command version
+					n.config.Logger.Warn("can't create or renew the certificate authority for LDAP and RADIUS yet", "error", err)
+				}
 				pause, retry = retry, min(2*retry, time.Hour)
 			}
 		}

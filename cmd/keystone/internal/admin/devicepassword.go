@@ -118,7 +118,11 @@ func protocolRows(o api.ClientOptions) []table.Row {
 	if o.Protocol.Value == "" {
 		return nil
 	}
-	rows := []table.Row{{"protocol", o.Protocol.Value}, {"passwords", cmp.Or(o.Passwords.Value, iam.PasswordsDefault)}}
+	passwords := cmp.Or(o.Passwords.Value, iam.PasswordsDefault)
+	if o.Protocol.Value == iam.ProtocolRADIUS && o.Passwords.Value == "" {
+		passwords = "device for Wi-Fi (EAP), default otherwise"
+	}
+	rows := []table.Row{{"protocol", o.Protocol.Value}, {"passwords", passwords}}
 	if o.Linux.Value {
 		rows = append(rows, table.Row{"Linux hosts", yes(true)}, table.Row{"sudo group", cmp.Or(o.SudoGroup.Value, "none")})
 	}
