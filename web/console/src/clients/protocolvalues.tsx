@@ -8,6 +8,7 @@ import { saveAs } from "../ui/file";
 import { Select } from "../ui/form";
 import { Loaded, Note } from "../ui/state";
 import type { Client } from "./clients";
+import { SSHAuthority } from "./sshauthority";
 
 const secretHint = "The secret that was shown when the client was created or its secret was rotated";
 
@@ -145,6 +146,7 @@ export default function ProtocolValues({ client }: { client: Client }) {
 				<>
 					{client.linux ? <LinuxValues client={client} /> : client.protocol === "ldap" ? <LDAPValues client={client} /> : <RADIUSValues client={client} listeners={listeners} />}
 					<Authority listeners={listeners} />
+					{client.linux && <SSHAuthority />}
 				</>
 			)}
 		</Loaded>

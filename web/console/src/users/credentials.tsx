@@ -11,6 +11,7 @@ import { Check, type Entered, Field, Select } from "../ui/form";
 import { Card } from "../ui/page";
 import { confirmation, Loaded, Note, Pending, Receipt } from "../ui/state";
 import { Time, exactly, localTime } from "../ui/time";
+import { SSHCredentials } from "./ssh";
 import { setupCodeAction } from "./block";
 import { oneTimeCodeAction } from "./helpdesk";
 import { linkAction } from "./links";
@@ -46,6 +47,7 @@ export function Credentials({ user }: { user: Editable<User> }) {
 				<Factors user={row} />
 				<APIKeys id={row.id} of={row} />
 				<DevicePasswords user={row} />
+				<SSHCredentials user={row} />
 				<AllCredentials id={row.id} />
 			</div>
 			{!(row.fed && row.no_password) && (
