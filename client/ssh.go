@@ -12,7 +12,7 @@ import (
 // sshPath is below the path of a user, or the caller's own if user is "".
 func sshPath(user, rest string) string {
 	if user == "" {
-		return rest
+		return base + rest
 	}
 	return inPath("/admin/users", user) + rest
 }
@@ -25,31 +25,31 @@ func (c *Client) SSHCredentials(ctx context.Context, user string) (out api.SSHCr
 
 // AddSSHKey adds a public key to the caller's own account. It needs a recent sign-in.
 func (c *Client) AddSSHKey(ctx context.Context, r api.SSHKeyRequest) (out api.SSHKey, err error) {
-	err = c.call(ctx, http.MethodPost, "/ssh-keys", r, &out)
+	err = c.call(ctx, http.MethodPost, base+"/ssh-keys", r, &out)
 	return out, err
 }
 
 // RemoveSSHKey removes a key of a user, or one of the caller's own if user is "".
 func (c *Client) RemoveSSHKey(ctx context.Context, user, id string) (out api.Message, err error) {
-	err = c.call(ctx, http.MethodDelete, sshPath(user, inPath("/ssh-keys", id)), nil, &out)
+	err = c.call(ctx, http.MethodDelete, sshPath(user, "/ssh-keys/"+url.PathEscape(id)), nil, &out)
 	return out, err
 }
 
 // RevokeSSHCertificate revokes a certificate of a user, or one of the caller's own if user is "".
 func (c *Client) RevokeSSHCertificate(ctx context.Context, user, id string) (out api.Message, err error) {
-	err = c.call(ctx, http.MethodDelete, sshPath(user, inPath("/ssh-certificates", id)), nil, &out)
+	err = c.call(ctx, http.MethodDelete, sshPath(user, "/ssh-certificates/"+url.PathEscape(id)), nil, &out)
 	return out, err
 }
 
 // SSHAuthority returns the authority that signs the cluster's SSH certificates.
 func (c *Client) SSHAuthority(ctx context.Context) (out api.SSHAuthority, err error) {
-	err = c.call(ctx, http.MethodGet, "/admin/ssh-authority", nil, &out)
+	err = c.call(ctx, http.MethodGet, base+"/admin/ssh-authority", nil, &out)
 	return out, err
 }
 
 // ReplaceSSHAuthority creates a new SSH authority, which revokes all certificates.
 func (c *Client) ReplaceSSHAuthority(ctx context.Context) (out api.SSHAuthority, err error) {
-	err = c.call(ctx, http.MethodPost, "/admin/ssh-authority/replace", nil, &out)
+	err = c.call(ctx, http.MethodPost, base+"/admin/ssh-authority/replace", nil, &out)
 	return out, err
 }
 

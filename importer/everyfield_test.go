@@ -51,7 +51,7 @@ var notCarried = map[string]string{
 
 	"Client.CacheLeaseSuspendedUntil": "is about the callers of one cluster",
 
-	"Scope.Fed": ofOneSite, "Role.Fed": ofOneSite, "Group.Fed": ofOneSite, "Client.Fed": ofOneSite, "Client.SiteLock": ofOneSite,
+	"Scope.Fed": ofOneSite, "Role.Fed": ofOneSite, "Group.Fed": ofOneSite, "Client.Fed": ofOneSite, "Client.SiteLock": ofOneSite, "SSHKey.Fed": ofOneSite,
 	"User.Fed": ofOneSite, "User.FedFactor": ofOneSite, "User.FedAdmin": ofOneSite, "User.SitePassword": ofOneSite,
 	"User.Blocked": "arrives as a disabled account; see TestBlockedPersonIsExportedDisabled",
 }
@@ -202,6 +202,10 @@ func sampleRows(r *rand.Rand, n int) []any {
 		iam.Factor{User: u.ID, ID: id("sms"), Kind: iam.FactorSMS, Phone: "+4930654321", CreatedAt: at()},
 		iam.Link{User: u.ID, Provider: sampleProvider.ID, Subject: name("subject@"), Account: text()},
 	}
+	if u.Hold == "" { // a lock-down removes SSH keys
+		public := append([]byte("\x00\x00\x00\x0bssh-ed25519\x00\x00\x00\x20"), digest()...)
+		rows = append(rows, iam.SSHKey{User: u.ID, ID: id("ssh"), Name: name("Laptop "), PublicKey: public, CreatedAt: at(), SecondFactor: n%2 == 0})
+	}
 	if u.Active && u.ExpiresAt == 0 { // the leader ends the sessions of an account that has expired
 		rows = append(rows, iam.LegacySession{ID: id("token"), UserID: u.ID, TokenHash: anyHash, IssuedAt: at(), ExpiresAt: iam.Now() + 1e11, IP: "192.0.2.1", UserAgent: text()})
 	}
@@ -232,6 +236,9 @@ func putSample(tx *store.Tx, row any) func(*store.Reader) (any, bool) {
 	case iam.Factor:
 		tx.PutFactor(row)
 		return func(r *store.Reader) (any, bool) { return r.Factor(row.User, row.ID) }
+	case iam.SSHKey:
+		tx.PutSSHKey(row)
+		return func(r *store.Reader) (any, bool) { return r.SSHKey(row.User, row.ID) }
 	case iam.Link:
 		tx.PutLink(row)
 		return func(r *store.Reader) (any, bool) { return r.Link(row.User, r.Providers()[0].ID) }

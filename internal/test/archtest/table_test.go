@@ -463,6 +463,10 @@ var table = append([]rule{
 		why: "it plays a Linux host, and shares no code with the server",
 	},
 	{
+		name: "internal/test/testssh", packages: []string{"internal/test/need"}, libs: []string{"golang.org/x/crypto/ssh"},
+		why: "it reads revocation lists as a host does, and shares no code with the server",
+	},
+	{
 		name: "internal/test/testbrowser", packages: []string{"internal/test/need"},
 		why: "it looks at pages as people do, whoever serves them",
 	},

@@ -181,7 +181,7 @@ func populateManagers(n *node) {
 	n.call(sailor, "POST /api/v1/access-requests", `{"group":"Guests","reason":"To show people around"}`)
 }
 
-// populateDevices stores the cluster's certificate authority, and device passwords for LDAP and for RADIUS.
+// populateDevices stores the cluster's certificate authorities, an SSH key, and device passwords for LDAP and for RADIUS.
 func populateDevices(n *node) {
 	env := n.env
 	n.stop()
@@ -197,6 +197,9 @@ func populateDevices(n *node) {
 	for _, application := range []string{"nas", "wifi"} {
 		n.call(operator, "POST "+admin+"/users/sailor/device-passwords", fmt.Sprintf(`{"name":"Phone","client_id":%q}`, application))
 	}
+	n.call(operator, "POST "+admin+"/ssh-authority/replace", "")
+	sailor, _ := n.login("sailor")
+	n.call(sailor, "POST /api/v1/ssh-keys", `{"public_key":"ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDvJ3I0UZUkDuuCeWluHtGZUZTbVbpu8dTSMb0LX+zKO Laptop"}`)
 }
 
 // populateSites makes the node a center with one site, which gets its feeds as files. It keeps the site's folder, and a feed and a

@@ -50,6 +50,7 @@ const (
 
 	everything   = importedLogin<<1 - 1
 	serviceKey   = importedLogin << 1 // the application's own, which is not the user's
+	sshKey       = importedLogin << 2 // it outlasts sessions, as a password does
 	ofClient     = inApp | onDevice | unredeemed | halfAtAPI | appKey
 	ofLogin      = inBrowser | inApp | onDevice | unredeemed
 	ofProvider   = ofLogin | halfOnPage | addressLink | ownKey
@@ -160,6 +161,7 @@ func newHolder(t *testing.T, e *entrance, w withdrawal) *holder {
 	h.collectKeys(w)
 	h.collectBinds()
 	h.collectRADIUS()
+	h.collectSSH()
 	h.collectLinks()
 	h.collectLogins()
 	return h

@@ -10,6 +10,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testssh"
 )
 
 func (v *visitor) tokenOf(link string) string {
@@ -128,6 +129,7 @@ func checkNewCredentials(t *testing.T, e *entrance) {
 			}
 			check(account.PasskeyOptions(t.Context()))
 			check(account.NewTOTP(t.Context()))
+			check(account.AddSSHKey(t.Context(), api.SSHKeyRequest{PublicKey: testssh.NewKey(t)}))
 			check(account.UpdateProfile(t.Context(), api.UpdateProfileRequest{Email: new("new-" + v.name + "@example.org")}))
 			if c.refusal == "" {
 				v.addPasskeyWith(account)

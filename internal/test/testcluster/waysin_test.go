@@ -257,6 +257,7 @@ var waysIn = map[string]wayIn{
 	"without HTTP, with a code":     {login: true, factor: iam.FactorTOTP, prepare: (*visitor).withoutHTTPWithCode},
 	"RADIUS":                        {login: true, app: true, register: registerForRADIUS, prepare: (*visitor).radiusWithAccountPassword},
 	"RADIUS with a device password": {app: true, register: registerForRADIUS, prepare: (*visitor).radiusWithDevicePassword},
+	"SSH certificate":               {app: true, register: registerForLinux, prepare: (*visitor).getSSHCertificate},
 	"provider": {login: true, upstream: true, prepare: func(v *visitor) func() bool {
 		v.upstream.verified(v.t, v.name)
 		atProvider := func() *browser {

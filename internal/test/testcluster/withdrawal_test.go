@@ -62,8 +62,8 @@ var withdrawals = slices.Concat(accountWithdrawals, []withdrawal{
 		h.propose(&fsm.ImportBatch{Source: h.name + "-users", Cursor: "1", OnConflict: iam.ConflictSkip, Users: []fsm.ImportedUser{row}})
 		h.setActive(true)
 	}},
-	{name: "delete user", command: "DeleteUser", ends: everything, do: func(h *holder) { h.must(nil, h.operator.DeleteUser(h.t.Context(), h.name)) }},
-	{name: "lock down user", command: "LockDownUser", ends: everything, do: func(h *holder) {
+	{name: "delete user", command: "DeleteUser", ends: everything | sshKey, do: func(h *holder) { h.must(nil, h.operator.DeleteUser(h.t.Context(), h.name)) }},
+	{name: "lock down user", command: "LockDownUser", ends: everything | sshKey, do: func(h *holder) {
 		h.must(h.operator.LockDownUser(h.t.Context(), h.name))
 		h.setActive(true)
 	}},
@@ -71,7 +71,7 @@ var withdrawals = slices.Concat(accountWithdrawals, []withdrawal{
 		h.must(h.operator.LockUser(h.t.Context(), h.name))
 		h.must(h.operator.UnlockUser(h.t.Context(), h.name))
 	}},
-	{name: "off-board user", command: "OffboardUser", ends: everything, do: func(h *holder) {
+	{name: "off-board user", command: "OffboardUser", ends: everything | sshKey, do: func(h *holder) {
 		h.must(h.operator.OffboardUser(h.t.Context(), h.name))
 		h.setActive(true)
 	}},
@@ -120,7 +120,7 @@ var withdrawals = slices.Concat(accountWithdrawals, []withdrawal{
 	{name: "set mailbox", command: "UpdateUser", factor: iam.FactorEmail, ends: ofFactor, do: func(h *holder) {
 		h.must(h.operator.UpdateUser(h.t.Context(), h.name, api.UpdateUserRequest{Email: new("other-" + h.user.Email)}))
 	}},
-	{name: "reset factors", command: "ResetFactors", ends: everything, do: func(h *holder) {
+	{name: "reset factors", command: "ResetFactors", ends: everything | sshKey, do: func(h *holder) {
 		h.must(h.operator.ResetUserFactors(h.t.Context(), h.name))
 		_, h.codes = h.addApp()
 	}},
@@ -190,7 +190,7 @@ var commandsWithoutWithdrawal = map[string]string{
 		DeleteSiteProfile PutFeedSource RecordFeed RecordSiteReport PutCenter StageFeed RecordExtensionCode`,
 	"they change what is checked at each use, and end no session": `SetSettings ChangeSettings PutRole DeleteRole PutScope DeleteScope
 		RotateSecret SetPosix AddKey WithdrawKey PutSAMLKey`,
-	"they end SSH keys or all certificates: see internal/test/ssh":   "RemoveSSHKey PutSSHAuthority",
+	"they end SSH keys or all certificates: see TestSSH":             "RemoveSSHKey PutSSHAuthority",
 	"it needs a stranger's account: see checkMailboxProofs":          "ConfirmEmail",
 	"an invitation has no user yet: see fsm.TestInvitationEnds":      "RevokeInvitation",
 	"it needs days to pass: see leader.TestDisablesInactiveAccounts": "DisableInactive",
