@@ -226,21 +226,7 @@ func (s *Site) download(ctx context.Context, id iam.ID) (*Reply, error) {
 	for _, d := range known {
 		data.KnownDevices = append(data.KnownDevices, ownDevice{d.IP, d.UserAgent, d.CreatedAt.Std(), d.ExpiresAt.Std()})
 	}
-	keys, err := s.SignIn.OAuth.APIKeys(id)
-	if err != nil {
-		return nil, err
-	}
-	for _, k := range keys {
-		data.APIKeys = append(data.APIKeys, ownAPIKey{k.Name, k.Scope, k.CreatedAt.Std(), k.ExpiresAt.Std()})
-	}
-	passwords, err := s.SignIn.OAuth.DevicePasswords(id)
-	if err != nil {
-		return nil, err
-	}
-	for _, k := range passwords {
-		data.DevicePasswords = append(data.DevicePasswords, ownDevicePassword{k.Name, k.ClientID, k.CreatedAt.Std(), k.ExpiresAt.Std()})
-	}
-	if data.SSHKeys, err = s.ownSSHKeys(ctx, id); err != nil {
+	if err := s.addOwnKeys(ctx, id, &data); err != nil {
 		return nil, err
 	}
 	apps, err := s.SignIn.Apps(id)
@@ -262,4 +248,24 @@ func (s *Site) download(ctx context.Context, id iam.ID) (*Reply, error) {
 		return nil, fmt.Errorf("can't export a user's data: %w", err)
 	}
 	return &Reply{Status: http.StatusOK, Page: append(text, '\n'), Download: "account.json"}, nil
+}
+
+// addOwnKeys adds the API keys, device passwords and SSH keys of a user to a download.
+func (s *Site) addOwnKeys(ctx context.Context, id iam.ID, data *ownData) error {
+	keys, err := s.SignIn.OAuth.APIKeys(id)
+	if err != nil {
+		return err
+	}
+	for _, k := range keys {
+		data.APIKeys = append(data.APIKeys, ownAPIKey{k.Name, k.Scope, k.CreatedAt.Std(), k.ExpiresAt.Std()})
+	}
+	passwords, err := s.SignIn.OAuth.DevicePasswords(id)
+	if err != nil {
+		return err
+	}
+	for _, k := range passwords {
+		data.DevicePasswords = append(data.DevicePasswords, ownDevicePassword{k.Name, k.ClientID, k.CreatedAt.Std(), k.ExpiresAt.Std()})
+	}
+	data.SSHKeys, err = s.ownSSHKeys(ctx, id)
+	return err
 }

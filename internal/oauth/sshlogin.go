@@ -15,6 +15,9 @@ const sshLoginPurpose = "device code for an SSH certificate"
 
 // StartSSHLogin begins a sign-in for an SSH certificate. The client's allowed_ips are the addresses of its hosts, and don't apply here.
 func (s *Service) StartSSHLogin(ctx context.Context, o fsm.Origin, clientID string) (Device, error) {
+	if clientID == "" {
+		return Device{}, iam.Errorf(iam.InvalidRequest, "The parameter client_id is missing.")
+	}
 	client, _, err := state.Find(ctx, s.State, func(r *store.Reader) (iam.Client, bool) { return r.ClientByClientID(clientID) })
 	if err != nil {
 		return Device{}, err

@@ -57,6 +57,11 @@ func TestSSHKeysAtASite(t *testing.T) {
 	f.setActive("noor", true)
 	f.carry(s)
 	s.hasSSHKeys("noor")
+
+	s.addNamedSSHKey("mira", "cabin")
+	must(0, f.admin().EndSiteCredentials(ctx, "mira"))(t)
+	f.carry(s)
+	s.hasSSHKeys("mira", "tablet")
 }
 
 func TestSSHCertificatesAtASite(t *testing.T) {
