@@ -5,6 +5,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/httpapi/engine"
+	"github.com/keystone-auth/keystone/httpapi/render"
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/accounts"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -67,7 +68,13 @@ func (a *API) createDevicePassword(ctx context.Context, x *engine.Exchange, r ap
 	return out, err
 }
 
-func (a *API) revokeDevicePassword(ctx context.Context, x *engine.Exchange, nothing engine.Nothing) (api.Message, error) {
-	_, err := a.revokeUserAPIKey(ctx, x, nothing)
+func (a *API) revokeDevicePassword(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.Message, error) {
+	user, err := a.Accounts.Managed(ctx, accounts.Target{Ref: x.Key("id"), By: by(x)}, x.Route.Action)
+	if err != nil {
+		return api.Message{}, err
+	}
+	if _, err = render.RevokedAPIKey(ctx, x, a.OAuth, user.ID); err != nil && iam.CodeOf(err) == iam.NotFound {
+		err = iam.Errorf(iam.NotFound, "The user has no device password with this ID.")
+	}
 	return api.Message{Message: "The device password is revoked."}, err
 }

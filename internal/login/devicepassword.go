@@ -52,7 +52,7 @@ func (s *Service) checkDevicePassword(ctx context.Context, a Attempt, client *ia
 	at, key := s.State.Stamp(now), burstKey{client: client.ClientID, name: a.Name}
 	if a.KnowsNTHash == nil {
 		key.devicePassword = secret.DigestOf(a.Password)
-	} else if key.devicePassword, err = s.matchNTHash(ctx, a); err != nil {
+	} else if key.devicePassword, err = s.matchNTHash(ctx, a, client); err != nil {
 		return nil, err
 	}
 	if found, known := s.bursts.devices.Get(at, key); known {
@@ -97,12 +97,13 @@ func wrongDevicePasswordCause(m access.Moment, u iam.User, client *iam.Client) i
 }
 
 // matchNTHash returns the digest of the device password that a caller of MS-CHAPv2 knows.
-func (s *Service) matchNTHash(ctx context.Context, a Attempt) (digest secret.Digest, err error) {
+func (s *Service) matchNTHash(ctx context.Context, a Attempt, client *iam.Client) (digest secret.Digest, err error) {
 	name := s.MeantName(a.Name)
+	var user iam.User
 	all, known, err := state.Get(s.State, func(r *store.Reader) ([]iam.APIKey, bool) {
-		user, known := userByName(r, name)
+		user, _ = userByName(r, name)
 		a.Origin.Diagnosis.About(user.ID)
-		return r.APIKeysOf(user.ID), known
+		return r.APIKeysOf(user.ID), !user.ID.IsZero()
 	})
 	if err != nil || !known {
 		return digest, cmp.Or(err, wrongCredentials(iam.CauseUnknownUser))
@@ -113,7 +114,9 @@ func (s *Service) matchNTHash(ctx context.Context, a Attempt) (digest secret.Dig
 			return digest, err
 		}
 	}
-	return digest, wrongCredentials(iam.CauseWrongDevicePassword)
+	return digest, s.State.Read(func(r *store.Reader) error {
+		return wrongCredentials(wrongDevicePasswordCause(access.Moment{State: r, Now: s.Now(), Version: access.Latest, Settings: s.Settings}, user, client))
+	})
 }
 
 // recordDeviceSignIn writes to the log once in recordEvery for each device password.

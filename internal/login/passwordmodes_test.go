@@ -213,8 +213,21 @@ func TestWhyADevicePasswordIsRefused(t *testing.T) {
 		w := withDevices(t)
 		_, password := w.devicePassword("default")
 		withdraw(w)
-		if err := w.atDevice(login.Attempt{Client: "default", Password: password}); iam.CauseOf(err) != cause {
-			t.Errorf("want %s, got %q: %v", cause, iam.CauseOf(err), err)
+		byMSCHAP := func(hash []byte) bool { return bytes.Equal(hash, secret.NTHash(password)) }
+		for _, a := range []login.Attempt{{Client: "default", Password: password}, {Client: "default", KnowsNTHash: byMSCHAP}} {
+			if err := w.atDevice(a); iam.CauseOf(err) != cause {
+				t.Errorf("want %s, got %q: %v", cause, iam.CauseOf(err), err)
+			}
 		}
+	}
+}
+
+func TestHistoryOfARightPasswordAtADisabledClient(t *testing.T) {
+	w := withDevices(t)
+	var causes []iam.Cause
+	w.Refused = func(e iam.AuditEntry) { causes = append(causes, e.Notes.Cause) }
+	w.changeClient("default", func(c *iam.Client) { c.Active = false })
+	if err := w.atDevice(login.Attempt{Client: "default", Password: alice.Password}); err == nil || len(causes) != 1 || causes[0] != iam.CauseClientDisabled {
+		t.Errorf("%v, recorded as %v", err, causes)
 	}
 }

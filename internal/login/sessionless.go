@@ -16,6 +16,12 @@ import (
 // with each of their own requests, which would fill the log and the audit log.
 const recordEvery = time.Hour
 
+// causesOfAdmission are for the refusals of a sign-in that come without a cause. Wrong passwords and codes are recorded where they are
+// checked.
+var causesOfAdmission = map[iam.Code]iam.Cause{
+	iam.AccessDenied: iam.CauseNotAssigned, iam.InvalidClient: iam.CauseClientDisabled, iam.InvalidGrant: iam.CauseProofOutdated,
+}
+
 // authenticateWithoutSession is Authenticate for protocols that only need a yes or a no. They have no audit code of their own, so
 // every refusal is recorded here.
 func (s *Service) authenticateWithoutSession(ctx context.Context, a Attempt) (access.Subject, error) {
@@ -33,11 +39,8 @@ func (s *Service) authenticateWithoutSession(ctx context.Context, a Attempt) (ac
 		subject, err = s.authenticateThrottled(ctx, a)
 	}
 	if err != nil && !d.Recorded && (!a.CanAskForCode || ChallengeOf(err, client) == "") { // see demandCode
-		code, cause := iam.CodeOf(err), iam.CauseOf(err)
-		if code == iam.AccessDenied { // which only the application's access rules say
-			cause = cmp.Or(cause, iam.CauseNotAssigned)
-		}
-		s.refused(a.Origin, cmp.Or(d.User, s.Whose(a.Name)), code, cmp.Or(cause, iam.Cause(code)))
+		code := iam.CodeOf(err)
+		s.refused(a.Origin, cmp.Or(d.User, s.Whose(s.MeantName(a.Name))), code, cmp.Or(iam.CauseOf(err), causesOfAdmission[code], iam.Cause(code)))
 	}
 	return subject, err
 }

@@ -44,13 +44,12 @@ func TestSessionsSurviveRestarts(t *testing.T) {
 
 	s = restart(file)
 	f.lockDown()
-	if left := s.Disconnect(t.Context(), [16]byte{}, "wifi"); len(requests) == 0 {
-		t.Fatalf("no Disconnect-Request after the restart: %v", left)
-	}
+	s.Disconnect(t.Context(), [16]byte{}, "wifi")
+	await(t, "no Disconnect-Request after the restart", func() bool { return len(requests) > 0 })
 	if p := <-requests; string(p.Value(attrUserName)) != "ada" || !bytes.Equal(p.Value(attrStation), station[2:]) {
 		t.Errorf("request %x", p)
 	}
-	await(t, "the session is kept", func() bool { s.Disconnect(t.Context(), [16]byte{1}, ""); return s.Stats().Sessions == 0 })
+	await(t, "the session is kept", func() bool { return s.Disconnect(t.Context(), [16]byte{1}, "") == nil && s.Stats().Sessions == 0 })
 	if stop(s); string(file) != "[]" {
 		t.Errorf("the file still has %s", file)
 	}

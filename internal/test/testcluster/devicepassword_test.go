@@ -138,6 +138,9 @@ func (m *managedTeam) devicePasswordFromAdmin() (application, password string) {
 
 func checkDevicePasswordByAdmin(m *managedTeam) {
 	nas, _ := m.devicePasswordFromAdmin()
+	if _, err := m.operator.RevokeDevicePassword(m.t.Context(), m.name, iam.NewID().String()); err == nil || !strings.Contains(err.Error(), "no device password") {
+		m.t.Errorf("an unknown ID: %v", err)
+	}
 	for deadline := time.After(time.Minute); ; {
 		select {
 		case letter := <-m.mail:
