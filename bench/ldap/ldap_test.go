@@ -238,6 +238,10 @@ func BenchmarkLDAP(b *testing.B) {
 	k := startKeystone(b, *people)
 	slapd, name := startSlapd(b, k.app), k.app.Person(fill.Username(1))
 	binds := func(s testldap.Server, password string) load {
+		first := dial(b, s, k.app)
+		defer first.Close()
+		_, _, err := first.ask(bind(name, password)) // so that the password is remembered
+		check(b, err)
 		return load{server: s, app: k.app, requests: [][]byte{bind(name, password)}}
 	}
 	ours := searches(k.Server, k.app, *people)

@@ -188,7 +188,7 @@ func inside(l *testbed, measure func(s *state) (float64, error)) (figures []floa
 const seen = 10_000 // tokens that a hit is one of
 
 // times is how often a hit is repeated in a round.
-const times = 1_000_000
+var times = 1_000_000 // the test needs fewer
 
 // introspectSeen introspects tokens that were seen before, and tells what one costs: the time and the
 // allocations. Nothing else allocates in this process meanwhile, but for what the runtime does by itself.
@@ -211,7 +211,7 @@ func introspectSeen(s *state) (took time.Duration, allocations float64, err erro
 	}
 	took = time.Since(start)
 	runtime.ReadMemStats(&after)
-	return took / times, float64(after.Mallocs-before.Mallocs) / times, nil
+	return took / time.Duration(times), float64(after.Mallocs-before.Mallocs) / float64(times), nil
 }
 
 func hit(_ context.Context, l *testbed) ([]float64, string, error) {

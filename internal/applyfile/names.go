@@ -1,17 +1,18 @@
 package applyfile
 
 import (
-	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/keystone-auth/keystone/internal/lazyregexp"
 )
 
 // entryNames are the names of the entries of a file, by paths such as clients[2].
 type entryNames map[string]string
 
 // harmlessName matches the names of entries that are repeated in errors. Keystone's secrets are longer.
-var harmlessName = regexp.MustCompile(`^[\pL\pN/][\pL\pN\pM :._/@-]{0,39}$`)
+var harmlessName = lazyregexp.New(`^[\pL\pN/][\pL\pN\pM :._/@-]{0,39}$`)
 
 // note remembers the name of the entry at a path, if it has one.
 func (names entryNames) note(path string, entry *yaml.Node) {

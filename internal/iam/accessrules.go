@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/keystone-auth/keystone/internal/lazyregexp"
 )
 
 // AccessRules say who may use an application, and what else it learns about them. The zero value admits everybody.
@@ -82,7 +84,7 @@ var reservedClaims = strings.Fields(`iss sub aud exp iat nbf jti azp nonce at_ha
 	email email_verified phone_number phone_number_verified is_superuser type typ client_gen epoch partial from`)
 
 var (
-	claimNameForm = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_.:/#-]{0,199}$`)
+	claimNameForm = lazyregexp.New(`^[A-Za-z0-9_][A-Za-z0-9_.:/#-]{0,199}$`)
 	numberForm    = regexp.MustCompile(`^-?(0|[1-9][0-9]{0,14})$`) // exact in every reader of JSON
 )
 

@@ -6,11 +6,13 @@ import (
 	"regexp"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/keystone-auth/keystone/internal/lazyregexp"
 )
 
 var (
-	clientIDForm = regexp.MustCompile(`^[A-Za-z0-9._:/@-]{1,255}$`)
-	entityIDForm = regexp.MustCompile(`^[A-Za-z0-9._:/@?=~&%+-]{1,255}$`)
+	clientIDForm = lazyregexp.New(`^[A-Za-z0-9._:/@-]{1,255}$`)
+	entityIDForm = lazyregexp.New(`^[A-Za-z0-9._:/@?=~&%+-]{1,255}$`)
 	roleNameForm = regexp.MustCompile(`^[A-Za-z0-9._:-]{1,50}$`)
 )
 

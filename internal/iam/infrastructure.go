@@ -4,8 +4,9 @@ import (
 	"cmp"
 	"net/netip"
 	"net/url"
-	"regexp"
 	"strings"
+
+	"github.com/keystone-auth/keystone/internal/lazyregexp"
 )
 
 // DataKeyMail names the key that seals the password of the mail server.
@@ -55,7 +56,7 @@ func (o MailOAuth) check(username string) error {
 // MailPorts are the usual ports by the way in which the connection is protected.
 var MailPorts = map[string]int{"starttls": 587, "tls": 465, "none": 25}
 
-var mailHostForm = regexp.MustCompile(`^[A-Za-z0-9._-]{1,253}$`)
+var mailHostForm = lazyregexp.New(`^[A-Za-z0-9._-]{1,253}$`)
 
 func (m MailServer) check() error {
 	_, notIP := netip.ParseAddr(m.Host)

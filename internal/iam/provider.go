@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/keystone-auth/keystone/internal/lazyregexp"
 )
 
 // Provider is an identity provider: another service at which people can prove who they are.
@@ -173,7 +175,7 @@ func (p Provider) Check() error {
 }
 
 // organizationForm fits domains and ids of tenants.
-var organizationForm = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$`)
+var organizationForm = lazyregexp.New(`^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$`)
 
 // Link says that a user is somebody at a provider.
 type Link struct {

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+
+	"github.com/keystone-auth/keystone/internal/lazyregexp"
 )
 
 // MaxSiteVariables bounds the variables that an operator sets for one site.
@@ -12,7 +14,7 @@ const MaxSiteVariables = 50
 var (
 	variableNameForm = regexp.MustCompile(`^[a-z][a-z0-9_]{0,29}$`)
 	// A value has no character that could begin a path, a query, a user name or a wildcard, so it stays in its place in an address.
-	variableValueForm = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._:-]{0,198}[A-Za-z0-9])?$`)
+	variableValueForm = lazyregexp.New(`^[A-Za-z0-9]([A-Za-z0-9._:-]{0,198}[A-Za-z0-9])?$`)
 )
 
 // Variable returns the value that {site.NAME} has in the addresses of the site's clients.

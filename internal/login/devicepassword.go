@@ -15,9 +15,10 @@ import (
 
 // deviceSignIn is a device password that was found right, with its owner.
 type deviceSignIn struct {
-	password iam.APIKey
-	subject  access.Subject
-	linked   bool // to a provider, which may be a directory that must be asked
+	password  iam.APIKey
+	subject   access.Subject
+	linked    bool // to a provider, which may be a directory that must be asked
+	recordDue bool // see recordDeviceSignIn
 }
 
 // authenticateDevice checks a device password. Wrong ones count toward no lockout, because nobody can guess one, and a phone repeats an
@@ -35,7 +36,7 @@ func (s *Service) authenticateDevice(ctx context.Context, a Attempt, client *iam
 			found, err = s.checkDevicePassword(ctx, a, client)
 		}
 	}
-	if err == nil {
+	if err == nil && found.recordDue {
 		err = s.recordDeviceSignIn(ctx, a, found.password)
 	}
 	if err != nil {
@@ -70,7 +71,7 @@ func (s *Service) checkDevicePassword(ctx context.Context, a Attempt, client *ia
 		case !exists || !k.Device || k.Owner != user.ID || k.ClientID != client.ClientID || access.APIKeyEnded(m, k) || access.APIKeySuspended(r, k):
 			return wrongCredentials(wrongDevicePasswordCause(m, user, client))
 		default:
-			found = &deviceSignIn{password: k, subject: access.Resolve(r, user), linked: len(r.LinksOf(user.ID)) > 0}
+			found = &deviceSignIn{password: k, subject: access.Resolve(r, user), linked: len(r.LinksOf(user.ID)) > 0, recordDue: now.Sub(k.LastUsed) >= recordEvery}
 		}
 		current := access.ClientNamed(r, client.ClientID)
 		if decision := access.AdmitDevicePassword(m, found.password, user, current); decision != access.Admitted {
@@ -122,9 +123,6 @@ func (s *Service) matchNTHash(ctx context.Context, a Attempt, client *iam.Client
 // recordDeviceSignIn writes to the log once in recordEvery for each device password.
 func (s *Service) recordDeviceSignIn(ctx context.Context, a Attempt, k iam.APIKey) error {
 	isDue := func(k iam.APIKey) bool { return s.Now().Sub(k.LastUsed) >= recordEvery }
-	if !isDue(k) {
-		return nil
-	}
 	_, err, _ := s.recording.Do(k.ID.String(), func() (any, error) {
 		if latest, exists, err := state.Get(s.State, func(r *store.Reader) (iam.APIKey, bool) { return r.APIKey(k.ID) }); err != nil || exists && !isDue(latest) {
 			return nil, err

@@ -94,7 +94,7 @@ func (s *Service) sessionEnd(client *iam.Client) iam.Time {
 }
 
 func (s *Service) signAccessToken(ctx context.Context, a authorization, issued iam.Time) (Answer, error) {
-	c, scope, err := s.accessClaims(a, issued)
+	c, scope, err := s.claimsToSign(a, issued)
 	if err != nil {
 		return Answer{}, err
 	}

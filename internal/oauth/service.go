@@ -39,6 +39,8 @@ type Service struct {
 	// AwaitRevocation returns when no node answers by an older state than this node's, see cluster.Node.Confirm.
 	AwaitRevocation func(context.Context) (*fsm.Receipt, error)
 
+	serviceClaims state.Memo[serviceRequest, *serviceClaims]
+
 	Limiter *quorum.Limiter        // nil: no limits
 	Guesses func() ratelimit.Limit // how many wrong client secrets an address may have hashed
 

@@ -4,9 +4,10 @@ import (
 	"errors"
 	"net"
 	"net/netip"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/keystone-auth/keystone/internal/lazyregexp"
 )
 
 // Rule is an address that may be reached although it is refused otherwise.
@@ -16,7 +17,7 @@ type Rule struct {
 	port    uint16       // 0 = any
 }
 
-var hostForm = regexp.MustCompile(`^[a-z0-9_]([a-z0-9_.-]{0,251}[a-z0-9_])?$`)
+var hostForm = lazyregexp.New(`^[a-z0-9_]([a-z0-9_.-]{0,251}[a-z0-9_])?$`)
 
 // ParseRule reads a host name or an IP address, either of them with or without a port, or a network such as 10.0.0.0/8.
 func ParseRule(text string) (Rule, error) {

@@ -78,6 +78,8 @@ func New(c Config) *Server {
 	s := &Server{backend: c.Backend, eap: c.EAP.Clone(), radsec: c.RadSec.Clone(), log: c.Log, dropped: map[Drop]*atomic.Uint64{}}
 	// A resumed session would let a peer skip the inner authentication. TLS 1.3 derives keys in another way (RFC 9427).
 	s.eap.MinVersion, s.eap.MaxVersion, s.eap.SessionTicketsDisabled, s.eap.NextProtos = tls.VersionTLS12, tls.VersionTLS12, true, nil
+	// P-384 takes ten times as long, and every supplicant has P-256.
+	s.eap.CurvePreferences = []tls.CurveID{tls.X25519, tls.CurveP256}
 	if s.radsec != nil {
 		s.radsec.ClientAuth = tls.RequestClientCert // it is compared with the client's fingerprints
 	}

@@ -118,7 +118,7 @@ func (b *Backend) currentNetworks() *networks {
 }
 
 func (b *Backend) openClient(ctx context.Context, c *openedClient) (*radius.Client, radius.Drop) {
-	inGrace := b.Login.Now() < c.row.PreviousUntil
+	inGrace := c.row.PreviousUntil != 0 && b.Login.Now() < c.row.PreviousUntil
 	if opened := c.opened.Load(); opened != nil && (inGrace || len(opened.Secrets) == 1) {
 		return opened, ""
 	}

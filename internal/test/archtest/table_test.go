@@ -25,7 +25,11 @@ var mounts = []string{"internal/typed", "api", "internal/resource", "internal/st
 // table is who may know whom, from the bottom to the top. Test code may import more.
 var table = append([]rule{
 	{
-		name: "internal/iam",
+		name: "internal/lazyregexp",
+		why:  "it only puts off the compiling of an expression, whoever needs it",
+	},
+	{
+		name: "internal/iam", packages: []string{"internal/lazyregexp"},
 		why:  "every package speaks its words, so what it imports everybody imports",
 	},
 	{
@@ -88,7 +92,7 @@ var table = append([]rule{
 		why:  "the command line and the upload read files alike, so it knows neither; the LDAP library compares distinguished names",
 	},
 	{
-		name: "internal/outbound", packages: []string{"internal/textfile"}, libs: []string{"golang.org/x/net"},
+		name: "internal/outbound", packages: []string{"internal/lazyregexp", "internal/textfile"}, libs: []string{"golang.org/x/net"},
 		why: "which addresses may be reached does not depend on what is sent there",
 	},
 
@@ -380,7 +384,7 @@ var table = append([]rule{
 		why:  "it copies the state, encrypts copies, and begins a cluster from one, for which it must know what a node keeps on disk",
 	},
 	{
-		name: "internal/applyfile", packages: []string{"api", "internal/settings", "internal/textfile", "httpapi/openapi"},
+		name: "internal/applyfile", packages: []string{"api", "internal/lazyregexp", "internal/settings", "internal/textfile", "httpapi/openapi"},
 		libs: []string{"go.yaml.in/yaml/v3", "github.com/go-json-experiment/json"},
 		why:  "the command line and a starting node read the same file, whose members and schema are those of the API",
 	},
