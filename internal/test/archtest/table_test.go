@@ -30,7 +30,7 @@ var table = append([]rule{
 	},
 	{
 		name: "internal/iam", packages: []string{"internal/lazyregexp"},
-		why:  "every package speaks its words, so what it imports everybody imports",
+		why: "every package speaks its words, so what it imports everybody imports",
 	},
 	{
 		name: "api",
