@@ -199,7 +199,8 @@ func (d Device) EAP(server string, p Phone) (accepted bool, output string) {
 func (d Device) Radclient(server, command, attributes string) string {
 	d.T.Helper()
 	cmd := exec.CommandContext(d.T.Context(), need.Program(d.T, "radclient"), "-x", "-r", "60", "-t", "1", "-S", WriteFile(d.T, d.T.TempDir(), "secret", d.Secret), server, command)
-	cmd.Stdin = strings.NewReader(attributes + "\nPacket-Src-IP-Address=" + d.Address + "\n")
+	// An empty line would begin a second request.
+	cmd.Stdin = strings.NewReader(strings.TrimSpace(attributes) + "\nPacket-Src-IP-Address=" + d.Address + "\n")
 	output, _ := cmd.CombinedOutput() // it fails after an Access-Reject
 	return string(output)
 }
