@@ -397,7 +397,7 @@ func TestDenies(t *testing.T) {
 		kindOffboardUser: true, kindRedeemSetupLink: true, kindAcceptInvitation: true, kindDisableInactive: true, kindDeleteGroup: true, kindChangeMembers: true, kindSignOutExpired: true,
 		kindPutSite: true, kindPutSiteProfile: true, kindRetireSite: true, kindBeginFeed: true, kindAdvanceFeed: true, kindBlockUser: true,
 		kindNoteSentKeys: true, kindRestoreBlocks: true, kindChoosePasswordForSites: true, kindTakeClientFromSite: true, kindEndSiteCredentials: true,
-		kindExtendFeed: true, kindDisableSiteAccount: true,
+		kindExtendFeed: true, kindDisableSiteAccount: true, kindSetPosix: true, kindRemoveSSHKey: true,
 	}
 	for kind, build := range registry {
 		if got := build().Revokes(); got != denying[kind] {
