@@ -8,6 +8,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"io"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -24,11 +25,15 @@ func main() { os.Exit(run()) }
 
 // run is the program; its result is the exit code.
 func run() int {
-	root := rootCommand()
-	root.SetOut(cli.Filter(os.Stdout))
-	root.SetErr(cli.Filter(os.Stderr))
-	if err := root.ExecuteContext(context.Background()); err != nil {
-		fmt.Fprintln(root.ErrOrStderr(), "keystone: "+cli.Scrub(config.Sentence(err)))
+	return execute(context.Background(), rootCommand(), os.Stdout, os.Stderr)
+}
+
+// execute runs the command that the arguments name, and prints its error.
+func execute(ctx context.Context, root *cobra.Command, stdout, stderr io.Writer) int {
+	root.SetOut(cli.Filter(stdout))
+	root.SetErr(cli.Filter(stderr))
+	if cmd, err := root.ExecuteContextC(ctx); err != nil {
+		fmt.Fprintln(root.ErrOrStderr(), "keystone: "+cli.Scrub(cli.NameBadValue(cmd, config.Sentence(err))))
 		return 1
 	}
 	return 0

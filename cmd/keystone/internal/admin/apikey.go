@@ -92,5 +92,8 @@ func revokeAPIKey(ctx context.Context, cmd *cobra.Command, c *client.Client, own
 	if err != nil {
 		return fmt.Errorf("the key was not revoked: %w", err)
 	}
+	if cli.Summarize(cmd, "Revoked the API key %s.", id) {
+		return nil
+	}
 	return cli.Present(cmd, done, table.Row{"API key revoked"}, []table.Row{{id}})
 }

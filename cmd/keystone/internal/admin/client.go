@@ -300,11 +300,12 @@ func clientUpdateCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		before := readBefore(ctx, cmd, c.ClientByID, name)
 		changed, err := c.PatchClient(ctx, name, change)
 		if err != nil {
 			return err
 		}
-		return showClient(cmd, changed)
+		return presentChange(cmd, "the client "+name, before, changed, showClient)
 	})
 	cmd.Long = `Changes only the fields that you give flags for. A list replaces the previous list, and an empty value clears the field.
 

@@ -83,6 +83,9 @@ func devicePasswordRevokeCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if cli.Summarize(cmd, "Revoked the device password %s.", id) {
+				return nil
+			}
 			return describe(cmd, done, table.Row{"revoked", id})
 		})
 	return ownerFlag(cmd, &user)

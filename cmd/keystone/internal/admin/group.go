@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
@@ -133,11 +134,12 @@ func groupCreateCommand() *cobra.Command {
 func groupUpdateCommand() *cobra.Command {
 	cmd := named("update", "GROUP", "Change a group", `  keystone group update Backend --role developer --role auditor
   keystone group update Backend --parent ""`, func(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) error {
+		before := readBefore(ctx, cmd, c.Group, name)
 		g, err := c.PatchGroup(ctx, name, groupChange(cmd.Flags()))
 		if err != nil {
 			return fmt.Errorf("the group was not changed: %w", err)
 		}
-		return printGroup(cmd, g)
+		return presentChange(cmd, "the group "+name, before, g, printGroup)
 	})
 	groupFlags(cmd.Flags())
 	cmd.Flags().String("name", "", "another name")
@@ -193,6 +195,9 @@ func membersCommand(verb, short string, request func(people []string) api.Member
 				}
 				total.Added, total.Removed, total.Updated = total.Added+done.Added, total.Removed+done.Removed, total.Updated+done.Updated
 			}
+			if cli.Summarize(cmd, "%s", describeMembersChanged(verb, args[0], args[1:], total, until)) {
+				return nil
+			}
 			header, row := table.Row{"added", "removed"}, table.Row{total.Added, total.Removed}
 			if until != nil || total.Updated > 0 {
 				header, row = append(header, "updated", "ends"), append(row, total.Updated, cmp.Or(shownEnd(api.MembershipTerms{Until: until}), "never"))
@@ -201,6 +206,27 @@ func membersCommand(verb, short string, request func(people []string) api.Member
 		})
 	}
 	return cmd
+}
+
+// describeMembersChanged says what keystone group add or remove has done. The API counts the people, but does not name them.
+func describeMembersChanged(verb, group string, people []string, done api.MembersChanged, until *time.Time) string {
+	who, end := strings.Join(people, ", "), ""
+	if until != nil {
+		end = " until " + cli.UTC(*until)
+	}
+	switch {
+	case done.Removed == len(people):
+		return fmt.Sprintf("Removed %s from %s.", who, group)
+	case done.Added == len(people):
+		return fmt.Sprintf("Added %s to %s%s.", who, group, end)
+	case verb == "remove" && done.Removed == 0:
+		return fmt.Sprintf("Nothing was changed, because %s has no direct member %s.", group, strings.Join(people, " or "))
+	case verb == "remove":
+		return fmt.Sprintf("Removed %d of these %d people from %s. The others were not direct members.", done.Removed, len(people), group)
+	case done.Added == 0 && done.Updated == 0:
+		return fmt.Sprintf("Nothing was changed, because %s already includes %s.", group, who)
+	}
+	return fmt.Sprintf("%s now includes %s%s (added: %d, end changed: %d).", group, who, end, done.Added, done.Updated)
 }
 
 // userGroupRows are the lines about a user's groups, if there are any.

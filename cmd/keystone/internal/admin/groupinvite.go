@@ -29,6 +29,9 @@ func reportDone(cmd *cobra.Command, err error, sentence string) error {
 	if err != nil {
 		return err
 	}
+	if cli.Summarize(cmd, "%s", sentence) {
+		return nil
+	}
 	return cli.Present(cmd, api.Message{Message: sentence}, table.Row{"result"}, []table.Row{{sentence}})
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 )
 
 func protectedFlag(f *pflag.FlagSet) api.Patch[bool] {
@@ -43,6 +44,9 @@ func userLockCommand() *cobra.Command {
 		u, err := c.LockUser(ctx, ref)
 		if err != nil {
 			return fmt.Errorf("the user was not locked: %w", err)
+		}
+		if cli.Summarize(cmd, "Locked %s until an administrator unlocks the account.", u.Username) {
+			return nil
 		}
 		return showUser(cmd, u)
 	})

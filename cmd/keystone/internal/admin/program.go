@@ -35,7 +35,7 @@ func removal(what, short, example string, remove func(*client.Client, context.Co
 		if err := remove(c, ctx, name); err != nil {
 			return err
 		}
-		if asJSON, _ := cmd.Flags().GetBool("json"); !asJSON {
+		if asJSON, _ := cmd.Flags().GetBool("json"); !asJSON && !cli.Summarize(cmd, "Deleted the %s %s.", cmd.Parent().Name(), name) {
 			fmt.Fprintf(cmd.OutOrStdout(), "%s was deleted\n", name)
 		}
 		return nil

@@ -201,11 +201,12 @@ func providerUpdateCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			before := readBefore(ctx, cmd, c.Provider, name)
 			p, err := c.PatchProvider(ctx, name, r)
 			if err != nil {
 				return err
 			}
-			return printProvider(cmd, p)
+			return presentChange(cmd, "the provider "+name, before, p, printProvider)
 		})
 	providerFlags(cmd.Flags())
 	return cmd

@@ -110,11 +110,12 @@ func roleUpdateCommand() *cobra.Command {
 				change.SecondFactor = api.To(second)
 			}
 		})
+		before := readBefore(ctx, cmd, c.Role, name)
 		r, err := c.PatchRole(ctx, name, change)
 		if err != nil {
 			return err
 		}
-		return printRole(cmd, r)
+		return presentChange(cmd, "the role "+name, before, r, printRole)
 	})
 	roleFlags(cmd.Flags())
 	cmd.Flags().String("name", "", "another name")

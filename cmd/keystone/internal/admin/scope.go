@@ -82,11 +82,12 @@ func scopeUpdateCommand() *cobra.Command {
 				*text = api.To(flag.Value.String())
 			}
 		})
+		before := readBefore(ctx, cmd, c.Scope, name)
 		s, err := c.PatchScope(ctx, name, change)
 		if err != nil {
 			return err
 		}
-		return printScope(cmd, s)
+		return presentChange(cmd, "the scope "+name, before, s, printScope)
 	})
 	scopeFlags(cmd.Flags())
 	return cmd

@@ -154,6 +154,9 @@ func siteBlockCommand() *cobra.Command {
 			return err
 		}
 		defer printUnconfirmedDevices(s.cmd, done.UnconfirmedDevices)
+		if cli.Summarize(s.cmd, "Blocked %s at this site, and ended their sessions.", s.args[0]) {
+			return nil
+		}
 		return describe(s.cmd, done, table.Row{"blocked", s.args[0]}, table.Row{"sessions ended", done.SessionsTerminated})
 	})
 	cmd.Flags().StringVar(&reason, "reason", "", "reason for the block, at most 200 bytes; the center sees it")

@@ -1,9 +1,11 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,8 +22,8 @@ import (
 func userCommand() *cobra.Command {
 	return cli.Group("user", "Manage users",
 		userListCommand(), userVerifyAddressesCommand(), userShowCommand(), userCreateCommand(), userUpdateCommand(),
-		userSwitchCommand("disable", "Disable a user and end all sessions", false),
-		userSwitchCommand("enable", "Enable a disabled user", true),
+		userSwitchCommand("disable", "Disable a user and end all sessions", "Disabled", false),
+		userSwitchCommand("enable", "Enable a disabled user", "Enabled", true),
 		userDeleteCommand(), userLockDownCommand(), userUnlockCommand(), userRolesCommand(), userPasswordCommand(), userInviteCommand(), userUnsentEmailsCommand(),
 		userLockCommand(), userOneTimeCodeCommand(), userApplicationsCommand(), userOffboardCommand(), userPosixCommand(),
 		userCredentialsCommand(), userFactorsCommand(), userRemoveFactorCommand(), userResetFactorsCommand())
@@ -286,11 +288,12 @@ func userUpdateCommand() *cobra.Command {
 		if !any && !r.ExpiresAt.Sent {
 			return errors.New("no change was given: see keystone user update --help")
 		}
+		before := readBefore(ctx, cmd, c.User, ref)
 		u, err := c.UpdateUser(ctx, ref, r)
 		if err != nil {
 			return fmt.Errorf("the user was not changed: %w", err)
 		}
-		return showUser(cmd, u)
+		return presentChange(cmd, "the user "+ref, before, u, showUser)
 	})
 	f := cmd.Flags()
 	f.String("username", "", "username")
@@ -322,11 +325,14 @@ func userChange(cmd *cobra.Command) (r api.UpdateUserRequest, any bool) {
 	return r, any
 }
 
-func userSwitchCommand(use, short string, active bool) *cobra.Command {
+func userSwitchCommand(use, short, outcome string, active bool) *cobra.Command {
 	return aboutUser(use, short, "  keystone user "+use+" ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
 		u, err := c.UpdateUser(ctx, ref, api.UpdateUserRequest{IsActive: &active})
 		if err != nil {
 			return fmt.Errorf("the user was not changed: %w", err)
+		}
+		if cli.Summarize(cmd, "%s %s.", outcome, u.Username) {
+			return nil
 		}
 		return showUser(cmd, u)
 	})
@@ -336,6 +342,9 @@ func userDeleteCommand() *cobra.Command {
 	return cli.AskOnlyAtTerminal(cli.Asking(aboutUser("delete", "Delete a user", "  keystone user delete ada\n  keystone user delete ada --yes", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
 		if err := c.DeleteUser(ctx, ref); err != nil {
 			return fmt.Errorf("the user was not removed: %w", err)
+		}
+		if cli.Summarize(cmd, "Deleted the user %s.", ref) {
+			return nil
 		}
 		return cli.Present(cmd, api.Message{Message: "User deleted successfully"}, table.Row{"removed"}, []table.Row{{ref}})
 	}), func(_ *cobra.Command, args []string) string {
@@ -363,6 +372,9 @@ func userUnlockCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if cli.Summarize(cmd, "Unlocked %s.", u.Username) {
+			return nil
+		}
 		return showUser(cmd, u)
 	})
 }
@@ -377,6 +389,7 @@ func userRolesCommand() *cobra.Command {
 			return err
 		}
 		rows := make([]table.Row, 0, len(u.Roles))
+		names := make([]string, 0, len(u.Roles))
 		for _, role := range u.Roles {
 			shown := role
 			for _, m := range u.Memberships {
@@ -384,7 +397,11 @@ func userRolesCommand() *cobra.Command {
 					shown += " (ends " + shownEnd(m.MembershipTerms) + ")"
 				}
 			}
-			rows = append(rows, table.Row{shown})
+			rows, names = append(rows, table.Row{shown}), append(names, shown)
+		}
+		changed := slices.ContainsFunc([]string{"add", "remove", "set"}, cmd.Flags().Changed)
+		if changed && cli.Summarize(cmd, "The roles of %s are now: %s.", u.Username, cmp.Or(strings.Join(names, ", "), "none")) {
+			return nil
 		}
 		return cli.Present(cmd, api.RolesRequest{Roles: u.Roles}, table.Row{"roles of " + u.Username}, rows)
 	})

@@ -36,6 +36,9 @@ func userResetFactorsCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if cli.Summarize(cmd, "Removed all second factors of %s, and ended their sessions.", ref) {
+			return nil
+		}
 		return cli.Present(cmd, done, table.Row{"", ref}, []table.Row{{"sessions ended", done.SessionsTerminated}})
 	})
 	cmd.Long += "\nUse this for people who have lost their phone and their recovery codes. Verify their identity first. They get an email about it."
@@ -52,6 +55,9 @@ func userRemoveFactorCommand() *cobra.Command {
 		done, err := c.RemoveUserFactor(ctx, ref, id)
 		if err != nil {
 			return err
+		}
+		if cli.Summarize(cmd, "Removed the second factor %s of %s.", id, ref) {
+			return nil
 		}
 		return cli.Present(cmd, done, table.Row{"", ref}, []table.Row{{"factor removed", id}})
 	})

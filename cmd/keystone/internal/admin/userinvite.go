@@ -29,6 +29,9 @@ func userInviteCommand() *cobra.Command {
 		if err := c.DeleteSetupLink(ctx, ref); err != nil {
 			return fmt.Errorf("the link was not withdrawn: %w", err)
 		}
+		if cli.Summarize(cmd, "Withdrew the link of %s.", ref) {
+			return nil
+		}
 		return cli.Present(cmd, api.Message{Message: "Link withdrawn successfully"}, table.Row{"link withdrawn"}, []table.Row{{ref}})
 	})
 	cmd.Long += "\nIt also resets a forgotten password. It replaces any earlier link, and nothing else changes until it is used."

@@ -151,6 +151,9 @@ func sessionEndCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if cli.Summarize(cmd, "Sessions of %s that were ended: %d.", ref, ended) {
+				return nil
+			}
 			return cli.Present(cmd, api.SessionsEnded{Message: "Sessions terminated successfully", SessionsTerminated: ended}, table.Row{"sessions ended"}, []table.Row{{ended}})
 		})
 	cmd.Flags().StringVar(&session, "session", "", "only the session with this id")

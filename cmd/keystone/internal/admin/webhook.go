@@ -131,11 +131,12 @@ func webhookUpdateCommand() *cobra.Command {
 				on, _ := cmd.Flags().GetBool("enabled")
 				r.Enabled = api.To(on)
 			}
+			before := readBefore(ctx, cmd, c.Webhook, id)
 			hook, err := c.PatchWebhook(ctx, id, r)
 			if err != nil {
 				return err
 			}
-			return printWebhook(cmd, hook, hook)
+			return presentChange(cmd, "the webhook "+id, before, hook, func(cmd *cobra.Command, hook api.Webhook) error { return printWebhook(cmd, hook, hook) })
 		})
 	webhookFlags(cmd)
 	cmd.Flags().String("endpoint", "", "new URL of the server")

@@ -81,10 +81,10 @@ func Run(cmd *cobra.Command, use func(ctx context.Context, c *client.Client) err
 		return errors.New("--token-file is for a remote cluster: give its address with --url")
 	}
 	err := reach(cmd, func(ctx context.Context, c *client.Client) error {
-		return withSiteReview(ctx, cmd, c.WithRetries().WithReceipt(&done), use)
+		return rewordRefusal(ctx, cmd, c, withSiteReview(ctx, cmd, c.WithRetries().WithReceipt(&done), use))
 	})
-	if err == nil && done.Index > 0 {
-		printReceipt(cmd.ErrOrStderr(), done)
+	if err == nil {
+		printOutcome(cmd, done)
 	}
 	return err
 }

@@ -3,14 +3,41 @@ package operator
 import (
 	"fmt"
 	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 )
 
-// printReceipt says where something holds that was taken away, and where it does not yet.
-func printReceipt(w io.Writer, done api.Effective) {
-	fmt.Fprintf(w, "In force on all nodes (%s confirmed) after %.1f ms, at log index %d.\n", done.Nodes, done.WaitedMs, done.Index)
+// printOutcome says what a command has changed, and where a revocation is in force. done is empty if nothing was revoked.
+func printOutcome(cmd *cobra.Command, done api.Effective) {
+	w, summary := cmd.ErrOrStderr(), cli.Summary(cmd)
+	switch {
+	case done.Index == 0 && summary != "":
+		fmt.Fprintln(w, strings.TrimSpace(summary))
+	case done.Index == 0:
+	case !cli.AtTerminal(cmd):
+		fmt.Fprintf(w, "In force on all nodes (%s confirmed) after %.1f ms, at log index %d.\n", done.Nodes, done.WaitedMs, done.Index)
+	case summary == "" || strings.HasSuffix(summary, "\n"):
+		fmt.Fprintln(w, summary+confirmation(done))
+	default:
+		fmt.Fprintln(w, summary, confirmation(done))
+	}
+	printCachesAndSites(w, done)
+}
+
+func confirmation(done api.Effective) string {
+	confirmed, all, _ := strings.Cut(done.Nodes, "/")
+	if confirmed == all {
+		return "All nodes have confirmed."
+	}
+	return fmt.Sprintf("%s of %s nodes have confirmed. The others refuse requests until they catch up.", confirmed, all)
+}
+
+// printCachesAndSites names the services that have confirmed a revocation too, and the sites that have not.
+func printCachesAndSites(w io.Writer, done api.Effective) {
 	if done.Callers > 0 {
 		fmt.Fprintf(w, "Services with a cache lease that have confirmed too: %d.\n", done.Callers)
 	}

@@ -1,0 +1,122 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+)
+
+// readBefore reads a resource that a command is about to change, so that a person at a terminal can be told what has changed. It
+// returns nil for scripts, and if the resource can't be read: the change then reports the problem itself.
+func readBefore[T any](ctx context.Context, cmd *cobra.Command, read func(context.Context, string) (T, error), name string) *T {
+	if !cli.AtTerminal(cmd) {
+		return nil
+	}
+	before, err := read(ctx, name)
+	if err != nil {
+		return nil
+	}
+	return &before
+}
+
+// presentChange lists the fields that differ from what readBefore has returned. Without that, it shows the whole resource.
+func presentChange[T any](cmd *cobra.Command, what string, before *T, after T, show func(*cobra.Command, T) error) error {
+	if before == nil {
+		return show(cmd, after)
+	}
+	lines, err := changedFields(*before, after)
+	if err != nil {
+		return err
+	}
+	if len(lines) == 0 { // a new secret does not show
+		cli.Summarize(cmd, "Saved %s. No visible field has changed.", what)
+		return nil
+	}
+	cli.Summarize(cmd, "Changed %s:\n  %s\n", what, strings.Join(lines, "\n  "))
+	return nil
+}
+
+// derivedFields change by themselves, or follow from other fields.
+var derivedFields = []string{
+	"updated_at", "last_used", "last_login", "total_requests", "sequence", "effective", "allowed_actions", "environment", "full_name",
+	"effective_groups", "effective_roles", "memberships", "user_count", "member_count",
+}
+
+// changedFields compares two versions of a resource, and returns a line for each field of the API that differs.
+func changedFields(before, after any) ([]string, error) {
+	var old, next map[string]json.RawMessage
+	if err := cmp.Or(decodeFields(before, &old), decodeFields(after, &next)); err != nil {
+		return nil, err
+	}
+	all := maps.Clone(old)
+	maps.Copy(all, next)
+	var lines []string
+	for _, field := range slices.Sorted(maps.Keys(all)) {
+		if change := describeChange(old[field], next[field]); change != "" && !slices.Contains(derivedFields, field) {
+			lines = append(lines, field+": "+change)
+		}
+	}
+	return lines, nil
+}
+
+func decodeFields(resource any, fields *map[string]json.RawMessage) error {
+	var text strings.Builder
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(resource); err != nil {
+		return err
+	}
+	return json.Unmarshal([]byte(text.String()), fields)
+}
+
+// describeChange returns nothing if the values are the same.
+func describeChange(old, next json.RawMessage) string {
+	from, to := valueOrNone(old), valueOrNone(next)
+	if from == to {
+		return ""
+	}
+	var was, is []string
+	if json.Unmarshal(orNull(old), &was) == nil && json.Unmarshal(orNull(next), &is) == nil {
+		var parts []string
+		if added := missingFrom(was, is); len(added) > 0 {
+			parts = append(parts, "added "+strings.Join(added, ", "))
+		}
+		if removed := missingFrom(is, was); len(removed) > 0 {
+			parts = append(parts, "removed "+strings.Join(removed, ", "))
+		}
+		if len(parts) > 0 {
+			return strings.Join(parts, "; ")
+		}
+	}
+	if from == "true" || to == "true" { // false is often left out
+		return fmt.Sprintf("%t → %t", from == "true", to == "true")
+	}
+	return from + " → " + to
+}
+
+func orNull(value json.RawMessage) json.RawMessage {
+	if value == nil {
+		return json.RawMessage("null")
+	}
+	return value
+}
+
+func valueOrNone(value json.RawMessage) string {
+	if slices.Contains([]string{"", "null", `""`, "[]", "{}", "false"}, string(value)) {
+		return "none"
+	}
+	return string(value)
+}
+
+// missingFrom returns the items that are not in the list.
+func missingFrom(list, items []string) []string {
+	return slices.DeleteFunc(slices.Clone(items), func(item string) bool { return slices.Contains(list, item) })
+}

@@ -1,0 +1,69 @@
+package cli
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// People at a terminal get sentences. Scripts get the tables and errors of earlier releases, which they may parse.
+
+// AtTerminal tells whether a person reads the command's output.
+func AtTerminal(cmd *cobra.Command) bool {
+	asJSON, _ := cmd.Flags().GetBool("json")
+	return !asJSON && IsTerminal(cmd.OutOrStdout()) && IsTerminal(cmd.ErrOrStderr())
+}
+
+const summaryAnnotation = "summary"
+
+// Summarize records what a command has changed, for a person at a terminal. operator.Run prints it together with the confirmation of
+// the nodes. The result is false if the output goes to a script, which must then get the usual table.
+func Summarize(cmd *cobra.Command, format string, args ...any) bool {
+	if !AtTerminal(cmd) {
+		return false
+	}
+	if cmd.Annotations == nil {
+		cmd.Annotations = map[string]string{}
+	}
+	cmd.Annotations[summaryAnnotation] = fmt.Sprintf(format, args...)
+	return true
+}
+
+// Summary returns the text that Summarize has recorded, if any.
+func Summary(cmd *cobra.Command) string { return cmd.Annotations[summaryAnnotation] }
+
+// FlagValues returns the values that were given for a flag.
+func FlagValues(flag *pflag.Flag) []string {
+	if list, isList := flag.Value.(pflag.SliceValue); isList {
+		return list.GetSlice()
+	}
+	return []string{flag.Value.String()}
+}
+
+// FlagWithValue names a flag as it was given, such as --scope "read:order".
+func FlagWithValue(flag *pflag.Flag) string {
+	values := FlagValues(flag)
+	if flag.Value.Type() == "bool" || len(values) == 0 {
+		return "--" + flag.Name
+	}
+	quoted := make([]string, len(values))
+	for i, value := range values {
+		quoted[i] = strconv.Quote(value)
+	}
+	return "--" + flag.Name + " " + strings.Join(quoted, ", ")
+}
+
+var ruleOfFlag = regexp.MustCompile(`^--([a-z0-9-]+) must `)
+
+// NameBadValue turns "--for must be a length of time" into `--for "3x" must be a length of time`, at a terminal.
+func NameBadValue(cmd *cobra.Command, sentence string) string {
+	match := ruleOfFlag.FindStringSubmatch(sentence)
+	if match == nil || !AtTerminal(cmd) || !cmd.Flags().Changed(match[1]) {
+		return sentence
+	}
+	return FlagWithValue(cmd.Flags().Lookup(match[1])) + strings.TrimPrefix(sentence, "--"+match[1])
+}

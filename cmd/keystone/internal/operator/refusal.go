@@ -1,0 +1,176 @@
+package operator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+)
+
+// The API speaks of fields, and never repeats what it was sent. A person at a terminal has typed flags and values, so the error that
+// they see names those.
+
+// rewordedError has another text than the error that it wraps.
+type rewordedError struct {
+	text  string
+	cause error
+}
+
+func (e rewordedError) Error() string { return e.text }
+func (e rewordedError) Unwrap() error { return e.cause }
+
+// rewordRefusal restates a refusal of the API with the flags and arguments of the command. Other errors stay as they are.
+func rewordRefusal(ctx context.Context, cmd *cobra.Command, c *client.Client, err error) error {
+	var refusal *client.Error
+	if !errors.As(err, &refusal) || !cli.AtTerminal(cmd) {
+		return err
+	}
+	problems := make([]string, len(refusal.Details))
+	for i, problem := range refusal.Details {
+		problems[i] = describeProblem(ctx, cmd, c, problem)
+	}
+	text := strings.Join(problems, "; ")
+	if text == "" {
+		text = describeNotFound(cmd, refusal.Description)
+	}
+	if text == "" {
+		return err
+	}
+	return rewordedError{strings.Replace(err.Error(), refusal.Error(), text, 1), err}
+}
+
+var unknownName = regexp.MustCompile(`^names a (scope|role|group) that does not exist`)
+
+func describeProblem(ctx context.Context, cmd *cobra.Command, c *client.Client, problem api.FieldProblem) string {
+	flag := flagOfField(cmd, problem.Field)
+	if flag == nil {
+		if args := cmd.Flags().Args(); len(args) == 1 && cmd.Name() == "create" && (problem.Field == "name" || problem.Field == "client_id") {
+			return fmt.Sprintf("the %s %q %s", problem.Field, args[0], problem.Message)
+		}
+		return problem.Field + " " + problem.Message
+	}
+	if strings.HasSuffix(flag.Name, "-file") {
+		return fmt.Sprintf("the %s in %s %s", strings.ReplaceAll(problem.Field, "_", " "), cli.FlagWithValue(flag), problem.Message)
+	}
+	if match := unknownName.FindStringSubmatch(problem.Message); match != nil {
+		if text := describeUnknownName(ctx, c, match[1], flag); text != "" {
+			return text
+		}
+	}
+	return cli.FlagWithValue(flag) + " " + problem.Message
+}
+
+// otherFlagsOfField lists the flags whose name can't be derived from the name of the API field that they set.
+var otherFlagsOfField = map[string][]string{
+	"roles": {"add", "set"}, "url": {"site-url", "endpoint"}, "redirect_uris": {"saml-acs"}, "post_logout_redirect_uris": {"logout-uri"},
+	"client_type": {"type"}, "rate_limit_per_minute": {"rate-per-minute"}, "rate_limit_per_hour": {"rate-per-hour"},
+	"id_token_signed_response_alg": {"id-token-algorithm"}, "tls_client_auth_name": {"certificate-name"},
+	"expires_in_days": {"days"}, "expires_in": {"valid-for", "for"}, "expires_at": {"expires"}, "until": {"for"}, "max_uses": {"uses"},
+	"addresses": {"address"}, "variables": {"var"}, "every_minutes": {"every"}, "organizations": {"tenant"}, "client_id": {"client"},
+}
+
+// flagOfField finds the flag with which the person has set a field of the request. It returns nil if there is none.
+func flagOfField(cmd *cobra.Command, field string) *pflag.Flag {
+	field, _, _ = strings.Cut(field, "[")
+	name := strings.TrimPrefix(strings.NewReplacer("_", "-", ".", "-").Replace(field), "is-")
+	_, nested, _ := strings.Cut(name, "-")
+	candidates := append([]string{name, strings.TrimSuffix(name, "s"), name + "-file"}, otherFlagsOfField[field]...)
+	if parent, _, isNested := strings.Cut(field, "."); isNested { // claims.team is set by --claim, and mail.host by --host
+		candidates = append(candidates, strings.TrimSuffix(strings.ReplaceAll(parent, "_", "-"), "s"), nested)
+	}
+	for _, candidate := range candidates {
+		if candidate != "url" && candidate != "ca" && cmd.Flags().Changed(candidate) { // those two say how to reach the cluster
+			return cmd.Flags().Lookup(candidate)
+		}
+	}
+	return nil
+}
+
+// describeUnknownName finds the value of a flag that is not the name of a scope, role or group, and suggests a similar name.
+func describeUnknownName(ctx context.Context, c *client.Client, kind string, flag *pflag.Flag) string {
+	known, complete := listNames(ctx, c, kind)
+	if !complete {
+		return ""
+	}
+	var missing []string
+	for _, value := range cli.FlagValues(flag) {
+		if !slices.ContainsFunc(known, func(name string) bool { return name == value || kind == "group" && strings.EqualFold(name, value) }) {
+			missing = append(missing, value)
+		}
+	}
+	if len(missing) != 1 { // some may be IDs, or built-in scopes that are stored only when they are first used
+		return ""
+	}
+	text := fmt.Sprintf("the %s %q in --%s does not exist", kind, missing[0], flag.Name)
+	if meant := cli.Nearest(missing[0], known); meant != "" {
+		text += fmt.Sprintf(". Did you mean %q?", meant)
+	}
+	return text
+}
+
+// listNames returns the names of all scopes, roles or groups, unless there are thousands or the caller may not read them.
+func listNames(ctx context.Context, c *client.Client, kind string) (names []string, complete bool) {
+	query := client.ListQuery{PerPage: 100}
+	for range 20 {
+		var page api.Page
+		var err error
+		switch kind {
+		case "scope":
+			var list api.Scopes
+			list, err = c.Scopes(ctx, query)
+			page, names = list.Page, appendNames(names, list.Scopes, func(s api.Scope) string { return s.Name })
+		case "role":
+			var list api.Roles
+			list, err = c.Roles(ctx, query)
+			page, names = list.Page, appendNames(names, list.Roles, func(r api.Role) string { return r.Name })
+		default:
+			var list api.Groups
+			list, err = c.Groups(ctx, query)
+			page, names = list.Page, appendNames(names, list.Groups, func(g api.Group) string { return g.Name })
+		}
+		if err != nil || page.NextCursor == nil {
+			return names, err == nil
+		}
+		query.Cursor = *page.NextCursor
+	}
+	return names, false
+}
+
+func appendNames[T any](names []string, rows []T, nameOf func(T) string) []string {
+	for _, row := range rows {
+		names = append(names, nameOf(row))
+	}
+	return names
+}
+
+var noSuch = regexp.MustCompile(`^There is no such ([a-z]+)\.$`)
+
+// describeNotFound adds the name that was typed to "There is no such user.". It returns nothing if it is unclear which name is meant.
+func describeNotFound(cmd *cobra.Command, description string) string {
+	match := noSuch.FindStringSubmatch(description)
+	if match == nil {
+		return ""
+	}
+	kind, args := match[1], cmd.Flags().Args()
+	placeholders := strings.Fields(cmd.Use)[1:]
+	at := slices.IndexFunc(placeholders, func(p string) bool { return strings.ToLower(strings.TrimSuffix(p, "_ID")) == kind })
+	if at < 0 && cmd.Parent().Name() == kind && slices.Index(placeholders, "NAME") == 0 {
+		at = 0
+	}
+	if at >= 0 && at < len(args) {
+		return fmt.Sprintf("there is no %s %q", kind, args[at])
+	}
+	if flag := cmd.Flags().Lookup(kind); flag != nil && flag.Changed {
+		return fmt.Sprintf("%s names a %s that does not exist", cli.FlagWithValue(flag), kind)
+	}
+	return ""
+}

@@ -1,0 +1,101 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/keystone-auth/keystone/internal/test/testcluster"
+)
+
+// atTerminal runs the program in this process with its output on a pseudo-terminal, and returns what a person would see.
+func atTerminal(t *testing.T, args ...string) string {
+	t.Helper()
+	screen, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer screen.Close()
+	if err := unix.IoctlSetPointerInt(int(screen.Fd()), unix.TIOCSPTLCK, 0); err != nil {
+		t.Fatal(err)
+	}
+	number, err := unix.IoctlGetUint32(int(screen.Fd()), unix.TIOCGPTN)
+	if err != nil {
+		t.Fatal(err)
+	}
+	terminal, err := os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|unix.O_NOCTTY, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	shown := make(chan []byte)
+	go func() {
+		text, _ := io.ReadAll(screen) // ends with an error when the terminal is closed
+		shown <- text
+	}()
+	runWith(t, terminal, args)
+	terminal.Close()
+	return strings.ReplaceAll(string(<-shown), "\r\n", "\n")
+}
+
+func runWith(t *testing.T, output io.Writer, args []string) {
+	root := rootCommand()
+	root.SetArgs(args)
+	root.SetIn(strings.NewReader(""))
+	execute(t.Context(), root, output, output)
+}
+
+// TestTerminalGetsSentences checks that people are told what has changed and which value is wrong, and that scripts keep their output.
+func TestTerminalGetsSentences(t *testing.T) {
+	c := testcluster.Start(t, 1)
+	c.CreateUser("ada", "user")
+	c.CreateUser("grace", "user")
+	argsOf := func(line string) []string { return append(strings.Fields(line), "--data", c.Nodes[0].Dir) }
+	person := func(line, want string) {
+		t.Helper()
+		if got := atTerminal(t, argsOf(line)...); got != want+"\n" {
+			t.Errorf("%s at a terminal:\n%s\nwant:\n%s", line, got, want)
+		}
+	}
+	script := func(line, pattern string) {
+		t.Helper()
+		var out bytes.Buffer
+		if runWith(t, &out, argsOf(line)); !regexp.MustCompile(pattern).Match(out.Bytes()) {
+			t.Errorf("%s in a script:\n%s\nwant a match of %s", line, &out, pattern)
+		}
+	}
+	script("group create Finance", "Finance")
+	script("scope create read:orders", "read:orders")
+	script("client create shop --name Shop", "shop")
+
+	person("group add Finance ada", "Added ada to Finance.")
+	person("group add Finance ada", "Nothing was changed, because Finance already includes ada.")
+	person("group remove Finance ada", "Removed ada from Finance. All nodes have confirmed.")
+	person("group remove Finance ada grace", "Nothing was changed, because Finance has no direct member ada or grace.")
+	person("client update shop --name Store --scope read:orders", "Changed the client shop:\n  name: \"Shop\" → \"Store\"\n  scopes: added read:orders")
+	person("client update shop --name Store", "Saved the client shop. No visible field has changed.")
+	person("group update Finance --protected", "Changed the group Finance:\n  protected: false → true")
+	person("user disable grace", "Disabled grace. All nodes have confirmed.")
+
+	person("client create till --scope read:orders --scope read:order",
+		`keystone: the client was not created: the scope "read:order" in --scope does not exist. Did you mean "read:orders"?`)
+	person("client update shop --allowed-group Finanse", `keystone: the group "Finanse" in --allowed-group does not exist. Did you mean "Finance"?`)
+	person("client update shop --allowed-ip 10.0.0", `keystone: --allowed-ip "10.0.0" must be CIDR ranges such as 10.0.0.0/8 or 2001:db8::/32`)
+	person("group add Finance ada --for soon", `keystone: --for "soon" must be a length of time such as 30m, 4h, 1d12h or 2w`)
+	person("user show nobody", `keystone: there is no user "nobody"`)
+	person("client show till", `keystone: there is no client "till"`)
+
+	script("group add Finance ada", `ADDED +│ REMOVED`)
+	script("group remove Finance ada", `(?s)ADDED +│ REMOVED.*\nIn force on all nodes \(1/1 confirmed\) after`)
+	script("client update shop --name Shop", `FIELD +│ VALUE`)
+	script("client create till --scope read:order", `In particular: scopes names a scope that does not exist \(validation_error\)\n$`)
+	script("group add Finance ada --for soon", `^keystone: --for must be`)
+	if got := atTerminal(t, argsOf("group add Finance ada --json")...); !strings.HasPrefix(got, `{"added":1,`) {
+		t.Errorf("--json at a terminal: %s", got)
+	}
+}
