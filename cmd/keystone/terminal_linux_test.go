@@ -73,13 +73,13 @@ func TestTerminalGetsSentences(t *testing.T) {
 	script("scope create read:orders", "read:orders")
 	script("client create shop --name Shop", "shop")
 
-	person("group add Finance ada", "Added ada to Finance.")
-	person("group add Finance ada", "Nothing was changed, because Finance already includes ada.")
+	person("group add Finance ada", "Added ada to Finance. All nodes have confirmed.")
+	person("group add Finance ada", "Nothing was changed, because Finance already includes ada. All nodes have confirmed.")
 	person("group remove Finance ada", "Removed ada from Finance. All nodes have confirmed.")
-	person("group remove Finance ada grace", "Nothing was changed, because Finance has no direct member ada or grace.")
-	person("client update shop --name Store --scope read:orders", "Changed the client shop:\n  name: \"Shop\" → \"Store\"\n  scopes: added read:orders")
-	person("client update shop --name Store", "Saved the client shop. No visible field has changed.")
-	person("group update Finance --protected", "Changed the group Finance:\n  protected: false → true")
+	person("group remove Finance ada grace", "Nothing was changed, because Finance has no direct member ada or grace. All nodes have confirmed.")
+	person("client update shop --name Store --scope read:orders", "Changed the client shop:\n  name: \"Shop\" → \"Store\"\n  scopes: added read:orders\nAll nodes have confirmed.")
+	person("client update shop --name Store", "Saved the client shop. No visible field has changed. All nodes have confirmed.")
+	person("group update Finance --protected", "Changed the group Finance:\n  protected: false → true\nAll nodes have confirmed.")
 	person("user disable grace", "Disabled grace. All nodes have confirmed.")
 
 	person("client create till --scope read:orders --scope read:order",
@@ -88,6 +88,7 @@ func TestTerminalGetsSentences(t *testing.T) {
 	person("client update shop --allowed-ip 10.0.0", `keystone: --allowed-ip "10.0.0" must be CIDR ranges such as 10.0.0.0/8 or 2001:db8::/32`)
 	person("group add Finance ada --for soon", `keystone: --for "soon" must be a length of time such as 30m, 4h, 1d12h or 2w`)
 	person("user show nobody", `keystone: there is no user "nobody"`)
+	person("group add Finance nobody", `keystone: there is no user "nobody"`)
 	person("client show till", `keystone: there is no client "till"`)
 
 	script("group add Finance ada", `ADDED +│ REMOVED`)

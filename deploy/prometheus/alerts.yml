@@ -7,7 +7,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not answer."
-          description: Two of three nodes go on without it; a second one that is lost stops every change. See its log and bring it back.
+          description: A cluster of three keeps working without this node, but stops if a second node fails. Check the node's log and start it again.
       - alert: KeystoneDown
         expr: sum by (job) (up{job="keystone"}) == 0
         for: 30s
@@ -27,14 +27,14 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} may not answer from its own state."
-          description: It is cut off from the leader, or its clock jumps. Requests to it wait or are refused.
+          summary: "{{ $labels.instance }} has no lease from the leader."
+          description: The node cannot reach the leader, or its clock jumps. Requests to it wait or are refused.
       - alert: KeystoneDiskFull
         expr: keystone_disk_full == 1
         labels: {severity: critical}
         annotations:
           summary: The disk of {{ $labels.instance }} is full.
-          description: The node stands aside and comes back by itself once there is space.
+          description: The node cannot store changes. Free some disk space, and it continues automatically.
       - alert: KeystoneDiskFilling
         expr: keystone_disk_free_bytes < 1e9
         for: 10m
@@ -46,7 +46,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The clock of {{ $labels.instance }} jumped.
-          description: Leases are counted by it. Keep the clocks right by NTP, and look at what suspends the machine.
+          description: Leases depend on the clock. Synchronize the clocks with NTP, and check whether something suspends the machine.
       - alert: KeystoneLagging
         expr: keystone_raft_apply_lag > 10000
         for: 1m
@@ -64,8 +64,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} turns logins away, since it cannot hash passwords as fast as they come."
-          description: More processors, or more nodes, hash more; see rate limits if the logins are an attack.
+          summary: "{{ $labels.instance }} refuses sign-ins, because it cannot hash passwords fast enough."
+          description: Add processors or nodes. If the sign-ins are an attack, tighten the rate limits.
       - alert: KeystoneErrors
         expr: sum by (instance) (rate(auth_attempts_total{result="error"}[5m])) > 0
         for: 5m
@@ -77,7 +77,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Revocations take {{ $value | humanizeDuration }} until they hold on every node.
+          summary: Revocations take {{ $value | humanizeDuration }} to take effect on every node.
           description: A node is slow or gone, and each revocation waits until its lease has ended.
       - alert: KeystoneCertificateExpires
         expr: (keystone_tls_certificate_expiry_seconds > 0) - time() < 14 * 86400
@@ -158,32 +158,32 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The feed of this site expires in {{ $value | humanizeDuration }}.
-          description: Half of its time is over. Import a new feed, or bring back the link to the center.
+          description: More than half of the feed's lifetime has passed. Import a new feed, or restore the link to the center.
       - alert: KeystoneFeedExpired
         expr: min by (job) (keystone_site_feed_left_seconds) < 0
         labels: {severity: critical}
         annotations:
           summary: The feed of this site has expired.
-          description: People and applications of the center are refused. Import a new feed, or bring back the link.
+          description: Users and applications from the center are refused. Import a new feed, or restore the link.
       - alert: KeystoneClockBehindFeed
         expr: keystone_site_feed_age_seconds < -3600
         labels: {severity: critical}
         annotations:
           summary: The clock of {{ $labels.instance }} is behind the date of its feed.
-          description: People and applications of the center are refused. Set the clock.
+          description: Users and applications from the center are refused. Correct the clock.
       - alert: KeystoneSiteLinkDown
         expr: max by (job) (keystone_site_link_up) == 0 and max by (job) (keystone_site_has_link) == 1
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: This site does not reach its center.
-          description: What the center revokes does not arrive. keystone site status says why. Raise the time of this alert if the link is often down.
+          description: The center's revocations don't reach this site. keystone site status says why. Raise the time of this alert if the link is often down.
       - alert: KeystoneSitesEnding
         expr: max by (job) (keystone_sites{state="ending"}) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} sites are past half of their feed's time."
+          summary: "{{ $value }} sites are past half of their feed's lifetime."
           description: keystone doctor names them. Bring them a new feed, or repair their link.
       - alert: KeystoneSitesExpired
         expr: max by (job) (keystone_sites{state="expired"}) > 0
@@ -191,11 +191,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The feeds of {{ $value }} sites have expired.
-          description: They refuse the people of this cluster. keystone doctor names them. Bring them a new feed, or retire those that are gone.
+          description: These sites refuse this cluster's users. keystone doctor names them. Bring them a new feed, or retire those that are gone.
       - alert: KeystoneSitesPaused
         expr: max by (job) (keystone_sites{state="paused"}) > 0
         for: 15m
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} sites get no feeds since this cluster was restored."
-          description: Repeat what was revoked since the backup, then run keystone site resume for each.
+          description: Repeat any revocations that were made after the backup, then run keystone site resume for each site.

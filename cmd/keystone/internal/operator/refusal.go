@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,11 +49,17 @@ func rewordRefusal(ctx context.Context, cmd *cobra.Command, c *client.Client, er
 	return rewordedError{strings.Replace(err.Error(), refusal.Error(), text, 1), err}
 }
 
-var unknownName = regexp.MustCompile(`^names a (scope|role|group) that does not exist`)
+var (
+	unknownName  = regexp.MustCompile(`^names a (scope|role|group) that does not exist`)
+	repeatedName = regexp.MustCompile(`^names an? ([a-z ]+) that does not exist: (.+)$`)
+)
 
 func describeProblem(ctx context.Context, cmd *cobra.Command, c *client.Client, problem api.FieldProblem) string {
 	flag := flagOfField(cmd, problem.Field)
 	if flag == nil {
+		if match := repeatedName.FindStringSubmatch(problem.Message); match != nil {
+			return fmt.Sprintf("there is no %s %q", match[1], match[2])
+		}
 		if args := cmd.Flags().Args(); len(args) == 1 && cmd.Name() == "create" && (problem.Field == "name" || problem.Field == "client_id") {
 			return fmt.Sprintf("the %s %q %s", problem.Field, args[0], problem.Message)
 		}
@@ -152,7 +159,7 @@ func appendNames[T any](names []string, rows []T, nameOf func(T) string) []strin
 	return names
 }
 
-var noSuch = regexp.MustCompile(`^There is no such ([a-z]+)\.$`)
+var noSuch = regexp.MustCompile(`^(?:There is no such ([a-z]+)|Nothing has this name or id)\.$`)
 
 // describeNotFound adds the name that was typed to "There is no such user.". It returns nothing if it is unclear which name is meant.
 func describeNotFound(cmd *cobra.Command, description string) string {
@@ -160,7 +167,7 @@ func describeNotFound(cmd *cobra.Command, description string) string {
 	if match == nil {
 		return ""
 	}
-	kind, args := match[1], cmd.Flags().Args()
+	kind, args := cmp.Or(match[1], cmd.Parent().Name()), cmd.Flags().Args()
 	placeholders := strings.Fields(cmd.Use)[1:]
 	at := slices.IndexFunc(placeholders, func(p string) bool { return strings.ToLower(strings.TrimSuffix(p, "_ID")) == kind })
 	if at < 0 && cmd.Parent().Name() == kind && slices.Index(placeholders, "NAME") == 0 {

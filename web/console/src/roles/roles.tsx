@@ -138,7 +138,7 @@ function RoleFacts({ role }: { role: Role }) {
 				facts={[
 					["Description", role.description],
 					["Second factor", role.second_factor && "Required"],
-					["Protected", role.protected && "The help desk can't act for its holders"],
+					["Protected", role.protected && "The help desk can't change the accounts of people with this role"],
 					["Scopes", <Badges key="scopes" names={role.scopes} empty="none" />],
 				]}
 			/>
