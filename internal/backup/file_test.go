@@ -90,7 +90,7 @@ func TestBackupFiles(t *testing.T) {
 		if !c.sealed {
 			continue
 		}
-		for k, want := range map[string]backup.Keys{"others": keysIn(t, other), "give the passphrase or the identity": {}} {
+		for k, want := range map[string]backup.Keys{"other recipients": keysIn(t, other), "give the passphrase or the identity": {}} {
 			if _, err := backup.Verify(path, want, t.TempDir()); err == nil || !strings.Contains(err.Error(), k) {
 				t.Errorf("%s: without its key: %v", name, err)
 			}
@@ -166,10 +166,10 @@ func TestFailedBackups(t *testing.T) {
 	archive, _ := read(t, newSource(t, secret.NewClusterSecret()))
 	broken := errors.New("the connection broke")
 	for what, fetch := range map[string]func(io.Writer) error{
-		"broke":     func(w io.Writer) error { return errors.Join(from(archive[:len(archive)/2])(w), broken) },
-		"cut short": from(archive[:len(archive)/2]),
-		"no backup": from(bytes.Repeat([]byte("hello"), 1000)),
-		"checksum":  from(append(bytes.Clone(archive[:len(archive)-64]), make([]byte, 64)...)),
+		"broke":                 func(w io.Writer) error { return errors.Join(from(archive[:len(archive)/2])(w), broken) },
+		"cut short":             from(archive[:len(archive)/2]),
+		"not a Keystone backup": from(bytes.Repeat([]byte("hello"), 1000)),
+		"checksum":              from(append(bytes.Clone(archive[:len(archive)-64]), make([]byte, 64)...)),
 	} {
 		folder := t.TempDir()
 		if _, err := backup.Keep(filepath.Join(folder, "file"), backup.Plain, false, fetch); err == nil || !strings.Contains(err.Error(), what) {

@@ -66,7 +66,7 @@ func TestForms(t *testing.T) {
 			t.Errorf("%s: %d certificates, %v", name, len(found), err)
 		}
 	}
-	for name, advice := range map[string]string{"locked.pfx": "openssl pkcs12 -nokeys", "request.pem": "a request", "key.pem": "no certificate", "cut.pem": "entry 2"} {
+	for name, advice := range map[string]string{"locked.pfx": "openssl pkcs12 -nokeys", "request.pem": "a certificate signing request", "key.pem": "no certificate", "cut.pem": "entry 2"} {
 		if _, err := Parse(read(name)); err == nil || !strings.Contains(err.Error(), advice) {
 			t.Errorf("%s: %v, want %s", name, err, advice)
 		}

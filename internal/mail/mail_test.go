@@ -153,7 +153,7 @@ func TestNoResetForPeopleOfADirectory(t *testing.T) {
 		}
 		return <-sender.sent
 	}
-	if m := reset(); !strings.Contains(m.Text, "password of Acme") || strings.Contains(m.Text, "kst_") {
+	if m := reset(); !strings.Contains(m.Text, "your Acme password") || strings.Contains(m.Text, "kst_") {
 		t.Errorf("the message is %q", m.Text)
 	}
 	directory.Disabled = true
