@@ -9,7 +9,7 @@ import "time"
 // The hash covers no other member.
 type AuditEvent struct {
 	Sequence     uint64    `json:"sequence"`
-	Hash         string    `json:"hash"`          // in hexadecimal digits
+	Hash         string    `json:"hash"`          // The hash of this event, in hexadecimal.
 	PreviousHash string    `json:"previous_hash"` // The hash of the previous event. All zeroes for the first event.
 	Time         time.Time `json:"time"`
 	Type         string    `json:"type"` // The type of the event, such as user.created.
@@ -49,7 +49,7 @@ type AuditEvent struct {
 // LiveEvent is one message of a stream of events.
 type LiveEvent struct {
 	Sequence uint64      `json:"sequence"`       // The position of the stream. When you reconnect, start after it.
-	Event    *AuditEvent `json:"event,omitzero"` // absent: the stream is alive, and nothing has happened
+	Event    *AuditEvent `json:"event,omitzero"` // The event. Absent in messages that only keep the stream alive.
 	// Whether more events were missed than the stream can replay. Read the rest from the audit log.
 	Partial bool `json:"partial,omitzero"`
 }
@@ -72,7 +72,7 @@ type AuditCheckpoint struct {
 	Time      time.Time `json:"time"`
 	Removed   bool      `json:"removed"`   // the events up to this one were removed because of their age or number
 	PublicKey string    `json:"key"`       // The public key, in hexadecimal.
-	Signature string    `json:"signature"` // in hexadecimal digits
+	Signature string    `json:"signature"` // The signature, in hexadecimal.
 }
 
 // AuditCheckpoints holds the signed checkpoints for verifying the audit log.

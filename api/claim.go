@@ -21,7 +21,7 @@ type Claim struct {
 
 // ClaimCase is the value of a claim for the holders of a role, or for the members of a group.
 type ClaimCase struct {
-	Role  string `json:"role,omitzero"`  // its name
+	Role  string `json:"role,omitzero"`  // The name of the role.
 	Group string `json:"group,omitzero"` // The name of the group. Members of groups inside it count too.
 	Value string `json:"value"`          // The value of the claim for these people.
 }

@@ -9,7 +9,7 @@ type CreateClientRequest struct {
 	Description          string   `json:"description,omitzero"`
 	ClientSecret         string   `json:"client_secret,omitzero"` // A secret from keystone secret generate client or radius. If it is absent, one is generated.
 	ClientType           string   `json:"client_type,omitzero"`   // "confidential", which is the default, or "public"
-	IsActive             *bool    `json:"is_active,omitzero"`     // absent: true
+	IsActive             *bool    `json:"is_active,omitzero"`     // Whether the client is enabled. The default is true.
 	IsTrusted            bool     `json:"is_trusted,omitzero"`
 	Scopes               []string `json:"scopes,omitzero"` // The names of the client's scopes.
 	Audiences            []string `json:"audiences,omitzero"`
@@ -47,8 +47,8 @@ type Client struct {
 	Audiences            []string   `json:"audiences"`
 	AccessTokenLifetime  int64      `json:"access_token_lifetime"`
 	RefreshTokenLifetime int64      `json:"refresh_token_lifetime"`
-	TokenFormat          string     `json:"token_format"`          // empty: the cluster's setting
-	TokenAlgorithm       string     `json:"token_algorithm"`       // empty: the cluster's setting
+	TokenFormat          string     `json:"token_format"`          // The type in the header of the client's tokens. Empty means the cluster's setting.
+	TokenAlgorithm       string     `json:"token_algorithm"`       // The signature algorithm of the client's tokens. Empty means the cluster's setting.
 	RateLimitPerMinute   int64      `json:"rate_limit_per_minute"` // Maximum requests a minute. 0 means no separate limit.
 	RateLimitPerHour     int64      `json:"rate_limit_per_hour"`
 	AllowedIPs           []string   `json:"allowed_ips"`

@@ -99,7 +99,7 @@ type Node struct {
 	// Whether the node has a lease, and so may answer from its own state. Without one, it refuses requests that depend on revocations.
 	HasLease  bool       `json:"has_lease"`
 	DiskFree  uint64     `json:"disk_free_bytes"` // Free space on the disk with the node's data. 0 if it is not known.
-	StartedAt *time.Time `json:"started_at"`      // null: not known
+	StartedAt *time.Time `json:"started_at"`      // When the node was started. Null if that is not known.
 	// The problem that stops the node from working, such as a full disk or a wrong clock.
 	Trouble string `json:"trouble,omitempty"`
 	// DamagedCopies are the subfolders of its data folder in which the node keeps data that it found damaged.

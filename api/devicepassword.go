@@ -5,7 +5,7 @@ import "time"
 // DevicePasswordRequest asks for a password with which one of a person's devices signs in to one LDAP or RADIUS application.
 type DevicePasswordRequest struct {
 	Name     string `json:"name"`      // The name of the device, such as Phone.
-	ClientID string `json:"client_id"` // of the application
+	ClientID string `json:"client_id"` // The client_id of the application.
 	// After how many days it stops working, at most 3650. Absent: 3650.
 	ExpiresInDays int64 `json:"expires_in_days,omitzero"`
 }

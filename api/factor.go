@@ -8,7 +8,7 @@ type Factor struct {
 	Kind       string     `json:"kind"` // One of totp (an authenticator app), passkey, email, sms or recovery_codes.
 	Name       string     `json:"name,omitzero"`
 	CreatedAt  time.Time  `json:"created_at"`
-	LastUsedAt *time.Time `json:"last_used_at,omitzero"` // absent: never
+	LastUsedAt *time.Time `json:"last_used_at,omitzero"` // When the factor was last used. Absent if it never was.
 	CodesLeft  *int       `json:"codes_left,omitzero"`   // The number of unused codes, for recovery_codes.
 	Phone      string     `json:"phone,omitzero"`        // The phone number, partly hidden, for sms.
 }

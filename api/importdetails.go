@@ -43,7 +43,7 @@ type ClientDetails struct {
 	Claims        map[string]Claim `json:"claims,omitempty"`         // Additional claims that the client gets about people, by name.
 
 	AndroidApps    []AndroidApp `json:"android_apps,omitempty"`    // Android apps that can use passkeys.
-	AppleApps      []AppleApp   `json:"apple_apps,omitempty"`      // that can use passkeys
+	AppleApps      []AppleApp   `json:"apple_apps,omitempty"`      // Apps for iOS and macOS that can use passkeys.
 	PasskeyOrigins []string     `json:"passkey_origins,omitempty"` // websites that can add passkeys
 
 	AllowInsecureRedirects bool `json:"allow_insecure_redirects,omitempty"` // its redirect and logout URIs may use http:// with any host
@@ -104,11 +104,11 @@ type ImportFactor struct {
 	ID          string    `json:"id"`
 	Kind        string    `json:"kind"` // passkey, recovery_codes, email or sms
 	Name        string    `json:"name,omitempty"`
-	Credential  []byte    `json:"credential_id,omitempty"`   // of a passkey
+	Credential  []byte    `json:"credential_id,omitempty"`   // The credential ID of a passkey.
 	PublicKey   []byte    `json:"public_key,omitempty"`      // The public key of a passkey, as a COSE key.
-	Counter     uint32    `json:"sign_count,omitempty"`      // of a passkey
-	Synced      bool      `json:"backup_eligible,omitempty"` // of a passkey
-	Transports  []string  `json:"transports,omitempty"`      // of a passkey
+	Counter     uint32    `json:"sign_count,omitempty"`      // The signature counter of a passkey.
+	Synced      bool      `json:"backup_eligible,omitempty"` // Whether a passkey can be copied between devices.
+	Transports  []string  `json:"transports,omitempty"`      // The transports that a passkey supports.
 	Model       []byte    `json:"aaguid,omitempty"`          // The AAGUID of a passkey.
 	CodeDigests [][]byte  `json:"code_digests,omitempty"`    // SHA-256 of each unused recovery code
 	Phone       string    `json:"phone,omitempty"`           // The phone number to which codes are sent.

@@ -4,8 +4,8 @@ import "time"
 
 // Infrastructure holds the cluster's mail server, backup schedule and trusted certificate authorities.
 type Infrastructure struct {
-	Mail    *MailServer     `json:"mail,omitzero"`    // absent: none is set
-	Backups *BackupSchedule `json:"backups,omitzero"` // absent: none is set
+	Mail    *MailServer     `json:"mail,omitzero"`    // The mail server. Absent if none is set.
+	Backups *BackupSchedule `json:"backups,omitzero"` // The backup schedule. Absent if none is set.
 	// The certificate authorities that Keystone trusts for outgoing connections, in addition to those of each node.
 	Authorities    []Authority `json:"authorities"`
 	AuthoritiesPEM string      `json:"authorities_pem"` // the same certificates as PEM
@@ -21,7 +21,7 @@ type MailServer struct {
 	Port     int    `json:"port,omitzero"`     // default: 587, 465 or 25, depending on tls
 	TLS      string `json:"tls,omitzero"`      // starttls (default), tls or none
 	From     string `json:"from"`              // address of the sender, optionally with a name before it
-	Username string `json:"username,omitzero"` // absent: without authentication
+	Username string `json:"username,omitzero"` // The username. Absent if the server needs no sign-in.
 
 	OAuthTokenURL string `json:"oauth_token_url,omitzero"` // token endpoint for XOAUTH2, as Microsoft 365 needs it; absent: the password is sent
 	OAuthClientID string `json:"oauth_client_id,omitzero"` // The ID of the OAuth client, whose secret is given as the password.

@@ -69,7 +69,7 @@ type ConfirmEmailRequest struct {
 
 // SetPasswordRequest gives somebody another password.
 type SetPasswordRequest struct {
-	NewPassword string `json:"new_password,omitzero"` // absent: one is made
+	NewPassword string `json:"new_password,omitzero"` // The new password. If it is absent, one is generated.
 	// MustChangePassword makes the password temporary: the person has to choose another one on the sign-in page.
 	MustChangePassword bool `json:"must_change_password,omitzero"`
 }

@@ -9,7 +9,7 @@ type Problem struct {
 	// Description is a sentence for people.
 	Description string    `json:"error_description"`
 	Timestamp   time.Time `json:"timestamp"`
-	Path        string    `json:"path,omitzero"` // absent where the request could not be read
+	Path        string    `json:"path,omitzero"` // The path of the request. Absent if the request could not be read.
 	// The ID for finding the request in the server's log. It is the same as the X-Request-ID header of the response.
 	RequestID string `json:"request_id"`
 	// Details says what is wrong with each field, for validation_error.

@@ -9,7 +9,7 @@ type Profile struct {
 	Phone         string            `json:"phone"`
 	PhoneVerified bool              `json:"phone_verified"`
 	Locale        string            `json:"locale"`
-	Attributes    map[string]string `json:"attributes,omitempty"` // absent where there are none
+	Attributes    map[string]string `json:"attributes,omitempty"` // Custom attributes. Absent if there are none.
 }
 
 // ProfileChange changes a person's profile. Fields that are absent stay as they are, or are empty in a new account.

@@ -7,7 +7,7 @@ type ReplaceClientRequest struct {
 	ClientType           string   `json:"client_type,omitzero"` // The client's current type, or absent.
 	Name                 string   `json:"name"`
 	Description          string   `json:"description,omitzero"`
-	IsActive             *bool    `json:"is_active,omitzero"` // absent: true
+	IsActive             *bool    `json:"is_active,omitzero"` // Whether the client is enabled. The default is true.
 	IsTrusted            bool     `json:"is_trusted,omitzero"`
 	Scopes               []string `json:"scopes,omitzero"`
 	Audiences            []string `json:"audiences,omitzero"`
@@ -32,7 +32,7 @@ type PatchClientRequest struct {
 	Name                 Patch[string]   `json:"name,omitzero"`
 	Description          Patch[string]   `json:"description,omitzero"`
 	ClientType           Patch[string]   `json:"client_type,omitzero"` // The client's current type. It cannot be changed.
-	IsActive             Patch[*bool]    `json:"is_active,omitzero"`   // null: true
+	IsActive             Patch[*bool]    `json:"is_active,omitzero"`   // Whether the client is enabled. Null means true.
 	IsTrusted            Patch[bool]     `json:"is_trusted,omitzero"`
 	Scopes               Patch[[]string] `json:"scopes,omitzero"`
 	Audiences            Patch[[]string] `json:"audiences,omitzero"`
@@ -51,7 +51,7 @@ type PatchClientRequest struct {
 	FirstParty               Patch[*bool]    `json:"first_party,omitzero"` // null: false if there are redirect_uris and none ends with /.keystone/callback, else true
 	RequestableScopes        Patch[[]string] `json:"requestable_scopes,omitzero"`
 	GrantTypes               Patch[[]string] `json:"grant_types,omitzero"`  // Null restores the default of a new client.
-	RequirePKCE              Patch[*bool]    `json:"require_pkce,omitzero"` // null: true
+	RequirePKCE              Patch[*bool]    `json:"require_pkce,omitzero"` // Whether the client must use PKCE. Null means true.
 	IDTokenSignedResponseAlg Patch[string]   `json:"id_token_signed_response_alg,omitzero"`
 	PostLogoutRedirectURIs   Patch[[]string] `json:"post_logout_redirect_uris,omitzero"`
 	BackchannelLogoutURI     Patch[string]   `json:"backchannel_logout_uri,omitzero"`

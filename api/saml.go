@@ -9,7 +9,7 @@ type SAML struct {
 	Metadata string `json:"metadata,omitzero"`
 	// The URL of the application's metadata, instead of metadata. It is read once, and never returned.
 	MetadataURL string `json:"metadata_url,omitzero"`
-	// Its single logout service.
+	// The URL of the application's single logout service.
 	LogoutURI string `json:"logout_uri,omitzero"`
 	// The binding of the single logout service: "redirect" (the default) or "post".
 	LogoutBinding string `json:"logout_binding,omitzero"`
@@ -45,7 +45,7 @@ type SAMLProvider struct {
 
 // SAMLCertificate is a certificate with which applications verify Keystone's SAML messages.
 type SAMLCertificate struct {
-	Certificate string    `json:"certificate"` // in PEM
+	Certificate string    `json:"certificate"` // The certificate, in PEM.
 	Fingerprint string    `json:"fingerprint"` // SHA-256
 	SignFrom    time.Time `json:"sign_from"`
 	ExpiresAt   time.Time `json:"expires_at"`

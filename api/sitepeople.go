@@ -24,7 +24,7 @@ const (
 
 // SiteReadiness says who could not sign in at a site now, as far as the center knows.
 type SiteReadiness struct {
-	Site     string `json:"site"`      // its name
+	Site     string `json:"site"`      // The name of the site.
 	Ready    int    `json:"ready"`     // how many of the selected people could sign in
 	NotReady int    `json:"not_ready"` // How many of the selected people could not sign in.
 	// Up to 100 of the people who could not sign in.
@@ -52,7 +52,7 @@ type PersonSites struct {
 
 // PersonSite is one site that a person is sent to.
 type PersonSite struct {
-	Name   string `json:"name"`            // of the site
+	Name   string `json:"name"`            // The name of the site.
 	URL    string `json:"url"`             // where people sign in there
 	Ready  bool   `json:"ready"`           // the person could sign in there now
 	Reason string `json:"reason,omitzero"` // Why the person could not sign in, as a code such as needs_setup_code.

@@ -208,13 +208,13 @@ type ServerMetadata struct {
 	IntrospectionAuthMethodsSupported []string `json:"introspection_endpoint_auth_methods_supported"`
 	SubjectTypesSupported             []string `json:"subject_types_supported"`
 	SigningAlgorithms                 []string `json:"id_token_signing_alg_values_supported"`
-	AuthSigningAlgorithms             []string `json:"token_endpoint_auth_signing_alg_values_supported"`         // for private_key_jwt
-	IntrospectionSigningAlgorithms    []string `json:"introspection_endpoint_auth_signing_alg_values_supported"` // for private_key_jwt
-	RevocationSigningAlgorithms       []string `json:"revocation_endpoint_auth_signing_alg_values_supported"`    // for private_key_jwt
-	ProofAlgorithms                   []string `json:"dpop_signing_alg_values_supported"`                        // for DPoP proofs (RFC 9449)
-	RequestObjectAlgorithms           []string `json:"request_object_signing_alg_values_supported"`              // for signed authorization requests (RFC 9101)
-	ResponseAlgorithms                []string `json:"authorization_signing_alg_values_supported"`               // for response modes that end in jwt
-	IntrospectionAlgorithms           []string `json:"introspection_signing_alg_values_supported"`               // for signed introspection answers (RFC 9701)
+	AuthSigningAlgorithms             []string `json:"token_endpoint_auth_signing_alg_values_supported"`         // The algorithms accepted for private_key_jwt.
+	IntrospectionSigningAlgorithms    []string `json:"introspection_endpoint_auth_signing_alg_values_supported"` // The algorithms accepted for private_key_jwt.
+	RevocationSigningAlgorithms       []string `json:"revocation_endpoint_auth_signing_alg_values_supported"`    // The algorithms accepted for private_key_jwt.
+	ProofAlgorithms                   []string `json:"dpop_signing_alg_values_supported"`                        // The algorithms accepted for DPoP proofs (RFC 9449).
+	RequestObjectAlgorithms           []string `json:"request_object_signing_alg_values_supported"`              // The algorithms accepted for signed authorization requests (RFC 9101).
+	ResponseAlgorithms                []string `json:"authorization_signing_alg_values_supported"`               // The algorithms that sign responses, for response modes that end in jwt.
+	IntrospectionAlgorithms           []string `json:"introspection_signing_alg_values_supported"`               // The algorithms that sign introspection responses (RFC 9701).
 	ResponseModesSupported            []string `json:"response_modes_supported"`
 	ChallengeMethodsSupported         []string `json:"code_challenge_methods_supported"`
 	ScopesSupported                   []string `json:"scopes_supported"`
@@ -254,7 +254,7 @@ type ResourceMetadata struct {
 	Documentation          string   `json:"resource_documentation"`
 	ScopesSupported        []string `json:"scopes_supported"`
 	BearerMethodsSupported []string `json:"bearer_methods_supported"`
-	ProofAlgorithms        []string `json:"dpop_signing_alg_values_supported"` // for DPoP proofs (RFC 9449)
+	ProofAlgorithms        []string `json:"dpop_signing_alg_values_supported"` // The algorithms accepted for DPoP proofs (RFC 9449).
 	// Whether access tokens can be bound to the certificate of their client (RFC 8705 §3).
 	CertBoundAccessTokens bool `json:"tls_client_certificate_bound_access_tokens,omitzero"`
 }

@@ -13,7 +13,7 @@ type RegisterRequest struct {
 // CreateUserRequest creates an account with roles.
 type CreateUserRequest struct {
 	Username string `json:"username"`
-	Email    string `json:"email,omitzero"`    // absent: the user has none
+	Email    string `json:"email,omitzero"`    // The email address. Leave it out if the user has none.
 	Password string `json:"password,omitzero"` // needed unless without_password is set
 	ProfileChange
 	Roles      []string `json:"roles,omitzero"`       // The names of the user's roles. The default is the role for new registrations.

@@ -22,7 +22,10 @@ Every command explains itself with ` + "`--help`" + `. Commands for operators ta
 owner of the folder and root can open, so they need no password. With ` + "`--url`" + ` and a token they talk to a node somewhere else. The
 flags of a node are settings, and can be given by the environment or a file too: [Configuration](configuration.md).
 
-A command that did what it should ends with 0. Otherwise it prints one sentence on standard error and ends with 1.
+A command that succeeds exits with 0. Otherwise it prints one sentence on standard error and exits with 1.
+
+At a terminal, a change prints a sentence or the fields that changed, and an error names the flag and its value. In a pipe or a
+file, commands print tables and the API's error codes instead. For scripts, use --json.
 `
 
 const flagTableHead = "\n| flag | value | default | what it is |\n|---|---|---|---|\n"

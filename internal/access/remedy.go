@@ -36,7 +36,7 @@ func (d Decision) Remedy(r *store.Reader, u iam.User, client *iam.Client) string
 		return remedy
 	}
 	if u.Fed && !client.Fed {
-		return strings.TrimSpace(remedy + " Only the center gives this person roles and groups: allow one that they have in the application.")
+		return strings.TrimSpace(remedy + " Only the center can give this person roles and groups. To let them in, change the application to allow one of their roles or groups.")
 	}
 	remedy += lapsedWayIn(r, u, client)
 	var ways []string
