@@ -1,6 +1,6 @@
 package archtest_test
 
-// testHelpers are the rows of the table for packages that only tests import.
+// testHelpers are the rows of the table for packages that serve tests, benchmarks and the demonstration.
 var testHelpers = []rule{
 	{
 		name: "internal/test/teststate", packages: []string{"internal/lease", "internal/state", "internal/iam", "internal/secret", "internal/token", "store", "fsm", "internal/view"},
