@@ -30,7 +30,7 @@ func (v *visitor) getSSHCertificate() func() bool {
 	code := v.approveSSHLogin(v.loginPage().logIn(v.name), v.name)
 	return func() bool {
 		_, err := v.node().Client().SSHCertificate(v.t.Context(), code, testssh.NewKey(v.t))
-		if refusal := client.CodeOf(err); refusal != "access_denied" && refusal != "account_disabled" {
+		if refusal := client.CodeOf(err); refusal != "access_denied" && refusal != "invalid_grant" { // the second is for a person whom their directory has dropped
 			v.must(nil, err)
 		}
 		return err == nil

@@ -43,7 +43,7 @@ func NewKey(t testing.TB) string {
 // Certificate reads the line of a certificate.
 func Certificate(t testing.TB, line string) *ssh.Certificate {
 	t.Helper()
-	key, _, _, _, err := ssh.ParseAuthorizedKey([]byte(line)) //nolint:dogsled // it has no comment or options
+	key, _, _, _, err := ssh.ParseAuthorizedKey([]byte(line))
 	certificate, ok := key.(*ssh.Certificate)
 	if err != nil || !ok {
 		t.Fatalf("%q is no certificate: %v", line, err)
@@ -60,7 +60,7 @@ func RevokedByOpenSSH(t testing.TB, list []byte, certificate string) bool {
 			t.Fatal(err)
 		}
 	}
-	cmd := exec.CommandContext(t.Context(), need.Program(t, "ssh-keygen"), "-Q", "-f", "list", "certificate") //nolint:gosec // a program of the test
+	cmd := exec.CommandContext(t.Context(), need.Program(t, "ssh-keygen"), "-Q", "-f", "list", "certificate")
 	cmd.Dir = dir
 	out, err := cmd.CombinedOutput()
 	revoked := bytes.Contains(out, []byte(": REVOKED"))

@@ -87,7 +87,7 @@ func obtainIdentity(cmd *cobra.Command, hosts string) (id identity, err error) {
 	if err != nil {
 		return id, err
 	}
-	parsed, _, _, _, err := ssh.ParseAuthorizedKey([]byte(issued.Certificate)) //nolint:dogsled // it has no comment or options
+	parsed, _, _, _, err := ssh.ParseAuthorizedKey([]byte(issued.Certificate))
 	certificate, ok := parsed.(*ssh.Certificate)
 	if err != nil || !ok || !bytes.Equal(certificate.Key.Marshal(), key.Marshal()) {
 		return id, errors.New("the answer is not a certificate for the key that was sent: check --url")
