@@ -44,7 +44,7 @@ func (s *Service) BeginDevice(ctx context.Context, entered string) (Request, err
 // AnswerDevice lets a device have what the person was asked for, or refuses it. It returns the log index.
 func (s *Service) AnswerDevice(ctx context.Context, o fsm.Origin, p Progress, b *iam.Browser, allow bool) (uint64, error) {
 	answer := &fsm.AnswerDevice{ID: p.Request.Device.ID, User: b.UserID, Browser: b.ID, Allow: allow}
-	if allow {
+	if allow && !p.Client.Linux { // Linux hosts get no scopes, so there is no consent to remember
 		var err error
 		if answer.Scope, err = s.OAuth.Grantable(&p.Client, b.UserID, p.Request.Grant.Scope); err != nil {
 			return 0, err

@@ -124,6 +124,9 @@ func checkSSHCertificate(v *visitor) {
 	if _, err := anybody.SSHCertificate(t.Context(), code, testssh.NewKey(t)); client.CodeOf(err) != "expired_token" {
 		t.Errorf("the second use of the code: %v", err)
 	}
+	if strings.Contains(b.open(issuer+"/account").Page, "own profile") {
+		t.Error("the hosts are listed as an application with scopes")
+	}
 	b.open(issuer + "/account/activity").shows("SSH certificate issued")
 	explained, err := v.operator.ExplainAccess(t.Context(), v.name, v.name, "")
 	if err != nil || explained.Claims["ssh"]["certificate_principal"] != principal {
