@@ -43,13 +43,17 @@ func Enter(t *testing.T) *Host {
 	if err != nil {
 		t.Fatal(err)
 	}
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
 	need.Program(t, "ip")
 	unshare := []string{need.Program(t, "unshare"), "--mount", "--net", "--pid", "--mount-proc", "--fork", "--kill-child", "--propagation", "private"}
 	if exec.Command(unshare[0], append(unshare[1:], "true")...).Run() != nil {
 		need.Missing(t, "private namespaces need root")
 	}
 	cmd := exec.CommandContext(t.Context(), unshare[0], append(unshare[1:], "sh", "-c", prepareScript, "prepare.sh",
-		strings.TrimSpace(string(files)), t.TempDir(), os.Args[0], "-test.run", "^"+t.Name()+"$", "-test.v", "-test.timeout", "9m")...)
+		strings.TrimSpace(string(files)), t.TempDir(), self, "-test.run", "^"+t.Name()+"$", "-test.v", "-test.timeout", "9m")...)
 	cmd.Env = append(os.Environ(), outerNamespace+"="+namespace)
 	output, err := cmd.CombinedOutput()
 	if err != nil || !strings.Contains(string(output), "--- PASS: "+t.Name()+" ") {
@@ -111,7 +115,7 @@ func (h *Host) SSH(user string, method ssh.AuthMethod, command, input string) (s
 	if err != nil {
 		return "", err
 	}
-	defer connection.Close()
+	defer func() { _ = connection.Close() }()
 	return RunIn(connection, command, input)
 }
 
@@ -134,7 +138,7 @@ func RunIn(connection *ssh.Client, command, input string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	defer session.Close()
+	defer func() { _ = session.Close() }()
 	session.Stdin = strings.NewReader(input)
 	output, err := session.CombinedOutput(command)
 	return strings.TrimSpace(string(output)), err

@@ -94,7 +94,7 @@ func writeHostFiles(folder string, s api.LinuxSettings) error {
 	if err != nil {
 		return err
 	}
-	defer root.Close()
+	defer func() { _ = root.Close() }()
 	if _, err := root.Stat("etc/passwd"); err == nil {
 		return errors.New("it is the root of a system: choose a new folder, and run its install.sh, which checks the host first")
 	}
