@@ -12,13 +12,16 @@ import (
 	"time"
 )
 
+// DefaultMaxConnections is the limit of a server whose Config sets none.
+const DefaultMaxConnections = 4096
+
 // Config says what a server serves. Limits that are zero have their defaults.
 type Config struct {
 	Directory Directory
 	TLS       *tls.Config
 	Log       *slog.Logger
 
-	MaxConnections int           // 4096
+	MaxConnections int           // one more closes the least needed; see leastNeeded
 	AnonymousIdle  time.Duration // how long a connection that is not bound may be silent; 30 seconds
 	BoundIdle      time.Duration // the same after a bind; 30 minutes
 	Transfer       time.Duration // for a handshake, for the rest of a request that has begun, and for each write; 30 seconds
@@ -40,7 +43,7 @@ type Server struct {
 // New returns a server that has no listeners yet.
 func New(c Config) *Server {
 	c.Log = cmp.Or(c.Log, slog.Default())
-	c.MaxConnections = cmp.Or(c.MaxConnections, 4096)
+	c.MaxConnections = cmp.Or(c.MaxConnections, DefaultMaxConnections)
 	c.AnonymousIdle, c.BoundIdle = cmp.Or(c.AnonymousIdle, 30*time.Second), cmp.Or(c.BoundIdle, 30*time.Minute)
 	c.Transfer = cmp.Or(c.Transfer, 30*time.Second)
 	s := &Server{config: c, conns: map[*conn]bool{}, byAddress: map[netip.Addr]int{}}

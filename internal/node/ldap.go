@@ -8,5 +8,8 @@ import (
 
 func (n *Node) newLDAPServer() ldapServer {
 	directory := &ldaptree.Directory{State: n.login.State, Login: n.login, OAuth: n.tokens, Accounts: accounts.New(n.login), HasLease: n.cluster.HasLease}
-	return ldapserver.New(ldapserver.Config{Directory: directory, TLS: n.authority.TLS(), Log: n.config.Logger})
+	// The node refuses new connections at its limit, while the LDAP server closes an idle one. So its limit must come first, and leave
+	// room for the API.
+	most := min(ldapserver.DefaultMaxConnections, n.config.Connections.Most/2)
+	return ldapserver.New(ldapserver.Config{Directory: directory, TLS: n.authority.TLS(), Log: n.config.Logger, MaxConnections: most})
 }
