@@ -87,6 +87,10 @@ var attributeTypes = []*AttributeType{
 	{Name: "memberUid", oid: "1.3.6.1.1.1.1.12", syntax: exactSyntax},
 	{Name: "sshPublicKey", oid: "1.3.6.1.4.1.24552.500.1.1.1.13", syntax: octetSyntax},
 	{Name: "loginExpirationTime", oid: "2.16.840.1.113719.1.1.4.1.38", syntax: timeSyntax}, // of Novell's eDirectory, which SSSD can check
+	// Filters that were written for other directories leave out locked and expired people with these three.
+	{Name: "pwdAccountLockedTime", oid: "1.3.6.1.4.1.42.2.27.8.1.17", syntax: timeSyntax},
+	{Name: "nsAccountLock", oid: netscape + "610", syntax: textSyntax},
+	{Name: "shadowExpire", oid: "1.3.6.1.1.1.1.10", syntax: integerSyntax},
 	// OpenLDAP returns memberOf only on request. Here it is an ordinary attribute, as in Active Directory, which suits more clients.
 	{Name: "memberOf", oid: "1.2.840.113556.1.2.102", syntax: dnSyntax},
 
