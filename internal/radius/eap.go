@@ -33,7 +33,7 @@ const (
 const (
 	maxFragment   = 1000
 	minFragment   = 200
-	maxTLSMessage = 16 << 10
+	maxTLSMessage = 16 << 10 // also of all the peer's messages together, because TLS would collect 64 KiB of an unfinished one
 	maxRounds     = 100
 	// reauthenticateAfter bounds how long a connection lasts if a Disconnect-Request is lost.
 	reauthenticateAfter = 12 * time.Hour
@@ -75,6 +75,7 @@ type conversation struct {
 	method    byte
 	id        byte // of the last EAP-Request
 	rounds    int
+	heard     int // bytes of TLS from the peer
 
 	received []byte // fragments of the peer's message
 	unsent   []byte // the rest of the server's message
@@ -170,8 +171,9 @@ func (c *conversation) step(p eapPacket) []byte {
 		return nil
 	}
 	fragment, more, ok := parseFragment(p.data)
+	c.heard += len(fragment)
 	switch {
-	case !ok, p.kind != c.method, c.rounds > maxRounds, len(c.received)+len(fragment) > maxTLSMessage:
+	case !ok, p.kind != c.method, c.rounds > maxRounds, c.heard > maxTLSMessage:
 		return nil
 	case len(c.unsent) > 0 && (len(fragment) > 0 || more): // only an acknowledgment may follow a fragment
 		return nil

@@ -103,7 +103,9 @@ func TestConversationsAreBounded(t *testing.T) {
 	if open := f.server.Stats().Conversations; open > maxTunnels+maxOpenings || len(f.failures) > 0 {
 		t.Errorf("%d conversations, %d failures recorded", open, len(f.failures))
 	}
-	for _, fragment := range [][]byte{{flagMore}, append([]byte{flagMore}, make([]byte, 3000)...)} {
+	// A whole TLS record with 3,072 bytes of a handshake message that announces 61,440.
+	record := append([]byte{0, 22, 3, 1, 0x0c, 0, 1, 0, 0xf0, 0}, make([]byte, 3068)...)
+	for _, fragment := range [][]byte{{flagMore}, append([]byte{flagMore}, make([]byte, 3000)...), record} {
 		s, rounds := f.begin(typePEAP), 0
 		for ; s.respond(typePEAP, fragment...) != nil; rounds++ {
 			if rounds > maxRounds || rounds*(len(fragment)-1) > maxTLSMessage {

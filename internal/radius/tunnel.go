@@ -31,7 +31,7 @@ func (t *tunnel) deliver(message []byte) (answer []byte, goesOn bool) {
 	t.input = append(t.input, message...)
 	_, goesOn = t.resume()
 	answer, t.output = t.output, nil
-	return answer, goesOn && len(t.input) <= maxTLSMessage
+	return answer, goesOn
 }
 
 // exchange sends what was written, and waits for the peer's next message, which may be empty.
