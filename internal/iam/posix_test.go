@@ -9,6 +9,7 @@ func TestPosixNamesOfUsers(t *testing.T) {
 	for username, want := range map[string]string{
 		"ada": "ada", "Ada.Lovelace": "ada.lovelace", "ada+work@example.org": "ada-work", "Jörg Müßig": "jorg-mussig", "Jo\u0308rg": "jorg",
 		"O'Neil": "oneil", `CORP\ada`: "corp-ada", "Łukasz": "lukasz", "山田": "taro", "a:b,c\nd": "a-b-c-d", "..": "taro", "ada.": "ada",
+		"NGUYỄN": "nguyen", "Ẩn": "an", "Əli": "eli", "Ṣọlá": "sola", "Lǚ": "lu", "Иван2": "taro", "山田_1": "taro", "47-11": "u-47-11",
 		"root": "u-root", "ROOT@example.org": "u-root", "nobody": "u-nobody", "ubuntu": "u-ubuntu", "www-data": "u-www-data",
 		"systemd-network": "u-systemd-network", "Debian-exim": "u-debian-exim", "_apt": "apt", "_ssh": "u-ssh", "1000": "u-1000", "0x0": "u-0x0", "-rf": "rf",
 		strings.Repeat("a", 31) + ".b": strings.Repeat("a", 31), "root" + strings.Repeat("-", 40) + "x": "u-root",

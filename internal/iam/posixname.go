@@ -46,10 +46,36 @@ func CheckPosixName(name string) error {
 
 // latinSpellings has, for each text of plain letters, the letters that are written so.
 var latinSpellings = [][2]string{
-	{"a", "àáâãäåāăąÀÁÂÃÄÅĀĂĄạảấầẩẫậắằẳẵặ"}, {"ae", "æÆ"}, {"c", "çćĉċčÇĆĈĊČ"}, {"d", "ðďđÐĎĐ"}, {"e", "èéêëēĕėęěÈÉÊËĒĔĖĘĚẹẻẽếềểễệ"},
-	{"g", "ĝğġģĜĞĠĢ"}, {"h", "ĥħĤĦ"}, {"i", "ìíîïĩīĭįıÌÍÎÏĨĪĬĮİỉị"}, {"j", "ĵĴ"}, {"k", "ķĶ"}, {"l", "ĺļľŀłĹĻĽĿŁ"}, {"n", "ñńņňÑŃŅŇ"},
-	{"o", "òóôõöøōŏőơÒÓÔÕÖØŌŎŐƠọỏốồổỗộớờởỡợ"}, {"oe", "œŒ"}, {"r", "ŕŗřŔŖŘ"}, {"s", "śŝşšșŚŜŞŠȘ"}, {"ss", "ßẞ"}, {"t", "ţťŧțŢŤŦȚ"},
-	{"th", "þÞ"}, {"u", "ùúûüũūŭůűųưÙÚÛÜŨŪŬŮŰŲƯụủứừửữự"}, {"w", "ŵŴ"}, {"y", "ýÿŷÝŸŶỳỵỷỹ"}, {"z", "źżžŹŻŽ"},
+	{"a", "àáâãäåāăąÀÁÂÃÄÅĀĂĄạảấầẩẫậắằẳẵặǍǎǞǟǠǡǺǻȀȁȂȃȦȧḀḁẠẢẤẦẨẪẬẮẰẲẴẶ"},
+	{"ae", "æÆǼǽ"},
+	{"b", "ḂḃḄḅḆḇ"},
+	{"c", "çćĉċčÇĆĈĊČḈḉ"},
+	{"d", "ðďđÐĎĐḊḋḌḍḎḏḐḑḒḓ"},
+	{"e", "èéêëēĕėęěÈÉÊËĒĔĖĘĚẹẻẽếềểễệƏƐȄȅȆȇȨȩəɛḔḕḖḗḘḙḚḛḜḝẸẺẼẾỀỂỄỆ"},
+	{"f", "Ḟḟ"},
+	{"g", "ĝğġģĜĞĠĢǦǧǴǵḠḡ"},
+	{"h", "ĥħĤĦȞȟḢḣḤḥḦḧḨḩḪḫẖ"},
+	{"i", "ìíîïĩīĭįıÌÍÎÏĨĪĬĮİỉịǏǐȈȉȊȋḬḭḮḯỈỊ"},
+	{"ij", "Ĳĳ"},
+	{"j", "ĵĴǰ"},
+	{"k", "ķĶǨǩḰḱḲḳḴḵ"},
+	{"l", "ĺļľŀłĹĻĽĿŁḶḷḸḹḺḻḼḽ"},
+	{"m", "ḾḿṀṁṂṃ"},
+	{"n", "ñńņňÑŃŅŇŊŋǸǹṄṅṆṇṈṉṊṋ"},
+	{"o", "òóôõöøōŏőơÒÓÔÕÖØŌŎŐƠọỏốồổỗộớờởỡợƆǑǒǪǫǬǭǾǿȌȍȎȏȪȫȬȭȮȯȰȱɔṌṍṎṏṐṑṒṓỌỎỐỒỔỖỘỚỜỞỠỢ"},
+	{"oe", "œŒ"},
+	{"p", "ṔṕṖṗ"},
+	{"r", "ŕŗřŔŖŘȐȑȒȓṘṙṚṛṜṝṞṟ"},
+	{"s", "śŝşšșŚŜŞŠȘṠṡṢṣṤṥṦṧṨṩ"},
+	{"ss", "ßẞ"},
+	{"t", "ţťŧțŢŤŦȚṪṫṬṭṮṯṰṱẗ"},
+	{"th", "þÞ"},
+	{"u", "ùúûüũūŭůűųưÙÚÛÜŨŪŬŮŰŲƯụủứừửữựǓǔǕǖǗǘǙǚǛǜȔȕȖȗṲṳṴṵṶṷṸṹṺṻỤỦỨỪỬỮỰ"},
+	{"v", "ṼṽṾṿ"},
+	{"w", "ŵŴẀẁẂẃẄẅẆẇẈẉẘ"},
+	{"x", "ẊẋẌẍ"},
+	{"y", "ýÿŷÝŸŶỳỵỷỹȲȳẎẏẙỲỴỶỸ"},
+	{"z", "źżžŹŻŽẐẑẒẓẔẕ"},
 }
 
 // PosixSpelling writes a text with the characters of POSIX names. Accents are dropped, and other characters become one hyphen. The
@@ -85,8 +111,15 @@ func plainLetters(r rune) string {
 
 // PosixNameOfUser returns the name that a user gets if nobody has it.
 func PosixNameOfUser(u User) string {
-	localPart := func(text string) string { local, _, _ := strings.Cut(text, "@"); return PosixSpelling(local) }
-	return validPosixName(cmp.Or(localPart(u.Username), localPart(u.Email), "user"), "u-")
+	username, _, _ := strings.Cut(u.Username, "@")
+	mailbox, _, _ := strings.Cut(u.Email, "@")
+	spelling := PosixSpelling(username)
+	// Of a name in another script, such as Иван2, only the digits are left. A username that is a number is kept.
+	const notLetters = "0123456789._-"
+	if strings.Trim(spelling, notLetters) == "" && strings.ContainsFunc(username, func(r rune) bool { return r > 0x7f }) {
+		spelling = ""
+	}
+	return validPosixName(cmp.Or(spelling, PosixSpelling(mailbox), "user"), "u-")
 }
 
 // PosixNameOfGroup returns the name that a group gets if no other has it.
