@@ -5,7 +5,7 @@ import (
 	"crypto/rsa"
 	"crypto/x509"
 	"encoding/base64"
-	"encoding/pem"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -55,10 +55,12 @@ func (k Key) Name() string {
 }
 
 // Parse reads one public key in the format of OpenSSH, of RFC 4716 (which PuTTY saves) or of PEM. It accepts byte order marks, UTF-16,
-// any line ends, comment lines, and a key that an email program has wrapped.
+// any line ends, comment lines, and a key whose lines an email or chat program has wrapped, indented or joined.
 func Parse(file []byte) (Key, error) {
 	text := string(textfile.Decode(file[:min(len(file), MaxText)]))
-	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)
+	text = strings.ReplaceAll(text, "\x00", "") // as in UTF-16 without a byte order mark
+	text = strings.NewReplacer("\r\n", "\n", "\r", "\n", "\u00a0", " ").Replace(text)
+	blocks := strings.Count(text, beginRFC4716) + len(beginPEM.FindAllString(text, 2))
 	var key Key
 	var err error
 	switch {
@@ -66,13 +68,13 @@ func Parse(file []byte) (Key, error) {
 		return Key{}, ErrPrivate
 	case len(file) > MaxText:
 		return Key{}, ErrUnreadable
-	case strings.Count(text, "BEGIN ") > 1 && strings.Count(text, "PUBLIC KEY") > 2:
+	case blocks > 1, blocks == 1 && indexOfKey(wordsOf(text)) >= 0:
 		return Key{}, ErrSeveral
 	case strings.Contains(text, "-----BEGIN CERTIFICATE"):
 		return Key{}, ErrCertificate
 	case strings.Contains(text, beginRFC4716):
 		key, err = parseRFC4716(text)
-	case strings.Contains(text, "-----BEGIN "):
+	case blocks == 1:
 		key, err = parsePEM(text)
 	default:
 		key, err = parseOpenSSH(text)
@@ -111,13 +113,18 @@ func checkStrength(key ssh.PublicKey) error {
 	return nil
 }
 
-func parseOpenSSH(text string) (Key, error) {
-	var words []string
+// wordsOf leaves out comment lines.
+func wordsOf(text string) (words []string) {
 	for line := range strings.Lines(text) {
 		if !strings.HasPrefix(strings.TrimSpace(line), "#") {
 			words = append(words, strings.FieldsFunc(line, separatesWords)...)
 		}
 	}
+	return words
+}
+
+func parseOpenSSH(text string) (Key, error) {
+	words := wordsOf(text)
 	if last := len(words) - 1; last > 0 && strings.ContainsAny(words[0][:1], `"'`) && strings.HasSuffix(words[last], words[0][:1]) {
 		words[0], words[last] = words[0][1:], words[last][:len(words[last])-1] // the echo of Windows keeps quotes
 	}
@@ -174,30 +181,46 @@ func decodeKey(encoded string) (ssh.PublicKey, error) {
 
 const beginRFC4716, endRFC4716 = "---- BEGIN SSH2 PUBLIC KEY ----", "---- END SSH2 PUBLIC KEY ----"
 
+var (
+	beginPEM      = regexp.MustCompile(`-----BEGIN (RSA )?PUBLIC KEY-----`)
+	commentHeader = regexp.MustCompile(`(?im)^[ \t]*Comment:[ \t]*(?:"(.*)"|(.*))`)
+)
+
+func withoutSpaces(text string) string {
+	return strings.Join(strings.FieldsFunc(text, separatesWords), "")
+}
+
+// parseRFC4716 doesn't rely on line breaks to tell the headers from the key. Every key begins with AAAA, and only the whole key parses.
 func parseRFC4716(text string) (key Key, err error) {
 	_, text, _ = strings.Cut(text, beginRFC4716)
 	text, _, _ = strings.Cut(text, endRFC4716)
-	var encoded strings.Builder
-	for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", "")) { // a backslash continues a header
-		switch name, value, isHeader := strings.Cut(strings.TrimSpace(line), ":"); {
-		case !isHeader:
-			encoded.WriteString(name)
-		case strings.EqualFold(name, "Comment"):
-			key.Comment = strings.Trim(value, ` "`)
-		}
+	text = strings.ReplaceAll(text, "\\\n", "") // a backslash continues a header
+	if header := commentHeader.FindStringSubmatch(text); header != nil {
+		key.Comment = strings.Trim(header[1]+header[2], ` "`)
 	}
-	key.PublicKey, err = decodeKey(encoded.String())
-	return key, err
+	rest := withoutSpaces(text)
+	for range 16 { // a header can have AAAA too
+		start := strings.Index(rest, "AAAA")
+		if start < 0 {
+			break
+		}
+		if key.PublicKey, err = decodeKey(rest[start:]); err == nil {
+			return key, nil
+		}
+		rest = rest[start+1:]
+	}
+	return Key{}, ErrUnreadable
 }
 
 func parsePEM(text string) (Key, error) {
-	block, _ := pem.Decode([]byte(strings.TrimSpace(text)))
-	if block == nil {
+	encoded, _, _ := strings.Cut(text[beginPEM.FindStringIndex(text)[1]:], "-----END ")
+	der, err := base64.StdEncoding.DecodeString(withoutSpaces(encoded))
+	if err != nil {
 		return Key{}, ErrUnreadable
 	}
-	public, err := x509.ParsePKIXPublicKey(block.Bytes)
+	public, err := x509.ParsePKIXPublicKey(der)
 	if err != nil {
-		public, err = x509.ParsePKCS1PublicKey(block.Bytes)
+		public, err = x509.ParsePKCS1PublicKey(der)
 	}
 	if err != nil {
 		return Key{}, ErrUnreadable

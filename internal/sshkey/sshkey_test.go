@@ -53,6 +53,8 @@ func TestParse(t *testing.T) {
 		`"` + line + ` ada@pc" ` + "\r\n":    "ada@pc",
 		kind + "\u00a0" + encoded + "\u200b": kind,
 		kind + "\n" + encoded[:30] + "\n" + encoded[30:] + "\nada": "ada",
+		utf16[2:]: "ada@pc",
+		"---- BEGIN SSH2 PUBLIC KEY ---- Comment: \"AAAA pc\" " + encoded + " ---- END SSH2 PUBLIC KEY ----": "AAAA pc",
 		line + " \u202eada":                   kind,
 		line + " " + strings.Repeat("a", 101): kind,
 		"---- BEGIN SSH2 PUBLIC KEY ----\r\nComment: \"eddsa-\\\r\nkey\"\r\n" + encoded[:64] + "\r\n" + encoded[64:] + "\r\n---- END SSH2 PUBLIC KEY ----\r\n": "eddsa-key",
@@ -106,6 +108,16 @@ func TestParseFilesOfOpenSSH(t *testing.T) {
 		files := [][]byte{keygen("-y", "-f", path)}
 		for _, format := range c.formats {
 			files = append(files, keygen("-e", "-m", format, "-f", path+".pub"))
+		}
+		for _, block := range files[1:] {
+			for _, change := range [][2]string{{"\n", " "}, {"\n", ""}, {"\n", "\n    "}, {" ", "\u00a0"}, {" by ", "\nby "}} {
+				files = append(files, bytes.ReplaceAll(block, []byte(change[0]), []byte(change[1])))
+			}
+			for _, two := range [][]byte{slices.Concat(block, files[0]), slices.Concat(files[0], block), slices.Concat(block, files[1])} {
+				if _, err := sshkey.Parse(two); !errors.Is(err, sshkey.ErrSeveral) {
+					t.Errorf("%s: %v", two, err)
+				}
+			}
 		}
 		listed := keygen("-l", "-f", path+".pub")
 		for _, file := range files {
