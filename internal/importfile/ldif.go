@@ -42,7 +42,7 @@ const attributeSID = "objectsid"
 var knownAttributes = strings.Fields(`dn changetype uid samaccountname userprincipalname mail givenname sn cn displayname mobile
 	telephonenumber preferredlanguage userpassword memberof entryuuid ipauniqueid structuralobjectclass entrycsn entrydn
 	creatorsname createtimestamp modifiersname modifytimestamp subschemasubentry hassubordinates distinguishedname instancetype usncreated
-	usnchanged whencreated whenchanged name objectsid primarygroupid uidnumber gidnumber sshpublickey`)
+	usnchanged whencreated whenchanged name objectsid primarygroupid uidnumber gidnumber sshpublickey ipasshpubkey`)
 
 func (e *entry) hasClass(fits func(class string) bool) bool {
 	return slices.ContainsFunc(e.values["objectclass"], func(class string) bool { return fits(clean(class)) })
@@ -236,7 +236,7 @@ func (d *directory) readPerson(r *row, e *entry) {
 			r.set(number[1], e.first(number[0]))
 		}
 	}
-	r.setSSHKeys(e.values["sshpublickey"])
+	r.setSSHKeys(slices.Concat(e.values[attributeSSHKey], e.values[attributeIPASSHKey]))
 	if hash := e.first("userpassword"); strings.HasPrefix(hash, "{") || lockedHash.MatchString(hash) {
 		r.setHash(hash)
 	} else if hash != "" {

@@ -8,6 +8,8 @@ import (
 	"io"
 	"regexp"
 	"strings"
+
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // maxEntry bounds an entry, such as a large group or a person with a photo.
@@ -42,6 +44,9 @@ func (e *entry) add(text string, line int) {
 	}
 	attribute, value, found := strings.Cut(text, ":")
 	attribute = strings.ToLower(attribute)
+	if plain := strings.TrimSuffix(attribute, ";binary"); isSSHKeyAttribute(plain) {
+		attribute = plain
+	}
 	var err error
 	switch {
 	case !found || !attributeForm.MatchString(attribute):
@@ -60,6 +65,8 @@ func (e *entry) add(text string, line int) {
 		}
 		if value = strings.ToValidUTF8(string(raw), "\ufffd"); attribute == attributeSID {
 			value = hex.EncodeToString(raw)
+		} else if key := (iam.SSHKey{PublicKey: raw}); isSSHKeyAttribute(attribute) && key.Algorithm() != "" { // in the wire format
+			value = key.Line()
 		}
 	default:
 		value = strings.TrimLeft(value, " ")

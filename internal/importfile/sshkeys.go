@@ -7,6 +7,13 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
+// The attributes in which OpenLDAP and FreeIPA keep SSH keys.
+const attributeSSHKey, attributeIPASSHKey = "sshpublickey", "ipasshpubkey"
+
+func isSSHKeyAttribute(name string) bool {
+	return name == attributeSSHKey || name == attributeIPASSHKey
+}
+
 // setSSHKeys takes one key more than a user can have, so that the cluster's report says when some were left out.
 func (r *row) setSSHKeys(values []string) {
 	r.told = append(r.told, "ssh_keys")
