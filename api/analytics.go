@@ -4,7 +4,7 @@ import "time"
 
 // Analytics counts user activity over a period.
 type Analytics struct {
-	Step   string          `json:"step"` // hour or day, in UTC
+	Step   string          `json:"step"` // The length of each interval: hour or day, in UTC.
 	Points []ActivityPoint `json:"points"`
 }
 

@@ -10,7 +10,7 @@ type APIKeyRequest struct { //nolint:revive // a Key signs tokens
 	Scopes []string `json:"scopes,omitzero"`
 	// ExpiresInDays is from 1 to 730. The default is 90.
 	ExpiresInDays int64 `json:"expires_in_days,omitzero"`
-	// Application is the client_id whose audiences, access rules and claims a person's key gets.
+	// The client_id of the application that a person's key is for. The key gets that application's audiences, access rules and claims.
 	Application string `json:"application,omitzero"`
 }
 
@@ -18,13 +18,13 @@ type APIKeyRequest struct { //nolint:revive // a Key signs tokens
 type APIKey struct { //nolint:revive // a Key signs tokens
 	ID          string     `json:"id"`
 	Name        string     `json:"name"`
-	Key         string     `json:"key,omitzero"` // the secret, only when it is created
+	Key         string     `json:"key,omitzero"` // The secret. It is shown only when the key is created.
 	Scopes      []string   `json:"scopes"`
-	Application string     `json:"application,omitzero"` // the client_id that a person's key is for
+	Application string     `json:"application,omitzero"` // The client_id of the application that a person's key is for.
 	CreatedAt   time.Time  `json:"created_at"`
 	ExpiresAt   time.Time  `json:"expires_at"`
 	LastUsedAt  *time.Time `json:"last_used_at"` // When the key was last used, to within a few minutes. Null if it was never used.
-	// Suspended says that the key does not work until an administrator resumes it, after a restore or a recovery.
+	// Whether a restore or a recovery has suspended the key. It doesn't work until an administrator resumes it.
 	Suspended bool `json:"suspended,omitzero"`
 }
 

@@ -2,11 +2,10 @@ package api
 
 import "time"
 
-// AuditEvent is one entry of the audit log. Its hash is the SHA-256 over the line "keystone audit entry v1"
-// and sequence, time (in microseconds since 1970), type, actor, target, result, reason, ip_address,
-// user_agent, request_id, count, previous_hash and, if there is one, session_id, in this order: numbers as 8 bytes, the most
-// significant first, texts, the previous hash (as 32 bytes) and the session (as 16 bytes) behind their length as a number.
-// The hash covers no other member.
+// AuditEvent is one entry of the audit log. Its hash is the SHA-256 of these values, in this order: the line "keystone audit entry v1",
+// sequence, time (in microseconds since 1970), type, actor, target, result, reason, ip_address, user_agent, request_id, count,
+// previous_hash, and session_id if there is one. Numbers are encoded as 8 bytes, the most significant first. Texts, the previous hash (32
+// bytes) and the session (16 bytes) are each preceded by their length as a number. The hash covers no other field.
 type AuditEvent struct {
 	Sequence     uint64    `json:"sequence"`
 	Hash         string    `json:"hash"`          // The hash of this event, in hexadecimal.
@@ -30,19 +29,19 @@ type AuditEvent struct {
 	Count uint64 `json:"count,omitzero"`
 
 	ClientID    string `json:"client_id,omitzero"`   // the application of a sign-in, a session or a refusal
-	UserID      string `json:"user_id,omitzero"`     // the person of a sign-in, a session or a refusal, if that is known
+	UserID      string `json:"user_id,omitzero"`     // The ID of the user in a sign-in, a session or a refusal, if known.
 	Username    string `json:"username,omitzero"`    // The username of that person, if the account still exists.
 	Cause       string `json:"cause,omitzero"`       // the true reason of a refusal, which the caller may not have been told, such as wrong_password
 	Explanation string `json:"explanation,omitzero"` // the cause as a sentence
-	// OtherRequestIDs are those of up to 20 further refusals that the event stands for, separated by spaces.
+	// The request IDs of up to 20 further refusals that the event stands for, separated by spaces.
 	OtherRequestIDs string `json:"other_request_ids,omitzero"`
-	// Routine says that the event continues or repeats another one, as a refresh or the exchange of a code does.
+	// Whether the event only continues or repeats another event, such as a token refresh or the exchange of an authorization code.
 	Routine bool `json:"routine,omitzero"`
 
 	// The site that reported the event to this center. The sequence number and hashes then belong to that site's log. Absent if the event
 	// happened here.
 	Site string `json:"site,omitzero"`
-	// `gap` if events of that site are missing before this one, and `fork` if it contradicts them.
+	// Set to `gap` if events of that site are missing before this event, or to `fork` if this event contradicts the site's earlier events.
 	SiteBreak string `json:"site_break,omitzero"`
 }
 
@@ -63,14 +62,14 @@ type AuditEvents struct {
 	Page
 }
 
-// AuditCheckpoint is a signed statement that the event with that sequence number had that hash. The
-// Ed25519 signature is over the line "keystone audit checkpoint v1", then sequence, hash (as 32 bytes), time (in
-// microseconds since 1970) and 1 for removed, else 0; numbers as 8 bytes, the most significant first.
+// AuditCheckpoint is a signed statement of the hash of one audit event. The signature is Ed25519. It covers, in this order: the line
+// "keystone audit checkpoint v1", sequence, hash (as 32 bytes), time (in microseconds since 1970), and 1 if removed is true or else 0.
+// Numbers are encoded as 8 bytes, the most significant first.
 type AuditCheckpoint struct {
 	Sequence  uint64    `json:"sequence"`
 	Hash      string    `json:"hash"`
 	Time      time.Time `json:"time"`
-	Removed   bool      `json:"removed"`   // the events up to this one were removed because of their age or number
+	Removed   bool      `json:"removed"`   // Whether the events up to this checkpoint were removed, because they were too old or too many.
 	PublicKey string    `json:"key"`       // The public key, in hexadecimal.
 	Signature string    `json:"signature"` // The signature, in hexadecimal.
 }

@@ -2,7 +2,7 @@ package api
 
 // AuthzCheck asks whether somebody may do something.
 type AuthzCheck struct {
-	Subject string `json:"subject"` // the id of a user, or a client_id: what tokens have as sub
+	Subject string `json:"subject"` // The ID of a user, or a client_id, as in the sub claim of tokens.
 	Scope   string `json:"scope"`
 }
 

@@ -23,7 +23,7 @@ type SiteStatus struct {
 	// The fingerprint of the center's key, with which feeds must be signed.
 	CenterFingerprint string `json:"center_fingerprint"`
 	CenterURL         string `json:"center_url"`
-	// Link is the URL that the site asks for feeds. Empty if they come as files.
+	// The URL from which the site fetches feeds. Empty if feeds are imported as files.
 	Link string `json:"link"`
 	// LinkProblem is why the link is down. Empty while it works.
 	LinkProblem string `json:"link_problem"`
@@ -40,7 +40,7 @@ type SiteStatus struct {
 	// The applications from the center that have no secret at this site yet.
 	ClientsWithoutSecret []string `json:"clients_without_secret"`
 	BlockCount           int      `json:"block_count"`
-	// Extensions says how ValidUntil can still be moved.
+	// The ways in which the feed can still be extended.
 	Extensions FeedExtensions `json:"extensions"`
 }
 
@@ -56,7 +56,7 @@ type SiteLinkRequest struct {
 	Link string `json:"link"`
 }
 
-// FeedRequest brings a feed to a site.
+// FeedRequest imports a feed at a site.
 type FeedRequest struct {
 	Content []byte `json:"content"` // the file
 	// The center's fingerprint, which you get from its administrator. If it is set, the cluster joins that center.
@@ -67,17 +67,17 @@ type FeedRequest struct {
 	DryRun bool `json:"dry_run,omitzero"`
 }
 
-// FeedImport describes an imported feed, and what it has changed.
+// FeedImport describes an imported feed and the changes that it made.
 type FeedImport struct {
 	Name        string `json:"name"` // The name of the site.
 	CenterURL   string `json:"center_url"`
 	Fingerprint string `json:"fingerprint"` // The fingerprint of the key that signed the feed.
-	// Trusted says that this site had joined that center before.
+	// Whether this site had already joined the center that signed the feed.
 	Trusted    bool      `json:"trusted"`
 	AsOf       time.Time `json:"as_of"`
 	ValidUntil time.Time `json:"valid_until"`
 	People     int       `json:"people"`
-	// Repeated says that the site had this feed already.
+	// Whether the site had already imported this feed.
 	Repeated bool `json:"repeated"`
 	Added    int  `json:"added"` // How many people, applications, groups, roles and scopes were added.
 	Changed  int  `json:"changed"`
@@ -93,7 +93,7 @@ type SiteBlocks struct {
 
 // BlockRequest blocks a user at this site.
 type BlockRequest struct {
-	Reason string `json:"reason,omitzero"` // at most 200 bytes; the center sees it
+	Reason string `json:"reason,omitzero"` // The reason for the block, at most 200 bytes. It is reported to the center.
 }
 
 // SetupCode lets a user from the center set up a first second factor at a site, together with their password.

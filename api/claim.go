@@ -9,9 +9,9 @@ import (
 type Claim struct {
 	// Where the value comes from: attributes.NAME, id, roles, groups, realm_roles, client_roles.CLIENT, direct_groups, direct_group_names, or a standard claim such as email or preferred_username.
 	From string `json:"from,omitzero"`
-	// Values for people with a role or in a group. They take precedence over from. The first match wins, unless the type is list.
+	// Values for people with a role or in a group. They override the field from. The first match wins, unless the type is list.
 	When []ClaimCase `json:"when,omitzero"`
-	// The value to use if from and when give none. Without them, it is a fixed value.
+	// The value to use if the fields from and when give no value. Without those fields, the claim always has this value.
 	Value string `json:"value,omitzero"`
 	// The JSON type of the claim: string, list, boolean or number. The default is list for roles and groups, otherwise string.
 	Type string `json:"type,omitzero"`

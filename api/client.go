@@ -4,25 +4,29 @@ import "time"
 
 // CreateClientRequest creates a client.
 type CreateClientRequest struct {
-	ClientID             string   `json:"client_id,omitzero"` // The client's ID. If it is absent, one is generated.
-	Name                 string   `json:"name"`
-	Description          string   `json:"description,omitzero"`
-	ClientSecret         string   `json:"client_secret,omitzero"` // A secret from keystone secret generate client or radius. If it is absent, one is generated.
-	ClientType           string   `json:"client_type,omitzero"`   // "confidential", which is the default, or "public"
-	IsActive             *bool    `json:"is_active,omitzero"`     // Whether the client is enabled. The default is true.
+	ClientID    string `json:"client_id,omitzero"` // The client's ID. If it is absent, one is generated.
+	Name        string `json:"name"`
+	Description string `json:"description,omitzero"`
+	// A secret created with `keystone secret generate client` or `keystone secret generate radius`. If it is absent, a secret is generated.
+	ClientSecret         string   `json:"client_secret,omitzero"`
+	ClientType           string   `json:"client_type,omitzero"` // "confidential", which is the default, or "public"
+	IsActive             *bool    `json:"is_active,omitzero"`   // Whether the client is enabled. The default is true.
 	IsTrusted            bool     `json:"is_trusted,omitzero"`
 	Scopes               []string `json:"scopes,omitzero"` // The names of the client's scopes.
 	Audiences            []string `json:"audiences,omitzero"`
-	AccessTokenLifetime  int64    `json:"access_token_lifetime,omitzero"`  // seconds, 60 to 86400; absent: the cluster's setting
-	RefreshTokenLifetime int64    `json:"refresh_token_lifetime,omitzero"` // seconds; absent: the cluster's setting
-	TokenFormat          string   `json:"token_format,omitzero"`           // "at+jwt" or "jwt"; absent: the cluster's setting
-	TokenAlgorithm       string   `json:"token_algorithm,omitzero"`        // "ES256", "EdDSA", "RS256" or "PS256"; absent: the cluster's setting
-	RateLimitPerMinute   int64    `json:"rate_limit_per_minute,omitzero"`
-	RateLimitPerHour     int64    `json:"rate_limit_per_hour,omitzero"`
-	AllowedIPs           []string `json:"allowed_ips,omitzero"` // CIDR ranges; absent: from everywhere
-	ContactEmail         string   `json:"contact_email,omitzero"`
-	WebsiteURL           string   `json:"website_url,omitzero"`
-	WebhookURL           string   `json:"webhook_url,omitzero"`
+	AccessTokenLifetime  int64    `json:"access_token_lifetime,omitzero"`  // The lifetime of access tokens in seconds, from 60 to 86400. The default is the cluster's setting.
+	RefreshTokenLifetime int64    `json:"refresh_token_lifetime,omitzero"` // The lifetime of refresh tokens in seconds. The default is the cluster's setting.
+	// The type in the header of the client's tokens: "at+jwt" or "jwt". The default is the cluster's setting.
+	TokenFormat string `json:"token_format,omitzero"`
+	// The signature algorithm of the client's tokens: "ES256", "EdDSA", "RS256" or "PS256". The default is the cluster's setting.
+	TokenAlgorithm     string `json:"token_algorithm,omitzero"`
+	RateLimitPerMinute int64  `json:"rate_limit_per_minute,omitzero"`
+	RateLimitPerHour   int64  `json:"rate_limit_per_hour,omitzero"`
+	// The CIDR ranges from which the client may connect. If the field is absent, all addresses are allowed.
+	AllowedIPs   []string `json:"allowed_ips,omitzero"`
+	ContactEmail string   `json:"contact_email,omitzero"`
+	WebsiteURL   string   `json:"website_url,omitzero"`
+	WebhookURL   string   `json:"webhook_url,omitzero"`
 	SignIn
 	SAML *SAML `json:"saml,omitzero"` // The client's SAML settings. Absent if it does not use SAML.
 

@@ -7,8 +7,8 @@ type Health struct {
 	Status       string `json:"status"` // "healthy" or "unhealthy"
 	Version      string `json:"version"`
 	Node         string `json:"node"`
-	Role         string `json:"role"`   // leader, follower, candidate, nonvoter or forming
-	Leader       string `json:"leader"` // empty when none is known
+	Role         string `json:"role"`   // The node's role: leader, follower, candidate, nonvoter or forming.
+	Leader       string `json:"leader"` // The name of the leader. Empty if no leader is known.
 	AppliedIndex uint64 `json:"applied_index"`
 	// A problem that needs attention although the node can answer, such as full disks.
 	Notice string `json:"notice,omitempty"`
@@ -19,14 +19,14 @@ type Cluster struct {
 	// Whether the answering node cannot reach a leader with a majority. The response may then be out of date. The access token was only
 	// checked by its signature and expiry, so a very recent revocation may have been missed.
 	Stale     bool   `json:"stale"`
-	ReadOnly  bool   `json:"read_only"` // the disks of the cluster are full: nothing can be changed
+	ReadOnly  bool   `json:"read_only"` // Whether the cluster refuses all changes because its disks are full.
 	ClusterID string `json:"cluster_id"`
 	Leader    string `json:"leader"`
 	Term      uint64 `json:"term"`
 	// The command version that the cluster uses. Nodes that support only an earlier version cannot join.
 	Commands uint64 `json:"commands"`
-	Mixed    bool   `json:"mixed"` // the nodes that answer run more than one version, as in the middle of an upgrade
-	// Held says that a node holds a newer command version back, so that the cluster can still return to the previous release.
+	Mixed    bool   `json:"mixed"` // Whether the nodes that answer run different versions, as during an upgrade.
+	// Whether a node is holding back a newer command version, so that the cluster can still return to the previous release.
 	Held  bool   `json:"held,omitempty"`
 	Nodes []Node `json:"nodes"`
 	Epoch *Epoch `json:"epoch,omitzero"` // The current epoch. Absent until all tokens are revoked for the first time, for example by a restore.
@@ -79,20 +79,21 @@ type Node struct {
 	Address  string `json:"address"` // The address of the node's cluster port.
 	HTTP     string `json:"http"`
 	Role     string `json:"role"`
-	State    string `json:"state"` // alive, dead or unknown
+	State    string `json:"state"` // The node's state: alive, dead or unknown.
 	Version  string `json:"version"`
 	Commands uint64 `json:"commands"` // The highest command version that the node supports. 0 if it does not answer.
 	Format   uint64 `json:"format"`   // The newest format of state files that the node can read. 0 if it does not answer.
-	// HoldCommands is its KEYSTONE_HOLD_COMMAND_VERSION: the highest command version that it lets the cluster switch to by itself.
+	// The node's KEYSTONE_HOLD_COMMAND_VERSION. The cluster does not switch to a higher command version automatically.
 	HoldCommands uint64 `json:"hold_commands,omitempty"`
 	AppliedIndex uint64 `json:"applied_index"`
-	Lag          uint64 `json:"lag"` // log entries behind the leader
+	Lag          uint64 `json:"lag"` // How many log entries the node is behind the leader.
 	// StateHash is the hash of the node's state at StateHashIndex, in hexadecimal digits.
 	StateHash      string `json:"state_hash"`
 	StateHashIndex uint64 `json:"state_hash_index"`
 	// Whether the node's state hash matches that of the answering node. Null if they have no common log index to compare at.
 	Agrees *bool `json:"agrees"`
-	// Fingerprints of the cluster secrets that the node accepts. The first is the one that it uses. They reveal nothing about the secrets.
+	// Fingerprints of the cluster secrets that the node accepts, starting with the secret that it uses. A fingerprint reveals nothing about
+	// its secret.
 	Secrets []string `json:"secrets,omitzero"`
 	// The names of settings whose value in the node's configuration differs from the cluster's. The cluster's values apply.
 	OtherSettings []string `json:"other_settings,omitzero"`
@@ -102,7 +103,7 @@ type Node struct {
 	StartedAt *time.Time `json:"started_at"`      // When the node was started. Null if that is not known.
 	// The problem that stops the node from working, such as a full disk or a wrong clock.
 	Trouble string `json:"trouble,omitempty"`
-	// DamagedCopies are the subfolders of its data folder in which the node keeps data that it found damaged.
+	// The subfolders of the node's data folder that hold copies of damaged data.
 	DamagedCopies []string `json:"damaged_copies,omitempty"`
 	// LDAPURLs are the addresses at which the node answers LDAP.
 	LDAPURLs []string `json:"ldap_urls,omitempty"`
@@ -112,7 +113,7 @@ type Node struct {
 	SlowCallers []SlowCaller `json:"slow_callers,omitempty"`
 }
 
-// Live says that the process answers.
+// Live says that the node's process is running.
 type Live struct {
 	Status string `json:"status"` // always "alive"
 }

@@ -5,7 +5,7 @@ import "time"
 // Configuration describes how a cluster is set up. Each entry describes a whole resource: fields that it leaves out get their default,
 // except for secrets, is_active, enabled and the keys of directories. Resources are not touched if their list is absent.
 type Configuration struct {
-	// Settings of the cluster by name. Those that are left out stay as they are, and null restores the default.
+	// The cluster's settings, by name. A setting that is left out stays as it is, and null restores the default.
 	Settings map[string]*string `json:"settings,omitzero"`
 	// The mail server, the backup schedule and the trusted authorities are like settings: left out they stay, and null removes them.
 	InfrastructureChange
@@ -39,7 +39,7 @@ type LookSpec struct {
 // WebhookSpec is a webhook in a configuration.
 type WebhookSpec struct {
 	WebhookSettings
-	// The key that signs its requests: whsec_ and 24 to 64 random bytes in Base64.
+	// The key that signs the webhook's requests: whsec_ followed by 24 to 64 random bytes in Base64.
 	Secret string `json:"secret,omitzero"`
 }
 
@@ -61,7 +61,7 @@ const (
 	ActionDelete = "delete"
 )
 
-// Applied says what a configuration has changed, or would change. It contains no secrets.
+// Applied lists the changes that a configuration has made, or would make. It contains no secrets.
 type Applied struct {
 	// Whether this was a dry run, which changes nothing.
 	DryRun bool `json:"dry_run"`
@@ -69,9 +69,9 @@ type Applied struct {
 	Changes []AppliedChange `json:"changes"`
 	// How many resources already match the configuration.
 	Unchanged int `json:"unchanged"`
-	// Remarks for people to read, such as what was not deleted, and why.
+	// Remarks for people to read, such as why a resource was not deleted.
 	Notes []string `json:"notes"`
-	// Who would lose access. Only in a dry run.
+	// The people who would lose access. Only in a dry run.
 	Loss *AccessLoss `json:"access_loss,omitzero"`
 }
 
@@ -90,9 +90,9 @@ type AppliedChange struct {
 // ChangedMember is a field of a resource, or a setting, whose value changes.
 type ChangedMember struct {
 	Name string `json:"name"`
-	// The value before, as JSON. Absent: the default, or a secret.
+	// The old value, as JSON. Absent if it is the default or a secret.
 	From string `json:"from,omitzero"`
-	// The value afterwards, as JSON. Absent: the default, or a secret.
+	// The new value, as JSON. Absent if it is the default or a secret.
 	To string `json:"to,omitzero"`
 }
 
@@ -110,7 +110,7 @@ type AccessLoss struct {
 	Sites map[string]int `json:"sites,omitempty"`
 	// For each site by name, how many people stay but lose roles, scopes or groups.
 	SiteRights map[string]int `json:"site_rights,omitempty"`
-	// What sites lose apart from people, such as an application.
+	// The sites' losses other than people, such as an application.
 	SiteLosses []SiteLoss `json:"site_losses,omitzero"`
 	// How many people can no longer sign in at all.
 	SignIn int `json:"sign_in,omitzero"`
@@ -128,13 +128,14 @@ type AccessLoss struct {
 	AffectsCaller bool `json:"affects_caller,omitzero"`
 	// How many of the names in the request could not be changed. They are left out of the other numbers.
 	Refused int `json:"refused,omitzero"`
-	// What happens later, if the change sets or shortens a grace period for second factors.
+	// The access that people lose later, if the change sets or shortens a grace period for second factors.
 	AfterGracePeriod *GracePeriodLoss `json:"after_grace_period,omitzero"`
 	// Whether there were too many people to check them all. The numbers are then lower bounds.
 	Partial bool `json:"partial"`
 }
 
-// GracePeriodLoss counts who loses what at the end of a grace period, unless they set up a second factor and sign in with it before.
+// GracePeriodLoss counts the people who lose access when a grace period ends, unless they set up a second factor and sign in with it
+// first.
 type GracePeriodLoss struct {
 	// When the grace period ends.
 	At time.Time `json:"at"`

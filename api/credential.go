@@ -8,39 +8,39 @@ type Credential struct {
 	// setup_link, setup_code, one_time_code, group_invitation, api_key, device_password or client_secret. Later releases may add types.
 	Type  string `json:"type"`
 	Title string `json:"title"`         // The name of the type, for display.
-	ID    string `json:"id,omitzero"`   // Absent if an owner can have only one credential of this type.
+	ID    string `json:"id,omitzero"`   // The ID of the credential. Absent if an owner can have only one credential of this type.
 	Name  string `json:"name,omitzero"` // The name of the key, the factor or the provider.
-	// Owner is the user or client that it belongs to.
+	// The user or client that the credential belongs to.
 	Owner CredentialParty `json:"owner"`
-	// MadeBy is absent unless somebody other than the owner is known to have made it.
+	// Who created the credential. Absent unless the creator is known and is not the owner.
 	MadeBy *CredentialParty `json:"made_by,omitzero"`
 	// Whether the credential is revoked when the user or client that created it is locked down.
 	EndsWithMaker bool       `json:"ends_with_maker"`
 	Suspended     bool       `json:"suspended,omitzero"` // Whether the credential is suspended, so that it does not work at present.
-	CreatedAt     *time.Time `json:"created_at"`         // null if it is not known
-	ExpiresAt     *time.Time `json:"expires_at"`         // null if it does not expire
-	LastUsedAt    *time.Time `json:"last_used_at"`       // null if no use is recorded
+	CreatedAt     *time.Time `json:"created_at"`         // When the credential was created. Null if that is not known.
+	ExpiresAt     *time.Time `json:"expires_at"`         // When the credential expires. Null if it never does.
+	LastUsedAt    *time.Time `json:"last_used_at"`       // When the credential was last used. Null if no use is recorded.
 }
 
 // CredentialParty is the owner or the maker of a credential.
 type CredentialParty struct {
-	Kind string `json:"kind"`          // user, client, group, operator or deleted
+	Kind string `json:"kind"`          // One of user, client, group, operator or deleted.
 	ID   string `json:"id,omitzero"`   // the user's id or the client_id; absent if you may not read users or clients
 	Name string `json:"name,omitzero"` // the username or the client_id; absent if you may not read users or clients
 }
 
-// Credentials are the credentials of a user or a client, and those that it has made for others.
+// Credentials lists the credentials of a user or a client, and the credentials that they have created for others.
 type Credentials struct {
 	Credentials []Credential `json:"credentials"`
-	// MadeForOthers are up to 1,000 credentials. Those that a lock-down would not end come first.
+	// Up to 1,000 credentials that were created for others. The credentials that would survive a lock-down come first.
 	MadeForOthers []Credential `json:"made_for_others"`
 	Truncated     bool         `json:"truncated,omitzero"` // Whether more credentials were created for others than are listed.
 }
 
-// MadeCredentials are what a user or a client had made for others when it was locked down. Those with ends_with_maker have ended. The
-// others still work, and need a review.
+// MadeCredentials lists the credentials that a locked-down user or client had created for others. If ends_with_maker is set, the
+// credential is revoked. The others still work, and need a review.
 type MadeCredentials struct {
-	Credentials []Credential `json:"credentials"`        // Up to 1,000 credentials. Those that still work come first.
+	Credentials []Credential `json:"credentials"`        // Up to 1,000 credentials. The credentials that still work come first.
 	Truncated   bool         `json:"truncated,omitzero"` // Whether there were more credentials than are listed.
 }
 
@@ -50,7 +50,7 @@ type SuspendedAPIKeys struct {
 	Warning string       `json:"warning,omitzero"` // A warning to show before anybody resumes keys.
 }
 
-// SuspendedAPIKeysRequest chooses suspended keys, by either ids or all.
+// SuspendedAPIKeysRequest chooses suspended keys. Set either the field ids or the field all.
 type SuspendedAPIKeysRequest struct {
 	IDs []string `json:"ids,omitzero"` // The IDs of suspended keys.
 	All bool     `json:"all,omitzero"` // all suspended keys

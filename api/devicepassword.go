@@ -6,7 +6,7 @@ import "time"
 type DevicePasswordRequest struct {
 	Name     string `json:"name"`      // The name of the device, such as Phone.
 	ClientID string `json:"client_id"` // The client_id of the application.
-	// After how many days it stops working, at most 3650. Absent: 3650.
+	// The number of days until the device password expires. The default and the maximum are 3650.
 	ExpiresInDays int64 `json:"expires_in_days,omitzero"`
 }
 
@@ -18,10 +18,10 @@ type DevicePassword struct {
 	// The password. It is shown only in the response that creates it.
 	Password  string    `json:"password,omitzero"`
 	CreatedAt time.Time `json:"created_at"`
-	ExpiresAt time.Time `json:"expires_at"` // when it stops working
-	// When it was last used, to within an hour. Absent: never.
+	ExpiresAt time.Time `json:"expires_at"` // When the device password expires.
+	// When the device password was last used, to within an hour. Absent if it was never used.
 	LastUsed time.Time `json:"last_used,omitzero"`
-	// It doesn't work until the operator resumes it, because the cluster was restored or recovered.
+	// Whether a restore or a recovery has suspended the device password. It doesn't work until the operator resumes it.
 	Suspended bool `json:"suspended,omitzero"`
 }
 

@@ -21,15 +21,15 @@ type Checkup struct {
 
 // Finding is a warning, or something to do next.
 type Finding struct {
-	// What was found, such as `backup_missing`. A code never changes its meaning, and occurs once in a checkup.
+	// The code of the finding, such as `backup_missing`. A code never changes its meaning, and occurs only once in a checkup.
 	Code string `json:"code"`
 	// `critical`: something is broken, or is about to break. `warning`: a risk. `next`: a step in setting the cluster up.
 	Severity string `json:"severity"`
-	// What was found, as a sentence for people.
+	// A sentence that describes the finding.
 	Summary string `json:"summary"`
-	// What to do about it.
+	// How to solve the problem.
 	Remedy string `json:"remedy"`
-	// A command to begin with. Words in capitals that name no setting are placeholders.
+	// A command that helps to solve the problem. Words in capitals are placeholders, unless they are the name of a setting.
 	Command string `json:"command,omitzero"`
 	// Up to 20 names of the users, clients, nodes or webhooks concerned, if the caller may read them.
 	Subjects []string `json:"subjects,omitzero"`

@@ -12,7 +12,7 @@ type AccessExplanation struct {
 	Decision string `json:"decision"`
 	// The decision as a sentence.
 	Reason string `json:"reason"`
-	// What would give the person access. Absent if they have access.
+	// A change that would give the person access. Absent if they have access.
 	Remedy string `json:"remedy,omitzero"`
 	// Whether the application is limited to some roles and groups.
 	Restricted bool `json:"restricted"`

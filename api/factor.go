@@ -10,7 +10,7 @@ type Factor struct {
 	CreatedAt  time.Time  `json:"created_at"`
 	LastUsedAt *time.Time `json:"last_used_at,omitzero"` // When the factor was last used. Absent if it never was.
 	CodesLeft  *int       `json:"codes_left,omitzero"`   // The number of unused codes, for recovery_codes.
-	Phone      string     `json:"phone,omitzero"`        // The phone number, partly hidden, for sms.
+	Phone      string     `json:"phone,omitzero"`        // The phone number, partly hidden. Only for the kind sms.
 }
 
 // Factors are all factors of a person, the oldest first.
@@ -21,7 +21,7 @@ type Factors struct {
 // NewTOTP is an authenticator app that is being set up.
 type NewTOTP struct {
 	ID     string `json:"id"`
-	Secret string `json:"secret"` // Base32, for apps that cannot scan
+	Secret string `json:"secret"` // The secret in Base32, for apps that cannot scan the QR code.
 	URI    string `json:"uri"`    // The otpauth:// URI for the app.
 	QR     string `json:"qr"`     // the URI as a QR code in SVG
 }
@@ -48,14 +48,14 @@ type RenameFactorRequest struct {
 type SendCodeRequest struct {
 	MFAToken string `json:"mfa_token"`
 	Method   string `json:"method"`             // Either email or sms. It must be one of the methods in the second_factor_required error.
-	ClientID string `json:"client_id,omitzero"` // as in the first request of the login
+	ClientID string `json:"client_id,omitzero"` // The same client_id as in the first request of the login.
 }
 
 // CodeSent says where a code went.
 type CodeSent struct {
 	SentTo    string    `json:"sent_to"` // the address or phone number, partly hidden
 	ExpiresAt time.Time `json:"expires_at"`
-	// Delivery is sent, or queued if the mail server has not accepted the email yet. Keystone then keeps trying.
+	// Either sent, or queued if the mail server has not accepted the email yet. Keystone keeps trying to send a queued email.
 	Delivery string `json:"delivery,omitzero"`
 }
 

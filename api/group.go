@@ -39,7 +39,7 @@ type Groups struct {
 
 // GroupSpec creates or changes a group. Fields that are left out stay as they are, and null restores the default.
 type GroupSpec struct {
-	// Any text of at most 255 characters. Names that differ only in letter case are the same.
+	// The group's name: any text of at most 255 characters. Letter case is ignored when names are compared.
 	Name        Patch[string]   `json:"name,omitzero"`
 	Description Patch[string]   `json:"description,omitzero"`
 	Roles       Patch[[]string] `json:"roles,omitzero"`   // names
@@ -54,9 +54,10 @@ type GroupSpec struct {
 	ManagedBy Patch[[]string] `json:"managed_by,omitzero"`
 	// Whether people can ask the managers to add them to this group when an application refuses them.
 	AllowRequests Patch[bool] `json:"allow_requests,omitzero"`
-	// The name of the group on Linux hosts. No other group may ever have had it. Choosing it needs all administrative scopes.
+	// The name of the group on Linux hosts. It must never have belonged to another group. Setting it needs all administrative scopes.
 	PosixName Patch[string] `json:"posix_name,omitzero"`
-	// Its number there, from 1000 to 59999 or from 65536 to 2147352574. The same rules apply. Null leaves both as they are.
+	// The group's number on Linux hosts, from 1000 to 59999 or from 65536 to 2147352574. The rules of posix_name apply here too. Null leaves
+	// either field as it is.
 	GIDNumber Patch[*int64] `json:"gid_number,omitzero"`
 }
 
@@ -75,7 +76,7 @@ type MembersRequest struct {
 type MembersChanged struct {
 	Added   int `json:"added"`
 	Removed int `json:"removed"`
-	Updated int `json:"updated,omitzero"` // members whose end time was set, moved or removed
+	Updated int `json:"updated,omitzero"` // The number of members whose end time was set, changed or removed.
 }
 
 // GroupMember is a direct member of a group.
@@ -105,11 +106,12 @@ type ImportGroup struct {
 	Provider    string   `json:"provider,omitempty"`    // name of the identity provider that decides who is a member
 	ExternalID  string   `json:"external_id,omitempty"` // The group's key in the other system, or in the directory that provisions it.
 	Protected   bool     `json:"protected,omitempty"`   // Whether the group is protected: the help desk can't change the accounts of its members and managers.
-	// The ids that the groups in managed_by have at the source. They can come later in the import, so they are not names.
+	// The IDs of the groups in managed_by, as the source has them. IDs are used instead of names, because these groups can come later in the
+	// import.
 	ManagerIDs []string `json:"manager_ids,omitempty"`
 	// Whether people can ask the managers to add them to this group when an application refuses them.
 	AllowRequests bool      `json:"allow_requests,omitempty"`
-	Provisioned   bool      `json:"provisioned,omitempty"` // a directory has created it by SCIM
+	Provisioned   bool      `json:"provisioned,omitempty"` // Whether a directory created the group through SCIM.
 	CreatedAt     time.Time `json:"created_at,omitzero"`
 	UpdatedAt     time.Time `json:"updated_at,omitzero"`
 	Posix

@@ -4,7 +4,7 @@ import "time"
 
 // OneTimeCodeRequest asks for a code that stands in for a second factor at one sign-in.
 type OneTimeCodeRequest struct {
-	ExpiresIn int64 `json:"expires_in,omitzero"` // seconds, from one minute to 24 hours; absent: one hour
+	ExpiresIn int64 `json:"expires_in,omitzero"` // For how many seconds the code works, from one minute to 24 hours. The default is one hour.
 }
 
 // OneTimeCode stands in for a second factor at one sign-in, together with the person's password.
@@ -18,10 +18,10 @@ type OneTimeCode struct {
 type UsableApplication struct {
 	ClientID string `json:"client_id"`
 	Name     string `json:"name"`
-	// The roles and groups through which the application allows them. Empty if it allows everybody.
+	// The roles and groups that give access to the application. Empty if the application allows everybody.
 	Paths []AccessPath `json:"paths"`
-	// Keystone tells the application when somebody's sessions end, or checks each request to it. Otherwise the application may keep
-	// its own session.
+	// Whether signing out of Keystone also ends access to the application, because Keystone notifies the application or checks each request.
+	// If false, the application may keep its own session.
 	FollowsSignOut bool `json:"follows_sign_out"`
 }
 
@@ -31,15 +31,15 @@ type UsableApplications struct {
 	Truncated    bool                `json:"truncated,omitzero"` // Whether there are more applications than are listed.
 }
 
-// Offboarding is what off-boarding a person has ended, or would end.
+// Offboarding lists the access that a person has lost, or would lose, through off-boarding.
 type Offboarding struct {
 	UserID   string `json:"user_id"`
 	Username string `json:"username"`
 	// False for a preview, which changes nothing.
 	Done bool `json:"done"`
-	// The account was enabled before.
+	// Whether the account was enabled before the off-boarding.
 	WasActive bool `json:"was_active"`
-	// The person was a superuser before.
+	// Whether the person was a superuser before the off-boarding.
 	WasSuperuser bool `json:"was_superuser,omitzero"`
 	// The applications whose rules allowed the person, up to 1,000.
 	Applications []UsableApplication `json:"applications"`
@@ -47,7 +47,7 @@ type Offboarding struct {
 	Roles        []string            `json:"roles"`    // names of the roles that the person loses; the default role stays
 	Sessions     int                 `json:"sessions"` // How many sessions end, in applications and in browsers.
 	Consents     int                 `json:"consents"` // how many applications lose the access that the person gave them
-	// The password, second factors, API keys, links and codes that end.
+	// The password, second factors, API keys, links and codes that are removed.
 	Credentials []Credential `json:"credentials"`
 	// The connected accounts. They stay, so that the person cannot sign up again through an identity provider.
 	Kept []Credential `json:"kept"`

@@ -2,16 +2,16 @@ package api
 
 import "time"
 
-// RoleDetails is what an export of Keystone says about a role beyond the documented tables.
+// RoleDetails holds the fields of a role that a Keystone export adds to the documented tables.
 type RoleDetails struct {
 	SecondFactor  bool   `json:"second_factor,omitempty"`  // Whether people with this role need a second factor.
 	DirectoryName string `json:"directory_name,omitempty"` // The name of the group in the directory that provisions the role.
-	ExternalID    string `json:"external_id,omitempty"`    // The key of that group in the directory.
+	ExternalID    string `json:"external_id,omitempty"`    // The key of the directory group that provisions the role.
 	Protected     bool   `json:"protected,omitempty"`      // Whether the role is protected: the help desk can't change the accounts of people who have it.
-	BuiltIn       bool   `json:"built_in,omitempty"`       // it is Keystone's own role support or audit-reader
+	BuiltIn       bool   `json:"built_in,omitempty"`       // Whether this is one of Keystone's built-in roles, support or audit-reader.
 }
 
-// UserDetails is what an export of Keystone says about a user beyond the documented tables.
+// UserDetails holds the fields of a user that a Keystone export adds to the documented tables.
 type UserDetails struct {
 	PreviousHashes []string `json:"previous_hashes,omitempty"` // The hashes of up to 24 earlier passwords, latest first.
 	MustConfirm    bool     `json:"must_confirm,omitempty"`    // the user cannot sign in until the email address is confirmed
@@ -19,25 +19,29 @@ type UserDetails struct {
 	ConfirmedApart  time.Time `json:"confirmed_apart,omitzero"`
 	DirectoryName   string    `json:"directory_name,omitempty"`   // The userName in the directory that provisions the user.
 	OwningDirectory string    `json:"owning_directory,omitempty"` // name of the LDAP provider that owns the account
-	Hold            string    `json:"hold,omitempty"`             // Set to disabled or locked_down if an administrator did that. SCIM and imports cannot undo it.
+	// Set to disabled or locked_down if an administrator disabled or locked down the client. SCIM and imports cannot undo this.
+	Hold string `json:"hold,omitempty"`
 
 	MustChangePassword bool      `json:"must_change_password,omitempty"` // the person has to choose another password on the sign-in page
 	ExpiresAt          time.Time `json:"expires_at,omitzero"`            // when the account stops working
 }
 
-// ClientDetails is what an export of Keystone says about a client beyond the documented tables.
+// ClientDetails holds the fields of a client that a Keystone export adds to the documented tables.
 type ClientDetails struct {
-	Audiences           []string    `json:"audiences,omitempty"`
-	TokenFormat         string      `json:"token_format,omitempty"`
-	TokenAlgorithm      string      `json:"token_algorithm,omitempty"`
-	PreviousSecretHash  string      `json:"previous_secret_hash,omitempty"`      // The hash of the secret from before the last rotation.
-	PreviousSecretUntil time.Time   `json:"previous_secret_until,omitzero"`      // when that secret expires
-	Registrant          string      `json:"registrant,omitempty"`                // How the client registered itself: registration or document. Absent if an administrator created it.
-	RegistrationDigest  []byte      `json:"registration_token_digest,omitempty"` // SHA-256 of its registration access token
-	SAML                *ImportSAML `json:"saml,omitempty"`
-	Hold                string      `json:"hold,omitempty"` // Set to disabled or locked_down if an administrator did that. SCIM and imports cannot undo it.
+	Audiences           []string  `json:"audiences,omitempty"`
+	TokenFormat         string    `json:"token_format,omitempty"`
+	TokenAlgorithm      string    `json:"token_algorithm,omitempty"`
+	PreviousSecretHash  string    `json:"previous_secret_hash,omitempty"` // The hash of the secret from before the last rotation.
+	PreviousSecretUntil time.Time `json:"previous_secret_until,omitzero"` // When the previous secret expires.
+	// How the client registered itself: `registration` for dynamic client registration, or `document` for a client ID metadata document.
+	// Absent if an administrator created the client.
+	Registrant         string      `json:"registrant,omitempty"`
+	RegistrationDigest []byte      `json:"registration_token_digest,omitempty"` // The SHA-256 digest of the client's registration access token.
+	SAML               *ImportSAML `json:"saml,omitempty"`
+	// Set to disabled or locked_down if an administrator disabled or locked down the client. SCIM and imports cannot undo this.
+	Hold string `json:"hold,omitempty"`
 
-	AllowedRoles  []string         `json:"allowed_roles,omitempty"`  // names; the client is refused if one does not exist
+	AllowedRoles  []string         `json:"allowed_roles,omitempty"`  // The names of the allowed roles. The client is refused if one does not exist.
 	AllowedGroups []string         `json:"allowed_groups,omitempty"` // The names of the allowed groups. The client is refused if one does not exist.
 	SecondFactor  bool             `json:"second_factor,omitempty"`  // Whether people need a second factor to use the application.
 	Claims        map[string]Claim `json:"claims,omitempty"`         // Additional claims that the client gets about people, by name.
@@ -46,26 +50,27 @@ type ClientDetails struct {
 	AppleApps      []AppleApp   `json:"apple_apps,omitempty"`      // Apps for iOS and macOS that can use passkeys.
 	PasskeyOrigins []string     `json:"passkey_origins,omitempty"` // websites that can add passkeys
 
-	AllowInsecureRedirects bool `json:"allow_insecure_redirects,omitempty"` // its redirect and logout URIs may use http:// with any host
+	AllowInsecureRedirects bool `json:"allow_insecure_redirects,omitempty"` // Whether the client's redirect and logout URIs may use http:// with any host.
 
 	OpenPaths []string `json:"open_paths,omitempty"` // Paths of a website behind a proxy that need no sign-in.
 
-	CacheLease bool `json:"cache_lease,omitempty"` // its services may cache introspection answers under a lease
+	CacheLease bool `json:"cache_lease,omitempty"` // Whether the client's services may cache introspection answers under a lease.
 
 	Protocol  string `json:"protocol,omitempty"`  // Either ldap or radius, for an application that gets no tokens.
 	Passwords string `json:"passwords,omitempty"` // Which passwords an LDAP or RADIUS client accepts.
 
-	Linux     bool   `json:"linux,omitempty"`      // the client is a group of Linux hosts
-	SudoGroup string `json:"sudo_group,omitempty"` // whose members may use sudo there; the client is refused if it does not exist
+	Linux bool `json:"linux,omitempty"` // Whether the client is a group of Linux hosts.
+	// The group whose members may use sudo on the hosts. The client is refused if the group does not exist.
+	SudoGroup string `json:"sudo_group,omitempty"`
 
 	RADIUS *RADIUSOptions `json:"radius,omitempty"` // the settings of a RADIUS client; its shared secret is never exported or imported
 
 	Workload *Workload `json:"workload,omitempty"` // The workload that authenticates as the client. Its bearer token is never exported or imported.
 
-	AllowWildcardRedirects bool                `json:"allow_wildcard_redirects,omitempty"` // its redirect and logout URIs may end with /*
+	AllowWildcardRedirects bool                `json:"allow_wildcard_redirects,omitempty"` // Whether the client's redirect and logout URIs may end with /*.
 	WebOrigins             []string            `json:"web_origins,omitempty"`              // Origins of web pages that can call the OAuth endpoints with credentials.
 	DefaultScopes          []string            `json:"default_scopes,omitempty"`           // Scopes that are added to every sign-in request.
-	KeycloakTokens         bool                `json:"keycloak_tokens,omitempty"`          // its tokens have Keycloak's claims
+	KeycloakTokens         bool                `json:"keycloak_tokens,omitempty"`          // Whether the client's tokens have Keycloak's claims.
 	LimitRoles             bool                `json:"limit_roles,omitempty"`              // Whether the client gets only the roles in token_roles, even if that list is empty.
 	TokenRoles             []string            `json:"token_roles,omitempty"`              // The names of the only roles that appear in the client's tokens and claims.
 	ServiceRoles           []string            `json:"service_roles,omitempty"`            // The names of the roles in the client's own service tokens.
@@ -75,7 +80,7 @@ type ClientDetails struct {
 // ImportSAML is the stored registration of an application that uses SAML.
 type ImportSAML struct {
 	LogoutURI      string                `json:"logout_uri,omitempty"`
-	LogoutByForm   bool                  `json:"logout_by_form,omitempty"` // HTTP-POST instead of HTTP-Redirect
+	LogoutByForm   bool                  `json:"logout_by_form,omitempty"` // Whether logout uses the HTTP-POST binding instead of HTTP-Redirect.
 	Certificates   [][]byte              `json:"certificates,omitempty"`   // X.509 in DER
 	NameID         string                `json:"name_id,omitempty"`
 	Attributes     []ImportSAMLAttribute `json:"attributes,omitempty"`
@@ -93,7 +98,7 @@ type ImportSAMLIndex struct {
 	URI   string `json:"uri"`
 }
 
-// ImportSAMLAttribute is a claim under the name by which an application knows it.
+// ImportSAMLAttribute maps a claim to the SAML attribute name that an application expects.
 type ImportSAMLAttribute struct {
 	Name  string `json:"name"`
 	Claim string `json:"claim"`
@@ -112,7 +117,7 @@ type ImportFactor struct {
 	Model       []byte    `json:"aaguid,omitempty"`          // The AAGUID of a passkey.
 	CodeDigests [][]byte  `json:"code_digests,omitempty"`    // SHA-256 of each unused recovery code
 	Phone       string    `json:"phone,omitempty"`           // The phone number to which codes are sent.
-	Suspended   bool      `json:"suspended,omitempty"`       // email codes do not count until another factor was used
+	Suspended   bool      `json:"suspended,omitempty"`       // Whether email codes are suspended until the user has used another factor.
 	CreatedAt   time.Time `json:"created_at,omitzero"`
 	LastUsed    time.Time `json:"last_used,omitzero"`
 }

@@ -26,7 +26,7 @@ const (
 type ImportPartial struct {
 	// The user fields that the source has, such as email or attributes.NAME. Other fields keep their values.
 	Fields []string `json:"fields"`
-	// DefinesGroups says that the source has the roles and parents of its groups. It then updates those that it has created.
+	// Whether the source has the roles and parents of its groups. If so, the import updates the groups that it has created.
 	DefinesGroups bool `json:"defines_groups,omitempty"`
 	// Refused is how many rows of the source were left out of this batch because they could not be read. They count as refused.
 	Refused int `json:"refused,omitempty"`
@@ -34,38 +34,39 @@ type ImportPartial struct {
 
 // ImportFileRequest is a file with people, to be previewed or imported.
 type ImportFileRequest struct {
-	FileName string `json:"file_name"` // such as people.csv; the format is detected from the content
+	FileName string `json:"file_name"` // The name of the file, such as people.csv. The format is detected from the content.
 	Content  []byte `json:"content"`   // the unchanged bytes of the file, in Base64; at most 16 MiB and 100,000 rows
 	DryRun   bool   `json:"dry_run,omitempty"`
 	// The name of the import. A file updates only people who were imported under the same name. The default is derived from file_name, or
 	// from the realm.
 	Name       string `json:"name,omitempty"`
-	OnConflict string `json:"on_conflict,omitempty"` // skip (the default), rename or fail
-	// Encoding of a file that is neither Unicode nor Windows-1252, such as windows-1251 or shift_jis.
+	OnConflict string `json:"on_conflict,omitempty"` // How to handle a conflict with an existing name: skip (the default), rename or fail.
+	// The character encoding of the file, such as windows-1251 or shift_jis. Needed only if it is neither Unicode nor Windows-1252.
 	Encoding string `json:"encoding,omitempty"`
 	// Overrides the detected meaning of CSV columns. It maps a header to one of the fields in the report, to attributes.NAME, or to "" to
 	// ignore the column. In LDIF, JSON and YAML files, it names the fields that say whether an account is enabled.
 	Columns map[string]string `json:"columns,omitempty"`
-	// IgnoreUnknownStatus imports the file although it has a column or an attribute that Keystone does not know, and that may say that
-	// an account is disabled, locked or expired. Without it such a file is refused, unless columns gives that column a meaning.
+	// Whether to import the file even if it has an unknown column or attribute that might mark accounts as disabled, locked or expired. By
+	// default such a file is refused, unless the field columns maps that column.
 	IgnoreUnknownStatus bool `json:"ignore_unknown_status,omitempty"`
 	// VerifyAddresses marks every email address in the file as verified, whatever the file says. Use it if your organization has
 	// assigned these addresses.
 	VerifyAddresses bool `json:"verify_addresses,omitempty"`
 }
 
-// ImportFileReport says what a file contains, and what was imported or would be imported.
+// ImportFileReport describes the contents of a file, and the result of its import or preview.
 type ImportFileReport struct {
 	Source   string `json:"source"`   // name of the import
-	Format   string `json:"format"`   // csv, xlsx, ldif, htpasswd, json, keycloak, auth0 or authelia
+	Format   string `json:"format"`   // The format of the file: csv, xlsx, ldif, htpasswd, json, keycloak, auth0 or authelia.
 	Encoding string `json:"encoding"` // The encoding in which the file was read.
 	DryRun   bool   `json:"dry_run"`
-	Resumed  bool   `json:"resumed"` // an earlier run had imported the beginning of this file, which is not counted here
-	Finished bool   `json:"finished"`
-	// The name of an earlier import of which this file seems to be a copy, as people (1).csv is of people.csv. The file updates those people
-	// only if you import it under that name.
+	// Whether an earlier run had already imported the beginning of this file. Those rows are not counted here.
+	Resumed  bool `json:"resumed"`
+	Finished bool `json:"finished"`
+	// The name of an earlier import, if this file seems to be a copy of that import's file, such as "people (1).csv" for "people.csv". To
+	// update the people of the earlier import, import the file under that name.
 	EarlierImport string `json:"earlier_import,omitempty"`
-	// The columns of a CSV file. The field fields lists the meanings that a column can have.
+	// The columns of a CSV file. The possible meanings of a column are listed in `fields`.
 	Columns []ImportColumn `json:"columns,omitempty"`
 	Fields  []string       `json:"fields,omitempty"`
 	Counts  []ImportCounts `json:"counts"`
@@ -83,10 +84,10 @@ type ImportFileReport struct {
 // ImportColumn is a column of a CSV file.
 type ImportColumn struct {
 	Header string `json:"header"`
-	Field  string `json:"field"` // empty if the column is ignored
+	Field  string `json:"field"` // The user field that the column is imported into. Empty if the column is ignored.
 }
 
-// ImportCounts are the rows of one kind in a file.
+// ImportCounts counts the rows of one kind in a file.
 type ImportCounts struct {
 	Kind      string `json:"kind"` // role, group, user or client
 	Read      int    `json:"read"`
@@ -108,7 +109,7 @@ type ImportPerson struct {
 	Groups      []string `json:"groups"`
 }
 
-// ImportFileNote tells what was done with one row of a file, and why.
+// ImportFileNote explains the result of importing one row of a file.
 type ImportFileNote struct {
 	Line    int    `json:"line"`    // The line on which the row begins.
 	Kind    string `json:"kind"`    // role, group, user or client
@@ -127,7 +128,7 @@ type ImportLeftBehind struct {
 // ImportInvitationsRequest asks for invitation links for the people of an import who cannot sign in yet.
 type ImportInvitationsRequest struct {
 	After     string `json:"after,omitempty"`     // The value of next in the previous response.
-	ExpiresIn int64  `json:"expires_in,omitzero"` // seconds for which the links work; absent: 7 days
+	ExpiresIn int64  `json:"expires_in,omitzero"` // For how many seconds the links work. The default is 7 days.
 }
 
 // ImportInvitations are up to 100 new links. They are shown only once.
@@ -139,7 +140,7 @@ type ImportInvitations struct {
 // ImportInvitation is the link with which one person chooses a password or a passkey.
 type ImportInvitation struct {
 	Username  string    `json:"username"`
-	Email     string    `json:"email"` // empty if the user has none
+	Email     string    `json:"email"` // The user's email address. Empty if the user has none.
 	Name      string    `json:"name"`
 	URL       string    `json:"url"`
 	Code      string    `json:"code,omitzero"` // A short code that can be typed on the page /join instead of opening the link.

@@ -8,7 +8,7 @@ type Infrastructure struct {
 	Backups *BackupSchedule `json:"backups,omitzero"` // The backup schedule. Absent if none is set.
 	// The certificate authorities that Keystone trusts for outgoing connections, in addition to those of each node.
 	Authorities    []Authority `json:"authorities"`
-	AuthoritiesPEM string      `json:"authorities_pem"` // the same certificates as PEM
+	AuthoritiesPEM string      `json:"authorities_pem"` // The certificates of these authorities, in PEM.
 
 	Node           string `json:"node"`             // The node that answered.
 	NodeHasMail    bool   `json:"node_has_mail"`    // Whether the node's own configuration has mail settings, which override the cluster's.
@@ -17,13 +17,14 @@ type Infrastructure struct {
 
 // MailServer is an SMTP server.
 type MailServer struct {
-	Host     string `json:"host"`              // name or IP address
-	Port     int    `json:"port,omitzero"`     // default: 587, 465 or 25, depending on tls
-	TLS      string `json:"tls,omitzero"`      // starttls (default), tls or none
+	Host     string `json:"host"`              // The host name or IP address of the mail server.
+	Port     int    `json:"port,omitzero"`     // The port. The default is 587, 465 or 25, depending on the field tls.
+	TLS      string `json:"tls,omitzero"`      // How the connection is encrypted: starttls (the default), tls or none.
 	From     string `json:"from"`              // address of the sender, optionally with a name before it
 	Username string `json:"username,omitzero"` // The username. Absent if the server needs no sign-in.
 
-	OAuthTokenURL string `json:"oauth_token_url,omitzero"` // token endpoint for XOAUTH2, as Microsoft 365 needs it; absent: the password is sent
+	// The token endpoint for XOAUTH2, which Microsoft 365 requires. If it is absent, Keystone signs in with the password.
+	OAuthTokenURL string `json:"oauth_token_url,omitzero"`
 	OAuthClientID string `json:"oauth_client_id,omitzero"` // The ID of the OAuth client, whose secret is given as the password.
 	OAuthScope    string `json:"oauth_scope,omitzero"`     // default: https://outlook.office365.com/.default
 }
@@ -37,9 +38,9 @@ type MailServerRequest struct {
 
 // BackupSchedule says where and how often the leader makes backups.
 type BackupSchedule struct {
-	Folder       string   `json:"folder"`                 // absolute path that exists on every node
+	Folder       string   `json:"folder"`                 // The absolute path of the backup folder. It must exist on every node.
 	Recipients   []string `json:"recipients"`             // The age public keys (age1…) for which backups are encrypted.
-	EveryMinutes int      `json:"every_minutes,omitzero"` // time between backups; default: a day
+	EveryMinutes int      `json:"every_minutes,omitzero"` // The number of minutes between backups. The default is one day.
 	Keep         int      `json:"keep,omitzero"`          // how many backups are kept; default: 14
 }
 
@@ -70,6 +71,6 @@ type ConnectionTestRequest struct {
 // InfrastructureTest is the result of a test on one node.
 type InfrastructureTest struct {
 	Works   bool   `json:"works"`   // whether it worked
-	Problem string `json:"problem"` // what is wrong; empty if it works
+	Problem string `json:"problem"` // The problem that the test found. Empty if the test passed.
 	Node    string `json:"node"`    // The node that ran the test.
 }

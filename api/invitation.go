@@ -8,7 +8,8 @@ type GroupInvitationRequest struct {
 	Note   string   `json:"note,omitzero"` // A note about who or what the invitation is for. Managers see it, but guests do not.
 	// How many people can use the invitation, from 1 to 1000. The default is 1.
 	MaxUses int `json:"max_uses,omitzero"`
-	// For how many seconds the invitation can be used, from 60 to 30 days. The default is 7 days. It never lasts beyond until.
+	// For how many seconds the invitation can be used, from 60 seconds to 30 days. The default is 7 days. The invitation expires no later
+	// than the time in the field until.
 	ExpiresIn int64 `json:"expires_in,omitzero"`
 	// When the memberships end, and the accounts that were created with the invitation expire. Absent: they have no end.
 	Until *time.Time `json:"until,omitzero"`
@@ -21,7 +22,7 @@ type GroupInvitation struct {
 	Note      string    `json:"note"`
 	MadeBy    string    `json:"made_by"` // a username, a client_id, or operator
 	MaxUses   int       `json:"max_uses"`
-	Uses      int       `json:"uses"` // how many people have used it
+	Uses      int       `json:"uses"` // How many people have used the invitation.
 	CreatedAt time.Time `json:"created_at"`
 	ExpiresAt time.Time `json:"expires_at"`
 	// When the memberships end, and the accounts that were created with the invitation expire. Absent: they have no end.
@@ -42,7 +43,7 @@ type GroupInvitations struct {
 type NewAccessRequest struct {
 	Application string `json:"application,omitzero"` // the client_id of the application that refuses you
 	Group       string `json:"group,omitzero"`       // The group's name. It is needed if several groups give access to the application.
-	Reason      string `json:"reason,omitzero"`      // at most 300 characters, shown to the managers
+	Reason      string `json:"reason,omitzero"`      // The reason for the request, at most 300 characters. The managers see it.
 }
 
 // The states of an AccessRequest. An approved request is deleted.

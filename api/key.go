@@ -37,9 +37,9 @@ type Stats struct {
 	Sessions    int `json:"sessions"`
 	Revocations int `json:"revocations"`
 	Keys        int `json:"keys"`
-	// CountedAt is when the numbers above were counted. In a large cluster that is not done for each request.
+	// When the counts were taken. A large cluster does not count again for each request.
 	CountedAt        time.Time `json:"counted_at"`
-	RememberedTokens int       `json:"remembered_tokens"` // verified tokens in the memory of this node
+	RememberedTokens int       `json:"remembered_tokens"` // The number of verified tokens in this node's memory.
 	StoreBytes       int64     `json:"store_bytes"`       // size of this node's state
 	LogIndex         uint64    `json:"log_index"`         // The log index up to which this node has applied all changes.
 	UptimeSeconds    int64     `json:"uptime_seconds"`

@@ -10,7 +10,7 @@ type Listeners struct {
 	ServerName string `json:"server_name,omitzero"`
 	// The certificate authority that clients must trust, in PEM. Absent: the node doesn't know who issued its certificate, or needs none.
 	CACertificate string `json:"ca_certificate,omitzero"`
-	CAFingerprint string `json:"ca_fingerprint,omitzero"` // The SHA-256 digest of that certificate.
-	// Whether the cluster runs that authority itself, because the node has no certificate.
+	CAFingerprint string `json:"ca_fingerprint,omitzero"` // The SHA-256 fingerprint of the authority's certificate.
+	// Whether the cluster runs its own certificate authority, because the node has no certificate.
 	ClusterAuthority bool `json:"cluster_authority"`
 }

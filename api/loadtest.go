@@ -10,5 +10,5 @@ type LoadTestRequest struct {
 
 // LoadTest is an exemption from the rate limits.
 type LoadTest struct {
-	Pass string `json:"pass"` // to be sent in the header Keystone-Load-Test
+	Pass string `json:"pass"` // The pass. Send it in the header Keystone-Load-Test.
 }

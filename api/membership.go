@@ -4,28 +4,28 @@ import "time"
 
 // Membership says who gave a user one of their direct groups or roles, and until when.
 type Membership struct {
-	Group string `json:"group,omitzero"` // the name; either this or role is set
+	Group string `json:"group,omitzero"` // The name of the group. Either group or role is set.
 	Role  string `json:"role,omitzero"`  // the name
 	MembershipTerms
 }
 
-// MembershipTerms say who gave a membership, until when, and whether it counts.
+// MembershipTerms say who gave a membership, when it ends, and whether it is in effect.
 type MembershipTerms struct {
-	// Who gave it: administrator, scim, import, provider, or center at a site.
+	// Who gave the membership: administrator, scim, import or provider. At a site, the value can also be center.
 	Source string `json:"source"`
-	// The identity provider that gave it. Absent for other sources, and if the provider was deleted.
+	// The identity provider that gave the membership. Absent for other sources, and if the provider was deleted.
 	Provider string `json:"provider,omitzero"`
-	// When it ends. Absent if it does not.
+	// When the membership ends. Absent if it has no end.
 	Until *time.Time `json:"until,omitzero"`
-	// active, or why it does not count: ended, provider_disabled or not_linked.
+	// Either active, or the reason why the membership is not in effect: ended, provider_disabled or not_linked.
 	State string `json:"state"`
 }
 
 // ImportMembership says who gave an imported user one of their groups or roles, and until when.
 type ImportMembership struct {
-	Group    string    `json:"group,omitempty"`    // the name; either this or role is set
+	Group    string    `json:"group,omitempty"`    // The name of the group. Either group or role is set.
 	Role     string    `json:"role,omitempty"`     // the name
-	Source   string    `json:"source,omitempty"`   // administrator, scim, import or provider
+	Source   string    `json:"source,omitempty"`   // Who gave the membership: administrator, scim, import or provider.
 	Provider string    `json:"provider,omitempty"` // the name of the identity provider, if the source is provider
 	Until    time.Time `json:"until,omitzero"`     // when the membership ends
 }

@@ -1,6 +1,6 @@
 package api
 
-// PasskeyOptions is what a browser or a phone needs to make a passkey.
+// PasskeyOptions are the options that a browser or a phone needs to create a passkey.
 type PasskeyOptions struct {
 	// PublicKey is for PublicKeyCredential.parseCreationOptionsFromJSON (WebAuthn Level 3 §5.1.8).
 	PublicKey map[string]any `json:"public_key"`

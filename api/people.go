@@ -24,7 +24,7 @@ type UpdateUserRequest struct {
 	Groups      *[]string `json:"groups,omitzero"`       // The names of all groups that the user is a direct member of. Replaces the current list.
 	// Where the password is kept: local, or ldap:NAME for an LDAP provider. A change removes the password and ends all sessions.
 	Owner *string `json:"owner,omitzero"`
-	// When some of the user's roles end, by name. null: never. Roles that are left out keep their end.
+	// When each of the user's roles ends, by role name. Null means never. Roles that are left out keep their end time.
 	RoleEnds *map[string]*time.Time `json:"role_ends,omitzero"`
 	// MustChangePassword says whether the person has to choose another password at the next sign-in with this one.
 	MustChangePassword *bool `json:"must_change_password,omitzero"`

@@ -18,7 +18,7 @@ type Problem struct {
 	RetryAfter int64 `json:"retry_after,omitzero"`
 	// LockedUntil is when the account can log in again, for account_locked.
 	LockedUntil *time.Time `json:"locked_until,omitzero"`
-	// MFAToken continues the login within five minutes, for second_factor_required.
+	// The token with which to continue the sign-in within five minutes. Only for second_factor_required.
 	MFAToken string `json:"mfa_token,omitzero"`
 	// The second factors with which the sign-in can continue: otp, recovery_code, email or sms. Codes by email and SMS must be requested
 	// first. Passkeys work only on the sign-in page.

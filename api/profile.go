@@ -19,7 +19,7 @@ type ProfileChange struct {
 	DisplayName   *string            `json:"display_name,omitzero"`
 	Bio           *string            `json:"bio,omitzero"`
 	Phone         *string            `json:"phone,omitzero"`          // The phone number. A new number must be verified again.
-	PhoneVerified *bool              `json:"phone_verified,omitzero"` // Only administrators can set it.
+	PhoneVerified *bool              `json:"phone_verified,omitzero"` // Whether the phone number is verified. Only administrators can set this field.
 	Locale        *string            `json:"locale,omitzero"`
-	Attributes    *map[string]string `json:"attributes,omitzero"` // Replaces all of the user's attributes. Only administrators can set it.
+	Attributes    *map[string]string `json:"attributes,omitzero"` // Replaces all of the user's attributes. Only administrators can set this field.
 }

@@ -47,8 +47,10 @@ type PatchClientRequest struct {
 	WebsiteURL           Patch[string]   `json:"website_url,omitzero"`
 	WebhookURL           Patch[string]   `json:"webhook_url,omitzero"`
 
-	RedirectURIs             Patch[[]string] `json:"redirect_uris,omitzero"`
-	FirstParty               Patch[*bool]    `json:"first_party,omitzero"` // null: false if there are redirect_uris and none ends with /.keystone/callback, else true
+	RedirectURIs Patch[[]string] `json:"redirect_uris,omitzero"`
+	// Whether the application is your own. Null restores the default: false if there are redirect_uris and none ends with
+	// /.keystone/callback, otherwise true.
+	FirstParty               Patch[*bool]    `json:"first_party,omitzero"`
 	RequestableScopes        Patch[[]string] `json:"requestable_scopes,omitzero"`
 	GrantTypes               Patch[[]string] `json:"grant_types,omitzero"`  // Null restores the default of a new client.
 	RequirePKCE              Patch[*bool]    `json:"require_pkce,omitzero"` // Whether the client must use PKCE. Null means true.
@@ -86,7 +88,7 @@ type RoleRequest struct {
 	Name        string   `json:"name"`
 	Description string   `json:"description,omitzero"`
 	Scopes      []string `json:"scopes,omitzero"` // names
-	// SecondFactor says that whoever has the role needs a second factor to log in. Left out, it stays as it is.
+	// Whether people with this role need a second factor to sign in. If the field is left out, it stays as it is.
 	SecondFactor *bool `json:"second_factor,omitzero"`
 	// Whether the role is protected: the help desk can't change the accounts of people who have it. If it is left out, it stays as it is.
 	Protected *bool `json:"protected,omitzero"`
@@ -109,12 +111,12 @@ type Role struct {
 	Name        string   `json:"name"`
 	Description string   `json:"description"`
 	Scopes      []string `json:"scopes"` // names
-	// SecondFactor says that whoever has the role needs a second factor to log in.
+	// Whether people with this role need a second factor to sign in.
 	SecondFactor bool `json:"second_factor"`
 	// Whether the role is protected: the help desk can't change the accounts of people who have it. Roles with administrative scopes are
 	// always protected.
 	Protected bool `json:"protected"`
-	// Keystone has created the role, and it can't be deleted under this name.
+	// Whether Keystone created the role. A built-in role can't be deleted while it has this name.
 	BuiltIn bool `json:"built_in,omitzero"`
 	// How many users have the role. Counting stops at 10000.
 	UserCount int `json:"user_count"`

@@ -5,7 +5,7 @@ import "time"
 // Provider is an identity provider: another service at which people can sign in.
 type Provider struct {
 	ID string `json:"id"`
-	// Part of the address to which the provider sends people back.
+	// The provider's name, which is part of its callback URL.
 	Name string `json:"name"`
 	// The text on the sign-in button.
 	Title string `json:"title"`
@@ -21,7 +21,7 @@ type Provider struct {
 	AppleTeamID   string   `json:"apple_team_id"`
 	AppleKeyID    string   `json:"apple_key_id"`
 	Organizations []string `json:"organizations"`
-	// Whether people without an account get one.
+	// Whether an account is created for people who sign in and don't have one yet.
 	SignUp     bool `json:"sign_up"`
 	TrustMFA   bool `json:"trust_mfa"`
 	TrustEmail bool `json:"trust_email"`
@@ -61,7 +61,7 @@ type Providers struct {
 	Providers []Provider `json:"providers"`
 }
 
-// ProviderSettings is what can be changed about an identity provider.
+// ProviderSettings are the fields of an identity provider that can be changed.
 type ProviderSettings struct {
 	Name  Patch[string] `json:"name,omitzero"`
 	Title Patch[string] `json:"title,omitzero"`
@@ -73,7 +73,7 @@ type ProviderSettings struct {
 	AppleKeyID   Patch[string] `json:"apple_key_id,omitzero"`
 	// The Google Workspace domains or Microsoft tenant IDs whose people may sign in. Empty means everybody.
 	Organizations Patch[[]string] `json:"organizations,omitzero"`
-	// Whether people without an account get one, also where registration is closed.
+	// Whether an account is created for people who sign in and don't have one yet, even if registration is closed.
 	SignUp Patch[bool] `json:"sign_up,omitzero"`
 	// Whether to accept a second factor that was used at the provider. Otherwise, people with a second factor must also use it here.
 	TrustMFA Patch[bool] `json:"trust_mfa,omitzero"`
@@ -102,7 +102,8 @@ type ProviderSettings struct {
 	// Maps attributes of a SAML identity provider that have unusual names to claims. Each entry is ATTRIBUTE=CLAIM, where the claim is sub,
 	// email, preferred_username, given_name, family_name or name.
 	SAMLAttributes Patch[[]string] `json:"saml_attributes,omitzero"`
-	// Whether people who sign out of Keystone are signed out of a SAML identity provider too, and so of its other applications.
+	// Whether people who sign out of Keystone are also signed out of the SAML identity provider. This signs them out of the provider's other
+	// applications too.
 	SAMLSignOut Patch[bool] `json:"saml_sign_out,omitzero"`
 	// Whether Keystone's metadata includes a certificate for encryption. The SAML identity provider must encrypt with AES-GCM.
 	SAMLEncryption Patch[bool] `json:"saml_encryption,omitzero"`
@@ -112,7 +113,7 @@ type ProviderSettings struct {
 type ProviderRequest struct {
 	// The kind of provider. All kinds except oidc have a default issuer and title.
 	Kind string `json:"kind"`
-	// The address of the provider. It can't be changed later, except by the addresses of an LDAP directory.
+	// The address of the provider. It can't be changed later. For an LDAP directory, change the field addresses instead.
 	Issuer string `json:"issuer,omitempty"`
 	ProviderSettings
 }
@@ -120,17 +121,17 @@ type ProviderRequest struct {
 // ProviderTest is the result of a test.
 type ProviderTest struct {
 	Works bool `json:"works"`
-	// What is wrong. Empty if it works.
+	// The problem that the test found. Empty if the test passed.
 	Problem string `json:"problem"`
-	// What was tried, in order.
+	// The steps of the test, in order.
 	Steps *[]ProviderTestStep `json:"steps,omitzero"`
 }
 
-// ProviderTestStep is one thing that a test has tried.
+// ProviderTestStep is one step of a test.
 type ProviderTestStep struct {
 	// What was tried.
 	Step  string `json:"step"`
 	Works bool   `json:"works"`
-	// What was found, or what is wrong.
+	// The result of the step, or the problem that it found.
 	Result string `json:"result"`
 }

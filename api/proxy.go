@@ -19,7 +19,7 @@ type ProxyOptions struct {
 
 // ProxyConfig is the configuration of a reverse proxy.
 type ProxyConfig struct {
-	Proxy    string `json:"proxy"`     // nginx, caddy, traefik or envoy
+	Proxy    string `json:"proxy"`     // The kind of proxy: nginx, caddy, traefik or envoy.
 	FileName string `json:"file_name"` // the usual name of the file
 	Text     string `json:"text"`      // The content of the file.
 }

@@ -2,14 +2,15 @@ package api
 
 // RADIUSOptions are the settings of a client whose protocol is radius.
 type RADIUSOptions struct {
-	// What an Access-Accept tells the device. A person gets the first VLAN that applies to them, and for each attribute the
-	// values of the first group that applies.
+	// The attributes that are sent to the device in an Access-Accept. A person gets the first VLAN that applies to them. For each other
+	// attribute, they get the values of the first group that applies.
 	Attributes []RADIUSAttribute `json:"attributes,omitempty"`
-	// Whether requests with a password may lack a Message-Authenticator, as those of older pam_radius do. This weakens the protocol.
+	// Whether to accept password requests without a Message-Authenticator, which older versions of pam_radius send. This weakens the
+	// protocol.
 	MessageAuthenticatorOptional bool `json:"message_authenticator_optional,omitzero"`
 	// The UDP port on which the devices listen for Disconnect-Request. Absent: 3799.
 	DisconnectPort int64 `json:"disconnect_port,omitzero"`
-	// Whether no Disconnect-Request is sent when somebody's access ends.
+	// Set to true to send no Disconnect-Request when a person's access ends.
 	NoDisconnect bool `json:"no_disconnect,omitzero"`
 	// SHA-256 fingerprints of the certificates that the devices must show for RadSec. Such devices may use the shared secret `radsec`.
 	Certificates []string `json:"certificates,omitempty"`
@@ -18,8 +19,8 @@ type RADIUSOptions struct {
 // RADIUSAttribute is a VLAN, or an attribute with its value.
 type RADIUSAttribute struct {
 	Group     string `json:"group,omitzero"`     // The group whose members get the attribute. If it is absent, everybody gets it.
-	VLAN      int64  `json:"vlan,omitzero"`      // from 1 to 4094
-	Attribute string `json:"attribute,omitzero"` // its number, as TYPE or VENDOR.TYPE
+	VLAN      int64  `json:"vlan,omitzero"`      // The VLAN ID, from 1 to 4094.
+	Attribute string `json:"attribute,omitzero"` // The attribute's number, written as TYPE or VENDOR.TYPE.
 	Text      string `json:"text,omitzero"`      // the value of an attribute that is a text
 	Integer   *int64 `json:"integer,omitzero"`   // the value of an attribute that is a number
 }
@@ -29,5 +30,5 @@ type UnconfirmedDevice struct {
 	ClientID string `json:"client_id,omitzero"` // The client_id of the RADIUS client. Absent if a node could not be reached.
 	Address  string `json:"address,omitzero"`   // The address of the device. Absent if a node could not be reached.
 	Station  string `json:"station,omitzero"`   // the person's phone or laptop, as the device named it in Calling-Station-Id
-	Reason   string `json:"reason"`             // why it is not confirmed, as a sentence
+	Reason   string `json:"reason"`             // A sentence that explains why the disconnection is not confirmed.
 }

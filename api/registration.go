@@ -2,14 +2,14 @@ package api
 
 // ClientMetadata is the metadata that an application sends when it registers (RFC 7591 §2).
 type ClientMetadata struct {
-	ClientID string `json:"client_id,omitzero"` // only to change a registration
+	ClientID string `json:"client_id,omitzero"` // The client's ID. Send it only when you change a registration.
 	// The name that people see when they are asked whether the application may have access.
 	Name         string   `json:"client_name,omitzero"`
 	URI          string   `json:"client_uri,omitzero"` // the application's website
 	RedirectURIs []string `json:"redirect_uris,omitzero"`
-	// none, client_secret_basic, client_secret_post or private_key_jwt. Absent: client_secret_basic.
+	// How the client authenticates: none, client_secret_basic (the default), client_secret_post or private_key_jwt.
 	AuthMethod string `json:"token_endpoint_auth_method,omitzero"`
-	// Absent: authorization_code. Grants that only administrators can give are left out.
+	// The grant types that the client uses. The default is authorization_code. Grant types that only administrators can allow are left out.
 	GrantTypes    []string `json:"grant_types,omitzero"`
 	ResponseTypes []string `json:"response_types,omitzero"`
 	// The scopes that the application may request. The server decides them, and ignores the value that is sent.

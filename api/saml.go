@@ -49,12 +49,12 @@ type SAMLCertificate struct {
 	Fingerprint string    `json:"fingerprint"` // SHA-256
 	SignFrom    time.Time `json:"sign_from"`
 	ExpiresAt   time.Time `json:"expires_at"`
-	Status      string    `json:"status"` // "signing", or "published" before its key signs
+	Status      string    `json:"status"` // Either "signing", or "published" if the certificate's key does not sign yet.
 }
 
 // RotateSAMLRequest announces the next SAML certificate.
 type RotateSAMLRequest struct {
-	// When its key takes over, at most a year from now. Absent: in 30 days. If a next certificate is published already, only its
-	// date changes.
+	// When the next certificate's key starts to sign, at most a year from now. The default is in 30 days. If the next certificate is already
+	// published, only its date changes.
 	SignFrom time.Time `json:"sign_from,omitzero"`
 }

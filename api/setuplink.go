@@ -20,7 +20,7 @@ type SetupLinkRequest struct {
 type SetupLink struct {
 	Purpose   string    `json:"purpose"`          // invitation or reset
 	Username  string    `json:"username"`         // The username with which the person signs in afterwards.
-	URL       string    `json:"url,omitzero"`     // absent if the link was mailed
+	URL       string    `json:"url,omitzero"`     // The link. Absent if it was mailed.
 	QRCode    string    `json:"qr_svg,omitzero"`  // the URL as a QR code, an SVG document; absent if the link was mailed
 	SentTo    string    `json:"sent_to,omitzero"` // the address to which the link is mailed; delivery says whether that has worked
 	ExpiresAt time.Time `json:"expires_at"`
@@ -28,7 +28,7 @@ type SetupLink struct {
 	Delivery string `json:"delivery,omitzero"`
 	// DeliveryProblem says why the email is queued or has failed.
 	DeliveryProblem string `json:"delivery_problem,omitzero"`
-	// Code is a short code that can be typed in place of the link. Absent if the link was mailed, and until all nodes are upgraded.
+	// A short code that can be typed instead of opening the link. Absent if the link was mailed, or if some nodes are not upgraded yet.
 	Code string `json:"code,omitzero"`
 	// CodeURL is the page on which the code is typed.
 	CodeURL string `json:"code_url,omitzero"`
@@ -50,7 +50,7 @@ type UnsentEmail struct {
 	Purpose         string    `json:"purpose"`
 	Delivery        string    `json:"delivery"`                  // queued or failed
 	DeliveryProblem string    `json:"delivery_problem,omitzero"` // why the email was not sent
-	Node            string    `json:"node"`                      // the node that tried to send it, whose log has the details
+	Node            string    `json:"node"`                      // The node that tried to send the email. Its log has the details.
 	ExpiresAt       time.Time `json:"expires_at"`                // When the link or code expires.
 }
 

@@ -5,7 +5,7 @@ import "encoding/json"
 // KeySet is a JWK Set (RFC 7517 §5) as it was sent.
 type KeySet = json.RawMessage
 
-// SignIn says how an application signs people in on Keystone's pages. Its fields have the names from RFC 7591 where that has them.
+// SignIn says how an application signs people in on Keystone's pages. Fields that RFC 7591 defines have the same names here.
 type SignIn struct {
 	// The URLs to which people return after signing in. A request must match one exactly, except for the port of http://127.0.0.1 and
 	// http://[::1].

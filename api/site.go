@@ -15,7 +15,8 @@ type SiteSpec struct {
 	// Members of these groups are sent to the site, unless they administer Keystone.
 	Groups  Patch[[]string] `json:"groups,omitzero"`
 	Clients Patch[[]string] `json:"clients,omitzero"` // The client_id of each application that is sent to the site.
-	// Whether to send all roles and groups of the people, and not only those that the selection or the clients use.
+	// Whether to send all of each person's roles and groups. By default, only the roles and groups that the selection or the clients use are
+	// sent.
 	AllRoles Patch[bool] `json:"all_roles,omitzero"`
 	// NoPasswords sends no password hashes. People sign in with a passkey, or with a password that only the site has.
 	NoPasswords Patch[bool] `json:"no_passwords,omitzero"`
@@ -30,10 +31,11 @@ type SiteSpec struct {
 	EmergencyExtension Patch[int64] `json:"emergency_extension,omitzero"`
 	// Security settings, by name, that the site gets instead of the center's values.
 	Settings Patch[map[string]string] `json:"settings,omitzero"`
-	// Profile names the profile that defines the site. The site's roles, groups, clients and admin_groups are then added to the profile's,
-	// and its other limits are the profile's. A site that leaves its profile keeps the definition that it had.
+	// The profile that defines the site. The site's roles, groups, clients and admin_groups are added to the profile's lists. All other
+	// limits come from the profile. A site that leaves its profile keeps its current definition.
 	Profile Patch[string] `json:"profile,omitzero"`
-	// Variables replace {site.NAME} in the addresses of clients. Every site also has name and host. The object replaces all earlier ones.
+	// Values that replace {site.NAME} in the addresses of clients. Every site also has the variables name and host. A change replaces all
+	// variables.
 	Variables Patch[map[string]string] `json:"variables,omitzero"`
 	// DropPeople confirms a selection that removes 20 or more people from the site, or more than half of them.
 	DropPeople bool `json:"drop_people,omitzero"`
@@ -62,15 +64,15 @@ type SitePreview struct {
 	// Whether the change must be confirmed with drop_people.
 	NeedsConfirmation bool `json:"needs_confirmation"`
 	PasswordHashes    int  `json:"password_hashes"` // How many password hashes are sent.
-	// SharesPasskeys says that the site's address is below the passkey domain, so that passkeys work there.
+	// Whether passkeys work at the site, because the site's address is within the passkey domain.
 	SharesPasskeys bool     `json:"shares_passkeys"`
 	Roles          []string `json:"roles"`
 	Groups         []string `json:"groups"`
 	Clients        []string `json:"clients"`
 	Scopes         []string `json:"scopes"`
-	// What the change removes from the site apart from people, such as an application.
+	// The site's losses other than people, such as an application.
 	Losses []string `json:"losses"`
-	// Warnings say what would not work at the site, such as an application that lacks a variable.
+	// Problems that the site would have, such as an application that needs a variable which is not set.
 	Warnings []string `json:"warnings"`
 }
 
@@ -95,7 +97,7 @@ type Site struct {
 	ID          string   `json:"id"`
 	Name        string   `json:"name"`
 	URL         string   `json:"url"`
-	State       string   `json:"state"`       // active, expired, unconfirmed, paused or retired
+	State       string   `json:"state"`       // The site's state: active, expired, unconfirmed, paused or retired.
 	Fingerprint string   `json:"fingerprint"` // The fingerprint of the site's keys.
 	Roles       []string `json:"roles"`
 	Groups      []string `json:"groups"`
@@ -110,7 +112,8 @@ type Site struct {
 	Settings           map[string]string `json:"settings"`            // Security settings that the site gets instead of the center's values.
 	Variables          map[string]string `json:"variables"`           // The site's variables, without the built-in name and host.
 	Profile            string            `json:"profile"`             // The name of the site's profile. Empty if it has none.
-	// Added is what the site adds to its profile. The lists above include the profile's. Absent without a profile.
+	// The selection that the site adds to its profile. The fields roles, groups, clients and admin_groups include the profile's entries.
+	// Absent if the site has no profile.
 	Added *SiteSelection `json:"added,omitzero"`
 
 	// Why the site needs attention, the most urgent reason first: paused, expired, unconfirmed, audit_fork, ending, no_feed,
@@ -122,7 +125,7 @@ type Site struct {
 	Format uint64 `json:"format"`
 	// StricterSettings are the security settings that the site has made stricter, as of its last report.
 	StricterSettings []SiteSettingDifference `json:"stricter_settings"`
-	MissingSecrets   int                     `json:"missing_secrets"` // how many applications wait for a secret there, as of its last report
+	MissingSecrets   int                     `json:"missing_secrets"` // How many applications have no secret at the site yet, as of the site's last report.
 
 	People int `json:"people"` // The number of people in the newest feed.
 	// When all feeds issued so far will have expired. By then, every revocation made so far is in force at the site.
@@ -130,18 +133,19 @@ type Site struct {
 	// How many people, clients, roles and groups have lost access that the site has not confirmed yet.
 	PendingRevocations int `json:"pending_revocations"`
 
-	LastContact *time.Time `json:"last_contact"` // when its last report arrived over the link, or was written to a file; null if there is none
+	// When the site's last report arrived over the link, or was written to a file. Null if there is no report yet.
+	LastContact *time.Time `json:"last_contact"`
 	// FeedAsOf is the date of the feed that the site has confirmed.
 	FeedAsOf *time.Time `json:"feed_as_of"`
-	// FeedValidUntil is when that feed expires.
+	// When the feed that the site has confirmed expires.
 	FeedValidUntil *time.Time `json:"feed_valid_until"`
 	Version        string     `json:"version"`     // The version of Keystone at the site.
 	BlockCount     int        `json:"block_count"` // how many people the site has blocked
 	// The first 500 blocks. They are left out in lists of sites.
 	Blocks []SiteBlock `json:"blocks,omitzero"`
-	// AuditGaps counts the places where entries of its audit log are missing here.
+	// The number of places where the center is missing entries of the site's audit log.
 	AuditGaps uint64 `json:"audit_gaps"`
-	// AuditForks counts the places where its audit log contradicts an earlier report, as after a restore.
+	// The number of places where the site's audit log contradicts an earlier report. This can happen after a restore.
 	AuditForks uint64 `json:"audit_forks"`
 
 	CreatedAt time.Time  `json:"created_at"`
@@ -159,12 +163,12 @@ type Sites struct {
 // SiteBlock stops a user from signing in at one site.
 type SiteBlock struct {
 	UserID    string    `json:"user_id"`
-	Username  string    `json:"username"` // empty if this cluster has no such account
+	Username  string    `json:"username"` // The username. Empty if this cluster has no such account.
 	BlockedAt time.Time `json:"blocked_at"`
 	Reason    string    `json:"reason"`
 	// Whether the block was set automatically, because a restore of the center gave the person back access that had been revoked.
 	Review bool `json:"review"`
-	// The caller may lift this block. Only at the site that has it.
+	// Whether the caller may lift this block. Only in responses of the site that has the block.
 	MayLift bool `json:"may_lift,omitzero"`
 }
 
@@ -184,7 +188,7 @@ type SiteFile struct {
 // MaxSiteFileBytes is how large a SiteFile can be.
 const MaxSiteFileBytes = 23 << 20
 
-// SiteReportRequest brings a report to the center.
+// SiteReportRequest imports a site's report at the center.
 type SiteReportRequest struct {
 	Content []byte `json:"content"` // the file
 }
@@ -192,7 +196,7 @@ type SiteReportRequest struct {
 // SiteEvent is an audit event that a site has reported. The center cannot verify it independently.
 type SiteEvent struct {
 	AuditEvent
-	// Break is gap if events before this one are missing, and fork if it contradicts them.
+	// Set to gap if events are missing before this event, or to fork if this event contradicts the site's earlier events.
 	Break string `json:"break,omitzero"`
 }
 
@@ -203,18 +207,18 @@ type SiteEvents struct {
 	NextCursor *string `json:"next_cursor"`
 }
 
-// ExposedPerson is somebody whose password hash a site was sent.
+// ExposedPerson is a user whose password hash was sent to a site.
 type ExposedPerson struct {
 	ID       string `json:"id"`
 	Username string `json:"username"`
 	Email    string `json:"email"`
-	// NeedsReset says that the password here may still be one that the site has seen.
+	// Whether the user's current password may still be a password that the site has seen.
 	NeedsReset bool `json:"needs_reset"`
 	// Whether the person has a second factor, so that the password alone is not enough to sign in here.
 	HasSecondFactor bool `json:"has_second_factor"`
-	// Directory names the LDAP provider that has the password. Only the directory can change it.
+	// The LDAP provider that stores the password. The password can be changed only in that directory.
 	Directory string `json:"directory,omitzero"`
-	// ResetURL is the link with which the person chooses a new password. It is shown only by the request that has reset the old one.
+	// The link with which the person chooses a new password. It is shown only in the response to the request that reset the old password.
 	ResetURL string `json:"reset_url,omitzero"`
 	// Why the reset request did not reset this password, or created no link.
 	Problem string `json:"problem,omitzero"`
@@ -252,5 +256,5 @@ type PendingSites struct {
 // PendingSite is a site that has not confirmed a revocation.
 type PendingSite struct {
 	Name     string    `json:"name"`
-	Deadline time.Time `json:"deadline"` // when its feed expires
+	Deadline time.Time `json:"deadline"` // When the site's feed expires.
 }

@@ -11,9 +11,9 @@ type ExtensionCodeRequest struct {
 // ExtensionCode extends a site's current feed once.
 type ExtensionCode struct {
 	Site     string `json:"site"`
-	Code     string `json:"code"`     // 29 characters, shown only once
+	Code     string `json:"code"`     // The extension code, which has 29 characters and is shown only once.
 	Duration int64  `json:"duration"` // seconds
-	// Revocations are the first 1,000 that the site has not confirmed. Its administrators should block these people.
+	// The first 1,000 revocations that the site has not confirmed. The site's administrators should block these people.
 	Revocations []PendingRevocation `json:"revocations"`
 	// The total number of revocations that the site has not confirmed.
 	RevocationCount int `json:"revocation_count"`
@@ -21,11 +21,14 @@ type ExtensionCode struct {
 
 // PendingRevocation is access that was revoked at the center, and may still work at a site.
 type PendingRevocation struct {
-	// Kind is user, local_account, client, group, role, or other, as for a change of the site's definition.
+	// One of user, local_account, client, group, role or other. A change of the site's definition has the kind other.
 	Kind string `json:"kind"`
 	ID   string `json:"id"`
-	Name string `json:"name"` // empty for a deleted group or role, and 120 days after another deletion
-	// Change is disabled, removed (from the site's selection), deleted, or reduced if it lost a password, session, membership or permission.
+	// The name of the user, client, group or role. Empty for a deleted group or role. For other kinds, it becomes empty 120 days after the
+	// deletion.
+	Name string `json:"name"`
+	// One of disabled, removed (from the site's selection), deleted or reduced. Reduced means that a password, session, membership or
+	// permission was taken away.
 	Change string `json:"change"`
 }
 
@@ -44,7 +47,7 @@ type FeedExtensions struct {
 	EmergencyExtension int64 `json:"emergency_extension"`
 	// Whether two administrators have used the emergency extension.
 	EmergencyUsed bool `json:"emergency_used"`
-	// EmergencyRequestedBy is the username of the administrator who waits for a second one to confirm.
+	// The username of the administrator who has requested an emergency extension, and is waiting for a second administrator to confirm it.
 	EmergencyRequestedBy string `json:"emergency_requested_by,omitzero"`
 }
 
@@ -61,15 +64,15 @@ type SiteAccounts struct {
 // SiteAccount is a local account of a site, or a user from the center with local additions. The center cannot verify this data.
 type SiteAccount struct {
 	ID       string `json:"id"`
-	Username string `json:"username"` // empty for an account that the center has disabled and the site no longer reports
+	Username string `json:"username"` // The username. Empty if the center has disabled the account and the site no longer reports it.
 	// Whether this is a local account. For a user from the center, only the site's additions are listed.
 	Local bool `json:"local"`
 	// Active says that the account is not disabled, expired or blocked at the site.
 	Active bool `json:"active"`
-	// Administrator says that it has rights over Keystone at the site.
+	// Whether the account has administrative rights at the site.
 	Administrator   bool `json:"administrator"`
 	HasSecondFactor bool `json:"has_second_factor"`
-	// Roles are all roles that the site has given, also through groups.
+	// All roles that the site has given to the account, including through groups.
 	Roles []string `json:"roles"`
 	// Memberships are the roles and groups that the site has given directly.
 	Memberships []SiteMembership `json:"memberships"`
@@ -112,5 +115,5 @@ func (u SiteAccessUser) Through() string {
 
 // SiteAccountRequest names a local account of a site.
 type SiteAccountRequest struct {
-	Account string `json:"account"` // its id, or its username in the site's last report
+	Account string `json:"account"` // The account's ID, or its username in the site's last report.
 }

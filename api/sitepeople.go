@@ -38,7 +38,7 @@ type UnreadyPerson struct {
 	ID       string `json:"id"`
 	Username string `json:"username"`
 	Reason   string `json:"reason"` // a code, such as needs_setup_code
-	Advice   string `json:"advice"` // the reason in words, and what to do about it
+	Advice   string `json:"advice"` // A sentence that gives the reason and says how to fix it.
 }
 
 // PersonSites says at which sites a person could sign in now.
@@ -53,10 +53,10 @@ type PersonSites struct {
 // PersonSite is one site that a person is sent to.
 type PersonSite struct {
 	Name   string `json:"name"`            // The name of the site.
-	URL    string `json:"url"`             // where people sign in there
-	Ready  bool   `json:"ready"`           // the person could sign in there now
+	URL    string `json:"url"`             // The URL at which people sign in at the site.
+	Ready  bool   `json:"ready"`           // Whether the person could sign in at the site now.
 	Reason string `json:"reason,omitzero"` // Why the person could not sign in, as a code such as needs_setup_code.
-	Advice string `json:"advice,omitzero"` // the reason in words, and what an administrator can do about it
+	Advice string `json:"advice,omitzero"` // A sentence that gives the reason and tells an administrator how to fix it.
 	// LastSignIn is the person's latest sign-in that the site has reported.
 	LastSignIn *time.Time `json:"last_sign_in"`
 }
@@ -74,9 +74,9 @@ type SiteReview struct {
 // ReviewedPerson is somebody whom sites have blocked for a review.
 type ReviewedPerson struct {
 	ID       string   `json:"id"`
-	Username string   `json:"username"` // empty if the account was deleted
+	Username string   `json:"username"` // The username. Empty if the account was deleted.
 	Sites    []string `json:"sites"`    // The sites whose last report lists the block.
-	// Lifted says that the center has lifted the block, which these sites have yet to confirm.
+	// Whether the center has lifted the block. The listed sites have not confirmed this yet.
 	Lifted bool `json:"lifted"`
 }
 
@@ -94,9 +94,9 @@ type SiteHoldings struct {
 // HeldClient is a client that was sent to a site.
 type HeldClient struct {
 	ClientID string `json:"client_id"`
-	// Keys says that the client still has keys or certificates that the site held. Retiring removes them, for all sites.
+	// Whether the client still has keys or certificates that the site held. Retiring the site removes them from the client, for all sites.
 	Keys bool `json:"keys"`
-	// Addresses are its redirect and logout URIs and web origins at the site's host or below it. Retiring removes them.
+	// The client's redirect URIs, logout URIs and web origins at the site's host or below it. Retiring the site removes them.
 	Addresses []string `json:"addresses"`
 	// The client's other redirect URIs. If any of them lead to the site, remove them yourself.
 	OtherAddresses []string `json:"other_addresses"`

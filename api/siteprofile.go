@@ -14,7 +14,8 @@ type SiteProfileSpec struct {
 	Clients Patch[[]string] `json:"clients,omitzero"` // the client_id of each application that is sent
 	// Members of these groups administer the sites that they are sent to. Being in one of these groups is not enough to be sent.
 	AdminGroups Patch[[]string] `json:"admin_groups,omitzero"`
-	// Whether to send all roles and groups of the people, and not only those that the selection or the clients use.
+	// Whether to send all of each person's roles and groups. By default, only the roles and groups that the selection or the clients use are
+	// sent.
 	AllRoles Patch[bool] `json:"all_roles,omitzero"`
 	// NoPasswords sends no password hashes.
 	NoPasswords Patch[bool] `json:"no_passwords,omitzero"`
@@ -30,7 +31,7 @@ type SiteProfileSpec struct {
 	DropPeople bool `json:"drop_people,omitzero"`
 }
 
-// SiteSelection names who and what is sent to a site.
+// SiteSelection selects the people and applications that are sent to a site.
 type SiteSelection struct {
 	Roles       []string `json:"roles"`
 	Groups      []string `json:"groups"`
@@ -78,7 +79,7 @@ const (
 type SiteSummary struct {
 	Sites         int `json:"sites"`
 	NeedAttention int `json:"need_attention"` // How many sites need attention for at least one reason.
-	// The number of sites for each reason, the most urgent first. Reasons without sites are left out.
+	// The number of sites for each reason, the most urgent first. A reason that applies to no site is left out.
 	Reasons []AttentionCount `json:"reasons"`
 }
 
@@ -97,7 +98,7 @@ type SiteSettingDifference struct {
 
 // SiteLoss is something other than people that a change removes from sites.
 type SiteLoss struct {
-	Text  string   `json:"text"`  // what happens, such as: The application wiki is removed
+	Text  string   `json:"text"`  // A sentence that describes the loss, such as "The application wiki is removed."
 	Count int      `json:"count"` // The number of affected sites.
 	Sites []string `json:"sites"` // The names of the first 20 affected sites.
 }

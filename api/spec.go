@@ -3,7 +3,7 @@ package api
 // ClientSpec holds the fields of a client that an administrator can set. Fields that are left out stay as they are, and null restores the
 // default.
 type ClientSpec struct {
-	ClientID     string `json:"client_id,omitzero"`     // it cannot be changed
+	ClientID     string `json:"client_id,omitzero"`     // The client's ID, which cannot be changed.
 	ClientSecret string `json:"client_secret,omitzero"` // The secret, for a new client only.
 	PatchClientRequest
 }
@@ -11,7 +11,7 @@ type ClientSpec struct {
 // ClientOptions are the fields of a client that all requests and responses share, each as a Patch. A PUT keeps the fields that it leaves
 // out.
 type ClientOptions struct {
-	// Only people with one of these roles, or in one of the allowed_groups, can use the application. Both empty: everybody.
+	// Only people with one of these roles, or in one of the allowed_groups, can use the application. If both lists are empty, everybody can.
 	AllowedRoles Patch[[]string] `json:"allowed_roles,omitzero"`
 	// Only members of these groups or of groups inside them, and people with one of the allowed_roles, can use the application.
 	AllowedGroups Patch[[]string] `json:"allowed_groups,omitzero"`
@@ -25,7 +25,8 @@ type ClientOptions struct {
 	AppleApps Patch[[]AppleApp] `json:"apple_apps,omitzero"`
 	// Websites outside the passkey domain that can add passkeys, at most 5. Adding one needs all administrative rights.
 	PasskeyOrigins Patch[[]string] `json:"passkey_origins,omitzero"`
-	// Whether its redirect and logout URIs may use http:// with any host. Whoever can read that traffic can sign in as its users.
+	// Whether the client's redirect and logout URIs may use http:// with any host. Anybody who can read that traffic can sign in as the
+	// client's users.
 	AllowInsecureRedirects Patch[bool] `json:"allow_insecure_redirects,omitzero"`
 	// Paths of a website behind a proxy that need no sign-in and get no identity headers. A path that ends with a slash includes everything
 	// below it.
@@ -78,5 +79,5 @@ type RoleName struct {
 type RoleSpec struct {
 	PatchRoleRequest
 	DirectoryName Patch[string] `json:"directory_name,omitzero"` // The name of the group in the directory that provisions the role.
-	ExternalID    Patch[string] `json:"external_id,omitzero"`    // the key of that group
+	ExternalID    Patch[string] `json:"external_id,omitzero"`    // The key of the directory group that provisions the role.
 }

@@ -6,22 +6,22 @@ import "time"
 type SSHKeyRequest struct {
 	// One key, as in a file that ends in .pub: Ed25519, ECDSA, or RSA with at least 2048 bits.
 	PublicKey string `json:"public_key"`
-	// Where the key is, such as Work laptop. Absent: the key's comment.
+	// A name that says where the key is kept, such as Work laptop. The default is the key's comment.
 	Name string `json:"name,omitzero"`
 }
 
 // SSHKey is a public key with which a person logs in to Linux hosts.
 type SSHKey struct {
 	ID          string    `json:"id"`
-	Name        string    `json:"name"`        // says where the key is
-	PublicKey   string    `json:"public_key"`  // as in an authorized_keys file
+	Name        string    `json:"name"`        // A name that says where the key is kept, such as Work laptop.
+	PublicKey   string    `json:"public_key"`  // The public key, in the format of an authorized_keys file.
 	Fingerprint string    `json:"fingerprint"` // as ssh-keygen -l shows it
 	CreatedAt   time.Time `json:"created_at"`
-	// Whether it was added after a sign-in with a second factor. Hosts that require a second factor accept only such keys.
+	// Whether the key was added after a sign-in with a second factor. Hosts that require a second factor accept only such keys.
 	SecondFactor bool `json:"second_factor"`
-	// It doesn't work, because it was added without the second factor that the person needs now.
+	// Whether the key is suspended. This happens if the person now needs a second factor, but added the key without one.
 	Suspended bool `json:"suspended,omitzero"`
-	// It comes from the center of this site.
+	// Whether the key comes from the center of this site.
 	Fed bool `json:"fed,omitzero"`
 }
 
@@ -30,45 +30,45 @@ type SSHCertificate struct {
 	ID          string    `json:"id"`
 	Serial      uint64    `json:"serial"`      // which sshd logs
 	ClientID    string    `json:"client_id"`   // of the hosts
-	PosixName   string    `json:"posix_name"`  // the account on the hosts
-	Principal   string    `json:"principal"`   // the only one that the certificate has
-	Fingerprint string    `json:"fingerprint"` // of the key that was signed
+	PosixName   string    `json:"posix_name"`  // The name of the person's account on the hosts.
+	Principal   string    `json:"principal"`   // The certificate's only principal.
+	Fingerprint string    `json:"fingerprint"` // The fingerprint of the key that was signed.
 	CreatedAt   time.Time `json:"created_at"`
 	ExpiresAt   time.Time `json:"expires_at"` // when it stops working
-	// As in a file that ends in -cert.pub. Only in the answer that issues it.
+	// The certificate, in the format of a -cert.pub file. It is shown only in the response that issues it.
 	Certificate string `json:"certificate,omitzero"`
 }
 
 // SSHCredentials are the SSH keys and certificates of one person.
 type SSHCredentials struct {
 	Keys         []SSHKey         `json:"keys"`         // oldest first
-	Certificates []SSHCertificate `json:"certificates"` // that are neither expired nor revoked, oldest first
+	Certificates []SSHCertificate `json:"certificates"` // The certificates that are neither expired nor revoked, oldest first.
 }
 
 // SSHLoginRequest begins a sign-in for an SSH certificate.
 type SSHLoginRequest struct {
-	ClientID string `json:"client_id"` // of the Linux hosts
+	ClientID string `json:"client_id"` // The client_id of the group of Linux hosts.
 }
 
-// SSHCertificateRequest asks for the certificate of a sign-in.
+// SSHCertificateRequest asks for an SSH certificate after a sign-in.
 type SSHCertificateRequest struct {
-	DeviceCode string `json:"device_code"` // from the answer that began the sign-in
-	PublicKey  string `json:"public_key"`  // that is to be signed
+	DeviceCode string `json:"device_code"` // The device code from the response that started the sign-in.
+	PublicKey  string `json:"public_key"`  // The public key to sign.
 }
 
 // SSHAuthority signs the SSH certificates of a cluster.
 type SSHAuthority struct {
-	PublicKey   string    `json:"public_key"`  // for the file that TrustedUserCAKeys names
-	Fingerprint string    `json:"fingerprint"` // as ssh-keygen -l shows it
+	PublicKey   string    `json:"public_key"`  // The authority's public key. Put it in the file that sshd's TrustedUserCAKeys setting names.
+	Fingerprint string    `json:"fingerprint"` // The fingerprint of the authority's key, as shown by ssh-keygen -l.
 	CreatedAt   time.Time `json:"created_at"`
 }
 
 // ImportSSHKey is an SSH public key of an imported user.
 type ImportSSHKey struct {
-	ID        string `json:"id,omitempty"`   // absent: derived from the key
-	Name      string `json:"name,omitempty"` // absent: the key's comment
-	PublicKey string `json:"public_key"`     // as in an authorized_keys file, without options
-	// Whether it was added after a sign-in with a second factor. Other keys don't work where one is required.
+	ID        string `json:"id,omitempty"`   // The ID of the key. If it is absent, the ID is derived from the key.
+	Name      string `json:"name,omitempty"` // The name of the key. The default is the key's comment.
+	PublicKey string `json:"public_key"`     // The public key in the format of an authorized_keys file, without options.
+	// Whether the key was added after a sign-in with a second factor. Hosts that require a second factor accept only such keys.
 	SecondFactor bool      `json:"second_factor,omitempty"`
 	CreatedAt    time.Time `json:"created_at,omitzero"`
 }

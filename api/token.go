@@ -9,7 +9,7 @@ type TokenRequest struct {
 	Password     string `json:"password,omitzero"`
 	Scope        string `json:"scope,omitzero"` // Scopes, separated by spaces. The default is all scopes that the user or client has.
 	ClientID     string `json:"client_id,omitzero"`
-	ClientSecret string `json:"client_secret,omitzero"` // for a confidential client, unless it sends Basic
+	ClientSecret string `json:"client_secret,omitzero"` // The secret of a confidential client. Not needed if the client uses HTTP Basic.
 
 	// A code from an authenticator app, an email or an SMS, or a recovery code. Only for people with a second factor.
 	OTP string `json:"otp,omitzero"`
@@ -43,8 +43,8 @@ type GrantRequest struct {
 	Password           string     `json:"password,omitzero"`
 	RefreshToken       string     `json:"refresh_token,omitzero"`
 	Code               string     `json:"code,omitzero"`          // The authorization code.
-	RedirectURI        string     `json:"redirect_uri,omitzero"`  // as in the authorization request
-	CodeVerifier       string     `json:"code_verifier,omitzero"` // the secret behind its code_challenge (RFC 7636)
+	RedirectURI        string     `json:"redirect_uri,omitzero"`  // The same redirect URI as in the authorization request.
+	CodeVerifier       string     `json:"code_verifier,omitzero"` // The PKCE secret from which the code_challenge was derived (RFC 7636).
 	DeviceCode         string     `json:"device_code,omitzero"`   // The code with which a device polls (RFC 8628).
 	Scope              string     `json:"scope,omitzero"`
 	Audience           StringList `json:"audience,omitzero"`
@@ -96,7 +96,7 @@ type TokenResponse struct {
 // DeviceRequest begins the login of a device or program that has no browser (RFC 8628 §3.1).
 type DeviceRequest struct {
 	ClientID     string     `json:"client_id,omitzero"`
-	ClientSecret string     `json:"client_secret,omitzero"` // may be left out: only the token endpoint needs it
+	ClientSecret string     `json:"client_secret,omitzero"` // The client's secret. It is optional here, because only the token endpoint needs it.
 	Scope        string     `json:"scope,omitzero"`         // Scopes, separated by spaces. The default is all scopes that the person has.
 	Resource     StringList `json:"resource,omitzero"`      // The services that the tokens are for (RFC 8707).
 }
@@ -106,7 +106,7 @@ type DeviceResponse struct {
 	DeviceCode              string `json:"device_code"`
 	UserCode                string `json:"user_code"`
 	VerificationURI         string `json:"verification_uri"`          // where the person types the user code
-	VerificationURIComplete string `json:"verification_uri_complete"` // the same with the code filled in, for a QR code
+	VerificationURIComplete string `json:"verification_uri_complete"` // The verification_uri with the user code filled in, for a QR code.
 	ExpiresIn               int64  `json:"expires_in"`                // seconds
 	Interval                int64  `json:"interval"`                  // seconds between two polls
 }
@@ -114,7 +114,7 @@ type DeviceResponse struct {
 // RevokeRequest revokes a token (RFC 7009 §2.1).
 type RevokeRequest struct {
 	Token         string `json:"token"`
-	TokenTypeHint string `json:"token_type_hint,omitzero"` // taken and not needed
+	TokenTypeHint string `json:"token_type_hint,omitzero"` // This parameter is accepted, but not needed.
 	ClientID      string `json:"client_id,omitzero"`
 	ClientSecret  string `json:"client_secret,omitzero"`
 }
@@ -146,7 +146,7 @@ type Introspection struct {
 	Roles     []string   `json:"roles,omitzero"`
 	SessionID string     `json:"sid,omitzero"`
 	AuthTime  int64      `json:"auth_time,omitzero"`
-	ACR       string     `json:"acr,omitzero"` // how strong the login was: pwd for a password alone; absent when that is not known
+	ACR       string     `json:"acr,omitzero"` // The strength of the sign-in, such as pwd for a password alone. Absent if it is not known.
 	AMR       []string   `json:"amr,omitzero"` // how the person logged in, in the terms of RFC 8176; absent when that is not known
 
 	// Cnf has the field jkt if the token is bound to a key: the SHA-256 thumbprint of the key that signs DPoP proofs (RFC 9449 §6). It has

@@ -7,7 +7,7 @@ type TokenQuestion struct {
 	ClientID string `json:"client_id,omitzero"`
 }
 
-// TokenExplanation says what introspection answers about a token, and why.
+// TokenExplanation gives the introspection result for a token, and the reason for it.
 type TokenExplanation struct {
 	Active bool `json:"active"`
 	// `active`, or the reason as a code, such as `expired`, `revoked` or `wrong_audience`.
@@ -18,6 +18,6 @@ type TokenExplanation struct {
 	Genuine     bool     `json:"genuine"`         // whether this cluster issued the token
 	// The claims in the token. They may be forged unless `genuine` is true.
 	Claims map[string]any `json:"claims,omitzero"`
-	// What introspection answers, if the token is active.
+	// The introspection response, if the token is active.
 	Answer map[string]any `json:"answer,omitzero"`
 }

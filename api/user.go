@@ -4,8 +4,8 @@ import "time"
 
 // RegisterRequest creates an account for the caller. It has no fields that give permissions.
 type RegisterRequest struct {
-	Username string `json:"username"`       // up to 50 letters of one script, digits and . _ - '
-	Email    string `json:"email,omitzero"` // needed only where registration asks for a confirmed address
+	Username string `json:"username"`       // Up to 50 characters: letters from one alphabet, digits, dots, underscores, hyphens and apostrophes.
+	Email    string `json:"email,omitzero"` // The email address. It is required only if registration needs a confirmed address.
 	Password string `json:"password"`
 	ProfileChange
 }
@@ -14,7 +14,7 @@ type RegisterRequest struct {
 type CreateUserRequest struct {
 	Username string `json:"username"`
 	Email    string `json:"email,omitzero"`    // The email address. Leave it out if the user has none.
-	Password string `json:"password,omitzero"` // needed unless without_password is set
+	Password string `json:"password,omitzero"` // The user's password. Required unless without_password is set.
 	ProfileChange
 	Roles      []string `json:"roles,omitzero"`       // The names of the user's roles. The default is the role for new registrations.
 	Groups     []string `json:"groups,omitzero"`      // names
@@ -47,8 +47,8 @@ type User struct {
 	ExternalID  string     `json:"external_id,omitempty"` // The user's key in the system that they were imported from, if it is not a UUID.
 	LockedUntil *time.Time `json:"locked_until,omitzero"` // When the lock ends. Only set while the account is locked.
 	Owner       string     `json:"owner,omitempty"`       // Where the password is kept: local, or ldap:NAME for an LDAP provider.
-	// Set to disabled or locked_down if an administrator did that, or to help_desk if the help desk disabled the account. SCIM and imports
-	// cannot undo it.
+	// Set to disabled or locked_down if an administrator disabled or locked down the account, or to help_desk if the help desk disabled it.
+	// SCIM and imports cannot undo this.
 	Hold string `json:"hold,omitempty"`
 
 	Groups          []string `json:"groups"`           // The names of the groups that the person is a direct member of.
@@ -62,8 +62,8 @@ type User struct {
 	NoPassword         bool       `json:"no_password,omitzero"`           // Keystone has no password for the account
 	MustChangePassword bool       `json:"must_change_password,omitzero"`  // the person has to choose another password on the sign-in page
 	ExpiresAt          *time.Time `json:"expires_at,omitzero"`            // when the account stops working; absent: never
-	SetupLinkExpiresAt *time.Time `json:"setup_link_expires_at,omitzero"` // only while an invitation or a reset link is unused
-	SetupLinkDelivery  string     `json:"setup_link_delivery,omitzero"`   // queued or failed, if the email with that link has not been sent
+	SetupLinkExpiresAt *time.Time `json:"setup_link_expires_at,omitzero"` // When the invitation or reset link expires. Only set while the link is unused.
+	SetupLinkDelivery  string     `json:"setup_link_delivery,omitzero"`   // Either queued or failed, if the email with the invitation or reset link has not been sent.
 
 	HasSecondFactor bool `json:"has_second_factor,omitzero"` // the person has set up a passkey, an authenticator app, or codes by email or SMS
 	IsInvited       bool `json:"is_invited,omitzero"`        // the person has never signed in, has no password, and has an invitation that still works
@@ -74,10 +74,11 @@ type User struct {
 	// Why the help desk can't act for the person, such as "is in the protected group Finance". Only in responses of the administration API.
 	ProtectedBecause string `json:"protected_because,omitzero"`
 
-	Fed            bool `json:"fed,omitzero"`              // at a site: the account comes from the center, and is changed there
-	SitePassword   bool `json:"site_password,omitzero"`    // at a site: the password was set here, and works only here
-	Blocked        bool `json:"blocked,omitzero"`          // Whether the person is blocked at this site.
-	NeedsSetupCode bool `json:"needs_setup_code,omitzero"` // at a site: an administrator's code is needed to set up the first second factor
+	Fed          bool `json:"fed,omitzero"`           // Whether the account comes from the center of this site, and can only be changed there.
+	SitePassword bool `json:"site_password,omitzero"` // Whether the password was set at this site, and works only here.
+	Blocked      bool `json:"blocked,omitzero"`       // Whether the person is blocked at this site.
+	// Whether the person needs a setup code from an administrator to set up their first second factor. Only at a site.
+	NeedsSetupCode bool `json:"needs_setup_code,omitzero"`
 
 	// The actions that the caller may take on this user, such as set_password. Only in responses of the administration API.
 	AllowedActions []string `json:"allowed_actions,omitzero"`
@@ -131,7 +132,7 @@ type Page struct {
 type SessionsEnded struct {
 	Message            string `json:"message"`
 	SessionsTerminated int    `json:"sessions_terminated"`
-	// MadeForOthers is only in the answer to a lock-down, and only if the user or client had made credentials for others.
+	// The credentials that the user or client had created for others, if any. Only in the response to a lock-down.
 	MadeForOthers *MadeCredentials `json:"made_for_others,omitzero"`
 	// UnconfirmedDevices is only in the answer to a lock-down or a block. It lists the RADIUS devices that may still have somebody connected.
 	UnconfirmedDevices *[]UnconfirmedDevice `json:"unconfirmed_devices,omitempty"`

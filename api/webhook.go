@@ -8,12 +8,12 @@ type Webhook struct {
 	// A description of the webhook, for administrators.
 	Title string `json:"title"`
 	URL   string `json:"url"`
-	// The types of events that are sent. A star at the end stands for anything, as in `user.*`. Empty: all events.
+	// The types of events that are sent. A * at the end is a wildcard, as in `user.*`. Empty means all events.
 	Events []string `json:"events"`
-	// `active`, `paused` by an administrator or by the answer 410, or `behind`: events that had not been delivered for a week were removed from the audit
-	// log. Enable the webhook again to go on with the oldest event that is left.
+	// One of `active`, `paused` or `behind`. An administrator or a 410 response pauses a webhook. Behind means that events were removed from
+	// the audit log after a week without delivery. Enable the webhook again to continue with the oldest remaining event.
 	State string `json:"state"`
-	// Since when the receiver has not accepted events. They are sent again until it does. Absent: it accepts them.
+	// When the receiver stopped accepting events. Keystone keeps sending them until it succeeds. Absent if delivery works.
 	FailingSince time.Time `json:"failing_since,omitzero"`
 	// The HTTP status with which the receiver refused the events. Absent: there was no answer.
 	FailingStatus int `json:"failing_status,omitzero"`
@@ -36,10 +36,10 @@ type Receiver struct {
 	// `push`: Keystone sends events to the URL. `poll`: the service asks for them.
 	Delivery string `json:"delivery"`
 	URL      string `json:"url,omitzero"`
-	// `active`, `paused` or `off` as the service wants it, or `behind`: events that had not been delivered for a week were removed from the
-	// audit log.
+	// The state that the service has chosen (`active`, `paused` or `off`), or `behind`. Behind means that events were removed from the audit
+	// log after a week without delivery.
 	State string `json:"state"`
-	// Since when the service has not accepted events. They are sent again until it does. Absent: it accepts them.
+	// When the service stopped accepting events. Keystone keeps sending them until it succeeds. Absent if delivery works.
 	FailingSince time.Time `json:"failing_since,omitzero"`
 	// The HTTP status with which the service refused the events. Absent: there was no answer.
 	FailingStatus int       `json:"failing_status,omitzero"`
@@ -52,36 +52,36 @@ type Receivers struct {
 	Receivers []Receiver `json:"receivers"`
 }
 
-// WebhookSettings is what can be changed about a webhook.
+// WebhookSettings are the fields of a webhook that can be changed.
 type WebhookSettings struct {
 	Title Patch[string] `json:"title,omitzero"`
-	// Must begin with https://, or with syslog+tls:// or syslog+tcp:// for a syslog server.
+	// The receiver's URL. It must begin with https://, or with syslog+tls:// or syslog+tcp:// for a syslog server.
 	URL Patch[string] `json:"url,omitzero"`
-	// The types of events to send. A star at the end stands for anything, as in `user.*`. Empty: all events.
+	// The types of events to send. A * at the end is a wildcard, as in `user.*`. Empty means all events.
 	Events Patch[[]string] `json:"events,omitzero"`
-	// False pauses the webhook. Nothing is lost for a week.
+	// Set to false to pause the webhook. Undelivered events are kept for at least a week.
 	Enabled Patch[bool] `json:"enabled,omitzero"`
 }
 
 // WebhookSecret is a webhook with the secret that signs its requests.
 type WebhookSecret struct {
 	Webhook
-	// The receiver checks signatures with it. It is shown only once.
+	// The secret with which the receiver verifies signatures. It is shown only once.
 	Secret string `json:"secret"`
 }
 
 // WebhookReplay says from which point events are sent again.
 type WebhookReplay struct {
-	// Events after this sequence number.
+	// Send the events after this sequence number again.
 	After *uint64 `json:"after,omitempty"`
-	// Events from this time on, instead of after.
+	// Send the events from this time on again. Use either this field or `after`.
 	From time.Time `json:"from,omitzero"`
 }
 
 // WebhookTest is the result of a test.
 type WebhookTest struct {
 	Works bool `json:"works"`
-	// What is wrong. Empty if it works.
+	// The problem that the test found. Empty if the test passed.
 	Problem string `json:"problem"`
 }
 

@@ -6,11 +6,13 @@ type Workload struct {
 	Subject string `json:"subject"` // The exact `sub` claim of the platform's tokens.
 	// Values that additional claims must have. A slash selects a nested field, as in `kubernetes.io/namespace`.
 	Claims map[string]string `json:"claims,omitzero"`
-	// The issuer's public keys, for networks from which they can't be fetched. Without `jwks` and `jwks_uri`, discovery finds them.
+	// The issuer's public keys, if Keystone can't fetch them over the network. Without `jwks` and `jwks_uri`, Keystone finds the keys through
+	// discovery.
 	JWKS    KeySet `json:"jwks,omitzero"`
-	JWKSURI string `json:"jwks_uri,omitzero"` // where the keys are fetched, without discovery
+	JWKSURI string `json:"jwks_uri,omitzero"` // The URL from which Keystone fetches the issuer's keys, instead of using discovery.
 	CA      string `json:"ca,omitzero"`       // the certificate authority of the issuer's server, in PEM
-	// Sent when the keys are fetched, and never shown again. Absent: the present one stays. Empty: none is sent.
+	// The token that Keystone sends when it fetches the issuer's keys. It is never returned. Leave the field out to keep the current token,
+	// or send an empty value to remove it.
 	BearerToken *string `json:"bearer_token,omitzero"`
 	// Whether a bearer token is stored. It is ignored in requests.
 	HasBearerToken bool `json:"has_bearer_token,omitzero"`

@@ -21,7 +21,7 @@ func (a *API) accessRoutes() []engine.Route {
 		{
 			Method: "DELETE", Path: "/browsers/{id}", Handle: engine.Handle(a.endBrowser), Permission: iam.ScopeWriteProfile, Revokes: true,
 			Doc: engine.Doc{
-				Tag: "Sessions", Summary: "Sign out of a browser", ID: "endBrowser", Success: "The browser and the applications in it are signed out.", InPath: "The `id` of the browser.",
+				Tag: "Sessions", Summary: "Sign out of a browser", ID: "endBrowser", Success: "The browser is signed out of Keystone and of its applications.", InPath: "The `id` of the browser.",
 				Text: "Applications with `offline_access` keep their access.",
 			},
 		},

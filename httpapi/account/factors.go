@@ -22,7 +22,7 @@ func (a *API) factorRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/factors/totp", Handle: engine.Handle(a.newTOTP), Permission: iam.ScopeWriteProfile,
 			Doc: engine.Doc{
-				Tag: "Account", Summary: "Start setting up an authenticator app", ID: "newTOTP", Success: "The secret for the app. It takes effect when you confirm it with a code.",
+				Tag: "Account", Summary: "Start setting up an authenticator app", ID: "newTOTP", Success: "The secret for the authenticator app. The app is set up only after you confirm it with a code.",
 				Text: freshLogin, Fails: []iam.Code{iam.InsufficientLogin},
 			},
 		},
@@ -37,7 +37,7 @@ func (a *API) factorRoutes() []engine.Route {
 			Method: "POST", Path: "/factors/recovery-codes", Handle: engine.Handle(a.newRecoveryCodes), Permission: iam.ScopeWriteProfile, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Create new recovery codes", ID: "newRecoveryCodes", Success: "Ten codes, which are never shown again. The old ones no longer work.",
-				Text: "Each code works once, instead of a code from the authenticator app. " + freshLogin, Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},
+				Text: "Each recovery code can be used once in place of a code from the authenticator app. " + freshLogin, Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},
 			},
 		},
 		{

@@ -20,12 +20,12 @@ func (a *API) sshRoutes() []engine.Route {
 			Method: "POST", Path: "/ssh-keys", Handle: engine.Handle(a.addSSHKey), Permission: iam.ScopeWriteProfile, Body: engine.BodyJSON, Created: true,
 			Doc: engine.Doc{
 				Tag: "SSH", Summary: "Add an SSH key", ID: "addSSHKey", Success: "The key.",
-				Text: "It opens all Linux hosts that admit you. " + freshLogin, Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},
+				Text: "The key works on all Linux hosts that you have access to. " + freshLogin, Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},
 			},
 		},
 		{
 			Method: "DELETE", Path: "/ssh-keys/{key_id}", Handle: engine.Handle(a.removeSSHKey), Permission: iam.ScopeWriteProfile, Revokes: true,
-			Doc: engine.Doc{Tag: "SSH", Summary: "Remove an SSH key", ID: "removeSSHKey", Success: "No node serves the key.", InPath: "The `id` of the key."},
+			Doc: engine.Doc{Tag: "SSH", Summary: "Remove an SSH key", ID: "removeSSHKey", Success: "The key is removed on all nodes.", InPath: "The `id` of the key."},
 		},
 		{
 			Method: "DELETE", Path: "/ssh-certificates/{certificate_id}", Handle: engine.Handle(a.revokeSSHCertificate), Permission: iam.ScopeWriteProfile, Revokes: true,

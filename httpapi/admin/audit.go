@@ -47,7 +47,8 @@ func (a *API) auditRoutes() []engine.Route {
 
 var auditSites = engine.Parameter{
 	Name: "sites", Schema: engine.Object{{"type", "boolean"}},
-	Text: "At a center: begin with the events that its sites have reported, site by site. They have the field `site`. `after` and `view` don't apply to them.",
+	Text: "Only at a center: also export the events that sites have reported. These events come first, grouped by site, and have the " +
+		"field `site`. The parameters `after` and `view` don't apply to site events.",
 }
 
 const (

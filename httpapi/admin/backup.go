@@ -38,7 +38,7 @@ func (a *API) backupRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/log", Handle: engine.Raw(a.copyLog), Permission: iam.ScopeAdminBackup,
 			Doc: engine.Doc{
-				Tag: "Cluster", Summary: "Copy the Raft log", ID: "copyLog", Success: "The entries that this node has applied, one CBOR item each.",
+				Tag: "Cluster", Summary: "Copy the Raft log", ID: "copyLog", Success: "The log entries that this node has applied, each as one CBOR item.",
 				Text:  "Contains password hashes, like a backup. `keystone upgrade check` uses it to test another version. A person must have logged in within the last ten minutes. The request is recorded in the audit log.",
 				Media: contentBytes, Schema: engine.Object{{"type", "string"}, {"format", "binary"}}, Fails: []iam.Code{iam.NotFound, iam.InsufficientLogin, iam.RateLimitExceeded, iam.TemporarilyUnavailable},
 			},

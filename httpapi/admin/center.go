@@ -28,7 +28,7 @@ func (a *API) centerRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/center/request", Handle: engine.Handle(a.requestEnrollment), Permission: iam.ScopeAdminCluster,
-			Doc: engine.Doc{Tag: tag, Summary: "Create the request to become a site", ID: "requestEnrollment", Success: "The request, which is the same each time.", Fails: conflict},
+			Doc: engine.Doc{Tag: tag, Summary: "Create the request to become a site", ID: "requestEnrollment", Success: "The enrollment request. Repeating the call returns the same request.", Fails: conflict},
 		},
 		{
 			Method: "POST", Path: "/center/feed", Handle: engine.Handle(a.importFeed), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, BodyLimit: engine.MaxImportBody, Revokes: true, Timeout: feedTimeout, AfterDeadline: true,

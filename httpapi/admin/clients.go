@@ -26,7 +26,7 @@ func (a *API) clientRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/clients", Handle: engine.Handle(a.clients), Permission: iam.ScopeReadClients,
 			Doc: engine.Doc{Tag: "Clients", Summary: "List clients", ID: "listClients", Success: "One page of clients.", Sorts: []string{"created_at", "client_id", "name"}, Query: []engine.Parameter{
-				{Name: "is_active", Text: "Only results for which this is true or false.", Schema: isTrue},
+				{Name: "is_active", Text: "Only results for which this field has the given value, true or false.", Schema: isTrue},
 				{Name: "client_type", Text: "Only results of this type.", Schema: engine.Object{{"type", "string"}, {"enum", []string{"confidential", "public"}}}},
 				withScope,
 			}},
@@ -54,7 +54,7 @@ func (a *API) clientRoutes() []engine.Route {
 			Method: "POST", Path: "/clients/{id}/lock-down", Handle: engine.Handle(a.lockDownClient), Action: access.LockDownClient, Revokes: true, Idempotent: true,
 			Doc: engine.Doc{
 				Tag: "Clients", Summary: "Lock down a client", ID: "lockDownClient", Success: "The client is disabled, and all of its tokens are revoked on all nodes.", InPath: inPathClient,
-				Text: "Use this if somebody else may have the client's secret. Repeating it has no effect.", Fails: []iam.Code{iam.Forbidden},
+				Text: "Use this if somebody else may have the client's secret. Repeating the call has no further effect.", Fails: []iam.Code{iam.Forbidden},
 			},
 		},
 		{

@@ -35,7 +35,7 @@ func (a *API) clusterRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/cluster/nodes/{id}/promote", Handle: engine.Handle(a.promoteNode), Permission: iam.ScopeAdminCluster,
 			Doc: engine.Doc{
-				Tag: "Cluster", Summary: "Promote a node", ID: "promoteNode", Success: "The node votes, and can lead.", InPath: inPathNode, Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
+				Tag: "Cluster", Summary: "Promote a node", ID: "promoteNode", Success: "The node is a voter, and can become the leader.", InPath: inPathNode, Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
 				Text: "Only needed after a demotion: new nodes get their vote automatically. Refused if the node is down or too far behind.",
 			},
 		},

@@ -46,8 +46,8 @@ func (a *API) configurationRoutes() []engine.Route {
 			Method: "POST", Path: "/access/preview", Handle: engine.Handle(inTurn(running, a.previewAccess)), Permission: iam.ScopeReadUsers,
 			Body: engine.BodyJSON, Timeout: engine.ImportTimeout,
 			Doc: engine.Doc{
-				Tag: "Cluster", Summary: "Count who would lose access through a change", ID: "previewAccess", Success: "Who would lose what. Nothing was changed.",
-				Text:  "It also requires the permissions of the change itself, and refuses what the change would refuse.",
+				Tag: "Cluster", Summary: "Count who would lose access through a change", ID: "previewAccess", Success: "The access that people would lose. Nothing was changed.",
+				Text:  "The preview needs the same permissions as the change itself. If the change would be refused, the preview is refused too.",
 				Fails: []iam.Code{iam.ValidationError, iam.Forbidden, iam.NotFound, iam.Conflict, iam.TemporarilyUnavailable},
 				Bodies: []engine.Sample{{Name: "settings", Summary: "Turn off the API keys of people", Value: engine.Object{
 					{"kind", "settings"}, {"change", engine.Object{{"settings", engine.Object{{"KEYSTONE_PERSONAL_API_KEYS", "false"}}}}},

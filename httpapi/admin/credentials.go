@@ -34,19 +34,19 @@ func (a *API) credentialRoutes() []engine.Route {
 			Method: "GET", Path: "/api-keys/suspended", Handle: engine.Handle(a.suspendedAPIKeys), Permission: iam.ScopeReadCluster,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "List suspended API keys", ID: "suspendedAPIKeys", Success: "The keys that can be resumed, and a warning.",
-				Text: "A restore or a recovery suspends all API keys and device passwords, because some may have been revoked after the backup was made. The `type` of a row tells them apart.",
+				Text: "A restore or a recovery suspends all API keys and device passwords, because some may have been revoked after the backup was made. The `type` field says whether a row is an API key or a device password.",
 			},
 		},
 		{
 			Method: "POST", Path: "/api-keys/suspended/resume", Handle: engine.Handle(a.resumeAPIKeys), Action: access.SettleSuspendedKeys, Body: engine.BodyJSON,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Resume suspended API keys", ID: "resumeAPIKeys", Success: "The keys that work again.", Fails: forbidden,
-				Text: "List the suspended keys first: keys that were revoked after the backup was made are among them. " + fullAdmin,
+				Text: "Review the suspended keys first, because they include keys that were revoked after the backup was made. " + fullAdmin,
 			},
 		},
 		{
 			Method: "POST", Path: "/api-keys/suspended/discard", Handle: engine.Handle(a.discardAPIKeys), Action: access.SettleSuspendedKeys, Body: engine.BodyJSON,
-			Doc: engine.Doc{Tag: "Cluster", Summary: "Revoke suspended API keys", ID: "discardAPIKeys", Success: "The keys that are revoked for good.", Fails: forbidden, Text: fullAdmin},
+			Doc: engine.Doc{Tag: "Cluster", Summary: "Revoke suspended API keys", ID: "discardAPIKeys", Success: "The keys that were permanently revoked.", Fails: forbidden, Text: fullAdmin},
 		},
 	}
 }

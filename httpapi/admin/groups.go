@@ -63,7 +63,7 @@ func (a *API) groupRoutes() []engine.Route {
 			Method: "GET", Path: "/groups/{id}/members", Handle: engine.Handle(a.groupMembers), Permission: iam.ScopeReadUsers, Managers: true,
 			Doc: engine.Doc{
 				Tag: "Groups", Summary: "List the direct members of a group", ID: "listGroupMembers", Success: "One page of members.", InPath: inPathGroup,
-				Text: "To search, or to include groups inside this one, list users with `group`.", Query: partQuery, Fails: []iam.Code{iam.ValidationError},
+				Text: "To search the members, or to include members of nested groups, list users with the parameter `group`.", Query: partQuery, Fails: []iam.Code{iam.ValidationError},
 			},
 		},
 		{

@@ -31,7 +31,7 @@ func (a *API) invitationRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Groups", Summary: "Invite people to groups", ID: "createGroupInvitation", Success: "The invitation. Its link and its code are shown only once.",
 				Text: "Whoever has the link or the code can create an account, or use their own, and join the groups. " +
-					"The invitation ends if you lose the permission to create it. It can't name a group that gives administrative or support rights.",
+					"The invitation ends if you lose the permission to create it. An invitation can't include a group that gives administrative or support rights.",
 				Fails: []iam.Code{iam.Forbidden, iam.Conflict},
 			},
 		},
@@ -39,7 +39,7 @@ func (a *API) invitationRoutes() []engine.Route {
 			Method: "DELETE", Path: "/invitations/{id}", Handle: engine.Handle(a.deleteGroupInvitation), Action: access.ChangeMembers, Managers: true,
 			Doc: engine.Doc{
 				Tag: "Groups", Summary: "Withdraw an invitation to groups", ID: "deleteGroupInvitation", Success: "The invitation is withdrawn.", InPath: "The `id` of the invitation.",
-				Text: "People who have used it keep their accounts and memberships.",
+				Text: "People who have used the invitation keep their accounts and memberships.",
 			},
 		},
 	}

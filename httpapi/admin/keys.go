@@ -30,7 +30,7 @@ func (a *API) keyRoutes() []engine.Route {
 			Method: "DELETE", Path: "/keys/{id}", Handle: engine.Handle(a.withdrawKey), Permission: iam.ScopeAdminKeys, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Keys", Summary: "Withdraw a signing key", ID: "withdrawKey", Success: "The remaining keys.", InPath: "The `kid`.",
-				Text:  "All tokens that it signed become invalid at once. If the key was in use, the next published key replaces it, or a new one. Other keys and their tokens stay valid.",
+				Text:  "All tokens signed with this key become invalid at once. If the key was in use, it is replaced by the next published key, or else by a new key. Other keys and their tokens stay valid.",
 				Fails: []iam.Code{iam.Conflict},
 			},
 		},

@@ -26,7 +26,7 @@ func (a *API) offboardingRoutes() []engine.Route {
 			Method: "GET", Path: "/groups/{id}/applications", Handle: engine.Handle(a.groupApplications), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
 				Tag: "Groups", Summary: "List the applications that a group can use", ID: "groupApplications", Success: "The applications.", InPath: inPathGroup,
-				Text: "It includes applications that allow a role of the group, a group that it is inside, or everybody.",
+				Text: "The list includes applications that allow everybody, one of the group's roles, or one of its parent groups.",
 			},
 		},
 		{

@@ -16,7 +16,7 @@ func (a *API) posixRoutes() []engine.Route {
 		Method: "PATCH", Path: "/users/{id}/posix", Handle: engine.Handle(a.setUserPosix), Action: access.ChangeUserPosix, Body: engine.BodyJSON, Revokes: true,
 		Doc: engine.Doc{
 			Tag: "Users", Summary: "Change the name or numbers of a user on Linux hosts", ID: "setUserPosix", Success: "The updated user.", InPath: "The user's id.", Versioned: true,
-			Text:  "It needs all administrative scopes, because a name or a number gives access to files and sudo rules on hosts. Nobody can change their own.",
+			Text:  "Needs all administrative scopes, because a name or a number gives access to files and sudo rules on hosts. Nobody can change their own name or numbers.",
 			Fails: []iam.Code{iam.Forbidden, iam.Conflict},
 		},
 	}}

@@ -23,7 +23,7 @@ func (a *API) providerRoutes() []engine.Route {
 			Method: "POST", Path: "/providers", Handle: engine.Handle(a.createProvider), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Created: true,
 			Doc: engine.Doc{
 				Tag: tag, Summary: "Add an identity provider", ID: "createProvider", Success: "The new identity provider.", Versioned: true, Fails: []iam.Code{iam.Conflict},
-				Text: "People can sign in with it at once. Register its `callback_url` at the provider.",
+				Text: "People can sign in with the new provider at once. Register its `callback_url` at the provider.",
 			},
 		},
 		{

@@ -18,7 +18,7 @@ func (a *API) proxyRoutes() []engine.Route {
 	return []engine.Route{{
 		Method: "GET", Path: "/proxy-config", Handle: engine.Handle(a.proxyConfig), Permission: iam.ScopeReadClients,
 		Doc: engine.Doc{
-			Tag: "Clients", Summary: "Get the configuration of a reverse proxy", ID: "proxyConfig", Success: "The file, for Keystone and for the websites of the clients.",
+			Tag: "Clients", Summary: "Get the configuration of a reverse proxy", ID: "proxyConfig", Success: "The configuration file, which covers Keystone and the websites of the given clients.",
 			Fails: []iam.Code{iam.ValidationError, iam.NotFound, iam.Conflict},
 			Query: []engine.Parameter{
 				{Name: "proxy", Text: "`nginx` (the default), `caddy`, `traefik` or `envoy`. The file for Envoy is untested.", Schema: isText},

@@ -30,8 +30,8 @@ func (a *API) extensionRoutes() []engine.Route {
 			Method: "POST", Path: "/center/emergency-extension", Handle: engine.Handle(a.extendFeedInEmergency), Permission: iam.ScopeAdminCluster, Revokes: true, AfterDeadline: true,
 			Doc: engine.Doc{
 				Tag: "Center", Summary: "Request or confirm an emergency extension", ID: "extendFeedInEmergency", Fails: conflict,
-				Success: "The status. It has the new deadline after the second administrator's call.",
-				Text:    "Two people with the role admin must each call it within an hour, after the feed has expired.",
+				Success: "The site's status. It shows the new deadline once the second administrator has confirmed.",
+				Text:    "Two people with the role admin must each call this endpoint within an hour, after the feed has expired.",
 			},
 		},
 	}
@@ -49,14 +49,14 @@ func (a *API) siteAccountRoutes() []engine.Route {
 			Method: "POST", Path: "/sites/{id}/accounts/disable", Handle: engine.Handle(a.disableSiteAccount), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Disable a local account of a site", ID: "disableSiteAccount", Success: "The accounts.", InPath: siteRef, Fails: fails,
-				Text: "The next feed disables the account, unless it is the last local administrator. It needs all administrative rights.",
+				Text: "The next feed disables the account, unless it is the last local administrator. This call needs all administrative rights.",
 			},
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/accounts/release", Handle: engine.Handle(a.releaseSiteAccount), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Let a site enable a local account again", ID: "releaseSiteAccount", Success: "The accounts.", InPath: siteRef, Fails: fails,
-				Text: "The account stays disabled until an administrator of the site enables it. It needs all administrative rights.",
+				Text: "The account stays disabled until an administrator of the site enables it. This call needs all administrative rights.",
 			},
 		},
 	}

@@ -31,7 +31,7 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		{
 			Method: "DELETE", Path: "/users/{id}/site-credentials", Handle: engine.Handle(a.endSiteCredentials), Action: access.RemoveFactors, Revokes: true,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "End a user's credentials at all sites", ID: "endSiteCredentials", Success: "Each site ends them with its next feed.", InPath: person, Fails: conflict,
+				Tag: sitesTag, Summary: "End a user's credentials at all sites", ID: "endSiteCredentials", Success: "Each site revokes the credentials when it gets its next feed.", InPath: person, Fails: conflict,
 				Text: "Revokes the password that the user has chosen for sites. Also revokes the passwords, second factors, sessions, API keys, device passwords and links that were created at sites. Nothing changes at the center.",
 			},
 		},
@@ -43,12 +43,12 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 			Method: "POST", Path: "/site-review/lift", Handle: engine.Handle(a.endSiteReview), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Lift the blocks that sites set after a restore", ID: "endSiteReview", Success: "The review. Each site lifts the blocks with its next feed.", Fails: conflict,
-				Text: "Blocks that a site's administrators have set stay. " + allRights,
+				Text: "This does not lift blocks that were set by a site's own administrators. " + allRights,
 			},
 		},
 		{
 			Method: "GET", Path: "/sites/{id}/holdings", Handle: engine.Handle(a.siteHoldings), Permission: iam.ScopeReadClients,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "List the client keys and addresses of a site", ID: "siteHoldings", Success: "The clients, with what retiring the site removes from each.", InPath: siteRef},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "List the client keys and addresses of a site", ID: "siteHoldings", Success: "The clients, each with the keys and addresses that retiring the site would remove.", InPath: siteRef},
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/last-feed", Handle: engine.Handle(a.createLastFeed), Permission: iam.ScopeAdminCluster, Timeout: feedTimeout,

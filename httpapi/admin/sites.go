@@ -81,7 +81,7 @@ func (a *API) siteRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/sites/{id}/exposed/reset", Handle: engine.Handle(a.resetExposed), Action: access.SetPassword, Body: engine.BodyJSON, Revokes: true, Timeout: feedTimeout,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "Reset the passwords that were sent to a retired site", ID: "resetExposed", Success: "Up to 100 people, with a link for each whose password has ended.", InPath: siteRef, Fails: conflict,
+				Tag: sitesTag, Summary: "Reset the passwords that were sent to a retired site", ID: "resetExposed", Success: "Up to 100 people, with a reset link for each person whose password was reset.", InPath: siteRef, Fails: conflict,
 				Text: "Their sessions end too. Repeat the call with `next_cursor`. It needs the same permissions as setting each password.",
 			},
 		},

@@ -24,7 +24,7 @@ func (a *API) sshRoutes() []engine.Route {
 		{
 			Method: "DELETE", Path: "/users/{id}/ssh-keys/{key_id}", Handle: engine.Handle(a.removeUserSSHKey), Action: access.RevokeUserKey, Revokes: true,
 			Doc: engine.Doc{
-				Tag: "SSH", Summary: "Remove an SSH key of a user", ID: "removeUserSSHKey", Success: "No node serves the key.", InPath: "The id of the user, or of the key.",
+				Tag: "SSH", Summary: "Remove an SSH key of a user", ID: "removeUserSSHKey", Success: "The key is removed on all nodes.", InPath: "The id of the user, or of the key.",
 			},
 		},
 		{
@@ -38,14 +38,14 @@ func (a *API) sshRoutes() []engine.Route {
 			Method: "GET", Path: "/ssh-authority", Handle: engine.Handle(a.sshAuthority), Permission: iam.ScopeReadClients,
 			Doc: engine.Doc{
 				Tag: "SSH", Summary: "Get the SSH authority", ID: "readSSHAuthority", Success: "Its public key.",
-				Text: "A cluster without Linux hosts has none.", Fails: []iam.Code{iam.NotFound},
+				Text: "A cluster without Linux hosts has no SSH certificate authority.", Fails: []iam.Code{iam.NotFound},
 			},
 		},
 		{
 			Method: "POST", Path: "/ssh-authority/replace", Handle: engine.Handle(a.replaceSSHAuthority), Permission: iam.ScopeAdminKeys, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "SSH", Summary: "Replace the SSH authority", ID: "replaceSSHAuthority", Success: "The new authority.",
-				Text:  "Use it if the key may have been stolen. It revokes all certificates. Hosts accept new certificates once they have the new public key.",
+				Text:  "Use this if the key may have been stolen. All SSH certificates are revoked. Hosts accept new certificates once they have the new public key.",
 				Fails: []iam.Code{iam.Conflict},
 			},
 		},

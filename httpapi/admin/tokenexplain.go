@@ -12,8 +12,8 @@ func (a *API) tokenExplainRoutes() []engine.Route {
 	return []engine.Route{{
 		Method: "POST", Path: "/tokens/explain", Handle: engine.Handle(a.explainToken), Permission: iam.ScopeAdminTokens, Body: engine.BodyJSON,
 		Doc: engine.Doc{
-			Tag: "Clients", Summary: "Explain why a token is active or not", ID: "explainToken", Success: "What introspection answers, and why.",
-			Text:  "It changes nothing, and doesn't count as a use of the token.",
+			Tag: "Clients", Summary: "Explain why a token is active or not", ID: "explainToken", Success: "The introspection result, and the reason for it.",
+			Text:  "This call changes nothing, and doesn't count as a use of the token.",
 			Fails: []iam.Code{iam.ValidationError, iam.TemporarilyUnavailable},
 		},
 	}}

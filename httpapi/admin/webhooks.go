@@ -32,7 +32,7 @@ func (a *API) webhookRoutes() []engine.Route {
 			Method: "POST", Path: "/webhooks", Handle: engine.Handle(a.createWebhook), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Created: true,
 			Doc: engine.Doc{
 				Tag: tag, Summary: "Add a webhook", ID: "createWebhook", Success: "The new webhook with its secret.", Versioned: true, Fails: []iam.Code{iam.Conflict},
-				Text: "It gets all new events as `WebhookMessage`. Requests are signed as described in the Standard Webhooks specification. The token needs the scope `read:audit` too.",
+				Text: "The webhook gets all new events as `WebhookMessage`. Requests are signed as described in the Standard Webhooks specification. The token needs the scope `read:audit` too.",
 			},
 		},
 		{

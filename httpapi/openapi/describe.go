@@ -145,7 +145,7 @@ var sharedHeaders = map[string]engine.Object{
 	"X-RateLimit-Limit":       {{"description", "The number of requests allowed in the current window, if the call has a rate limit."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 100}},
 	"X-RateLimit-Remaining":   {{"description", "The number of requests left in the current window."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 99}},
 	"X-RateLimit-Reset":       {{"description", "When the next request is allowed, in seconds since 1970."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", engine.SampleTime.Unix()}},
-	"X-Accel-Buffering":       {{"description", "`no`: tells nginx to pass events on at once."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "no"}},
+	"X-Accel-Buffering":       {{"description", "Always `no`, which tells nginx to pass events on without buffering."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "no"}},
 	"X-Auth-Subject":          {{"description", "The `sub` of the token."}, {"schema", engine.Object{{"type", "string"}}}, {"example", engine.SampleID}},
 	"X-Auth-Type":             {{"description", "`access`: a person's token, `service`: a client's own."}, {"schema", engine.Object{{"type", "string"}, {"enum", []string{"access", "service"}}}}, {"example", "access"}},
 	"X-Auth-Client-Id":        {{"description", "The client that the token was issued to, or empty."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "billing"}},

@@ -53,10 +53,10 @@ func fullText(rt *engine.Route, about engine.Doc) string {
 		parts = append(parts, "Needs the scope `"+rt.Permission+"`.")
 	}
 	if rt.Managers {
-		parts = append(parts, "For the groups that they manage, a manager's own token with `"+rt.ManagerScope()+"` is enough.")
+		parts = append(parts, "Group managers can call this endpoint for their own groups, using a token with `"+rt.ManagerScope()+"`.")
 	}
 	if rt.AdmitsHelpDesk() {
-		parts = append(parts, "The help desk can use it with `support:users`, for people who are not protected.")
+		parts = append(parts, "The help desk can call this endpoint with `support:users`, for people who are not protected.")
 	}
 	if rt.Auth == engine.Person {
 		parts = append(parts, "Needs a user's token: service tokens are refused.")

@@ -33,7 +33,7 @@ func (a *API) cacheLeaseRoutes() []engine.Route {
 		Doc: engine.Doc{
 			Tag: "Authentication", Summary: "Hold a lease for cached introspection answers", ID: "cacheLease", Success: "The notices since `ack`, and the lease.",
 			Text: "For SDKs. The client needs the option `cache_lease`, and authenticates with HTTP Basic or its own service token. Open a stream with `caller`, then poll it without a pause. " +
-				"The node holds each poll until it has notices or the lease is due. Answers to cache come from the batch introspection, with the header `Keystone-Cache-Stream`. " +
+				"The node holds each poll until it has notices or the lease is due. To get answers that can be cached, call batch introspection with the header `Keystone-Cache-Stream`. " +
 				"The manual's design page on caller leases has the rules that a caller must follow.",
 			Request: reflect.TypeFor[api.CacheLeaseRequest](), Response: reflect.TypeFor[api.CacheLease](),
 			Bodies:  []engine.Sample{{Name: "open", Summary: "Open a stream", Value: engine.Object{{"caller", "web-1:4711"}}}},

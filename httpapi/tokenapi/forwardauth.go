@@ -31,7 +31,7 @@ func (a *API) verifyRoutes() []engine.Route {
 				Query: []engine.Parameter{
 					{Name: "scope", Text: "Scopes that the token needs, separated by spaces. `admin:x` implies `read:x` and `write:x`.", Schema: engine.Object{{"type", "string"}}},
 					{Name: "audience", Text: "Required audience of the token. Without this parameter, tokens of third-party applications are refused.", Schema: engine.Object{{"type", "string"}}},
-					{Name: "application", Text: "The `client_id` of the application behind the proxy; the header `X-Required-Application` does the same. Its allowed roles and groups, its second factor and its claims apply to tokens of any client. Default: the audience if that is a client, else the token's client.", Schema: engine.Object{{"type", "string"}}},
+					{Name: "application", Text: "The `client_id` of the application behind the proxy; you can also send it in the header `X-Required-Application`. That application's access rules, second-factor requirement and claims then apply, whichever client the token was issued to. Default: the audience if that is a client, else the token's client.", Schema: engine.Object{{"type", "string"}}},
 					{Name: "mode", Text: "Set this only if the proxy overwrites `X-Forwarded-Host` and `X-Forwarded-Uri`. Open paths and a shared sign-in for several " +
 						"hosts require it. `forward`: the proxy passes refusals and redirects on to the browser. `check`: the proxy understands only " +
 						"allow and deny. `explain`: the proxy asks again after a denial, and passes that response on. `keystone proxy config` sets " +
