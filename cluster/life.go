@@ -273,7 +273,7 @@ func (n *Node) close(ctx context.Context) error {
 	close(n.raftEnded)
 	n.client.forget(nil)
 	if err := bounded(ctx, func() { <-n.leadEnded; n.serving.Wait() }); err != nil {
-		return fmt.Errorf("what the leader was doing did not end: %w", err)
+		return fmt.Errorf("the leader's background work did not stop: %w", err)
 	}
 	n.lender.close()
 	if err := n.log.Close(); err != nil {

@@ -195,7 +195,7 @@ func listen(bind string) (net.Listener, *net.UDPConn, error) {
 	for range 20 {
 		listener, err := net.Listen("tcp", bind)
 		if err != nil {
-			return nil, nil, fmt.Errorf("the cluster port cannot be opened, choose another address or stop what uses it: %w", err)
+			return nil, nil, fmt.Errorf("the cluster port cannot be opened (choose another address, or stop the program that uses the port): %w", err)
 		}
 		tcp := listener.Addr().(*net.TCPAddr)
 		packets, err := net.ListenUDP("udp", &net.UDPAddr{IP: tcp.IP, Port: tcp.Port, Zone: tcp.Zone})
@@ -209,7 +209,7 @@ func listen(bind string) (net.Listener, *net.UDPConn, error) {
 			break
 		}
 	}
-	return nil, nil, fmt.Errorf("the cluster port cannot be opened for UDP, choose another address or stop what uses it: %w", last)
+	return nil, nil, fmt.Errorf("the cluster port cannot be opened for UDP (choose another address, or stop the program that uses the port): %w", last)
 }
 
 // open starts raft and everything that needs a cluster id. The log holds something from then on,

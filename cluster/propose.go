@@ -235,7 +235,7 @@ func (n *Node) AwaitRevocation(ctx context.Context) (*fsm.Receipt, error) {
 			return receipt, nil
 		}
 		if !n.proposer.pause(ctx) {
-			return nil, iam.Unavailable(time.Second, "The change was made, but not every node has confirmed it yet: send the request again to have it confirmed.")
+			return nil, iam.Unavailable(time.Second, "The change was made, but not every node has confirmed it yet: send the request again to wait for the confirmation.")
 		}
 	}
 }

@@ -307,11 +307,11 @@ func (s *Source) notFound(ctx context.Context, conn *pgx.Conn, shape *tableSpec,
 		where = "the search path (" + path + ")"
 	}
 	if elsewhere != "" {
-		return fmt.Errorf("there is no table %s in %s, but one in the schema %s: name that with --schema", name, where, elsewhere)
+		return fmt.Errorf("there is no table %s in %s, but there is one in the schema %s: name that schema with --schema", name, where, elsewhere)
 	}
 	advice := "name it in a mapping, see keystone import mapping"
 	if shape != usersShape {
-		advice += "; one with table: \"\" leaves it out"
+		advice += "; to leave the table out, set table: \"\" in the mapping"
 	}
 	return fmt.Errorf("there is no table %s in %s: %s", name, where, advice)
 }
@@ -396,7 +396,7 @@ func (s *Source) Plan(sessions bool) (all []PlannedTable) {
 		case t == nil && s.mapping.table(shape) == "":
 			p.Note = "left out by the mapping"
 		case t == nil && s.guesses[shape.name] != nil:
-			p.Note = "left out, but there seem to be some: see keystone import mapping"
+			p.Note = "left out, but the database seems to have such data: see keystone import mapping"
 		case t == nil:
 			p.Note = "not there, and not needed"
 		case shape == tokensShape && !sessions:

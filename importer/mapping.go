@@ -101,9 +101,9 @@ func (m Mapping) column(s *tableSpec, name string) string {
 // and what is not is guessed where its name says enough.
 func (s *Source) WriteMapping(out io.Writer) error {
 	var w strings.Builder
-	w.WriteString(`# How the database that people come from is named, for keystone import --mapping.
+	w.WriteString(`# The table and column names of the source database, for keystone import --mapping.
 # On the left are the names of the documented schema, on the right those of the database. A line that is
-# commented out is as the documented schema has it. table: "" leaves a table out, column: "" a column.
+# commented out uses the documented name. To leave a table or a column out, set its name to "".
 
 `)
 	if s.mapping.Schema != "" {
@@ -113,7 +113,7 @@ func (s *Source) WriteMapping(out io.Writer) error {
 	}
 	fmt.Fprintf(&w, "# The database has the tables %s.\n\n", listed(s.outlines.names(), 100))
 	if s.catalogue[roleScopesShape.name] == nil {
-		fmt.Fprintf(&w, "%sadministrators: true # whoever administers that program administers Keystone too\n\n", comment(!s.mapping.Administrators))
+		fmt.Fprintf(&w, "%sadministrators: true # administrators of the old system become administrators of Keystone\n\n", comment(!s.mapping.Administrators))
 	}
 	w.WriteString("tables:\n")
 	for _, shape := range shapes {

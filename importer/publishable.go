@@ -79,7 +79,7 @@ func (r replicaIdentity) obstacle(id string) string {
 	case !r.Logged:
 		return "is unlogged or foreign, so its changes are not in the log"
 	case r.Inherits:
-		return "inherits from a table that is read, and the log does not count its changes as that table's"
+		return "inherits from an imported table, and the log does not report its changes as changes of that table"
 	case r.Partitioned && !slices.Contains(r.PrimaryKey, id): // new partitions inherit the key, but not REPLICA IDENTITY
 		return fmt.Sprintf("is partitioned and has no primary key with %s that is not deferrable, so that publishing it would make updates and deletes of new partitions fail at the source", id)
 	case len(r.Columns) == 0:
@@ -89,7 +89,7 @@ func (r replicaIdentity) obstacle(id string) string {
 	case slices.Contains(r.Generated, id):
 		return "generates its column " + id + ", which the log leaves out"
 	case !slices.Contains(r.Columns, id):
-		return fmt.Sprintf("has a key that does not hold %s, so the log does not say whose row was deleted: REPLICA IDENTITY FULL changes that", id)
+		return fmt.Sprintf("has a key that does not hold %s, so the log does not say whose row was deleted: set REPLICA IDENTITY FULL on the table", id)
 	}
 	return ""
 }

@@ -331,7 +331,7 @@ func (y *syncer) giveUp(ctx context.Context, why error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*dropTimeout)
 	defer cancel()
 	if _, failed := y.source.dropSlot(ctx, y.o.Slot); failed != nil {
-		return fmt.Errorf("%w; and the slot could not be dropped, do it by hand: %w", why, failed)
+		return fmt.Errorf("%w; the slot could not be dropped either, so drop it yourself: %w", why, failed)
 	}
 	return why
 }

@@ -168,7 +168,7 @@ The backup is unpacked into TMPDIR for the check. Only your user can read it the
 
 func verdictOnBackup(r backup.Report) string {
 	if r.Signature != backup.SignatureGood {
-		return "The backup is good: it is complete and undamaged. Who made it was not verified, which needs the secret of its cluster."
+		return "The backup is good: it is complete and undamaged. Its origin was not verified, because that needs the secret of its cluster."
 	}
 	return "The backup is good: it is complete and undamaged, and a node of this cluster made it."
 }

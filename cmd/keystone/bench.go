@@ -85,10 +85,10 @@ func (o *benchOptions) flags(cmd *cobra.Command, s bench.Scenario) {
 	f.String("token-file", "", "file with an administrator's access token for the first --url, or - for standard input")
 	operator.CAFlag(cmd)
 	f.StringVar(&o.connections, "connections", "64", "number of connections, spread over the nodes")
-	f.StringVar(&o.rate, "rate", "0", "requests a second, sent at fixed times (open loop); 0 = each connection sends the next request after an answer (closed loop)")
+	f.StringVar(&o.rate, "rate", "0", "requests per second, sent on a fixed schedule (open loop). With 0, each connection waits for a response before it sends the next request (closed loop)")
 	f.BoolVar(&o.plan.Exempt, "exempt", false, "lift the rate limits for the accounts of this run")
 	if s.Name != "failover" {
-		f.DurationVar(&o.plan.P99, "p99", 0, "search for the highest rate that keeps this p99, such as 5ms; --rate is then the upper bound")
+		f.DurationVar(&o.plan.P99, "p99", 0, "search for the highest rate at which the p99 latency stays within this time, such as 5ms; --rate is then the upper bound")
 	}
 	f.DurationVar(&o.plan.Warmup, "warmup", 2*time.Second, "length of the warm-up")
 	f.DurationVar(&o.plan.Duration, "duration", duration, "length of a round")
@@ -101,7 +101,7 @@ func (o *benchOptions) flags(cmd *cobra.Command, s bench.Scenario) {
 	f.StringVar(&o.mix, "mix", "valid=90,revoked=5,expired=0,garbage=5", "mix of tokens to introspect; expired tokens take a minute to prepare")
 	f.StringVar(&o.auth, "auth", "basic", "authentication for introspection: basic or bearer")
 	if s.Name == "failover" {
-		f.StringVar(&o.kill, "kill", "", "process ID of a node on this machine to kill after a third of the first round (default: you kill one yourself)")
+		f.StringVar(&o.kill, "kill", "", "process ID of a local node to kill one third of the way into the first round (default: you kill a node yourself)")
 	}
 	if s.Foreign {
 		f.StringVar(&o.site.TokenURL, "token-url", "", "token endpoint of any OAuth 2 server")

@@ -87,10 +87,10 @@ func printStatus(cmd *cobra.Command, status api.Cluster) error {
 			fmt.Fprintf(cmd.OutOrStdout(), "epoch %d since %s: %s\n", e.Number, e.RaisedAt.Format("2006-01-02 15:04:05 MST"), e.Reason)
 		}
 		if status.Stale {
-			fmt.Fprintln(cmd.OutOrStdout(), "This node cannot reach a leader with a majority: below is what it knows by itself, which may be out of date.")
+			fmt.Fprintln(cmd.OutOrStdout(), "This node cannot reach a leader with a majority. The status below is this node's own view, and may be out of date.")
 		}
 		if status.ReadOnly {
-			fmt.Fprintln(cmd.OutOrStdout(), "DISK FULL: nothing can be changed until there is room again. Reading goes on.")
+			fmt.Fprintln(cmd.OutOrStdout(), "DISK FULL: nothing can be changed until there is room again. Reading still works.")
 		}
 		for _, n := range status.Nodes {
 			if n.Trouble != "" {
@@ -101,7 +101,7 @@ func printStatus(cmd *cobra.Command, status api.Cluster) error {
 			}
 		}
 		if status.Mixed {
-			fmt.Fprintln(cmd.OutOrStdout(), "The nodes run different versions: finish the upgrade. What is new can be used once all nodes have the new version.")
+			fmt.Fprintln(cmd.OutOrStdout(), "The nodes run different versions: finish the upgrade. New features can be used once all nodes have the new version.")
 		}
 		tellHeldVersion(cmd, status)
 	}

@@ -45,8 +45,8 @@ written in lower case, as in the old system. Client secrets are written as SHA-2
 and passwords as hashes. Anybody who can read the database can try to guess passwords, so protect it like a backup.
 
 With --authenticator-apps, people can keep their authenticator apps in another system: the table authenticator_apps then
-holds their secrets in plain text. Whoever can read it can make everybody's codes, so delete it as soon as the other
-system has them. The next export without the flag deletes it, too. Only the operator can do this, on the machine of a
+holds their secrets in plain text. Anybody who reads the table can generate everybody's codes, so delete it once the other
+system has the secrets. The next export without the flag deletes it, too. Only the operator can do this, on the machine of a
 node, and the audit log records it. --second-factors does the same, and adds passkeys, hashed recovery codes, and email
 and SMS factors. --connected-accounts adds the accounts that people have at identity providers.
 
@@ -192,7 +192,7 @@ func inOneLine(r *importer.ExportReport) string {
 
 func printExport(cmd *cobra.Command, r *importer.ExportReport) error {
 	if r.LostApps > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %d authenticator apps are not in the export: the cluster was restored under another cluster secret, which cannot open theirs\n", r.LostApps)
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %d authenticator apps are not in the export: the cluster was restored with a different cluster secret, so their secrets cannot be decrypted\n", r.LostApps)
 	}
 	var rows []table.Row
 	for _, t := range r.Tables {

@@ -59,7 +59,7 @@ Rows that cannot be imported are reported, and all others are imported.`,
 	f.StringVar(&run.o.OnConflict, "on-conflict", api.ConflictSkip, "if a username, email address or client_id is already taken: skip, rename or fail")
 	f.StringVar(&run.o.Name, "name", "", "name of the import, under which the cluster stores its progress (default: derived from the database or the file name)")
 	f.StringVar(&batch, "batch", "1000", "rows in each request, 1 to 2000")
-	f.StringVar(&run.notes, "report", "", "file to which messages about single rows are appended, as JSON lines")
+	f.StringVar(&run.notes, "report", "", "file to which notes about individual rows are appended, as JSON lines")
 	run.file.addFlags(f)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if run.o.Batch, err = cli.WholeNumber("batch", batch, 1, 2000); err != nil {
@@ -318,7 +318,7 @@ func summary(out io.Writer, r *importer.Report) {
 	what := ending(r.DryRun, r.Finished)
 	fmt.Fprintf(out, "%s. %d rows in %.1f s (%.0f rows/s).\n", what, sum.Read, r.Seconds, float64(sum.Read)/max(r.Seconds, 0.001))
 	if r.Whole != nil {
-		fmt.Fprintf(out, "It went on where an earlier run had stopped. Since the beginning: %d created, %d updated, %d unchanged, %d refused by the cluster.\n",
+		fmt.Fprintf(out, "The import continued where an earlier run had stopped. Since the beginning: %d created, %d updated, %d unchanged, %d refused by the cluster.\n",
 			r.Whole.Created, r.Whole.Updated, r.Whole.Unchanged, r.Whole.Refused)
 	}
 }

@@ -63,8 +63,8 @@ func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
 	case r.EarlierImport != "":
 		fmt.Fprintf(out, "The file seems to be a copy of one that was imported before. To update those people, add --name %s.\n", r.EarlierImport)
 	case slices.ContainsFunc(r.Notes, func(n api.ImportFileNote) bool { return strings.Contains(n.Reason, "belongs to another") }):
-		fmt.Fprintln(out, "If these people came with another file, update them under the --name of that import.")
-		fmt.Fprintln(out, "If they are other people than those who have the names here, add --on-conflict rename.")
+		fmt.Fprintln(out, "If these people were imported from another file, pass the --name of that import to update them.")
+		fmt.Fprintln(out, "If they are different people from the existing users with these names, add --on-conflict rename.")
 	}
 	if r.Resumed {
 		fmt.Fprintln(out, "An earlier run had imported the beginning of the file, which is not counted here.")

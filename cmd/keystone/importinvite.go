@@ -90,7 +90,7 @@ func inviteImported(ctx context.Context, c *client.Client, source string, file *
 			return fmt.Errorf("the invitations cannot be written: %w", err)
 		}
 		if invited, request.After = invited+len(rows), page.Next; page.Next == "" {
-			fmt.Fprintf(tell, "New invitation links in %s: %d. Whoever has a link can take its account: pass each one on privately.\n", file.Name(), invited)
+			fmt.Fprintf(tell, "New invitation links in %s: %d. Anybody who has a link can take over that account, so pass each link on privately.\n", file.Name(), invited)
 			return nil
 		}
 	}

@@ -57,7 +57,7 @@ starts with a space, which keeps it out of the history of most shells. KEYSTONE_
 work as well. On a terminal, the command asks for a secret that is missing.
 
 By default, the node is named after the machine, and its API answers on this machine only. The address for the other
-nodes is found by itself. If you are root and the folder /etc/keystone exists, the files go where the system's
+nodes is detected automatically. If you are root and the folder /etc/keystone exists, the files go where the system's
 service looks for them; otherwise they go into the current folder.`,
 		Example: `  keystone init
   keystone init --public-url https://auth.example.com

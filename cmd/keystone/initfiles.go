@@ -99,7 +99,7 @@ func (s *firstSteps) tell(out io.Writer) {
 	fmt.Fprintf(out, " for the node %s.\n\n", s.name)
 	fmt.Fprintf(out, "Start it:\n\n  %s\n\n", s.start())
 	if len(s.join) > 0 {
-		fmt.Fprintf(out, "It joins its cluster, and is given a vote when it has followed for ten seconds. See the nodes:\n\n  keystone cluster status%s\n", s.dataFlag())
+		fmt.Fprintf(out, "The node joins its cluster, and becomes a voter once it has kept up for ten seconds. See the nodes:\n\n  keystone cluster status%s\n", s.dataFlag())
 		return
 	}
 	fmt.Fprintf(out, "On each other machine, paste this line, and then start the node there as it says. It holds the cluster secret,\nand begins with a space, which keeps it out of the history of most shells:\n\n%s\n\n",

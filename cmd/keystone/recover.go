@@ -19,7 +19,7 @@ func clusterRecoverCommand() *cobra.Command {
 	var with salvageFlags
 	cmd := cli.JSONFlag(&cobra.Command{
 		Use:   "recover",
-		Short: "Continue with one node when most others are lost for good",
+		Short: "Recover a cluster from one node when most nodes are permanently lost",
 		Long: `Turns one stopped node into a cluster of one. Use this only if most nodes are lost for good. If you can bring most of
 them back, do that instead.
 
@@ -124,7 +124,7 @@ func printRecovered(cmd *cobra.Command, out backup.Recovered, kept string) error
 	})
 	if asJSON, _ := cmd.Flags().GetBool("json"); err == nil && !asJSON {
 		printConsequences(cmd, out.Consequences)
-		fmt.Fprintln(cmd.OutOrStdout(), "Every token and session of before is dead. Start this node, then each other one on an empty data folder with --join.")
+		fmt.Fprintln(cmd.OutOrStdout(), "All earlier tokens and sessions are invalid. Start this node, then start each other node on an empty data folder with --join.")
 	}
 	return err
 }

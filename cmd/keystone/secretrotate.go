@@ -288,7 +288,7 @@ func secretAdvice(status api.Cluster) string {
 	case len(counts) > 1:
 		return "The nodes use different secrets: run this step on the other machines too."
 	case !status.SecretSettled:
-		return "Some data is still encrypted with an old secret. The leader changes that within seconds."
+		return "Some data is still encrypted with an old secret. The leader encrypts it with the new secret within seconds."
 	}
 	return "All nodes use the same secret, and no data needs another one."
 }

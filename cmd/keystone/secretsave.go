@@ -27,7 +27,7 @@ it is, so the command can run before every start. With --from it saves a secret 
 		Args: cobra.ExactArgs(1),
 	}
 	cmd.Flags().StringVar(&from, "from", "", "file with the secret to save, or - for standard input (default: a new one is generated)")
-	cmd.Flags().BoolVar(&force, "force", false, "with --from: replace what the file holds")
+	cmd.Flags().BoolVar(&force, "force", false, "with --from: replace the secret that is already in the file")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		given := ""
 		if cmd.Flags().Changed("from") {

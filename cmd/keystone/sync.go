@@ -75,20 +75,20 @@ func (r *syncRun) flags(cmd *cobra.Command) {
 	f := cli.JSONFlag(cmd).Flags()
 	f.StringVar(&r.s.Method, "method", importer.SyncAuto, "auto, logical (replication) or polling (by updated_at)")
 	f.StringVar(&r.s.Slot, "slot", "", "name of the replication slot (default: keystone_ and the name of the import)")
-	f.StringVar(&r.s.Publication, "publication", importer.DefaultPublication, "publication to use; if it is not the default, it must exist")
+	f.StringVar(&r.s.Publication, "publication", importer.DefaultPublication, "PostgreSQL publication to use. Any publication other than the default must already exist")
 	f.StringVar(&r.slotBytes, "max-slot-bytes", "1GiB", "drop the slot and stop if the database keeps more than this much log for the slot")
 	f.BoolVar(&r.s.UntilIdle, "until-idle", false, "stop when Keystone has all changes")
 	f.BoolVar(&r.drop, "drop", false, "only remove the slot and the publication from the database")
 	f.StringVar(&r.every, "every", "5s", "with polling: time between requests for new rows")
 	f.StringVar(&r.full, "full-every", "10m", "with polling: time between full comparisons")
-	f.StringVar(&r.overlap, "overlap", "1m", "with polling: maximum time between updated_at and the commit of a change")
+	f.StringVar(&r.overlap, "overlap", "1m", "with polling: maximum delay between a row's updated_at and the commit of that change")
 	f.StringVar(&r.most, "most-deleted", "0", "stop if more than this many rows of one table were deleted at once; 0 = 10 % of the rows but at least 3, or 5 % of a table with more than 100 rows")
 	f.BoolVar(&r.s.Sessions, "sessions", false, "import valid refresh tokens too, for a cluster that accepts tokens of the old system")
 	f.BoolVar(&r.s.RateLimits, "rate-limits", false, rateLimitsUsage)
 	f.StringVar(&r.s.OnConflict, "on-conflict", api.ConflictSkip, "if a username, email address or client_id is already taken: skip, rename or fail")
 	f.StringVar(&r.s.Name, "name", "", "name of the import, as for keystone import (default: derived from the database)")
 	f.StringVar(&r.batch, "batch", "1000", "rows in each request, 1 to 2000")
-	f.StringVar(&r.notes, "report", "", "file to which messages about single rows are appended, as JSON lines")
+	f.StringVar(&r.notes, "report", "", "file to which notes about individual rows are appended, as JSON lines")
 }
 
 func (r *syncRun) check() (err error) {

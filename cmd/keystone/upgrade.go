@@ -68,7 +68,7 @@ func upgradeCheckCommand() *cobra.Command {
 	var wait time.Duration
 	cmd := cli.JSONFlag(&cobra.Command{
 		Use:   "check NEW_BINARY",
-		Short: "Check that a new version handles a node's data like this one",
+		Short: "Check that a new version processes a node's data in the same way as this version",
 		Long: `Copies the data of a node, lets this program and the new one process a copy each, and compares the results. Both check
 all rows and indexes and apply the log again. Their state hashes must be equal. The command fails if they differ, or if
 the new program rejects the data.

@@ -117,6 +117,6 @@ func refuseMethod(allowed []string) handler {
 	list := strings.Join(allowed, ", ")
 	return func(x *Exchange) error {
 		x.HTTP.Response.Header.Set(fasthttp.HeaderAllow, list)
-		return iam.Errorf(iam.MethodNotAllowed, "This path does not support this method: the Allow header lists those that it supports.")
+		return iam.Errorf(iam.MethodNotAllowed, "This path does not support this method: the Allow header lists the supported methods.")
 	}
 }

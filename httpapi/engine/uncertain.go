@@ -18,9 +18,9 @@ func (x *Exchange) uncertain() string {
 	case x.Route.Idempotent && len(x.HTTP.Request.Header.Peek("Idempotency-Key")) > 0:
 		return "The change could not be confirmed in time. Send the same request again with the same Idempotency-Key: the change is never made twice."
 	case method != fasthttp.MethodPost || x.Route.Revokes:
-		return "The change could not be confirmed in time. Send the same request again in a moment: making it twice does no harm."
+		return "The change could not be confirmed in time. Send the same request again in a moment: it is safe to repeat."
 	}
-	return "The change could not be confirmed in time and may have been made. Check that before you send the request again."
+	return "The change could not be confirmed in time and may have been made. Check whether it was made before you send the request again."
 }
 
 // RequestTimeout is how long a request may take unless its route says otherwise.

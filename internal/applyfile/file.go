@@ -134,14 +134,14 @@ func parseYAML(text []byte) (root *yaml.Node, _ *Problem) {
 		var doc yaml.Node
 		switch err := documents.Decode(&doc); {
 		case errors.Is(err, io.EOF) && root == nil:
-			return nil, &Problem{Message: "is empty: keystone dump prints a file to begin with"}
+			return nil, &Problem{Message: "is empty: keystone dump prints a file that you can start from"}
 		case errors.Is(err, io.EOF):
 			return root, nil
 		case err != nil:
 			return nil, syntaxProblem(text, err)
 		case len(doc.Content) == 0 || isNull(doc.Content[0]):
 		case root != nil:
-			return nil, &Problem{doc.Line, "begins a second document: put everything into one"}
+			return nil, &Problem{doc.Line, "begins a second document: put everything into one document"}
 		default:
 			root = doc.Content[0]
 		}

@@ -37,7 +37,7 @@ var criticalAtCenter = []text{
 
 var warningsAtCenter = []text{
 	{
-		sitesEnding, warning, "Sites whose feed has used up more than half of its lifetime: %d.", "Bring them a new feed or repair their link.",
+		sitesEnding, warning, "Sites whose feed has used up more than half of its lifetime: %d.", "Take a new feed to these sites, or repair their link.",
 		"keystone site feed NAME", pageSiteFeeds + "#as-files",
 	},
 	{
@@ -60,7 +60,7 @@ var warningsAtCenter = []text{
 	},
 	{
 		inactiveAtCenter, warning, "KEYSTONE_INACTIVE_DAYS counts only sign-ins at this center, so it disables people who sign in only at sites.",
-		"Finish the upgrade, after which sign-ins at sites count too. Until then turn it off, unless everybody signs in here.", "keystone settings unset KEYSTONE_INACTIVE_DAYS", "operator/site-passwords.html",
+		"Finish the upgrade, after which sign-ins at sites count too. Until then, turn this setting off, unless everybody signs in here.", "keystone settings unset KEYSTONE_INACTIVE_DAYS", "operator/site-passwords.html",
 	},
 }
 

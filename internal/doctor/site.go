@@ -82,7 +82,7 @@ var warningsAtSite = []text{
 var remediesAtSite = map[code]string{
 	noApplication:         "Select applications for this site at the center, or register a local application here.",
 	noPeople:              "Select people for this site at the center, or create local accounts here.",
-	peerCertificateEnding: "Get their new metadata, and update them before they change their keys. Those that come from the center are updated there.",
+	peerCertificateEnding: "Get their new metadata, and update them before they change their keys. If an entry comes from the center, update it at the center.",
 	settingsIgnored:       "The cluster's settings apply, and the password rules come from the center. Remove the values from the configuration of the nodes.",
 }
 

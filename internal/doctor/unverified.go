@@ -13,7 +13,7 @@ const maxAddressesChecked = 10_000
 
 var addressesUnverifiedText = text{
 	addressesUnverified, next, "Users whose email address is not verified: %d.",
-	"Websites behind a proxy get no address for them, and many applications refuse them. If your organization assigned these addresses, mark them as verified.",
+	"Websites behind a proxy get no email address for these users, and many applications refuse them. If your organization assigned these addresses, mark them as verified.",
 	"keystone user verify-addresses example.com", "operator/user-lists.html",
 }
 

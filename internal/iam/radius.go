@@ -125,7 +125,7 @@ func (c Client) checkRADIUS() error {
 	return cmp.Or(
 		when(len(c.AllowedIPs) == 0, "allowed_ips", "is required for a RADIUS client, because its devices are recognized by their address"),
 		when(len(c.Claims) > 0, "claims", "must be empty for a RADIUS client: use radius.attributes"),
-		when(len(o.Attributes) > maxRADIUSAttributes || size > maxRADIUSReplyBytes, "radius.attributes", "must be at most %d, with %d bytes in all", maxRADIUSAttributes, maxRADIUSReplyBytes),
+		when(len(o.Attributes) > maxRADIUSAttributes || size > maxRADIUSReplyBytes, "radius.attributes", "must have at most %d entries, with at most %d bytes in total", maxRADIUSAttributes, maxRADIUSReplyBytes),
 		when(o.DisconnectPort < 0 || o.DisconnectPort > 65535, "radius.disconnect_port", "must be between 1 and 65535"),
 		when(len(o.Certificates) > maxRadSecCertificates, "radius.certificates", "must be at most %d", maxRadSecCertificates),
 		when(slices.ContainsFunc(o.Certificates, func(f string) bool { return !fingerprintForm.MatchString(f) }), "radius.certificates", "must be SHA-256 fingerprints of 64 hexadecimal digits"),

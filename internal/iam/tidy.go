@@ -17,7 +17,7 @@ import (
 // TidyText is a text without what [CheckText] refuses, cut to most characters. The reason is "" where nothing is lost.
 func TidyText(s string, most int) (tidy, reason string) {
 	if !utf8.ValidString(s) {
-		s, reason = strings.ToValidUTF8(s, "\ufffd"), "is not UTF-8, and is kept without what cannot be read"
+		s, reason = strings.ToValidUTF8(s, "\ufffd"), "is not UTF-8, so the unreadable characters were replaced"
 	}
 	clean := strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) && r != '\n' && r != '\t' {
@@ -26,7 +26,7 @@ func TidyText(s string, most int) (tidy, reason string) {
 		return r
 	}, s)
 	if len(clean) != len(s) && reason == "" && strings.ReplaceAll(s, "\r", "") != clean {
-		reason = "holds control characters, and is kept without them"
+		reason = "contains control characters, which were removed"
 	}
 	if len(clean) > most && utf8.RuneCountInString(clean) > most {
 		return string([]rune(clean)[:most]), fmt.Sprintf("is longer than %d characters, and was cut", most)
@@ -54,7 +54,7 @@ func TidyEmail(s string, id ID) (tidy, reason string) {
 	case s == "" || s == PlaceholderEmail(id):
 		return "", ""
 	case CheckEmail(s) != nil:
-		return "", "is no e-mail address, so that the user has none until one is set"
+		return "", "is not a valid e-mail address, so the user was imported without one"
 	}
 	return s, ""
 }
@@ -76,10 +76,10 @@ func TidyUsername(s string, id ID) (tidy, reason string) {
 	switch {
 	case tidy == "":
 		tidy = "user-" + digits
-		return tidy, "is missing: the user has one that is made of the id"
+		return tidy, "is missing, so a username was generated from the user's ID"
 	case reason != "":
 		tidy = OtherUsername(tidy, id)
-		return tidy, "is too long or cannot be read: the user has one that is made of it"
+		return tidy, "is too long or has unreadable characters, so a similar username was generated"
 	}
 	return tidy, ""
 }
@@ -125,7 +125,7 @@ func TidyName(s, kind string, allowed func(string) error) (tidy, reason string) 
 	if allowed(tidy) != nil {
 		return s, ""
 	}
-	return tidy, "is too long or holds characters that a name cannot have here, and is called " + tidy
+	return tidy, "is too long or has characters that are not allowed, so it was renamed to " + tidy
 }
 
 // TidyUser makes a user of another system one that can be kept, as far as that says nothing about who may come in.
@@ -172,7 +172,7 @@ func TidyClient(c *Client, now Time) (notes []FieldError) {
 		}
 	}
 	if c.Type != Confidential && c.Type != Public {
-		note("client_type", "is neither confidential nor public, and counts as confidential")
+		note("client_type", "is neither confidential nor public, so the client was imported as confidential")
 		c.Type = Confidential
 	}
 	longest := int64(MaxTokenLifetime.Seconds())
@@ -186,19 +186,19 @@ func TidyClient(c *Client, now Time) (notes []FieldError) {
 	case len(good) == len(c.AllowedIPs) && len(good) <= 100:
 	case len(good) == 0 || len(good) > 100:
 		c.Active, c.AllowedIPs = false, nil
-		note("allowed_ips", "cannot be read, so that the client is disabled until its addresses are set")
+		note("allowed_ips", "cannot be read, so the client is disabled until its addresses are set")
 	default:
 		c.AllowedIPs = good
-		note("allowed_ips", "holds something else than addresses, which was left out")
+		note("allowed_ips", "contains entries that are not addresses, which were left out")
 	}
 	if c.ContactEmail = strings.TrimSpace(c.ContactEmail); checkContact(c.ContactEmail) != nil {
 		c.ContactEmail = ""
-		note("contact_email", "is no e-mail address, and was left out")
+		note("contact_email", "is not a valid e-mail address, and was left out")
 	}
 	for field, value := range map[string]*string{"website_url": &c.WebsiteURL, "webhook_url": &c.WebhookURL} {
 		if *value = strings.TrimSpace(*value); CheckURL(field, *value) != nil {
 			*value = ""
-			note(field, "is no http or https URL without credentials, and was left out")
+			note(field, "is not an http or https URL without credentials, and was left out")
 		}
 	}
 	tidyTimes(note, now, map[string]*Time{"created_at": &c.CreatedAt, "updated_at": &c.UpdatedAt, "last_used": &c.LastUsed})
@@ -243,6 +243,6 @@ func tidyRange(note func(field, reason string), field string, n *int64, least, m
 		note(field, "is negative, and was left out")
 	case *n != 0 && (*n < least || *n > most):
 		*n = min(max(*n, least), most)
-		note(field, fmt.Sprintf("is not between %d and %d, and was brought there", least, most))
+		note(field, fmt.Sprintf("is not between %d and %d, so it was set to the nearest allowed value", least, most))
 	}
 }

@@ -219,14 +219,14 @@ func (k *realm) expand(r *row, granted []string) {
 var keycloakLeftBehind = map[string]string{
 	"identityProviders": "identity providers", "authenticationFlows": "authentication flows",
 	"organizations": "organizations", "federatedUsers": "users of external storage", "smtpServer": "mail settings",
-	"passwordPolicy": "password policy", "defaultGroups": "default groups", "ssoSessionMaxLifespan": "the maximum length of a session: here it lasts while it is refreshed",
+	"passwordPolicy": "password policy", "defaultGroups": "default groups", "ssoSessionMaxLifespan": "the maximum length of a session: in Keystone, a session lasts as long as it is refreshed",
 	"components": "keys and user federation",
 }
 
 // keycloakRules are settings of a realm that keep people out when they are false, and are not imported.
 var keycloakRules = map[string]string{ //nolint:gosec // sentences about passwords
-	"registrationAllowed":  "closed registration: here anybody can register until you run keystone settings set KEYSTONE_REGISTRATION=off",
-	"resetPasswordAllowed": "the ban on resetting passwords: here people can reset theirs by email if a mail server is set",
+	"registrationAllowed":  "closed registration: in Keystone, anybody can register until you run keystone settings set KEYSTONE_REGISTRATION=off",
+	"resetPasswordAllowed": "the ban on resetting passwords: in Keystone, people can reset their password by email if a mail server is set",
 }
 
 func (k *realm) parse(text io.Reader, emit func(*row) error) error {

@@ -81,7 +81,7 @@ func (k *realm) readClient(r *row, v jsontext.Value) {
 	k.readTokenOptions(r, from)
 	for _, scope := range slices.Concat(k.scopesOf(from), from.OptionalScopes) {
 		if !slices.Contains(builtInScopes, scope) {
-			r.leave("the client scope " + scope + " as a value of scope; its mappers are imported where it is a default scope")
+			r.leave("the client scope " + scope + ": applications can't request it by name, but its mappers are imported for clients that have it as a default scope")
 		}
 	}
 	for what, is := range map[string]bool{

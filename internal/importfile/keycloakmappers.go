@@ -99,7 +99,7 @@ func (k *realm) readMappers(r *row, from keycloakClient, scopes []string) (roles
 		case !isDefined && name == "roles":
 			roles.realm, roles.allClients = true, true
 		case len(k.scopeRoles[scopeOwner{Scope: name}]) > 0 && len(scope.Mappers) > 0:
-			r.note("claims", "lack those of the client scope "+printable(name)+", which Keycloak applies only to people with certain roles")
+			r.note("claims", "don't include the claims of the client scope "+printable(name)+", because Keycloak applies that scope only to people with certain roles")
 		case len(mappers) <= maxMappers:
 			for _, m := range scope.Mappers[:min(len(scope.Mappers), maxMappers+1)] {
 				if !slices.Contains(r.client.DefaultScopes, name) || !m.isStandard() {
@@ -157,7 +157,7 @@ func (r *row) readMapper(m keycloakMapper) (problem string) {
 	case realmRoleMapper, clientRoleMapper:
 		isUsualPlace := name == "realm_access.roles" || name == "resource_access.${client_id}.roles"
 		if m.Config["usermodel.realmRoleMapping.rolePrefix"]+m.Config["usermodel.clientRoleMapping.rolePrefix"] != "" {
-			return "Keystone puts no prefix before roles"
+			return "Keystone can't add a prefix to role names"
 		}
 		if isUsualPlace && !m.isOn("id.token") && !m.isOn("userinfo.token") { // access tokens have it anyway
 			return ""
@@ -165,13 +165,13 @@ func (r *row) readMapper(m keycloakMapper) (problem string) {
 		client := m.Config["usermodel.clientRoleMapping.clientId"]
 		if claim = (api.Claim{From: iam.SourceRealmRoles}); m.Type == clientRoleMapper {
 			if client == "" && !strings.Contains(name, "${client_id}") {
-				return "it joins the roles of all clients: add a claim from client_roles.CLIENT"
+				return "the mapper combines the roles of all clients: add a claim from client_roles.CLIENT"
 			}
 			client = cmp.Or(client, c.ClientID) // ID tokens are for the client itself
 			name, claim.From = strings.ReplaceAll(name, "${client_id}", strings.ReplaceAll(client, ".", `\.`)), iam.ClientRolesSource+client
 		}
 	default:
-		return "Keystone has nothing like " + printable(m.Type)
+		return "Keystone has no equivalent of " + printable(m.Type)
 	}
 	if !isKnownType {
 		return "Keystone has no claims of the type " + printable(m.Config["jsonType.label"])

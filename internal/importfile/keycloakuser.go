@@ -119,7 +119,7 @@ func (k *realm) readUser(r *row, v jsontext.Value) {
 		r.leave("consents")
 	}
 	if !k.hasRoles {
-		r.leave("roles through composites and groups: put the realm's own file in front of this one")
+		r.leave("roles through composites and groups: to import them, put the realm's own file before this file")
 	}
 }
 
@@ -135,7 +135,7 @@ func (r *row) readKeycloakAttributes(all map[string]api.StringList) {
 		switch values := all[name]; {
 		case len(values) == 0:
 		case len(values) > 1:
-			r.leave("attribute " + name + ", where it has several values")
+			r.leave("attribute " + name + ", for users who have several values")
 		case name == fieldLocale:
 			r.setLocale(values[0])
 		default:

@@ -86,7 +86,7 @@ func (r *row) setStatus(field, value string, ifYes accountStatus) {
 // lockOut carries over a lockout after failed sign-ins. Most sources don't export when it ends, and it then lasts a day.
 func (r *row) lockOut(until time.Time) {
 	if r.user.LockedUntil.IsZero() {
-		r.note("locked_until", "is locked after failed sign-ins, for a day unless the file names the end: keystone user unlock ends that earlier")
+		r.note("locked_until", "is locked after failed sign-ins. The lock lasts for a day, unless the file gives an end time. To end it earlier, run keystone user unlock")
 	}
 	r.user.LockedUntil = cmp.Or(until, time.Now().Add(24*time.Hour).Truncate(time.Minute))
 }

@@ -173,7 +173,7 @@ func (f *File) roleName(text string) (name, reason string) {
 		return AppAdmin, "would give administrative rights in Keystone, so it was renamed to " + AppAdmin + ": appoint administrators after the import"
 	case isShared && (f.format == api.FormatKeycloak || f.format == api.FormatAuth0):
 		name = "app-" + strings.ToLower(name)
-		return name, "is a built-in role of Keystone, which other people have too, so this one is called " + name
+		return name, "is a built-in role of Keystone, which other people have too, so the imported role is called " + name
 	}
 	return name, reason
 }
@@ -191,7 +191,7 @@ func (c *catalog) parentsFirst() {
 		r.groups = slices.DeleteFunc(r.groups, func(name string) bool {
 			parent := c.byName[iam.Fold(name)]
 			if place(parent); state[parent] == entered {
-				r.note("parents", "one was left out, because the group would be inside itself")
+				r.note("parents", "one parent was left out, because the group would be inside itself")
 			}
 			return state[parent] == entered
 		})

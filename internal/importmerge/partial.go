@@ -38,7 +38,7 @@ func (s Service) settlePartial(ctx context.Context, r *api.ImportRequest) (settl
 		return settledRows{}, nil
 	}
 	if r.Partial.Refused < 0 || r.Partial.Refused > iam.MaxImportRows {
-		return settledRows{}, iam.Invalid("partial", "must have a refused of 0 to %d", iam.MaxImportRows)
+		return settledRows{}, iam.Invalid("partial", "must have a value from 0 to %d in the field refused", iam.MaxImportRows)
 	}
 	p := &partialBatch{source: r.Source, told: map[string]bool{}, settledRows: settledRows{refused: r.Partial.Refused}}
 	for _, field := range r.Partial.Fields {
@@ -95,7 +95,7 @@ func (p *partialBatch) keepsGroup(theirs api.ImportGroup, defined bool) bool {
 		p.notes = append(p.notes, api.ImportNote{Kind: "group", ID: theirs.ID, Outcome: api.ImportKept, Field: "gid_number", Reason: "was left out, because the group exists here"})
 	}
 	if len(theirs.Roles)+len(theirs.Parents) > 0 {
-		p.notes = append(p.notes, api.ImportNote{Kind: "group", ID: theirs.ID, Outcome: api.ImportKept, Field: "name", Reason: "exists here, and keeps its roles and parents"})
+		p.notes = append(p.notes, api.ImportNote{Kind: "group", ID: theirs.ID, Outcome: api.ImportKept, Field: "name", Reason: "already exists in Keystone, and keeps its roles and parents"})
 	}
 	return true
 }
@@ -117,7 +117,7 @@ func (p *partialBatch) isForeign(kind iam.ImportKind, text string) bool {
 	}
 	p.refused++
 	p.notes = append(p.notes, api.ImportNote{
-		Kind: kind.String(), ID: text, Outcome: api.ImportRefused, Field: "id", Reason: "the id belongs to another " + kind.String() + ", who did not come with this import",
+		Kind: kind.String(), ID: text, Outcome: api.ImportRefused, Field: "id", Reason: "the id belongs to another " + kind.String() + ", who was not created by this import",
 	})
 	return true
 }

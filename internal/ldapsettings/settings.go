@@ -88,9 +88,9 @@ func (v values) jellyfin() api.LDAPApplication {
 }
 
 func (v values) nextcloud() api.LDAPApplication {
-	return application("nextcloud", "Run occ app:enable user_ldap and occ ldap:create-empty-config, which prints an ID such as s01. "+
-		"Then set each value with occ ldap:set-config s01 NAME 'VALUE'. Add the authority's certificate to the trusted ones of the operating system. "+
-		"Nextcloud repeats a password every few minutes, so the mode with-code does not work.",
+	return application("nextcloud", "Run occ app:enable user_ldap and occ ldap:create-empty-config, which prints an ID such as s01. Then set each value with occ "+
+		"ldap:set-config s01 NAME 'VALUE'. Add the authority's certificate to the operating system's trust store. Nextcloud checks "+
+		"the same password again every few minutes, so the mode with-code does not work.",
 		"ldapHost", v.scheme+"://"+net.JoinHostPort(v.host, v.port), "ldapPort", v.port, "ldapTLS", v.byScheme("0", "1"),
 		"ldapAgentName", v.BindDN, "ldapAgentPassword", api.LDAPSecretPlaceholder,
 		"ldapBase", v.BaseDN, "ldapBaseUsers", v.PeopleDN, "ldapBaseGroups", v.GroupsDN,

@@ -133,7 +133,7 @@ func checkLookAlike(r *store.Reader, name string, counts func(other iam.User) bo
 		}
 	}
 	if slices.ContainsFunc(alike, counts) {
-		return iam.Errorf(iam.Conflict, "The username looks like that of another user.")
+		return iam.Errorf(iam.Conflict, "The username looks too similar to another user's username.")
 	}
 	return nil
 }

@@ -139,7 +139,7 @@ func (f *folder) clusterSecret(given secret.ClusterSecret, first bool) (current 
 	case !errors.Is(err, fs.ErrNotExist):
 		return given, nil, fmt.Errorf("the cluster secret cannot be read: %w: run this as the user that owns the file", err)
 	case !first:
-		return given, nil, fmt.Errorf("a node needs the secret of the cluster that it is to be part of: set KEYSTONE_SECRET or KEYSTONE_SECRET_FILE, or put the file into %s", path)
+		return given, nil, fmt.Errorf("a node needs the secret of its cluster: set KEYSTONE_SECRET or KEYSTONE_SECRET_FILE, or put the file into %s", path)
 	}
 	current, err = f.makeSecret()
 	return current, nil, err

@@ -30,7 +30,7 @@ func ExpectRestore(folder string) {
 	if _, err := os.Stat(folder); err == nil {
 		file = files[0]
 	}
-	_ = os.WriteFile(file, []byte("A backup is to be restored into this data folder, and no restore has succeeded yet.\n"+
+	_ = os.WriteFile(file, []byte("A restore into this data folder was started, but has not succeeded yet.\n"+
 		"Restore again, or remove this file to begin an empty cluster.\n"), 0o600)
 }
 

@@ -23,7 +23,7 @@ func (s *Service) StartSSHLogin(ctx context.Context, o fsm.Origin, clientID stri
 		return Device{}, err
 	}
 	if !client.Linux || !client.Active {
-		return Device{}, iam.Errorf(iam.InvalidClient, "There is no enabled group of Linux hosts with this name. Your account page lists yours under SSH.")
+		return Device{}, iam.Errorf(iam.InvalidClient, "There is no enabled group of Linux hosts with this name. Your account page lists the groups that you can use, under SSH.")
 	}
 	return s.openDevice(ctx, o, iam.DeviceRequest{ClientID: client.ClientID}, sshLoginPurpose)
 }
@@ -32,7 +32,7 @@ func (s *Service) StartSSHLogin(ctx context.Context, o fsm.Origin, clientID stri
 func (s *Service) ApprovedSSHLogin(ctx context.Context, deviceCode string) (iam.DeviceRequest, error) {
 	code, ok := s.openCode(deviceCode, devicePrefix, sshLoginPurpose)
 	if !ok {
-		return iam.DeviceRequest{}, iam.Errorf(iam.InvalidGrant, "The device code is not valid, or is not that of an SSH login.")
+		return iam.DeviceRequest{}, iam.Errorf(iam.InvalidGrant, "The device code is not valid, or does not belong to an SSH login.")
 	}
 	return s.approvedDevice(ctx, code)
 }

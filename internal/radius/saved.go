@@ -33,7 +33,7 @@ func (s *Server) loadSessions(saved []byte) {
 	}
 	if s.saved.stale = true; json.Unmarshal(saved, &s.saved.waiting) != nil {
 		s.saved.waiting = nil
-		s.log.Warn("the file of RADIUS connections is damaged: those from before the restart are known again only from accounting")
+		s.log.Warn("the file of RADIUS connections is damaged: connections from before the restart can be recovered only from accounting messages")
 	}
 }
 

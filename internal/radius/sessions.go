@@ -241,7 +241,7 @@ func (s *Server) disconnect(ctx context.Context, one *session) (reason string) {
 		return ""
 	}
 	if ctx.Err() != nil { // which is no fault of the device
-		return "The device has not answered yet. Keystone goes on asking."
+		return "The device has not answered yet. Keystone keeps trying."
 	}
 	s.unconfirmed.Add(1)
 	one.failedAt.Store(time.Now().UnixNano())

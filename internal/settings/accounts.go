@@ -10,7 +10,7 @@ import (
 func accountSettings() []Setting {
 	return []Setting{
 		number(Setting{
-			Name: "KEYSTONE_INACTIVE_DAYS", Default: "0", Doc: "days without use after which an account is disabled, counted from when you turn this on; 0 = never",
+			Name: "KEYSTONE_INACTIVE_DAYS", Default: "0", Doc: "number of days without use after which an account is disabled. The count starts when you turn this setting on; 0 = never",
 			Want: "a whole number of days from 0 to 3650, such as 90",
 		}, func(s *iam.Settings) *int64 { return &s.Accounts.InactiveDays }, 0, iam.MaxInactiveDays, 1),
 		number(Setting{

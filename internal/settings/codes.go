@@ -13,7 +13,7 @@ import (
 func codeSettings() []Setting {
 	return []Setting{
 		{
-			Name: "KEYSTONE_EMAIL_CODES", Default: "false", Doc: "whether people can choose codes by email as their second factor. They are only as secure as the mailbox",
+			Name: "KEYSTONE_EMAIL_CODES", Default: "false", Doc: "whether people can choose codes by email as their second factor. Such codes are only as secure as the mailbox",
 			Want: "true or false",
 			set: func(s *iam.Settings, v string) (err error) {
 				s.EmailCodes, err = strconv.ParseBool(strings.ToLower(v))

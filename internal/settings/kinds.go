@@ -53,7 +53,7 @@ func rate(name, what string, std ratelimit.Limit, of func(*iam.Rates) *iam.Rate)
 func keyPublish() Setting {
 	return Setting{
 		Name: "KEYSTONE_KEY_PUBLISH", Default: "24h",
-		Doc:  "how long a new signing key is published before it signs. Make it longer than the time for which services cache the keys",
+		Doc:  "time between publishing a new signing key and signing with it. Make this longer than the time for which services cache the keys",
 		Want: "a duration from 1m to 720h, such as 24h",
 		set: func(s *iam.Settings, v string) error {
 			d, err := time.ParseDuration(v)

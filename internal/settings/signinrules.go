@@ -15,7 +15,7 @@ func passphraseLength() Setting {
 	return Setting{
 		Name: PassphraseName, Default: "20",
 		Doc: "minimum length at which a password no longer needs an upper-case letter, lower-case letter, digit or special character; 0 = " +
-			"every password needs them. If you set one of those requirements explicitly and leave this unset, it becomes 0",
+			"these requirements apply to every password. If you set one of the requirements explicitly, this setting defaults to 0",
 		Want: "0, or a whole number from 12 to 1024",
 		set: func(s *iam.Settings, v string) error {
 			n, err := strconv.ParseInt(v, 10, 64)

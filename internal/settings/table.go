@@ -90,11 +90,11 @@ var table = append([]Setting{
 	secondFactorFrom(),
 	number(Setting{
 		Name: "KEYSTONE_KNOWN_DEVICE_DAYS", Default: "30",
-		Doc:  "how long a browser is remembered if people choose not to be asked for their second factor there; 0 = ask every time. People whose role requires a second factor are always asked",
+		Doc:  "how long people can skip the second factor in a browser that they have chosen to trust; 0 = ask every time. People whose role requires a second factor are always asked",
 		Want: "a whole number of days from 0 to 365",
 	}, func(s *iam.Settings) *int64 { return &s.DeviceDays }, 0, iam.MaxDeviceDays, 1),
 	number(Setting{
-		Name: "MAX_LOGIN_ATTEMPTS", Default: "5", Doc: "number of wrong passwords in a row that lock an account; 0 = never. Wrong codes for a second factor lock it after at most 20, for at least 15 minutes",
+		Name: "MAX_LOGIN_ATTEMPTS", Default: "5", Doc: "number of wrong passwords in a row that lock an account; 0 = never. In any case, 20 wrong second-factor codes lock the account for at least 15 minutes",
 		Want: "a whole number from 0 to 1000",
 	}, func(s *iam.Settings) *int64 { return &s.Lockout.Attempts }, 0, 1000, 1),
 	number(Setting{

@@ -32,7 +32,8 @@ func refreshRetry() Setting {
 	std, none := int64(iam.RefreshRetry.Seconds()), int64(iam.RefreshGrace.Seconds())
 	return Setting{
 		Name: "KEYSTONE_REFRESH_RETRY_MINUTES", Default: "1440",
-		Doc:  "how long a refresh token can be used again and get the same response, as long as nobody has used the new token. This helps phones that lost the response; 0 = 10 seconds",
+		Doc: "how long a client can repeat a refresh request and get the same response, provided that the new refresh token is still " +
+			"unused. This lets a phone retry if its connection dropped before the response arrived. A value of 0 means 10 seconds",
 		Want: "a whole number of minutes from 0 to 525600, such as 60",
 		set: func(s *iam.Settings, v string) error {
 			minutes, err := strconv.ParseInt(v, 10, 64)

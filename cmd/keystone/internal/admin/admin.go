@@ -62,7 +62,7 @@ func PasswordFrom(path string, stdin io.Reader) (string, error) {
 		return "", fmt.Errorf("the password file: %w", err)
 	}
 	if strings.TrimSpace(password) != password { // typed without it, the password would be wrong
-		return "", errors.New("the password file: the password begins or ends with a space: remove it")
+		return "", errors.New("the password in the file begins or ends with a space: remove the space")
 	}
 	return password, nil
 }

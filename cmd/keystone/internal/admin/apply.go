@@ -74,9 +74,9 @@ The whole file is checked before anything changes, and a second run changes noth
 	var r api.ApplyRequest
 	f := cmd.Flags()
 	path := f.StringP("file", "f", "", "the YAML file, or - for standard input")
-	f.BoolVar(&r.DryRun, "dry-run", false, "only show what would change, and who would lose access")
+	f.BoolVar(&r.DryRun, "dry-run", false, "change nothing, and show the planned changes and who would lose access")
 	f.BoolVar(&r.Prune, "prune", false, "delete the objects that the lists in the file leave out")
-	f.Bool("yes", false, "do not ask before --prune deletes; required in scripts")
+	f.Bool("yes", false, "do not ask for confirmation before --prune deletes anything; required in scripts")
 	schema := f.Bool("schema", false, "print the JSON Schema of the file, for editors")
 	cmd.MarkFlagsMutuallyExclusive("file", "schema")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -124,7 +124,7 @@ func applyPath(cmd *cobra.Command, path string, r api.ApplyRequest) error {
 func loadConfiguration(cmd *cobra.Command, path string) (*applyfile.File, error) {
 	switch path {
 	case "":
-		return nil, errors.New("name the file with -f: keystone dump prints one to begin with")
+		return nil, errors.New("name the file with -f: keystone dump prints a file that you can start from")
 	case "-":
 		if tokenFile, _ := cmd.Flags().GetString("token-file"); tokenFile == "-" {
 			return nil, errors.New("standard input cannot hold both the file and the token: name a file for one of them")

@@ -61,7 +61,7 @@ func printLoss(out io.Writer, loss *api.AccessLoss) {
 	case loss == nil:
 		return
 	case loss.Partial:
-		fmt.Fprintf(out, "At least %s would lose access. There were too many to look at all.\n", people(loss.People))
+		fmt.Fprintf(out, "At least %s would lose access. There were too many people to check them all.\n", people(loss.People))
 	case loss.People == 0 && len(loss.SiteLosses) > 0:
 		fmt.Fprintln(out, "Sites would lose something:")
 	case loss.People == 0 && (loss.SecondFactor+loss.SignedOut > 0 || loss.AfterGracePeriod != nil):
@@ -106,7 +106,7 @@ func printLoss(out io.Writer, loss *api.AccessLoss) {
 	}
 	if later := loss.AfterGracePeriod; later != nil {
 		fmt.Fprintf(out, "The grace period would end at %s. Until then, %s would have to set up a second factor.\n", moment(&later.At), people(later.SecondFactor))
-		fmt.Fprintf(out, "Sessions that were opened without one would end then. API keys that would stop working: %d.\n", later.APIKeys)
+		fmt.Fprintf(out, "Sessions that were opened without a second factor would end then. API keys that would stop working: %d.\n", later.APIKeys)
 		if later.DevicePasswords > 0 {
 			fmt.Fprintf(out, "Device passwords that would stop working: %d.\n", later.DevicePasswords)
 		}

@@ -25,7 +25,7 @@ func auditCommand() *cobra.Command {
 func auditFilters(cmd *cobra.Command, q *client.AuditQuery) {
 	flags := cmd.Flags()
 	flags.StringVar(&q.From, "from", "", "only events since this time, such as 2026-01-31T12:00:00Z, or in the last period, such as 24h")
-	flags.StringVar(&q.To, "to", "", "only events before this time, or before a period such as 24h")
+	flags.StringVar(&q.To, "to", "", "only events before this time, or older than a period such as 24h")
 	flags.StringVar(&q.Type, "type", "", "only this type, such as login.failed or user.*")
 	flags.StringVar(&q.Actor, "actor", "", "only events caused by this username, user ID, client_id, operator or system")
 	flags.StringVar(&q.Target, "target", "", "only events about this user, group, role or scope (by name or ID), or this client_id")
@@ -64,7 +64,7 @@ func auditListCommand() *cobra.Command {
 	}))
 	auditFilters(cmd, &q)
 	cmd.Flags().StringVar(&q.Search, "search", "", "only events that contain this text, or that are about somebody with this name or email address")
-	cmd.Flags().BoolVar(&brief, "brief", false, "list one event for each sign-in, and no refreshes")
+	cmd.Flags().BoolVar(&brief, "brief", false, "show only one event for each sign-in, and hide token refreshes")
 	cmd.Flags().BoolVar(&q.Oldest, "oldest", false, "list the oldest events first")
 	cmd.Flags().StringVar(&limit, "limit", "50", "maximum number of events")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -47,7 +47,7 @@ func auditVerifyCommand() *cobra.Command {
 reads the state file of a stopped one, or a copy of that file.
 
 The log contains signed checkpoints. To check the signatures, the command uses the cluster secret from KEYSTONE_SECRET
-or from the data folder. It also prints a public key. Give that to people who check the log without the secret (--key).
+or from the data folder. It also prints a public key. With that key (--key), people can check the log without the secret.
 
 Somebody who has the cluster secret and can write to all nodes could replace the whole log. To detect this, save the
 printed head in another place, and pass it to --anchor later.`,

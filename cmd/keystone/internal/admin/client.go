@@ -176,7 +176,7 @@ func clientFlags(f *pflag.FlagSet) {
 	workloadFlags(f)
 	radiusFlags(f)
 	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts: default, device, with-code or alone")
-	f.String("sudo-group", "", `Linux hosts: the group whose members may use sudo; "" for nobody`)
+	f.String("sudo-group", "", `Linux hosts: the group whose members may use sudo; pass "" to allow nobody`)
 }
 
 // clientChange is what the flags that were given say.
@@ -336,7 +336,7 @@ func clientRotateCommand() *cobra.Command {
 			return err
 		}
 		if length > 0 && made.Fed { // it came without one
-			fmt.Fprintf(cmd.ErrOrStderr(), "If it had a secret at this site, that works for another %s.\n", grace)
+			fmt.Fprintf(cmd.ErrOrStderr(), "If the client had a secret at this site, the old secret works for another %s.\n", grace)
 		} else if length > 0 && !made.IsActive {
 			fmt.Fprintf(cmd.ErrOrStderr(), "The client is disabled. If you enable it, the old secret works for another %s, unless a lock-down has ended it.\n", grace)
 		} else if length > 0 {
@@ -350,7 +350,7 @@ func clientRotateCommand() *cobra.Command {
 		}
 		return "the current secret of " + args[0] + " stops working at once, so the client is refused until it has the new one"
 	}).Flags().StringVar(&grace, "grace", "24h", "how long the old secret keeps working")
-	cmd.Flags().String("length", "", "RADIUS: the number of characters of the shared secret, from 16 to 32; 24 unless set")
+	cmd.Flags().String("length", "", "RADIUS: the number of characters of the shared secret, from 16 to 32 (default: 24)")
 	cli.AskOnlyAtTerminal(cmd)
 	return cmd
 }

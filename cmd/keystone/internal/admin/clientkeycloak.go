@@ -14,7 +14,7 @@ import (
 // keycloakFlags are the flags for applications that were written for Keycloak.
 func keycloakFlags(f *pflag.FlagSet) {
 	f.Bool("allow-wildcard-redirects", false, "allow redirect and logout URIs that end with /*; every page below that path can then receive authorization codes")
-	f.StringSlice("web-origin", nil, "origin of pages that can call the OAuth endpoints with credentials, such as https://shop.example; can be repeated; replaces all of them")
+	f.StringSlice("web-origin", nil, "origin of pages that can call the OAuth endpoints with credentials, such as https://shop.example; can be repeated; replaces the current list")
 	f.StringSlice("default-scope", nil, "scope that is added to every sign-in request: profile, email, phone, address or groups; can be repeated; replaces all of them")
 	f.Bool("keycloak-tokens", false, "add Keycloak's claims, such as realm_access, to the client's access tokens, and issue its refresh tokens as JWTs")
 	f.Bool("limit-roles", false, "send the client only the roles in --token-role, even if that list is empty")

@@ -81,7 +81,7 @@ func printMadeForOthers(cmd *cobra.Command, made []api.Credential, truncated boo
 	fmt.Fprintln(cmd.OutOrStdout())
 	cli.Table(cmd.OutOrStdout(), table.Row{"made for others", "name", "owner", "created", column}, rows)
 	if truncated {
-		fmt.Fprintln(cmd.ErrOrStderr(), "There are more than these. The audit log has them all.")
+		fmt.Fprintln(cmd.ErrOrStderr(), "More credentials exist than are listed here. The audit log has them all.")
 	}
 }
 

@@ -20,7 +20,7 @@ import (
 func doctorCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "doctor",
-		Short: "Show what is broken, what is risky, and what to do next",
+		Short: "Check the cluster for problems and risks, and suggest next steps",
 		Long: `Checks the cluster, and prints each finding with a code and a remedy. Findings about TLS and mail apply only to the node that
 answers. The command fails if a finding is critical, and with --strict also if one is a warning.`,
 		Example: `  keystone doctor

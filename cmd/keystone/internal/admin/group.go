@@ -71,7 +71,7 @@ func printGroup(cmd *cobra.Command, g api.Group) error {
 }
 
 func groupFlags(f *pflag.FlagSet) {
-	f.String("description", "", "what the group is for")
+	f.String("description", "", "description of the group")
 	f.StringSlice("role", nil, "role that the group's members get; can be repeated")
 	f.StringArray("parent", nil, "parent group that contains this group; can be repeated")
 	f.StringArray("managed-by", nil, "group whose members may add and remove the members of this one; can be repeated")
@@ -166,7 +166,7 @@ func listMembers(ctx context.Context, cmd *cobra.Command, c *client.Client, name
 
 func groupAddCommand() *cobra.Command {
 	cmd := membersCommand("add", "Add people to a group", func(people []string) api.MembersRequest { return api.MembersRequest{Add: people} })
-	cmd.Long += "\n\nWith --for or --until the membership ends by itself. Adding a member again replaces the end time, or removes it if you give none."
+	cmd.Long += "\n\nWith --for or --until the membership ends automatically. Adding a member again replaces the end time, or removes it if you give none."
 	cmd.Example += "\n  keystone group add On-call ada --for 4h\n  keystone group add Interns grace --until 2030-06-30"
 	membershipEndFlags(cmd, "the membership")
 	return cmd

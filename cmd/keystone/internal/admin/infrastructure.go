@@ -64,7 +64,7 @@ func (p infrastructurePart) runTest(ctx context.Context, cmd *cobra.Command, c *
 		return err
 	}
 	if !result.Works {
-		return fmt.Errorf("the test of what is saved failed on node %s: %s", result.Node, result.Problem)
+		return fmt.Errorf("the test of the saved settings failed on node %s: %s", result.Node, result.Problem)
 	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "The test passed on node %s.\n", result.Node)
 	return nil
@@ -193,7 +193,7 @@ func settingsAuthoritiesCommand() *cobra.Command {
 		Long:    "Keystone trusts these certificate authorities for mail servers, directories, identity providers, applications and webhooks, in addition to those that each node trusts.",
 		Example: "  keystone settings authorities --file company-ca.pem --test ldaps://dc1.example.com",
 	}
-	file := cmd.Flags().String("file", "", "file with all authorities, as PEM, DER or .p7b; replaces the earlier ones")
+	file := cmd.Flags().String("file", "", "file with all authorities, as PEM, DER or .p7b; replaces the current authorities")
 	server := cmd.Flags().String("test", "", "verify the certificate of this host:port or URL")
 	return infrastructurePart{
 		flags:   []string{"file"},

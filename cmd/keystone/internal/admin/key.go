@@ -109,7 +109,7 @@ func keyWithdrawCommand() *cobra.Command {
 		Use:   "withdraw KID",
 		Short: "Withdraw one signing key, and all tokens that it signed",
 		Long: `Removes one signing key from all nodes at once. Its tokens become invalid, and applications get new ones with their
-refresh token or by requesting them again. If the key was in use, the next published key replaces it, or a new one. Other
+refresh token or by requesting them again. If the key was in use, the next published key or a new key replaces it. Other
 keys and their tokens stay valid.`,
 		Example: "  keystone key withdraw 0192f0c17a3e7c44 --yes",
 		Args:    cobra.ExactArgs(1),

@@ -62,7 +62,7 @@ func userOffboardCommand() *cobra.Command {
 	})
 	cmd.Long += "\n\nDisables the account, ends its sessions, tokens, API keys and device passwords, and removes its password, second factors, consents, groups and roles. " +
 		"Enabling the account does not bring them back."
-	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only show what would end")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "change nothing, and show the access that the user would lose")
 	return cli.Asking(cmd, func(_ *cobra.Command, args []string) string {
 		if dryRun {
 			return ""

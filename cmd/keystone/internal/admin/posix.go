@@ -32,7 +32,7 @@ func userPosixCommand() *cobra.Command {
 			}
 			return showUser(cmd, u)
 		})
-	cmd.Flags().StringVar(&name, "posix-name", "", "login name on Linux hosts; the home directory changes with it")
+	cmd.Flags().StringVar(&name, "posix-name", "", "login name on Linux hosts; changing the name also changes the home directory")
 	cmd.Flags().Int64Var(&uid, "uid-number", 0, "number of the user, 1000 or higher")
 	cmd.Flags().Int64Var(&gid, "gid-number", 0, "number of the user's primary group, 1000 or higher")
 	cmd.MarkFlagsOneRequired("posix-name", "uid-number", "gid-number")

@@ -26,10 +26,10 @@ import (
 var radiusFlagNames = []string{"vlan", "radius-attribute", "message-authenticator-optional", "disconnect-port", "radsec-certificate"}
 
 func radiusFlags(f *pflag.FlagSet) {
-	f.StringArray("vlan", nil, "RADIUS: the VLAN of a group as GROUP=ID, or of everybody as ID; can be repeated, and the first that applies wins")
+	f.StringArray("vlan", nil, "RADIUS: the VLAN of a group as GROUP=ID, or of everybody as ID; can be repeated, and the first match is used")
 	f.StringArray("radius-attribute", nil, "RADIUS: an attribute as [GROUP=][VENDOR.]TYPE:text=TEXT or [GROUP=][VENDOR.]TYPE:integer=NUMBER; can be repeated")
 	f.Bool("message-authenticator-optional", false, "RADIUS: accept passwords without a Message-Authenticator, which weakens the protocol")
-	f.String("disconnect-port", "", "RADIUS: the devices' UDP port for Disconnect-Request, or none; 3799 unless set")
+	f.String("disconnect-port", "", "RADIUS: the devices' UDP port for Disconnect-Request, or none to send no such requests (default: 3799)")
 	f.StringArray("radsec-certificate", nil, "RADIUS: the PEM file or SHA-256 fingerprint of a certificate that devices must show for RadSec; can be repeated")
 }
 

@@ -68,7 +68,7 @@ func needed(needed bool) string {
 }
 
 func roleFlags(f *pflag.FlagSet) {
-	f.String("description", "", "what the role is for")
+	f.String("description", "", "description of the role")
 	f.StringSlice("scope", nil, "scope that the client gets; can be repeated")
 	f.Bool("protected", false, "protect people with this role: the help desk can't change their accounts")
 	f.Bool("second-factor", false, "people with this role need a second factor to sign in")

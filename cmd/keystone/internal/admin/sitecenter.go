@@ -180,7 +180,7 @@ func listSiteEvents(_ context.Context, s siteCall) error {
 func siteResumeCommand() *cobra.Command {
 	cmd := forManySites(&cobra.Command{
 		Use: "resume [NAME]", Short: "Resume the feeds of a site after the center was restored",
-		Long: `A restore pauses all feeds, because it can bring back retired sites and disabled people. Retire and disable those again first,
+		Long: `A restore pauses all feeds, because it can bring back retired sites and disabled people. First retire those sites and disable those people again,
 then resume each of the other sites.`,
 		Example: "  keystone site resume ship7\n  keystone site resume --all",
 	}, func(ctx context.Context, s siteCall) error {

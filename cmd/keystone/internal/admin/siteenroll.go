@@ -42,7 +42,7 @@ func requestEnrollment(ctx context.Context, s siteCall) error {
 	if asJSON, _ := s.cmd.Flags().GetBool("json"); !asJSON && out.pipe == nil {
 		fmt.Fprintln(s.cmd.OutOrStdout(), request.Request) // for whoever would rather paste it
 	}
-	defer s.say("\nTell the center's administrator the fingerprint, by another way than the file. Next, at the center:\n"+
+	defer s.say("\nTell the center's administrator the fingerprint, separately from the file. Next, at the center:\n"+
 		"  keystone site add NAME %s --group GROUP --client CLIENT_ID", wordAtOtherEnd(path))
 	return describe(s.cmd, struct {
 		api.SiteEnrollment
@@ -135,7 +135,7 @@ func addConfirmedSite(s siteCall, spec api.SiteSpec, out siteOutput) error {
 		s.suggest("The site was added. To write its first feed:", "keystone site feed "+added.Name)
 		return err
 	}
-	defer s.say("\nTell the site's administrator the center's fingerprint, by another way than the file. Next, at the site:\n"+
+	defer s.say("\nTell the site's administrator the center's fingerprint, separately from the file. Next, at the site:\n"+
 		"  keystone site join %s --fingerprint %s", wordAtOtherEnd(feed.File), feed.Fingerprint)
 	return describe(s.cmd, struct {
 		Site api.Site    `json:"site"`
@@ -206,7 +206,7 @@ func confirmCenter(ctx context.Context, s siteCall, feed []byte) (string, error)
 	if !cli.CanAsk(s.cmd) {
 		return "", errors.New("there is no terminal to ask for confirmation: add --fingerprint with the value from the center's administrator, nothing was done")
 	}
-	s.say("Compare the fingerprint with what the center's administrator has told you.")
+	s.say("Compare the fingerprint with the fingerprint that the center's administrator gave you.")
 	question := "whoever has the key with this fingerprint decides who can sign in here"
 	if s.role == roleSite && !seen.Trusted {
 		question += ", in place of the present center"
@@ -219,7 +219,7 @@ func (s siteCall) suggestAfterJoining(status api.SiteStatus) {
 		s.say("Passkeys of the center do not work here, because this site does not have its passkey domain.")
 	}
 	s.suggestSecrets(status)
-	s.suggest("Whoever needs a second factor and has none that works here sets one up with a code:", "keystone site setup-code USER")
+	s.suggest("People who need a second factor and have none that works here can set one up with a setup code:", "keystone site setup-code USER")
 	if status.Link == "" {
 		s.suggest("Feeds come as files. Import the next one before "+shownTime(status.ValidUntil)+":", "keystone site import FILE")
 	} else {

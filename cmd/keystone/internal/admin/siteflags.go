@@ -33,7 +33,7 @@ func selectionFlags(f *pflag.FlagSet) {
 	definitionFlags(f)
 	f.String("profile", "", "profile that defines the site; the site's own groups, roles and applications are added to the profile's")
 	f.StringArray("var", nil, "NAME=VALUE of a variable for addresses such as https://wiki.{site.NAME}/; NAME= removes it; can be repeated")
-	f.String("site-url", "", "address at which people sign in at the site (default: the one in its request)")
+	f.String("site-url", "", "address at which people sign in at the site (default: the address in the site's request)")
 }
 
 // listEditFlags change a list without naming all of it.

@@ -29,10 +29,10 @@ func siteStatusCommand() *cobra.Command {
 
 // feedAdvice says what the states of a site mean that somebody has to act on.
 var feedAdvice = map[string]string{
-	api.FeedNone:        "This cluster is no site. To enroll it, begin with keystone site request.",
+	api.FeedNone:        "This cluster is not a site. To enroll it, begin with keystone site request.",
 	api.FeedRequested:   "This cluster has not joined a center yet. Have the center add its request, and run keystone site join with the feed.",
 	api.FeedApplying:    "The first feed is being applied.",
-	api.FeedEnding:      "Half of the feed's time is over. Restore the link, or import a new feed with keystone site import.",
+	api.FeedEnding:      "More than half of the feed's lifetime has passed. Restore the link, or import a new feed with keystone site import.",
 	api.FeedExpired:     "The feed has expired, so only local accounts can use applications. Restore the link, import a new feed with keystone site import, or extend this one with keystone site extend.",
 	api.FeedClockBehind: "The clock is behind the date of the feed, so only local accounts can sign in. Set the clock.",
 	api.FeedRetired:     "The center has retired this site, so only local accounts can sign in.",
@@ -60,7 +60,7 @@ func (s siteCall) printStatus(status api.SiteStatus) error {
 		s.say("%s", advice)
 	}
 	if status.Restored {
-		s.say("This site was restored from a backup. Import the newest feed, and block again whoever was blocked after the backup.")
+		s.say("This site was restored from a backup. Import the newest feed, and repeat the blocks that were set after the backup.")
 	}
 	s.suggestSecrets(status)
 	return nil
@@ -75,7 +75,7 @@ func shownLink(status api.SiteStatus) string {
 
 func (s siteCall) suggestSecrets(status api.SiteStatus) {
 	if len(status.ClientsWithoutSecret) > 0 {
-		s.say("\nSecrets never travel. These applications have none here, because they are new or were locked down. To make one:")
+		s.say("\nSecrets are never sent to sites. These applications have no secret here, because they are new or were locked down. To create one:")
 	}
 	for _, id := range status.ClientsWithoutSecret {
 		s.say("  %s", sameNode(s.cmd, "keystone client rotate-secret "+cli.ShellWord(printable(id))))
@@ -101,7 +101,7 @@ func (s siteCall) sayFeedEffects(ctx context.Context, status api.SiteStatus, ren
 		if was == is { // of a person, the audit log has only the name of the field
 			s.say("The local account %s has a new %s, because the center uses its old one.", printable(e.TargetName), printable(was))
 		} else {
-			s.say("The center uses the name %s, so the local one is %s now.", printable(was), printable(is))
+			s.say("The center uses the name %s, so the local entry was renamed to %s.", printable(was), printable(is))
 		}
 	}
 	if more := status.BlockCount - s.status.BlockCount; more > 0 {
@@ -178,7 +178,7 @@ func siteUnblockCommand() *cobra.Command {
 			defer s.say("%s was not blocked here.", printable(was.Username))
 		}
 		if unknown == nil && !was.IsActive {
-			defer s.say("The account is disabled, so the person stays out.")
+			defer s.say("The account is disabled, so the person still can't sign in.")
 		}
 		return describe(s.cmd, done, table.Row{"unblocked", s.args[0]})
 	})
@@ -222,7 +222,7 @@ func siteSetupCodeCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		defer s.say("They enter it on the sign-in page, after their password.")
+		defer s.say("The user enters the code on the sign-in page, after their password.")
 		return describe(s.cmd, code, table.Row{"user", code.Username}, table.Row{"code, shown only once", code.Code}, table.Row{"works until", code.ExpiresAt})
 	})
 }

@@ -128,7 +128,7 @@ func resumeManySites(_ context.Context, s siteCall) error {
 	sites = slices.DeleteFunc(sites, func(site api.Site) bool { return site.State != api.SitePaused })
 	if len(sites) > 0 {
 		s.say("These sites are paused: %s", wrapped(siteNames(sites)))
-		if err := cli.Confirm(s.cmd, "they all get feeds again, also any that you retired after the backup"); err != nil {
+		if err := cli.Confirm(s.cmd, "all of these sites get feeds again, including any that you retired after the backup"); err != nil {
 			return err
 		}
 	}

@@ -15,8 +15,8 @@ import (
 func siteReadinessCommand() *cobra.Command {
 	cmd := aboutSite(&cobra.Command{
 		Use: "readiness [NAME]", Short: "List who could not sign in at a site today, and why", Args: cobra.MaximumNArgs(1),
-		Long: `Lists the selected people who could not sign in at a site today, with what to do about each. Without a name, it covers all sites.
-Run it before a site loses its link, because most remedies need one more feed.`,
+		Long: `Lists the selected people who could not sign in at a site today, with a remedy for each person. Without a name, it covers all sites.
+Run this command before a site loses its link, because most remedies need one more feed.`,
 		Example: "  keystone site readiness ship7\n  keystone site readiness\n  keystone site readiness --user mira",
 	}, func(ctx context.Context, s siteCall) error {
 		if user, _ := s.cmd.Flags().GetString("user"); user != "" {
@@ -115,7 +115,7 @@ sites have reported. --lift and --lift-all lift these blocks at all sites with t
 	}, roleCenter, reviewSites)
 	f := cmd.Flags()
 	f.StringArray("lift", nil, "lift the blocks of this user; can be repeated")
-	f.Bool("lift-all", false, "lift the blocks of everybody, also those that no site has reported yet")
+	f.Bool("lift-all", false, "lift everybody's blocks, including blocks that no site has reported yet")
 	f.Bool("yes", false, "do not ask before --lift-all; required in scripts")
 	cmd.MarkFlagsMutuallyExclusive("lift", "lift-all")
 	return cmd

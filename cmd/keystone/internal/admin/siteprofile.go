@@ -35,7 +35,7 @@ func siteProfileCreateCommand() *cobra.Command {
 		return s.printProfile(s.CreateSiteProfile(ctx, spec))
 	})
 	definitionFlags(cmd.Flags())
-	cmd.Flags().String("description", "", "what the profile is for")
+	cmd.Flags().String("description", "", "description of the profile")
 	return cmd
 }
 
@@ -100,9 +100,9 @@ If the change removes anything from a site, the command shows that and asks firs
 	definitionFlags(f)
 	listEditFlags(f)
 	f.String("name", "", "another name")
-	f.String("description", "", "what the profile is for")
-	f.Bool("dry-run", false, "only show what the sites would lose")
-	f.Bool("yes", false, "do not ask before sites lose something; required in scripts")
+	f.String("description", "", "description of the profile")
+	f.Bool("dry-run", false, "change nothing, and show the people and applications that the sites would lose")
+	f.Bool("yes", false, "do not ask for confirmation if the change removes access at sites; required in scripts")
 	return cmd
 }
 
@@ -140,7 +140,7 @@ func updateProfile(ctx context.Context, s siteCall, name string) error {
 	defer cancel()
 	changed, err := s.UpdateSiteProfile(ctx, now.ID, spec)
 	if err == nil && changed.SiteCount > 0 {
-		defer s.suggest("Sites with a link follow within seconds. To write feeds for the others:", "keystone site feed --profile "+changed.Name+" -o FOLDER")
+		defer s.suggest("Sites with a link get the change within seconds. To write feeds for the other sites:", "keystone site feed --profile "+changed.Name+" -o FOLDER")
 	}
 	return s.printProfile(changed, err)
 }

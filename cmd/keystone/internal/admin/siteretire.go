@@ -33,7 +33,7 @@ With --profile or --all, it retires many sites, and -o must name a folder. --sto
 		Example: "  keystone site retire ship7\n  keystone site retire ship7 -o /media/stick\n  keystone site retire ship7 --stolen --yes",
 	}, retireSite, retireManySites)
 	cmd.Flags().Bool("yes", false, cli.YesUsage)
-	cmd.Flags().Bool("stolen", false, "also end the passwords that the site has seen, and print reset links")
+	cmd.Flags().Bool("stolen", false, "also reset the passwords whose hashes were sent to the site, and print reset links")
 	cmd.Flags().StringP("output", "o", "", "file or folder for a last feed, which empties a site that has no link")
 	return cmd
 }
@@ -67,7 +67,7 @@ func retireSite(ctx context.Context, s siteCall) error {
 	}
 	s.say("The site %s is retired.", site.Name)
 	if site.Deadline != nil {
-		s.say("Without a link, it signs people in until %s.", shownTime(site.Deadline))
+		s.say("Without a link, the site still signs people in until %s.", shownTime(site.Deadline))
 	}
 	if left, _ := s.SiteHoldings(ctx, site.ID); unlisted != nil {
 		s.say("The keys and addresses that it held cannot be listed: %v", unlisted)
@@ -101,7 +101,7 @@ func listExposedOfRetired(ctx context.Context, s siteCall, site api.Site, held a
 		s.suggest(fmt.Sprintf("These are the first %d. To list all:", len(rows)), "keystone site exposed "+site.Name)
 	}
 	if len(rows) == 0 {
-		s.say("It was sent no password hash of anybody who has an account.")
+		s.say("No password hash of any existing user was sent to the site.")
 	} else {
 		s.suggest("If the site was stolen, end these passwords and get a reset link for each person:", "keystone site exposed "+site.Name+" --reset")
 	}
@@ -120,7 +120,7 @@ func (s siteCall) warnOfRestore(list api.ExposedPeople) {
 		s.say("If the site was stolen, these people must change their password in their directory: %s", strings.Join(inDirectory, ", "))
 	}
 	if !list.RestoredAt.IsZero() {
-		s.say("This center was restored on %s. Whoever was first sent to the site after that backup is not listed: reset them yourself.", cli.UTC(list.RestoredAt))
+		s.say("This center was restored on %s. People who were first sent to the site after that backup are not listed. Reset their passwords yourself.", cli.UTC(list.RestoredAt))
 	}
 }
 
@@ -149,7 +149,7 @@ prints a link for each person to choose a new one. The links are shown only once
 		return list.print()
 	})
 	f := cmd.Flags()
-	f.Bool("reset", false, "end these passwords and sessions, and print reset links")
+	f.Bool("reset", false, "reset the listed people's passwords, end their sessions, and print reset links")
 	f.Bool("csv", false, "print CSV, for spreadsheets")
 	f.Bool("yes", false, "do not ask before --reset; required in scripts")
 	cmd.MarkFlagsMutuallyExclusive("csv", "json")
@@ -194,7 +194,7 @@ func endExposedPasswords(s siteCall, site api.Site) error {
 			unlinked++
 		}
 	}
-	s.say("New reset links: %d. Whoever has a link can take its account: pass each one on privately. keystone user reset-link makes another.", links)
+	s.say("New reset links: %d. Anybody who has a link can take over that account, so pass each link on privately. To create another link, run keystone user reset-link.", links)
 	if unlinked > 0 {
 		s.say("%s got no link, for the reason in the list. Their passwords have ended too.", countedPeople(unlinked))
 	}

@@ -81,7 +81,7 @@ func (s siteCall) writeSecret(ctx context.Context, id, path string) error {
 
 // secretsFlag lets a command that takes a feed also write the secrets, so that a site needs one command for each feed.
 func secretsFlag(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().String("secrets", "", "at a site, also write the secrets that applications lack into this folder, as keystone site secrets does")
+	cmd.Flags().String("secrets", "", "at a site, also create the missing secrets of applications and write them to this folder, like keystone site secrets")
 	return cmd
 }
 

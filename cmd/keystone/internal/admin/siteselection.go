@@ -121,7 +121,7 @@ With NAME or --all, --profile gives the sites that profile. Without them, the co
 	selectionFlags(cmd.Flags())
 	listEditFlags(cmd.Flags())
 	cmd.Flags().String("name", "", "another name")
-	cmd.Flags().Bool("yes", false, "do not ask before a site loses something")
+	cmd.Flags().Bool("yes", false, "do not ask for confirmation if the change removes access at a site")
 	return forManySites(cmd, updateSite, updateManySites)
 }
 
@@ -139,7 +139,7 @@ func updateSite(ctx context.Context, s siteCall) error {
 	if spec.DropPeople = preview.NeedsConfirmation; spec.DropPeople {
 		err = cli.Confirm(s.cmd, fmt.Sprintf("this removes %s from the site", countedPeople(preview.Dropped.Count)))
 	} else if len(lossLines(preview)) > 0 && cli.CanAsk(s.cmd) { // scripts could always do this without --yes
-		err = cli.Confirm(s.cmd, "the site loses this with its next feed")
+		err = cli.Confirm(s.cmd, "the site loses the access listed above with its next feed")
 	}
 	if err != nil {
 		return err
@@ -150,7 +150,7 @@ func updateSite(ctx context.Context, s siteCall) error {
 	if err != nil {
 		return err
 	}
-	defer s.suggest("The change holds at the site with its next feed. If it has no link, carry one there:", "keystone site feed "+changed.Name)
+	defer s.suggest("The change takes effect at the site with its next feed. If the site has no link, take a feed file there:", "keystone site feed "+changed.Name)
 	return s.printSite(changed)
 }
 

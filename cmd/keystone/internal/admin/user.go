@@ -231,7 +231,7 @@ func userCreateCommand() *cobra.Command {
 	f.StringArrayVar(&r.Groups, "group", nil, "group to join; can be repeated")
 	f.BoolVar(&r.IsVerified, "verified", false, "mark the email address as verified")
 	f.StringVar(&passwordFile, "password-file", "", "file with the password, or - for standard input")
-	f.BoolVar(&r.WithoutPassword, "invite", false, "set no password, and print a link with which the person chooses one")
+	f.BoolVar(&r.WithoutPassword, "invite", false, "set no password, and print a link with which the person chooses a password")
 	f.BoolVar(&r.MustChangePassword, "temporary", false, "the person has to choose another password at the first sign-in")
 	f.String("expires", "", expiresUsage)
 	cmd.MarkFlagsMutuallyExclusive("invite", "password-file")

@@ -90,7 +90,7 @@ func inviteUser(ctx context.Context, cmd *cobra.Command, c *client.Client, ref s
 	if path, _ := f.GetString("print"); path != "" {
 		if err := writeSheet(path, printedSheet{
 			title: "Your account", name: link.Username, url: link.URL, qr: link.QRCode, code: link.Code, codeURL: link.CodeURL,
-			terms: "The link works once, until " + sheetTime(link.ExpiresAt) + ". Whoever has it can take the account, so keep this page to yourself.",
+			terms: "The link works once, until " + sheetTime(link.ExpiresAt) + ". Anybody who has it can take over the account, so keep this page to yourself.",
 		}); err != nil {
 			return fmt.Errorf("the link works, but the page to print was not written: %w", err)
 		}

@@ -84,7 +84,7 @@ func printWebhookSecret(cmd *cobra.Command, made api.WebhookSecret) error {
 }
 
 func webhookFlags(cmd *cobra.Command) {
-	cmd.Flags().String("title", "", "what the webhook is for")
+	cmd.Flags().String("title", "", "description of the webhook")
 	cmd.Flags().StringSlice("event", nil, "type of event to send, such as user.created or user.*; can be repeated (default: all)")
 }
 
@@ -184,7 +184,7 @@ func webhookReplayCommand() *cobra.Command {
 	cmd.Flags().String("from", "", "send all events since this time, such as 2026-01-31T12:00:00Z, or of the last period, such as 24h")
 	cmd.MarkFlagsOneRequired("after", "from")
 	cmd.MarkFlagsMutuallyExclusive("after", "from")
-	cmd.Long = "Sends all events from some point on again, in order. It also resumes a webhook that was paused."
+	cmd.Long = "Sends all events again, in order, from a given time or sequence number. This also resumes a paused webhook."
 	return cmd
 }
 

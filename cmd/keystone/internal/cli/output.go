@@ -32,14 +32,14 @@ func secretFrom(path string, stdin io.Reader, orKey bool) (string, error) {
 		text, err = textfile.Read(path)
 	}
 	if err != nil {
-		return "", fmt.Errorf("it cannot be read, name a file that this user may read: %w", err)
+		return "", fmt.Errorf("can't read the file (check that it exists and that this user may read it): %w", err)
 	}
 	line := strings.TrimRight(string(text), "\r\n")
 	switch {
 	case strings.TrimSpace(line) == "":
-		return "", errors.New("it is empty: write the secret into it")
+		return "", errors.New("the file is empty: write the secret into it")
 	case strings.ContainsAny(line, "\r\n") && !(orKey && strings.Contains(line, "PRIVATE KEY-----")):
-		return "", errors.New("it has more than one line: leave only the secret in it")
+		return "", errors.New("the file has more than one line: leave only the secret in it")
 	}
 	return line, nil
 }

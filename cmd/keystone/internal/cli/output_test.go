@@ -14,9 +14,9 @@ func TestLineFrom(t *testing.T) {
 		"battery staple\r\n":                  "battery staple",
 		"\ufeffbattery staple\r\n":            "battery staple",
 		"\xff\xfeo\x00k\x00\r\x00\n\x00":      "ok", // echo ok > file, in PowerShell 5.1
-		"":                                    "it is empty: write the secret into it",
-		"\ufeff\r\n":                          "it is empty: write the secret into it",
-		"battery staple\nfor the new admin\n": "it has more than one line: leave only the secret in it",
+		"":                                    "the file is empty: write the secret into it",
+		"\ufeff\r\n":                          "the file is empty: write the secret into it",
+		"battery staple\nfor the new admin\n": "the file has more than one line: leave only the secret in it",
 	} {
 		path := filepath.Join(t.TempDir(), "secret")
 		if err := os.WriteFile(path, []byte(saved), 0o600); err != nil {

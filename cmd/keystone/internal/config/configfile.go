@@ -68,7 +68,7 @@ func parseConfig(path, text string) (configFile, []error) {
 		return nil, []error{fmt.Errorf("%s is not valid YAML: %s", path, strings.TrimPrefix(err.Error(), "yaml: "))}
 	}
 	if decoder.Decode(new(yaml.Node)) != io.EOF { //nolint:errorlint // the decoder gives io.EOF as it is
-		return nil, []error{fmt.Errorf("%s holds more than one document: remove what follows the first", path)}
+		return nil, []error{fmt.Errorf("%s holds more than one document: remove everything after the first document", path)}
 	}
 	top := document.Content[0]
 	if isNull(top) {

@@ -105,7 +105,7 @@ var Settings = []Setting{
 		Set:  logLevel,
 	},
 	{
-		Env: "LOG_FORMAT", Std: "auto", Doc: "json, text or auto: text on a terminal, otherwise json",
+		Env: "LOG_FORMAT", Std: "auto", Doc: "log format: json, text or auto. With auto, logs are text on a terminal and JSON otherwise",
 		Want: "json, text or auto",
 		Set:  text(func(c *Config) *string { return &c.LogFormat }, regexp.MustCompile(`^(json|text|auto)$`)),
 	},
@@ -193,7 +193,7 @@ var Settings = []Setting{
 	},
 	smtpTokenURL(), smtpClientID(), smtpScope(),
 	{
-		Env: "KEYSTONE_SMTP_FROM", Doc: "sender of the messages; needed with KEYSTONE_SMTP_HOST",
+		Env: "KEYSTONE_SMTP_FROM", Doc: "sender address of emails; needed with KEYSTONE_SMTP_HOST",
 		Want: "an address such as no-reply@example.com or Example <no-reply@example.com>",
 		Set: func(c *Config, v string) error {
 			c.Mail.SMTP.From = v
@@ -216,7 +216,7 @@ var Settings = []Setting{
 		Set:  linkTemplate(func(c *Config) *string { return &c.Node.Links.Verify }),
 	},
 	{
-		Env: "KEYSTONE_MAIL_TO_LOG", Std: "false", Doc: "log messages instead of sending them, including the secrets in them; only for tests on your own machine",
+		Env: "KEYSTONE_MAIL_TO_LOG", Std: "false", Doc: "write emails to the log instead of sending them, including their secrets; only for tests on your own machine",
 		Want: "true or false",
 		Set:  boolean(func(c *Config) *bool { return &c.Mail.ToLog }),
 	},

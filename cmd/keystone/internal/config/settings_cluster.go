@@ -37,7 +37,7 @@ func leaseMargin() Setting {
 
 func staleReads() Setting {
 	return Setting{
-		Env: "KEYSTONE_STALE_READS", Std: "0s", Doc: "how outdated an answer may be while this node cannot reach the others. Such answers have the header Keystone-Staleness-Ms; 0s = refuse requests instead",
+		Env: "KEYSTONE_STALE_READS", Std: "0s", Doc: "how outdated an answer may be while this node cannot reach the others. Such answers have the header Keystone-Staleness-Ms. With 0s, the node refuses requests instead",
 		Want: "a duration from 0s to 1h, such as 30s",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.StaleReads, err = time.ParseDuration(v)
@@ -107,7 +107,7 @@ func minFreeDisk() Setting {
 
 func commitNotices() Setting {
 	return Setting{
-		Env: "KEYSTONE_COMMIT_NOTICES", Std: "true", Doc: "notify followers of committed changes at once; false = wait for the next Raft message, which makes changes and revocations some milliseconds slower",
+		Env: "KEYSTONE_COMMIT_NOTICES", Std: "true", Doc: "notify followers of committed changes at once. With false, followers wait for the next Raft message, which makes changes and revocations some milliseconds slower",
 		Want: "true or false",
 		Set: func(c *Config, v string) error {
 			on, err := strconv.ParseBool(v)

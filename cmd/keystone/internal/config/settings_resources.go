@@ -31,7 +31,7 @@ func hashNiceness() Setting {
 
 func maxConnections() Setting {
 	return Setting{
-		Env: "KEYSTONE_MAX_CONNECTIONS", Doc: "maximum number of open API connections (default: as many as fit into an eighth of the node's memory, at 48 KiB each). It is lowered if the limit of open files is too small for it",
+		Env: "KEYSTONE_MAX_CONNECTIONS", Doc: "maximum number of open API connections (default: as many as fit into an eighth of the node's memory, at 48 KiB each). Keystone lowers this number if the limit of open files is too small",
 		Want: "a whole number from 16 to 1000000",
 		Set:  count(func(c *Config) *int { return &c.Node.Connections.Most }, 16, 1_000_000),
 	}
@@ -39,7 +39,7 @@ func maxConnections() Setting {
 
 func maxConnectionsPerAddress() Setting {
 	return Setting{
-		Env: "KEYSTONE_MAX_CONNECTIONS_PER_ADDRESS", Doc: "maximum number of open connections from one address, except trusted proxies (default: a quarter of all)",
+		Env: "KEYSTONE_MAX_CONNECTIONS_PER_ADDRESS", Doc: "maximum number of open connections from one address, except trusted proxies (default: a quarter of KEYSTONE_MAX_CONNECTIONS)",
 		Want: "a whole number from 1 to 1000000",
 		Set:  count(func(c *Config) *int { return &c.Node.Connections.PerPeer }, 1, 1_000_000),
 	}

@@ -94,7 +94,7 @@ func acmeDirectory() Setting {
 
 func acmeCA() Setting {
 	return Setting{
-		Env: "KEYSTONE_ACME_CA", Doc: "file with the root certificate for that URL, for a private ACME server (default: the authorities that this machine trusts)",
+		Env: "KEYSTONE_ACME_CA", Doc: "file with the root certificate of the ACME directory URL, for a private ACME server (default: the authorities that this machine trusts)",
 		Set: text(func(c *Config) *string { return &c.acmeCA }, nil),
 	}
 }

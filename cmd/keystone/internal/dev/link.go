@@ -106,13 +106,13 @@ func linkCommand() *cobra.Command {
 			if err := os.WriteFile(marker, nil, 0o600); err != nil {
 				return fmt.Errorf("the link was not cut: %w", err)
 			}
-			fmt.Fprintln(cmd.OutOrStdout(), "The link is cut. The site goes on with the feed that it has.")
+			fmt.Fprintln(cmd.OutOrStdout(), "The link is cut. The site keeps working with its current feed.")
 			return nil
 		}
 		if err := os.Remove(marker); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("the link was not restored: %w", err)
 		}
-		fmt.Fprintln(cmd.OutOrStdout(), "The link is restored. The site tries it again within 20 seconds.")
+		fmt.Fprintln(cmd.OutOrStdout(), "The link is restored. The site reconnects within 20 seconds.")
 		return nil
 	}
 	return cmd

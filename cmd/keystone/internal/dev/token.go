@@ -58,7 +58,7 @@ without them, name another user.`,
 	f.StringVar(&t.user, "user", "test-user", "name of the test user")
 	f.BoolVar(&t.service, "service", false, "get a service token, which belongs to no user")
 	f.StringSliceVar(&t.audiences, "audience", nil, "service that the token is for; can be repeated (default: "+guideAudience+", and Keystone itself)")
-	f.StringSliceVar(&t.scopes, "scope", nil, "scope that the token has; can be repeated (default: all that its user or client has)")
+	f.StringSliceVar(&t.scopes, "scope", nil, "scope that the token has; can be repeated (default: all scopes of the user or client)")
 	f.StringSliceVar(&t.roles, "role", nil, "role to give the user; can be repeated")
 	f.StringSliceVar(&t.groups, "group", nil, "group to add the user to; can be repeated")
 	for _, flag := range []string{"user", "role", "group"} {

@@ -77,7 +77,7 @@ Run keystone login first. Your sign-in must be at most ten minutes old. Nobody c
 		}
 		return printKeys(cmd, added, added)
 	}))
-	cmd.Flags().StringVar(&name, "name", "", "where the key is, such as \"Work laptop\" (default: the key's comment)")
+	cmd.Flags().StringVar(&name, "name", "", "name that says where the key is kept, such as \"Work laptop\" (default: the key's comment)")
 	// The file is read before anything is sent, so that a private key never leaves this machine.
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) (err error) {
 		if key, err = readPublicKey(cmd, args[0]); err != nil {

@@ -34,7 +34,7 @@ type identity struct {
 func loginCommand() *cobra.Command {
 	cmd := cli.JSONFlag(urlFlags(&cobra.Command{
 		Use: "login HOSTS", Short: "Get a short-lived SSH certificate for a group of Linux hosts", Args: cobra.ExactArgs(1),
-		Long: `Get a short-lived SSH certificate. HOSTS is the client_id of a group of Linux hosts; your account page lists yours.
+		Long: `Get a short-lived SSH certificate. HOSTS is the client_id of a group of Linux hosts; your account page lists the groups that you can use.
 You approve the request in any browser. The command creates a new key in memory, and loads it with the certificate into your SSH agent.
 
 Where no agent runs, and on Windows, use --output FILE and then ssh -i FILE.`,
