@@ -28,7 +28,7 @@ function afterGracePeriod(later: Schemas["AccessLoss"]["after_grace_period"]): s
 	const missing = later.second_factor > 0 ? `${people(later.second_factor)} would have to set up a second factor by then${among(later.usernames, later.second_factor)}` : "Everybody has a second factor already";
 	const ending = [later.api_keys && counted(later.api_keys, "API key"), later.device_passwords && counted(later.device_passwords, "device password")].filter(Boolean);
 	const keys = ending.length > 0 ? `, and ${ending.join(" and ")} would stop working` : "";
-	return [`Nothing changes until ${exactly(later.at)}`, missing, `Sessions that were opened without one would end then${keys}`];
+	return [`Nothing changes until ${exactly(later.at)}`, missing, `Sessions that were opened without a second factor would end then${keys}`];
 }
 
 // described is empty if nobody is affected.
@@ -49,7 +49,7 @@ function described(loss: Schemas["AccessLoss"]): string {
 		loss.usernames?.length && `Affected${among(loss.usernames, Math.max(loss.people, loss.second_factor ?? 0, loss.signed_out ?? 0))}`,
 		loss.affects_caller && "This includes you",
 		...afterGracePeriod(loss.after_grace_period),
-		loss.refused && `The change would be refused for ${loss.refused} of those that you selected`,
+		loss.refused && `The change would be refused for ${loss.refused} of the selected entries`,
 		loss.partial && "There were too many people to check them all",
 	];
 	return parts.flatMap((part) => (part ? [`${part}.`] : [])).join(" ");

@@ -53,7 +53,7 @@ const revokeAction = (owner: Owner, keys: Schemas["APIKey"][]): Action => ({
 	label: "Revoke a key",
 	icon: Trash2,
 	danger: true,
-	question: "Revoke an API key? Whatever uses it stops working at once.",
+	question: "Revoke an API key? Programs that use it lose access at once.",
 	fields: <Select label="Key" name="key" options={keys.map((key) => [key.id, `${key.name}, created ${exactly(key.created_at)}`])} />,
 	run: async (entered) => {
 		const { effective } = await revokeKey(owner, entered.text("key"));

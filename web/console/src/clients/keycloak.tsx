@@ -40,7 +40,7 @@ export default function ClientKeycloak({ client }: { client: Editable<Client> })
 						name="role_names"
 						values={linesOf(client.role_names)}
 						placeholder="app-admin = admin"
-						hint="One role per line. Write refunds = refund @ shop for a role of the client shop. A role named shop:refund needs no line."
+						hint="One role per line. For example, “refunds = refund @ shop” makes the role refunds appear as the role refund of the client shop. A role named shop:refund needs no line."
 					/>
 					<Several legend="Default scopes" name="default_scopes" chosen={client.default_scopes ?? []} options={defaultScopes} hint="These scopes are added to every sign-in request." />
 					<Lines label="Web origins" name="web_origins" values={client.web_origins ?? []} placeholder="https://shop.example" hint="Pages of these origins can ask for tokens with keycloak-js. One origin per line." />

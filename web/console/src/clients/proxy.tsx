@@ -29,7 +29,7 @@ export function readWebsites(entered: Entered) {
 export function WebsiteFields() {
 	return (
 		<>
-			<Lines label="Addresses of the website" name="redirect_uris" placeholder="https://app.example.com" hint="One address per line. Add the host of its API too, if it has one." />
+			<Lines label="Addresses of the website" name="redirect_uris" placeholder="https://app.example.com" hint="One address per line. If the website has an API on another host, add that address too." />
 			<InsecureRedirects />
 			<OpenPaths />
 			<AccessFields />

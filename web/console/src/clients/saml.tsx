@@ -58,7 +58,7 @@ export function NewSAML({ back, done }: { back: () => void; done: (client: Clien
 					<Lines label="Assertion consumer service (ACS)" name="redirect_uris" placeholder="https://wiki.example.com/saml/acs" hint="People return here after signing in. One address per line." />
 				</>
 			)}
-			<Field label="Name" name="name" hint="People see it when they sign in. Leave this empty to use the application's host name." />
+			<Field label="Name" name="name" hint="People see this name when they sign in. Leave this empty to use the application's host name." />
 			<InsecureRedirects />
 			<FirstParty checked />
 			<AccessFields />
@@ -183,9 +183,9 @@ export function SAMLSettings({ client }: { client: Editable<Client> }) {
 						/>
 					</div>
 					<Field label="Its address for responses" name="logout_response_uri" type="url" defaultValue={saml.logout_response_uri} hint="Only if the application receives logout responses at a different address." />
-					<Lines label="Certificates of the application" name="certificates" values={saml.certificates} hint="In PEM. Keystone checks the signatures of its requests with them." />
+					<Lines label="Certificates of the application" name="certificates" values={saml.certificates} hint="In PEM format. Keystone uses these certificates to verify the application's signed requests." />
 					<Check label="Requests must be signed" name="require_signed_requests" defaultChecked={saml.require_signed_requests} />
-					<Check label="Sign-in can begin at Keystone" name="idp_initiated" defaultChecked={saml.idp_initiated} hint="From “My applications”. For applications that send no requests, such as the AWS console." />
+					<Check label="Sign-in can begin at Keystone" name="idp_initiated" defaultChecked={saml.idp_initiated} hint="People can start from “My applications”. Use this for applications that send no requests, such as the AWS console." />
 				</>
 			)}
 		</EditCard>

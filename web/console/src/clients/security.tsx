@@ -60,12 +60,12 @@ function SecurityFields({ client }: { client: Client }) {
 				<Field label="Requests per minute" name="rate_limit_per_minute" type="number" min={0} defaultValue={client.rate_limit_per_minute} hint="0: no separate limit" />
 				<Field label="Requests per hour" name="rate_limit_per_hour" type="number" min={0} defaultValue={client.rate_limit_per_hour} hint="0: no separate limit" />
 			</div>
-			<Check label="Trusted" name="is_trusted" defaultChecked={client.is_trusted} hint="It can introspect every token, check other people's permissions, and get tokens with administrators' permissions." />
+			<Check label="Trusted" name="is_trusted" defaultChecked={client.is_trusted} hint="The client can introspect every token, check other people's permissions, and get tokens with administrators' permissions." />
 			<Check
 				label="Authorization requests must be pushed (PAR)"
 				name="require_pushed_authorization_requests"
 				defaultChecked={client.require_pushed_authorization_requests}
-				hint="Nobody can read or change them in the browser."
+				hint="Nobody can read or change the request's parameters in the browser."
 			/>
 			<Check label="Bind tokens to a key (DPoP)" name="dpop_bound_access_tokens" defaultChecked={client.dpop_bound_access_tokens} hint="A stolen token is useless without the key." />
 			<Check
@@ -84,13 +84,13 @@ function SecurityFields({ client }: { client: Client }) {
 						name="tls_client_auth_name"
 						defaultValue={client.tls_client_auth_name}
 						placeholder="DNS:billing.internal"
-						hint="If an authority in KEYSTONE_MTLS_CA issues them."
+						hint="Use this if an authority in KEYSTONE_MTLS_CA issues the client's certificates."
 					/>
 					<Lines
 						label="Thumbprints of its certificates"
 						name="tls_client_auth_thumbprints"
 						values={client.tls_client_auth_thumbprints}
-						hint="SHA-256, as openssl x509 -noout -fingerprint -sha256 prints them. One per line."
+						hint="SHA-256 fingerprints, as printed by openssl x509 -noout -fingerprint -sha256. One per line."
 					/>
 				</>
 			)}

@@ -7,7 +7,7 @@ import type { Client } from "./clients";
 import { kindOf } from "./kinds";
 
 export const FirstParty = ({ checked }: { checked: boolean }) => (
-	<Check label="This is our own application" name="first_party" defaultChecked={checked} hint="People are not asked whether it may see their data. Turn this off for other people's applications." />
+	<Check label="This is our own application" name="first_party" defaultChecked={checked} hint="People are not asked whether the application may see their data. Turn this off for other people's applications." />
 );
 
 const readGeneral = (entered: Entered) => ({
@@ -46,11 +46,11 @@ const grantTypes: { value: Client["grant_types"][number]; label: string; about: 
 ];
 
 export function InsecureRedirects({ checked }: { checked?: boolean | null }) {
-	return <Check label="Allow http:// addresses" name="allow_insecure_redirects" defaultChecked={checked ?? false} hint="Whoever can read that traffic can sign in as its users." />;
+	return <Check label="Allow http:// addresses" name="allow_insecure_redirects" defaultChecked={checked ?? false} hint="Anybody who can read the unencrypted traffic can sign in as the application's users." />;
 }
 
 export function OpenPaths({ paths }: { paths?: string[] | null }) {
-	return <Lines label="Open paths" name="open_paths" values={paths ?? []} placeholder="/api/" hint="Everybody can reach these without signing in. One path per line. A slash at the end includes everything below it." />;
+	return <Lines label="Open paths" name="open_paths" values={paths ?? []} placeholder="/api/" hint="Everybody can reach these paths without signing in. One path per line. A slash at the end includes everything below it." />;
 }
 
 const readSignIn = (entered: Entered) => ({
@@ -86,7 +86,7 @@ export function SignIn({ client }: { client: Editable<Client> }) {
 						name="backchannel_logout_uri"
 						type="url"
 						defaultValue={client.backchannel_logout_uri}
-						hint="Keystone calls it when somebody signs out, so that the application can end its session too."
+						hint="Keystone calls this address when somebody signs out, so that the application can end its session too."
 					/>
 				</>
 			)}
@@ -121,7 +121,7 @@ export function Tokens({ client }: { client: Editable<Client> }) {
 							<Picker legend="Scopes that it can ask people for" name="requestable_scopes" source={scopeSource} chosen={client.requestable_scopes} hint="Beside those of OpenID Connect." />
 						</>
 					)}
-					<Lines label="Audiences" name="audiences" values={client.audiences} hint="The services that accept its tokens. Leave this empty for Keystone itself." />
+					<Lines label="Audiences" name="audiences" values={client.audiences} hint="The services that accept this client's tokens. Leave this empty for Keystone itself." />
 					{client.client_type !== "public" && (
 						<>
 							<input type="hidden" name="has_cache_lease" />

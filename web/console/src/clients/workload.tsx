@@ -50,7 +50,7 @@ export function ClientWorkload({ client }: { client: Editable<Client> }) {
 				<>
 					<p className="quiet">A pod or CI job can authenticate with the token that its platform gave it. The client's secret then stops working. To go back to a secret, clear the issuer and the subject.</p>
 					{/^system:serviceaccount:.*:default$/.test(workload?.subject ?? "") && (
-						<Note tone="warn">Every pod in that namespace that names no service account runs as default, and can act as this client. Give the pod its own service account.</Note>
+						<Note tone="warn">Pods without a service account of their own use the account named default, so all such pods in that namespace can act as this client. Give the pod its own service account.</Note>
 					)}
 					<Field label="Issuer" name="workload.issuer" defaultValue={workload?.issuer} placeholder="https://kubernetes.default.svc.cluster.local" hint="The iss claim of the platform's tokens." />
 					<Field label="Subject" name="workload.subject" defaultValue={workload?.subject} placeholder="system:serviceaccount:shop:billing" hint="Their exact sub claim." />

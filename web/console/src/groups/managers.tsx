@@ -31,7 +31,7 @@ export function Managers({ group }: { group: Editable<Group> }) {
 							name="managed_by"
 							source={groupSource}
 							chosen={group.managed_by}
-							hint="The members of these groups add, remove and invite people on their account page. That does not work while this group gives administrative or support rights."
+							hint="The members of these groups can add, remove and invite people from their own account page. They can't do so while this group gives administrative or support rights."
 						/>
 						<Check label="Allow access requests" name="allow_requests" defaultChecked={group.allow_requests} hint="If an application refuses somebody and this group gives access to it, they can ask to join the group." />
 					</>
@@ -64,7 +64,7 @@ function answers(request: Schemas["AccessRequest"], say: Say): (Action | false |
 			label: "Approve",
 			icon: Tick,
 			question: `${request.username} gets the roles and applications of ${request.group}.`,
-			fields: <Field label="Until" name="until" type="datetime-local" defaultValue={localTime(new Date(Date.now() + 30 * 86_400_000).toISOString())} hint="Leave this empty for no end." />,
+			fields: <Field label="Until" name="until" type="datetime-local" defaultValue={localTime(new Date(Date.now() + 30 * 86_400_000).toISOString())} hint="Leave this empty for no end date." />,
 			run: async (entered) => {
 				await must(call.POST("/api/v1/admin/access-requests/{id}/approve", { params, body: { until: entered.time("until") } }));
 				return say(<Receipt>{request.username} is now a member.</Receipt>);
@@ -117,7 +117,7 @@ const inviteAction = (group: Group): Action => ({
 		<>
 			<Lifetime invitation />
 			<Field label="Number of people" name="max_uses" type="number" min={1} max={1000} defaultValue={1} required />
-			<Field label="Access ends" name="until" type="datetime-local" hint="The memberships and the new accounts end then. Leave this empty for no end." />
+			<Field label="Access ends" name="until" type="datetime-local" hint="The memberships and the new accounts end at this time. Leave this empty for no end date." />
 			<Field label="Note" name="note" maxLength={100} hint="Who the invitation is for. Guests don't see this note." />
 			<Picker legend="Further groups" name="groups" source={groupSource} except={group.name} />
 		</>

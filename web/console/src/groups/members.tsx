@@ -45,7 +45,7 @@ export function Members({ group }: { group: Group }) {
 		fields: (
 			<>
 				<Picker legend="People" name="add" source={localUserSource} />
-				<Field label="Until" name="until" type="datetime-local" hint="Leave this empty for no end. For people who are members already, this replaces their end date." />
+				<Field label="Until" name="until" type="datetime-local" hint="Leave this empty for no end date. For people who are members already, this replaces their end date." />
 			</>
 		),
 		loss: (entered) => (entered.all("add").length > 0 ? { kind: "members", name: group.id, change: { add: entered.all("add") } } : undefined), // its roles may keep them from sites
@@ -55,7 +55,7 @@ export function Members({ group }: { group: Group }) {
 		label: "Remove from the group",
 		icon: UserMinus,
 		danger: true,
-		question: `Remove ${listed(marked.map(nameOf))} from ${group.name}? Their tokens end for the applications that they can no longer use.`,
+		question: `Remove ${listed(marked.map(nameOf))} from ${group.name}? Their tokens are revoked for applications that they can no longer use.`,
 		loss: { kind: "members", name: group.id, change: { remove: marked.map(({ id }) => id) } },
 		run: () => changeMembers(group.id, { remove: marked.map(({ id }) => id) }).finally(() => choose([])),
 	};

@@ -125,7 +125,7 @@ function Settings({ group, close }: { group: Editable<Group>; close: () => void 
 			<EditCard title="Settings" of={group} read={(entered) => ({ ...readSettings(entered), ...(allows(group.row, "administer_group") && { protected: entered.checked("protected") }) })}>
 				{(group) => (
 					<>
-						<Field label="Name" name="name" defaultValue={group.name} readOnly={!allows(group, "administer_group")} required hint="Applications that read the groups claim see it." />
+						<Field label="Name" name="name" defaultValue={group.name} readOnly={!allows(group, "administer_group")} required hint="Applications that read the groups claim see this name." />
 						<Field label="Description" name="description" defaultValue={group.description} />
 						<Check label="Protected" name="protected" defaultChecked={group.protected} disabled={!allows(group, "administer_group")} hint="The help desk can't change the accounts of its members and managers. Groups with administrative roles are always protected." />
 						<Field label="Identity provider" name="provider" defaultValue={group.provider} readOnly={!allows(group, "administer_group")} hint="The name of the identity provider that manages the members. Leave this empty if administrators or SCIM manage them." />
@@ -136,7 +136,7 @@ function Settings({ group, close }: { group: Editable<Group>; close: () => void 
 			{group.row.posix_name && <Posix group={{ ...group, allowed: allows(group.row, "change_group_posix") && !group.row.fed }} />}
 			{allows(group.row, "delete_group") && !group.row.fed && (
 				<Card title="Delete this group">
-					<p>The members keep their accounts, and lose what the group gave them. You can't delete a group that an application uses, or that contains other groups.</p>
+					<p>The members keep their accounts, and lose the roles and applications that the group gave them. You can't delete a group that an application uses, or that contains other groups.</p>
 					<Actions actions={[{ label: "Delete", icon: Trash2, danger: true, question: <>Delete {group.row.name} for good?<WhoLoses kind="group" name={group.row.id} delete /></>, run: remove }]} />
 				</Card>
 			)}

@@ -8,7 +8,7 @@ import { Lifetime, LinkTable } from "../users/links";
 export const inviteImported = (id: string): Action => ({
 	label: "Invite its people",
 	icon: Link2,
-	question: "Create a link for everybody who can't sign in yet and has none. To print or mail invitations, select the people under Users instead.",
+	question: "Create a link for everybody who can't sign in yet and has no link. To print or mail invitations, select the people under Users instead.",
 	fields: <Lifetime invitation />,
 	run: async (entered) => {
 		const links: Schemas["ImportInvitation"][] = [];

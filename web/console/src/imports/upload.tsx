@@ -146,7 +146,7 @@ function OptionFields({ options, report, change }: { options: Options; report?: 
 				<div className="fields pair">
 					<Select label="If a name is taken" name="on_conflict" options={conflicts} value={options.on_conflict ?? "skip"} onChange={({ target }) => change({ on_conflict: target.value as Options["on_conflict"] })} />
 					<Field label="Name of the import" key={options.name} defaultValue={options.name} placeholder={report?.source} hint="A file updates only people who were imported under the same name." {...typed("name")} />
-					<Field label="Encoding" placeholder={report?.encoding} hint="If letters look wrong: windows-1251, shift_jis or another." {...typed("encoding")} />
+					<Field label="Encoding" placeholder={report?.encoding} hint="If letters look wrong, enter the file's encoding, such as windows-1251 or shift_jis." {...typed("encoding")} />
 				</div>
 			</details>
 		</>

@@ -18,7 +18,7 @@ const states: Record<Key["status"], { label: string; tone: "good" | "plain" | "a
 function explain(key: Key): string {
 	switch (key.status) {
 		case "published":
-			return `Services can fetch it already. It signs from ${exactly(key.sign_from)}.`;
+			return `Services can already fetch this key. It starts signing on ${exactly(key.sign_from)}.`;
 		case "signing":
 			return `Signs new tokens since ${exactly(key.sign_from)}.`;
 		case "retired":

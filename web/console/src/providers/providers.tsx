@@ -54,7 +54,7 @@ export function Providers() {
 				action={create}
 				empty={
 					<Empty title="There are no identity providers yet">
-						<p>Let them use an account that they already have, at Google, Microsoft or your company.</p>
+						<p>Let people sign in with an account that they already have, at Google, Microsoft or your company.</p>
 						{create}
 					</Empty>
 				}
@@ -81,7 +81,7 @@ function NewProvider({ close, created }: { close: () => void; created: (provider
 		>
 			<Select label="Provider" name="kind" options={kinds} value={kind} onChange={(event) => setKind(event.target.value as Provider["kind"])} />
 			{unnamed && <Field label="Name" name="name" required placeholder="acme" hint="Part of the redirect URI." />}
-			{issuers[kind] && <Field label="Issuer" name="issuer" type="url" required={kind === "oidc"} placeholder={issuers[kind]} hint={kind === "oidc" ? "Enter it exactly as the provider shows it." : "Leave this empty unless you know it."} />}
+			{issuers[kind] && <Field label="Issuer" name="issuer" type="url" required={kind === "oidc"} placeholder={issuers[kind]} hint={kind === "oidc" ? "Enter it exactly as the provider shows it." : "Leave this empty unless you know the value."} />}
 			<Settings key={kind} kind={kind} title={unnamed ? "" : (kinds.find(([value]) => value === kind)?.[1] ?? "")} />
 		</Form>
 	);
@@ -96,7 +96,7 @@ const issuers: Partial<Record<Provider["kind"], string>> = {
 
 // SignUp is on at first for an organization's own provider. At a public service it would let everybody in.
 function SignUp({ provider, own }: { provider?: Provider; own: boolean }) {
-	return <Check label="Create accounts for new people" name="sign_up" defaultChecked={provider?.sign_up ?? own} hint="Also if registration is closed. Without this, only people who have an account can sign in." />;
+	return <Check label="Create accounts for new people" name="sign_up" defaultChecked={provider?.sign_up ?? own} hint="This applies even if registration is closed. Without this, only people who have an account can sign in." />;
 }
 
 // Settings are the fields that can be changed later.
@@ -145,7 +145,7 @@ function DirectorySettings({ title, provider }: { title: string; provider?: Prov
 			<Field label="Its password" name="client_secret" type="password" required={!provider} hint={provider && "Leave this empty to keep the password."} />
 			<Field label="Base DN" name="base_dn" required defaultValue={provider?.base_dn} placeholder="dc=example,dc=org" />
 			<Field label="Base DN of groups" name="group_base_dn" defaultValue={provider?.group_base_dn} hint="Leave this empty if groups are below the base DN too." />
-			<Field label="Filter" name="user_filter" defaultValue={provider?.user_filter} placeholder="(objectClass=person)" hint="Only people who match it can sign in. Leave this empty to allow everybody." />
+			<Field label="Filter" name="user_filter" defaultValue={provider?.user_filter} placeholder="(objectClass=person)" hint="Only people who match this filter can sign in. Leave this empty to allow everybody." />
 			<Lines label="Roles for groups" name="group_roles" values={provider?.group_roles} hint="One per line, such as editor=cn=editors,dc=example,dc=org." />
 			<GroupSettings provider={provider} />
 			<Check label="Cache passwords for sites" name="cache_passwords" defaultChecked={provider?.cache_passwords} hint="Stores a password hash whenever somebody who is sent to a site signs in, so that they can sign in there too. The hash is used only at sites." />
@@ -165,11 +165,11 @@ function SAMLSettings({ provider }: { provider?: Provider }) {
 				values={provider?.saml_metadata_url ? [provider.saml_metadata_url] : undefined}
 				hint={provider && !provider.saml_metadata_url ? "Leave this empty to keep the metadata." : "The address where the provider publishes its metadata, or the XML document."}
 			/>
-			<Lines label="Attributes" name="saml_attributes" values={provider?.saml_attributes} hint="Only if they have unusual names. One per line, such as workEmail=email." />
+			<Lines label="Attributes" name="saml_attributes" values={provider?.saml_attributes} hint="Needed only if the provider's attributes have unusual names. One per line, such as workEmail=email." />
 			<SignUp provider={provider} own />
 			<Check label="Trust its second factor" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="Otherwise people with a second factor are asked for it here too." />
 			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email ?? true} hint="Turn this on only if the provider assigns everybody their own address. It is needed to create accounts, and to sign in to accounts that SCIM has created." />
-			<Check label="Sign people out there too" name="saml_sign_out" defaultChecked={provider?.saml_sign_out} hint="When they sign out of Keystone. This can sign them out of other applications." />
+			<Check label="Sign people out there too" name="saml_sign_out" defaultChecked={provider?.saml_sign_out} hint="When people sign out of Keystone, they are also signed out of the provider. This can sign them out of other applications." />
 			<Check label="Encrypt assertions" name="saml_encryption" defaultChecked={provider?.saml_encryption} hint="The provider must read Keystone’s metadata again, and use AES-GCM." />
 			<GroupSettings provider={provider} claim="Attribute that lists the groups" />
 		</>
@@ -249,7 +249,7 @@ function ProviderSheet({ id, close }: { id: string; close: () => void }) {
 								may("admin:users") && {
 									label: "Test a person",
 									icon: UserSearch,
-									question: "Keystone looks the person up as at a sign-in, and changes nothing.",
+									question: "Keystone looks the person up in the same way as during a sign-in, but changes nothing.",
 									fields: <Field label="Username or email address" name="user" required />,
 									run: (entered) => testProvider(id, entered.text("user")),
 								},

@@ -176,7 +176,7 @@ function RoleFields({ role }: { role?: Role }) {
 		<>
 			<Field label="Name" name="name" defaultValue={role?.name} required hint="No spaces, such as order-clerk." />
 			<Field label="Description" name="description" defaultValue={role?.description} />
-			<Check label="People with this role need a second factor" name="second_factor" defaultChecked={role?.second_factor} hint="They set it up the next time they sign in." />
+			<Check label="People with this role need a second factor" name="second_factor" defaultChecked={role?.second_factor} hint="People without a second factor set one up the next time they sign in." />
 			<Check label="Protected" name="protected" defaultChecked={role?.protected} hint="The help desk can't change the accounts of people with this role. Roles with administrative scopes are always protected." />
 			{scopes ? <Permissions scopes={scopes} chosen={chosen} change={choose} /> : chosen.map((name) => <input key={name} type="hidden" name="scopes" value={name} />)}
 			{holders > 0 && gained.length + lost.length > 0 && (

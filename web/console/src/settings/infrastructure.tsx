@@ -97,9 +97,9 @@ export function MailServer() {
 					<Field label="Port" name="port" type="number" min={1} max={65535} defaultValue={mail?.port} hint="Leave it empty to use the default." />
 					<Field label="Sender" name="from" required defaultValue={mail?.from} placeholder="auth@example.com" />
 					<Field label="Username" name="username" defaultValue={mail?.username} hint="Leave it empty if the server needs no sign-in." />
-					<Field label="Password" name="password" type="password" autoComplete="new-password" hint={mail?.username && "Leave it empty to keep the current password. If you change the host, port, username or OAuth client, enter it again."} />
+					<Field label="Password" name="password" type="password" autoComplete="new-password" hint={mail?.username && "Leave it empty to keep the current password. If you change the host, port, username or OAuth client, enter the password again."} />
 					<Field label="OAuth token URL" name="oauth_token_url" type="url" defaultValue={mail?.oauth_token_url} placeholder="https://login.microsoftonline.com/TENANT/oauth2/v2.0/token" hint="For Microsoft 365. Leave it empty to sign in with a password." />
-					<Field label="OAuth client ID" name="oauth_client_id" defaultValue={mail?.oauth_client_id} hint="Enter its secret as the password, and the mailbox as the username." />
+					<Field label="OAuth client ID" name="oauth_client_id" defaultValue={mail?.oauth_client_id} hint="With OAuth, enter the OAuth client's secret in the password field, and the mailbox address in the username field." />
 					<Field label="OAuth scope" name="oauth_scope" defaultValue={mail?.oauth_scope} placeholder="https://outlook.office365.com/.default" />
 				</>
 			)}
@@ -131,7 +131,7 @@ export function BackupSchedule() {
 	return (
 		<Part
 			title="Backup schedule"
-			about="The leader writes encrypted backups into a folder. The first one is made at once."
+			about="The leader writes encrypted backups into a folder. The first backup is made at once."
 			overridden={(now) => now.node_has_backups}
 			fields={({ backups }) => (
 				<>
@@ -144,7 +144,7 @@ export function BackupSchedule() {
 			read={(entered) => ({
 				backups: { folder: entered.text("folder"), recipients: entered.words("recipients"), every_minutes: entered.number("every_minutes"), keep: entered.number("keep") },
 			})}
-			removal={({ backups }) => !!backups && { question: `Stop making backups? Those in ${backups.folder} stay.`, change: { backups: null } }}
+			removal={({ backups }) => !!backups && { question: `Stop making backups? The existing backups in ${backups.folder} are kept.`, change: { backups: null } }}
 			test={{ label: "Test the saved folder", run: async () => outcome(await must(call.POST("/api/v1/admin/infrastructure/test-backups")), "can write to the folder") }}
 		/>
 	);
@@ -169,7 +169,7 @@ export function Authorities() {
 							<strong>{subject}</strong> <span className="quiet">until {exactly(expires_at)}</span> <Ending at={expires_at} />
 						</p>
 					))}
-					<Lines label="Certificates" name="authorities_pem" values={[authorities_pem]} placeholder="-----BEGIN CERTIFICATE-----" hint="All of them, as PEM." />
+					<Lines label="Certificates" name="authorities_pem" values={[authorities_pem]} placeholder="-----BEGIN CERTIFICATE-----" hint="The certificates of all these authorities, in PEM format." />
 				</>
 			)}
 			read={(entered) => ({ authorities_pem: entered.text("authorities_pem") })}

@@ -24,7 +24,7 @@ export const groups: [title: string, settings: Record<string, string>][] = [
 			KEYSTONE_INACTIVE_DAYS: "Disable unused accounts (days)",
 			MAX_LOGIN_ATTEMPTS: "Wrong passwords before a lockout",
 			ACCOUNT_LOCKOUT_MINUTES: "Lockout (minutes)",
-			KEYSTONE_LOCKOUT_UNTIL_UNLOCKED: "Lockout lasts until somebody unlocks",
+			KEYSTONE_LOCKOUT_UNTIL_UNLOCKED: "Lockout lasts until somebody unlocks the account",
 		},
 	],
 	[
@@ -64,7 +64,7 @@ export const groups: [title: string, settings: Record<string, string>][] = [
 			JWT_ALGORITHM: "Algorithm",
 			KEYSTONE_TOKEN_FORMAT: "Format",
 			KEYSTONE_KEY_ROTATION_DAYS: "Key rotation (days)",
-			KEYSTONE_KEY_PUBLISH: "Publish new keys in advance by",
+			KEYSTONE_KEY_PUBLISH: "Time between publishing a new key and using it",
 		},
 	],
 	[
@@ -114,7 +114,7 @@ export const choices: Record<string, [value: string, label: string][]> = {
 		["off", "Nobody: administrators create accounts"],
 	],
 	KEYSTONE_SECOND_FACTOR: [
-		["optional", "For those who have set one up, or whose role asks for it"],
+		["optional", "For people who have set one up, or whose role requires one"],
 		["required", "For everybody"],
 	],
 	KEYSTONE_CLIENT_REGISTRATION: [

@@ -53,7 +53,7 @@ export function SiteAccounts({ site }: { site: Schemas["Site"] }) {
 								<AccountLine key={one.id} account={one} />
 							))}
 						</ul>
-						{total > accounts.length && <p className="quiet">The site has {count.format(total - accounts.length)} more than fit into a report.</p>}
+						{total > accounts.length && <p className="quiet">The site has {count.format(total - accounts.length)} more accounts than fit into a report.</p>}
 					</>
 				)}
 			</Loaded>

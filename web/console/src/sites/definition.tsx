@@ -75,7 +75,7 @@ export function LimitFields({ limits }: { limits?: Limits }) {
 				<Field label="Days in an emergency" name="emergency_extension" {...days} defaultValue={(limits?.emergency_extension ?? 0) / day} hint="How far two site administrators can extend an expired feed. Enter 0 to turn this off." />
 			</div>
 			<Check label="Send no password hashes" name="no_passwords" defaultChecked={limits?.no_passwords} hint="People sign in with a passkey, or with a password that only the site has." />
-			<Check label="People keep all their roles and groups" name="all_roles" defaultChecked={limits?.all_roles} hint="Otherwise they keep only those that are chosen here or that the applications need." />
+			<Check label="People keep all their roles and groups" name="all_roles" defaultChecked={limits?.all_roles} hint="Otherwise people keep only the roles and groups that are chosen here or that the applications need." />
 			<Lines label="Security settings" name="settings" values={pairLines(limits?.settings)} placeholder="MAX_LOGIN_ATTEMPTS=3" hint="One on each line. The site gets these values instead of this cluster's." />
 		</>
 	);

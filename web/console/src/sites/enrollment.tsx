@@ -23,7 +23,7 @@ export function Enrollment() {
 	const [joined, setJoined] = useState<Feed>();
 	const again = !joined && query.data && hasJoined(query.data);
 	return (
-		<Page list="Sites" title={again ? "Join a center again" : "Make this cluster a site"} about="It keeps its own accounts, keys and sessions, and gets more people and applications from the center.">
+		<Page list="Sites" title={again ? "Join a center again" : "Make this cluster a site"} about="A site keeps its own accounts, keys and sessions, and gets more people and applications from the center.">
 			{joined ? (
 				<Outcome>
 					<Note tone="good">
@@ -108,7 +108,7 @@ function Join({ done }: { done: (feed: Feed) => void }) {
 						done={done}
 						send={(entered) => must(call.POST("/api/v1/admin/center/feed", { body: { content: checked.content, fingerprint: entered.text("fingerprint"), offline: entered.checked("offline") } }))}
 					>
-						<Field label="Fingerprint of the center" name="fingerprint" required pattern=".*\S.*" hint="Enter what the center's administrator has told you. Don't copy it from above: anybody can sign a feed." />
+						<Field label="Fingerprint of the center" name="fingerprint" required pattern=".*\S.*" hint="Enter the fingerprint that the center's administrator gave you. Don't copy it from above: anybody can sign a feed." />
 						<Check label="This site has no link to the center" name="offline" hint="You then carry feeds and reports as files. You can change that later." />
 						<p>Joining turns registration off, and the center's password rules apply here. A local account is renamed if an account from the center has the same name.</p>
 					</Form>

@@ -28,9 +28,9 @@ export function Exposed({ site }: { site: Site }) {
 	const restored = query.data?.pages[0]?.restored_at !== undefined;
 	const due = query.hasNextPage || listed.some((person) => person.needs_reset);
 	return (
-		<Card title="Passwords that it was sent">
+		<Card title="Passwords sent to this site">
 			<p>Anybody who steals the site's machines can guess these passwords from their hashes, and try them here. {!retired && "If that happens, retire the site, and then reset them here."}</p>
-			{restored && <Note tone="warn">This center was restored from a backup. Whoever was first sent to the site after that backup is not listed.</Note>}
+			{restored && <Note tone="warn">This center was restored from a backup. People who were first sent to the site after that backup are not listed.</Note>}
 			{retired && resets && <Actions actions={[due && resetAll(site)]} />}
 			<Loaded query={query} size="6rem">
 				{() =>
@@ -61,7 +61,7 @@ const resetAll = (site: Site): Action => ({
 	label: "Reset the passwords",
 	icon: KeyRound,
 	danger: true,
-	question: `End every password that ${site.name} may have seen, and sign these people out? You get a link for each, with which they choose a new one. Stay on this page until you have saved the links.`,
+	question: `End every password that ${site.name} may have seen, and sign these people out? You get a link for each person, with which they choose a new password. Stay on this page until you have saved the links.`,
 	run: async () => {
 		const part = (cursor?: string) => must(call.POST("/api/v1/admin/sites/{id}/exposed/reset", { params: { path: { id: site.id } }, body: { cursor } }));
 		const touched: Person[] = [];

@@ -42,7 +42,7 @@ function Revocations({ made: { revocations, revocation_count: total } }: { made:
 	}
 	return (
 		<>
-			<p>The site has not confirmed these revocations. Read them out too, so that it can block the people.</p>
+			<p>The site has not confirmed these revocations. Read this list to the site's administrator too, so that they can block these people.</p>
 			<ul className="lines">
 				{revocations.map(({ id, kind, name, change }) => (
 					<li key={id}>
@@ -112,7 +112,7 @@ export const blockByName: Action = {
 	fields: (
 		<>
 			<Field label="Username, email address or ID" name="user" required autoFocus />
-			<Field label="Reason" name="reason" maxLength={200} hint="Optional. The center sees it." />
+			<Field label="Reason" name="reason" maxLength={200} hint="Optional. The reason is reported to the center." />
 		</>
 	),
 	run: async (entered) => {

@@ -99,7 +99,7 @@ const downloadFeed = (site: Site): Action => ({
 					<p>Import it at the site under Sites, or with: keystone site import {file.file_name}</p>
 				) : (
 					<>
-						<p>The site joins with it under Sites, or with: keystone site join {file.file_name}</p>
+						<p>The site joins with this file under Sites, or with: keystone site join {file.file_name}</p>
 						<p>Tell its administrator this fingerprint, separately from the file.</p>
 						<Fingerprint of="center" text={file.fingerprint ?? ""} />
 					</>

@@ -154,7 +154,7 @@ function EditProfile({ start, done }: { start: Versioned<Profile>; done: (saved?
 						</Form>
 					</Outcome>
 				) : (
-					<p className="quiet">Choose Preview to see what the sites would lose. You can save then.</p>
+					<p className="quiet">Choose Preview to see which access the sites would lose. After that, you can save.</p>
 				)}
 			</Card>
 		</div>

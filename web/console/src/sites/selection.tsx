@@ -114,7 +114,7 @@ function Selection({ site, save }: { site?: Site; save: (spec: Spec) => Promise<
 							{!site && (
 								<>
 									<Fingerprint of="site" text={shown.preview.fingerprint} />
-									<Check label="The site shows the same fingerprint" name="compared" required hint="Ask its administrator, such as by phone." />
+									<Check label="The site shows the same fingerprint" name="compared" required hint="Ask the site's administrator, for example by phone." />
 								</>
 							)}
 							{shown.preview.needs_confirmation && (
@@ -139,7 +139,7 @@ function RequestFields() {
 	};
 	return (
 		<>
-			<Lines label="Request of the site" name="request" placeholder="keystone-site-request.…" hint="The site creates it in its console under Sites, or with: keystone site request" />
+			<Lines label="Request of the site" name="request" placeholder="keystone-site-request.…" hint="The site creates the request in its console under Sites, or with: keystone site request" />
 			<Field label="Or choose its file" name="request_file" type="file" onChange={load} />
 		</>
 	);
@@ -160,7 +160,7 @@ function SelectionFields({ site }: { site?: Site }) {
 					value={profile}
 					onChange={({ target }) => choose(target.value)}
 					options={[["", "None"], ...names.map((name): [string, string] => [name, name])]}
-					hint="With a profile, the site gets what the profile names and what you choose below."
+					hint="With a profile, the site gets the profile's people and applications, plus any that you choose below."
 				/>
 			)}
 			<SelectedFields key={String(own === site)} chosen={own} />

@@ -17,8 +17,8 @@ import type { Status } from "./origin";
 import { BlockList, ShowMore, byCursor, dated, people } from "./parts";
 
 const verdicts: Record<string, [tone: Tone, title: string, meaning: string]> = {
-	applying: ["plain", "The first feed is being applied.", "Users from the center can sign in when that is done."],
-	valid: ["good", "The feed is valid.", "Users from the center can sign in until it expires."],
+	applying: ["plain", "The first feed is being applied.", "Users from the center can sign in once the feed is applied."],
+	valid: ["good", "The feed is valid.", "Users from the center can sign in until the feed expires."],
 	ending: ["warn", "More than half of the feed's lifetime has passed.", "Get a new feed before it expires, or users from the center will be refused."],
 	expired: ["bad", "The feed has expired.", "Users from the center are refused until you import a new feed or extend this one. Local accounts keep working."],
 	clock_behind: ["bad", "The clock of this site is behind the date of its feed.", "Users from the center are refused until you correct the clock."],
@@ -51,7 +51,7 @@ export function ThisSite({ status }: { status: Status }) {
 							["Made", dated(status.as_of)],
 							["Valid until", status.state !== "retired" && dated(status.valid_until)],
 							["People", `${count.format(status.people)} fed, ${count.format(status.local_people)} local`],
-							["Passkeys", status.shares_passkeys ? "Those of the center work here" : "Those of the center don't work here"],
+							["Passkeys", status.shares_passkeys ? "The center's passkeys work here" : "The center's passkeys don't work here"],
 						]}
 					/>
 					{manages && <Actions actions={[importFeed, downloadReport]} />}
@@ -77,7 +77,7 @@ export function FeedOutcome({ feed }: { feed: Schemas["FeedImport"] }) {
 const importFeed: Action = {
 	label: "Import a feed",
 	icon: Upload,
-	question: "The center creates it on the page of this site, or with: keystone site feed",
+	question: "The center creates the feed on the page of this site, or with: keystone site feed",
 	fields: <FileField label="Feed file" hint="Nothing changes if the file is damaged, outdated or meant for another site." />,
 	run: async (entered) => {
 		const feed = await must(call.POST("/api/v1/admin/center/feed", { body: { content: await contentOf(entered) } }));
@@ -182,7 +182,7 @@ function Blocks() {
 	};
 	return (
 		<Card title="Blocks">
-			<p>Block somebody to keep them out of this site at once. New feeds do not lift a block. The center sees it in the next report.</p>
+			<p>Block somebody to keep them out of this site at once. New feeds do not lift a block. The center sees the block in the next report.</p>
 			<Loaded query={query} size="2.5rem">
 				{() => <BlockList blocks={blocks} />}
 			</Loaded>

@@ -56,7 +56,7 @@ export function Credentials({ user }: { user: Editable<User> }) {
 						<>
 							{!user.fed && <Expiry at={user.expires_at} />}
 							{!user.no_password && <Temporary checked={user.must_change_password} />}
-							{!user.fed && <Field label="Who checks the password" name="owner" defaultValue={user.owner} readOnly={!allows(row, "change_owner")} hint="local, or ldap:NAME of a directory. A change removes the password and ends all sessions." />}
+							{!user.fed && <Field label="Who checks the password" name="owner" defaultValue={user.owner} readOnly={!allows(row, "change_owner")} hint="Enter local, or ldap:NAME for an LDAP directory. A change removes the password and ends all sessions." />}
 						</>
 					)}
 				</EditCard>
@@ -75,7 +75,7 @@ function Password({ user }: { user: User }) {
 		loss: { kind: "user", name: user.id, action: "set_password" },
 		fields: (
 			<>
-				<Field label="New password" name="new_password" hint="Leave this empty to generate one." autoFocus />
+				<Field label="New password" name="new_password" hint="Leave this empty to generate a password." autoFocus />
 				<Temporary checked />
 			</>
 		),

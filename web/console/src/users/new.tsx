@@ -105,9 +105,9 @@ function NewUserFields() {
 				<Field label="First name" name="first_name" />
 				<Field label="Last name" name="last_name" />
 			</div>
-			<Field label="Email" name="email" type="email" hint={mail ? "Optional. Keystone sends a link to confirm it." : "Optional. No mail server is set up, so nothing is sent to it."} value={email} onChange={(event) => setEmail(event.target.value)} />
-			{email && <Check label="The email address is confirmed" name="is_verified" hint={mail ? "You know that it is theirs, so no link is sent." : "You know that it is theirs. Many applications need a confirmed address."} />}
-			<Field label="Username" name="username" required hint="No spaces. They sign in with it." value={username ?? email.split("@")[0]} onChange={(event) => setUsername(event.target.value)} />
+			<Field label="Email" name="email" type="email" hint={mail ? "Optional. Keystone sends a link to confirm the address." : "Optional. No mail server is set up, so nothing is sent to this address."} value={email} onChange={(event) => setEmail(event.target.value)} />
+			{email && <Check label="The email address is confirmed" name="is_verified" hint={mail ? "You know that the address belongs to this person, so no link is sent." : "You know that the address belongs to this person. Many applications need a confirmed address."} />}
+			<Field label="Username" name="username" required hint="No spaces. The person signs in with this name." value={username ?? email.split("@")[0]} onChange={(event) => setUsername(event.target.value)} />
 			{administers && (
 				<FieldGroup legend="How they get in" name="entry">
 					<Check type="radio" name="entry" value="link" label="With an invitation" hint="You get a link, with which they choose a password or a passkey." checked={invited} onChange={() => invite(true)} />

@@ -250,7 +250,7 @@ function WebhookActions({ hook, edit, close }: { hook: Webhook; edit: () => Prom
 			question: "Create a new secret? For 24 hours, requests are also signed with the old secret, so that you have time to update the receiver.",
 			run: async () => {
 				const { secret } = await must(call.POST("/api/v1/admin/webhooks/{id}/rotate-key", path));
-				return <NewSecret secret={secret}>The old one works for another 24 hours.</NewSecret>;
+				return <NewSecret secret={secret}>The old secret works for another 24 hours.</NewSecret>;
 			},
 		},
 		{
