@@ -41,9 +41,28 @@ if [ "$secret" = CLIENT_SECRET ]; then
   fi
   read -r secret || true
   [ ! -t 0 ] || { stty echo && echo >&2; }
-  [ -n "$secret" ] || secret=$(sed -n 's/^ldap_default_authtok = //p' /etc/sssd/sssd.conf 2>/dev/null || true)
+  if [ -z "$secret" ] && grep -qsxF 'ldap_default_bind_dn = @BIND_DN@' /etc/sssd/sssd.conf; then # not the secret of another client
+    secret=$(sed -n 's/^ldap_default_authtok = //p' /etc/sssd/sssd.conf)
+  fi
   [ -n "$secret" ] || fail "Enter the client's secret, or pass it on standard input."
 fi
+
+# bind_status URL prints curl's status for a bind with the secret. The search finds nothing, because some versions of curl hang after an entry.
+bind_status() {
+  set -- "$1/@BASE_DN@?dc?base?(cn=none)"
+  [ ! -s etc/keystone-host/ca.pem ] || set -- --cacert etc/keystone-host/ca.pem "$1"
+  printf 'user = "@BIND_DN@:%s"\n' "$(printf '%s\n' "$secret" | sed 's/[\\"]/\\&/g')" |
+    curl -q -sg -K - --noproxy '*' --max-time 10 --ssl-reqd -o /dev/null "$@" && echo 0 || echo $?
+}
+# A mistyped secret would replace a working one, and lock out all of Keystone's users.
+status=
+for url in $(sed -n 's/^ldap_uri = //p' etc/sssd/sssd.conf | tr , ' '); do
+  status=$(bind_status "$url")
+  [ "$status" != 67 ] || fail "Keystone refuses this secret for @CLIENT_ID@. Check the secret, and that the client is enabled and allows this host's address."
+  [ "$status" != 0 ] || break
+done
+[ "$status" = 0 ] ||
+  echo "Warning: the secret was not checked, because curl could not connect by LDAP (status $status). If logins fail, write the settings again." >&2
 
 umask 022
 while read -r mode file; do

@@ -46,14 +46,26 @@ download() {
   return 1
 }
 
+# check_authority FILE refuses an SSH authority that was replaced before. Restoring an old backup brings one back, and it may be stolen.
+# shellcheck disable=SC2317 # download calls it
+check_authority() {
+  ssh-keygen -l -f "$1" || return 1
+  if grep -qsxF -f "$1" "$folder/former-ssh-authorities"; then
+    : >"$folder/ssh-authority.pub" # the cluster no longer knows this one, and can't revoke its certificates
+    echo "Keystone offers an SSH authority that was replaced earlier, so this host refuses all certificates. Run: keystone ssh authority replace" >&2
+    return 1
+  fi
+  grep -qxF -f "$1" "$folder/ssh-authority.pub" || cat "$folder/ssh-authority.pub" >>"$folder/former-ssh-authorities"
+}
+
 hide_local_accounts
 while read -r url; do
   download "$url/ssh/revoked.krl" "$folder/revoked.krl" ssh-keygen -Q -f || continue
   case $url in
   # Without TLS, anybody on the network could send an authority of their own.
-  https://*) download "$url/ssh/authority.pub" "$folder/ssh-authority.pub" ssh-keygen -l -f || continue ;;
+  https://*) download "$url/ssh/authority.pub" "$folder/ssh-authority.pub" check_authority || continue ;;
   esac
   exit 0
 done <"$folder/urls"
-echo "Can't download the list of revoked SSH certificates from any address in $folder/urls." >&2
+echo "Can't update the list of revoked SSH certificates or the SSH authority from any address in $folder/urls." >&2
 exit 1

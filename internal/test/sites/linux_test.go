@@ -111,6 +111,10 @@ func (s linuxShip) install() {
 	if err := errors.Join(s.host.Install(settings, secret), s.host.Install(settings, "")); err != nil { // the second run keeps the secret
 		t.Fatal(err)
 	}
+	refused(t, s.host.Install(settings, `mis"typed`), "Keystone refuses this secret")
+	s.host.Run("sed -i 's/^ldap_default_bind_dn = .*/&,dc=other/' /etc/sssd/sssd.conf", "")
+	refused(t, s.host.Install(settings, ""), "Enter the client's secret") // the installed one is another client's
+	s.host.Run("sed -i 's/,dc=other$//' /etc/sssd/sssd.conf", "")
 	s.host.Start()
 	s.await("SSSD does not know ada", func() error { return second(s.host.Try("getent passwd ada", "")) })
 }
@@ -283,6 +287,15 @@ func (s linuxShip) checkRevocations(bob sailor) {
 	s.host.Run("cat >/run/proxy.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: proxy.Certificate().Raw})))
 	s.host.Run("cat >/etc/keystone-host/urls; CURL_CA_BUNDLE=/run/proxy.pem "+refreshHost, "https://127.0.0.1:1\n"+proxy.URL+"\n")
 	s.works("a certificate of the new authority", "bob", ssh.PublicKeys(bob.certificate))
+
+	// For the host, a restore looks like this: Keystone offers an authority that the host has seen being replaced.
+	refresh := "CURL_CA_BUNDLE=/run/proxy.pem " + refreshHost
+	s.host.Run("cd /etc/keystone-host; test -s former-ssh-authorities; cat ssh-authority.pub >>former-ssh-authorities", "")
+	refused(t, second(s.host.Try(refresh, "")), "replaced earlier")
+	s.fails("a certificate of a former authority", "bob", ssh.PublicKeys(bob.certificate))
+	must(s.site.admin().ReplaceSSHAuthority(ctx))(t)
+	s.host.Run(refresh, "")
+	s.works("a certificate after another replacement", "bob", ssh.PublicKeys(s.certify(bob).certificate))
 }
 
 // checkSudoGroupChange changes nothing on the host, and keeps the sessions open.
