@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"net/url"
 	"slices"
 
 	"github.com/keystone-auth/keystone/api"
@@ -87,9 +88,15 @@ func (m *move) checkIssuer(moves bool) {
 }
 
 func (m *move) checkApplications(r *store.Reader) {
-	var oidc, saml, proxied, services []string
+	var oidc, saml, proxied, services, hosts, ldap, radius []string
 	for _, c := range r.Clients(iam.ID{}, math.MaxInt32) {
 		switch {
+		case c.Linux:
+			hosts = append(hosts, c.ClientID)
+		case c.Protocol == iam.ProtocolLDAP:
+			ldap = append(ldap, c.ClientID)
+		case c.Protocol == iam.ProtocolRADIUS:
+			radius = append(radius, c.ClientID)
 		case c.SAML != nil:
 			saml = append(saml, c.ClientID)
 		case c.HasProxyCallback():
@@ -105,6 +112,23 @@ func (m *move) checkApplications(r *store.Reader) {
 	m.addEach("saml_applications", scope, saml, "Applications that use SAML", "Keystone's entity ID changes, so give them the new metadata. Until then, nobody can sign in to them.")
 	m.addEach("proxied_websites", scope, proxied, "Websites behind a proxy", "Run keystone proxy config again for them.")
 	m.addEach("services", scope, services, "Other clients, such as services", "Give them the new URL, unless they use one of KEYSTONE_INTERNAL_URLS.")
+	m.addEach("linux_hosts", scope, hosts, "Groups of Linux hosts",
+		"Run keystone client linux CLIENT_ID --output FOLDER after the move, and install.sh on each host. A host that can't reach the old URL doesn't learn of revoked SSH certificates.")
+	if old := hostOf(m.now.Provider()); old != hostOf(m.next.Provider()) {
+		keepName := "Before the move, add " + old + " to KEYSTONE_LISTENER_HOSTS, or to the nodes' own certificate. "
+		m.addEach("ldap_applications", scope, slices.Concat(ldap, hosts), "LDAP applications and groups of Linux hosts that may connect to "+old,
+			keepName+"Otherwise their TLS connections to that name fail as soon as you move.")
+		m.addEach("radius_devices", scope, radius, "RADIUS clients whose devices may connect to "+old,
+			keepName+"RadSec devices check that name. If the nodes get an own certificate for another name, phones must be set up for Wi-Fi again.")
+	}
+}
+
+func hostOf(address string) string {
+	u, err := url.Parse(address)
+	if err != nil {
+		return ""
+	}
+	return u.Hostname()
 }
 
 func (m *move) checkPeers(r *store.Reader) {

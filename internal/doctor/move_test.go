@@ -30,19 +30,24 @@ func TestPreviewMove(t *testing.T) {
 		} {
 			tx.PutClient(iam.Client{ID: iam.NewID(), ClientID: id, SignIn: signIn})
 		}
+		for id, protocol := range map[string]string{"nas": iam.ProtocolLDAP, "servers": iam.ProtocolLDAP, "wifi": iam.ProtocolRADIUS} {
+			c := iam.Client{ID: iam.NewID(), ClientID: id}
+			c.Protocol, c.Linux = protocol, id == "servers"
+			tx.PutClient(c)
+		}
 		return nil
 	})
 	must(t, err)
 	const old, moved, rest = "https://auth.example.com", "https://login.example.com", " sign_in_again infrastructure"
-	const clients = " oidc_applications shop saml_applications crm proxied_websites wiki services robot" + rest
+	const clients = " oidc_applications shop saml_applications crm proxied_websites wiki services robot linux_hosts servers"
 	for _, c := range []struct {
 		by   []string
 		next iam.Settings
 		want string
 	}{
-		{[]string{"read:users", "read:clients"}, iam.Settings{URL: moved, Issuer: old}, "passkeys! ada issuer_stays" + clients},
-		{[]string{"read:clients"}, iam.Settings{URL: old + "/id", Issuer: old + "/id"}, "issuer_changes" + clients},
-		{nil, iam.Settings{URL: moved, Issuer: moved}, "passkeys! issuer_changes oidc_applications saml_applications proxied_websites services" + rest},
+		{[]string{"read:users", "read:clients"}, iam.Settings{URL: moved, Issuer: old}, "passkeys! ada issuer_stays" + clients + " ldap_applications nas servers radius_devices wifi" + rest},
+		{[]string{"read:clients"}, iam.Settings{URL: old + "/id", Issuer: old + "/id"}, "issuer_changes" + clients + rest},
+		{nil, iam.Settings{URL: moved, Issuer: moved}, "passkeys! issuer_changes oidc_applications saml_applications proxied_websites services linux_hosts ldap_applications radius_devices" + rest},
 		{nil, iam.Settings{URL: old, Issuer: old}, ""},
 	} {
 		var got []string
