@@ -46,6 +46,9 @@ type Local struct {
 
 	// RADIUSDrops returns by reason the addresses whose packets were dropped lately. It asks all nodes, and may be nil.
 	RADIUSDrops func() map[string][]string
+	// OutdatedSecrets names the LDAP and RADIUS devices that last used a secret which will soon end, and the LDAP ones that last used a
+	// wrong secret. It asks all nodes, and may be nil.
+	OutdatedSecrets func() (previous, wrong []string)
 
 	// What recent requests say about proxies; see engine.ProxySigns.
 	UntrustedProxies, Relays []string
@@ -79,6 +82,7 @@ func (d *Doctor) Examine(by iam.Permissions, cluster api.Cluster, now time.Time)
 	e.checkSettings()
 	e.checkAuthorities()
 	e.checkRADIUS(d.View.RADIUSClients())
+	e.checkOutdatedSecrets()
 	err := d.Store.View(func(r *store.Reader) error {
 		e.checkBackup(d.backups.latest(r))
 		e.checkPeople(r)

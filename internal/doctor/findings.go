@@ -167,6 +167,7 @@ var warningTexts = []text{
 	radiusUnknownDeviceText, radiusWrongSecretText, radiusNoAuthenticatorText, radiusCertificateText, radiusAmbiguousText, radiusClientUnusableText,
 	radiusExceptionText,
 	radiusUnconfirmedText,
+	previousSecretInUseText, ldapWrongSecretText,
 	{rateLimitsOff, warning, "This node does not limit failed sign-ins, so passwords can be guessed quickly.", "Turn rate limits on, and set RATE_LIMIT_LOGIN.", "", pageSettings},
 	{lockoutOff, warning, "Wrong passwords never lock an account.", "Limit the number of failed attempts.", "keystone settings unset MAX_LOGIN_ATTEMPTS", pageSettings},
 }

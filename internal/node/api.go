@@ -91,5 +91,6 @@ func (n *Node) api(memory *view.View, sealer *secret.Sealer, web *secret.WebSeal
 	}
 	n.login = people
 	n.offerRADIUS()
+	n.offerSecretUses()
 	return httpapi.New(api)
 }

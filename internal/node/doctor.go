@@ -12,7 +12,7 @@ func (n *Node) localFacts() doctor.Local {
 	c := n.config
 	facts := doctor.Local{Mail: n.mailer.Configured(), MailToLog: c.MailToLog, NoLimits: c.NoLimits, ApplyFailed: n.applyFailed.Load()}
 	facts.Alone = len(c.Initial) <= 1 && len(c.Join) == 0
-	facts.RADIUSDrops = n.radiusDrops
+	facts.RADIUSDrops, facts.OutdatedSecrets = n.radiusDrops, n.outdatedSecrets
 	if n.cert == nil {
 		at, ok := n.http.Addr().(*net.TCPAddr)
 		facts.Cleartext = ok && !at.IP.IsLoopback() && len(c.TrustedProxies) == 0

@@ -47,6 +47,7 @@ func (n *Node) newRADIUSServer() radiusServer {
 	server := radius.New(radius.Config{
 		Backend: n.RADIUSBackend(), EAP: n.authority.EAP(), RadSec: n.authority.TLS(), Log: n.config.Logger,
 		Saved: saved, Save: func(connections []byte) error { return WriteFile(file, connections) },
+		InGrace: n.tokens.NoteSharedSecret,
 	})
 	n.radius.Store(server)
 	return server

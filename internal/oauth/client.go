@@ -48,6 +48,9 @@ func (s *Service) AuthenticateClient(ctx context.Context, a ClientAuth) (*iam.Cl
 			client, err = s.judge(ctx, a)
 		}
 	}
+	if a.Protocol == iam.ProtocolLDAP {
+		s.noteLDAPSecret(a, client, err)
+	}
 	if err != nil {
 		return nil, err
 	}

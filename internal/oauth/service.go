@@ -40,6 +40,7 @@ type Service struct {
 	AwaitRevocation func(context.Context) (*fsm.Receipt, error)
 
 	serviceClaims state.Memo[serviceRequest, *serviceClaims]
+	secretUses    secretUses
 
 	Limiter *quorum.Limiter        // nil: no limits
 	Guesses func() ratelimit.Limit // how many wrong client secrets an address may have hashed

@@ -60,6 +60,9 @@ func (s *Server) admitPacket(ctx context.Context, raw []byte, from peer) (*reque
 	}
 	for _, secret := range secrets {
 		if p.wasSentWith(secret) {
+			if len(client.Secrets) > 1 && s.inGrace != nil {
+				s.inGrace(client.ID, from.address, bytes.Equal(secret, client.Secrets[1]))
+			}
 			return &request{packet: p, ctx: ctx, device: from.address, local: from.local, client: client, secret: secret, revision: revision}, ""
 		}
 	}

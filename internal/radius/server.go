@@ -29,6 +29,9 @@ type Config struct {
 	// Save stores the open connections now and then, and at Shutdown. It may be nil. Saved is what it last stored before this start.
 	Save  func([]byte) error
 	Saved []byte
+
+	// InGrace is told which secret a device has used, while its client has two. It may be nil.
+	InGrace func(clientID string, device netip.Addr, isPrevious bool)
 }
 
 // The bounds of a server. A tunnel holds a goroutine and the buffers of TLS, so there are fewer of them than of other entries.
@@ -55,6 +58,7 @@ type Server struct {
 	backend     Backend
 	eap, radsec *tls.Config
 	log         *slog.Logger
+	inGrace     func(clientID string, device netip.Addr, isPrevious bool)
 
 	// EAP has its own replies, so that a busy Wi-Fi doesn't push out the refusal of a mistyped password.
 	passwordReplies, eapReplies recent[replyKey, reply]
@@ -93,7 +97,7 @@ func New(c Config) *Server {
 	s.tunnels.most, s.tunnels.lifetime, s.tunnels.evicted = maxTunnels, eapLifetime, (*conversation).close
 	s.sessions.most, s.sessions.lifetime = maxSessions, sessionLifetime
 	s.sources.most, s.sources.lifetime = maxDropSources, time.Hour
-	s.saved.write = c.Save
+	s.saved.write, s.inGrace = c.Save, c.InGrace
 	s.loadSessions(c.Saved)
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.running.Go(s.watchSessions)

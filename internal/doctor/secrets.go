@@ -1,0 +1,29 @@
+package doctor
+
+import "github.com/keystone-auth/keystone/internal/iam"
+
+const (
+	previousSecretInUse code = "previous_secret_in_use"
+	ldapWrongSecret     code = "ldap_wrong_secret"
+)
+
+var (
+	previousSecretInUseText = text{
+		previousSecretInUse, warning, "Hosts, LDAP applications and RADIUS devices that still use the secret from before a rotation: %d.",
+		"Give them the new secret before the old one ends. On a Linux host, run install.sh again.", "", "operator/ldap-radius-listeners.html",
+	}
+	ldapWrongSecretText = text{
+		ldapWrongSecret, warning, "Hosts and LDAP applications that used a wrong secret in the last hour: %d.",
+		"Give them their client's secret. On a Linux host, run install.sh again. If the secret is lost, create a new one.",
+		"keystone client rotate-secret CLIENT_ID", "operator/ldap-radius-listeners.html",
+	}
+)
+
+func (e *examination) checkOutdatedSecrets() {
+	if e.local.OutdatedSecrets == nil {
+		return
+	}
+	previous, wrong := e.local.OutdatedSecrets()
+	e.reportEach(previousSecretInUse, iam.ScopeReadClients, previous)
+	e.reportEach(ldapWrongSecret, iam.ScopeReadClients, wrong)
+}
