@@ -44,7 +44,7 @@ type AccessPreviewRequest struct {
 	// The body of the PATCH request to preview. For users, it can have is_active, is_superuser, roles, groups, expires_at, add_roles and
 	// remove_roles.
 	Change map[string]any `json:"change,omitzero"`
-	// Whether to report only what sites lose. A cluster without sites then answers at once, and checks nothing.
+	// Whether only sites and device passwords matter. A cluster without sites, LDAP or RADIUS then answers at once, and checks nothing.
 	SitesOnly bool `json:"sites_only,omitzero"`
 	// Whether to preview deleting the resource instead of changing it.
 	Delete bool `json:"delete,omitzero"`

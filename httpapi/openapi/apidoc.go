@@ -59,7 +59,7 @@ var apiDoc = map[string]string{
 	"AccessPreviewRequest.kind":                    "One of client, group, members, provider, role, scope, settings, site, site_profile or user. With members, name is a group, and change has add and remove.",
 	"AccessPreviewRequest.name":                    "The ID or name of the resource, as in its API path. Not needed for the settings.",
 	"AccessPreviewRequest.names":                   "Up to 1,000 IDs or names instead of name, to preview the same change for each of them.",
-	"AccessPreviewRequest.sites_only":              "Whether to report only what sites lose. A cluster without sites then answers at once, and checks nothing.",
+	"AccessPreviewRequest.sites_only":              "Whether only sites and device passwords matter. A cluster without sites, LDAP or RADIUS then answers at once, and checks nothing.",
 	"AccessReport":                                 "AccessReport is one page of the people who can use an application.",
 	"AccessReport.next_cursor":                     "The cursor for the next page, or null on the last page. Earlier pages can be short or empty.",
 	"AccessReport.restricted":                      "Whether the application is limited to some roles and groups.",

@@ -81,7 +81,7 @@ func Preview(ctx context.Context, s *resource.Service, people *accounts.Service,
 	if err := s.State.CatchUp(ctx); err != nil {
 		return total, err
 	}
-	if r.SitesOnly && !hasSites(s) {
+	if r.SitesOnly && !hasSites(s) && len(s.View.LDAPClients())+len(s.View.RADIUSClients()) == 0 {
 		return api.AccessLoss{Applications: map[string]int{}, Providers: map[string]int{}}, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, rehearsalTimeout)

@@ -20,31 +20,45 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 )
 
-// Every change that takes something from a site shows that first. The review looks at requests and not at commands, so that a new
-// command cannot forget it.
+// Every change that takes something from a site, or device passwords from several people, shows that first. The review looks at requests
+// and not at commands, so that a new command cannot forget it.
 
 // withSiteReview runs a command, and shows what sites would lose before it changes anything. At a terminal it stops there, asks, and
 // runs the command again, so that the time to think is not that of the request. Scripts go on.
 func withSiteReview(ctx context.Context, cmd *cobra.Command, c *client.Client, use func(context.Context, *client.Client) error) error {
 	yes, _ := cmd.Flags().GetBool("yes")
-	asks, stopped := !yes && cli.CanAsk(cmd), false
+	asks, question := !yes && cli.CanAsk(cmd), ""
 	err := use(ctx, c.WithReview(func(ctx context.Context, method, path string, body []byte) error {
 		// A preview that fails decides nothing: the request itself says what is wrong with it.
-		if loss, err := previewAtSites(ctx, c, method, path, body); err == nil && PrintSiteLoss(cmd.ErrOrStderr(), loss) && asks {
-			stopped = true
-			return errors.New("nothing was done")
+		if loss, err := previewAtSites(ctx, c, method, path, body); err == nil {
+			if warning := printLastingLoss(cmd.ErrOrStderr(), loss); warning != "" && asks {
+				question = warning
+				return errors.New("nothing was done")
+			}
 		}
 		return nil
 	}))
-	if !stopped {
+	if question == "" {
 		return err
 	}
-	if err := cli.Confirm(cmd, "the sites lose this with their next feed"); err != nil {
+	if err := cli.Confirm(cmd, question); err != nil {
 		return err
 	}
 	again, cancel := context.WithTimeout(cmd.Context(), AskTimeout)
 	defer cancel()
 	return use(again, c)
+}
+
+// printLastingLoss prints the losses that undoing the change may not repair. It returns what to confirm, or "" if there are none.
+func printLastingLoss(w io.Writer, loss api.AccessLoss) (question string) {
+	if loss.DevicePasswords > 0 && loss.People > 1 {
+		fmt.Fprintf(w, "Device passwords that this change ends: %d. Undoing the change does not bring them back.\n", loss.DevicePasswords)
+		question = "their owners will have to create new ones"
+	}
+	if PrintSiteLoss(w, loss) {
+		question = "the sites lose this with their next feed"
+	}
+	return question
 }
 
 var reviewedPath = regexp.MustCompile(`^/api/v1/admin/(settings|configuration|(?:client|group|provider|role|scope|user)s/([^/?]+))(/members|/roles)?(?:\?.*)?$`)
