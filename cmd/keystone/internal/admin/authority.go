@@ -69,6 +69,6 @@ func authorityReplaceCommand() *cobra.Command {
 		Use: "replace", Short: "Create a new authority, if the keys of the old one may have been stolen", Example: "  keystone authority replace --yes",
 	}, (*client.Client).ReplaceAuthority, printListeners))
 	return cli.Asking(cmd, func(*cobra.Command, []string) string {
-		return "all LDAP applications and Wi-Fi devices will need the new certificate before they can connect again"
+		return "all LDAP applications, Linux hosts and Wi-Fi devices will need the new certificate before they can connect again"
 	})
 }
