@@ -187,6 +187,7 @@ check-console: build need-browser ## Use the console with Chromium as administra
 	node web/pages/check/console.js bin/keystone $(ARGS)
 	$(if $(ARGS),,node web/pages/check/firstweek.js bin/keystone)
 	$(if $(ARGS),,node web/pages/check/delegation.js bin/keystone)
+	$(if $(ARGS),,node web/pages/check/protocols.js bin/keystone)
 	$(if $(ARGS),,node web/pages/check/sites.js bin/keystone)
 
 screenshots: ## Make the pictures of the console for README and docs; needs Node.js

@@ -38,11 +38,13 @@ const newSecret = (client: Client, first: boolean): Action => ({
 	},
 });
 
+const credentialsOf = (client: Client) => (client.linux ? "device passwords and SSH certificates" : client.protocol ? "device passwords" : "tokens");
+
 const lockDown = (client: Client): Action => ({
 	label: "Lock down",
 	icon: ShieldAlert,
 	danger: true,
-	question: `${client.fed ? "Lock" : "Disable"} ${client.name}${client.fed ? " out of this site" : ""} and revoke all its tokens? Use this if its secret was leaked.`,
+	question: `${client.fed ? "Lock" : "Disable"} ${client.name}${client.fed ? " out of this site" : ""} and revoke all its ${credentialsOf(client)}? Use this if its secret was leaked.`,
 	loss: client.fed ? undefined : { kind: "client", name: client.client_id, change: { is_active: false } },
 	run: async () => {
 		const ended = await must(call.POST("/api/v1/admin/clients/{id}/lock-down", pathOf(client)));
@@ -68,7 +70,7 @@ export function ClientActions({ client, close }: { client: Client; close: () => 
 			question: `Enable ${client.name}?`,
 			run: async () => {
 				await setActive(client, true);
-				return <Note tone="good">{client.name} can obtain tokens again.</Note>;
+				return <Note tone="good">{client.protocol ? `People can use ${client.name} again.` : `${client.name} can obtain tokens again.`}</Note>;
 			},
 		},
 		client.is_active && allows(client, "administer_client") && {

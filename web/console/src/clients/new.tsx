@@ -90,12 +90,12 @@ function Details({ kind, back, done }: { kind: Kind; back: () => void; done: (cl
 				)
 			}
 		>
-			<Field label="Name" name="name" required hint={kind.id === "service" ? undefined : "People see it when they sign in."} value={name} onChange={(event) => setName(event.target.value)} />
+			<Field label="Name" name="name" required hint={kind.id === "service" ? undefined : `People see it ${protocol ? "on their account page" : "when they sign in"}.`} value={name} onChange={(event) => setName(event.target.value)} />
 			<Field
 				label="Client ID"
 				name="client_id"
 				required
-				hint="No spaces. Developers put it into their settings, and it can't be changed later."
+				hint={`No spaces. ${protocol ? "Commands and settings use it" : "Developers put it into their settings"}, and it can't be changed later.`}
 				value={id ?? idFrom(name)}
 				onChange={(event) => setID(event.target.value)}
 			/>
@@ -120,6 +120,8 @@ function Details({ kind, back, done }: { kind: Kind; back: () => void; done: (cl
 	);
 }
 
+const secretUses: Record<string, string> = { linux: "keep it for the script that you run on each host", radius: "enter it on the access points, gateways or switches" };
+
 function Made({ client, kind, close }: { client: Client; kind?: Kind; close: () => void }) {
 	const secret = client.saml ? undefined : client.client_secret; // SAML has certificates instead
 	return (
@@ -135,7 +137,7 @@ function Made({ client, kind, close }: { client: Client; kind?: Kind; close: () 
 			}
 		>
 			<Note tone="good">
-				<p>The client is ready.{secret && " Its secret is shown only now: put it into the settings of the application."}</p>
+				<p>The client is ready.{secret && ` Its secret is shown only now: ${secretUses[kind?.id ?? ""] ?? "put it into the settings of the application"}.`}</p>
 				{secret && <Secret text={secret} label="Client secret" />}
 			</Note>
 			<Snippets client={client} system={kind?.id === "android" || kind?.id === "ios" ? kind.id : undefined} />

@@ -1,10 +1,11 @@
 import { Plus, X } from "lucide-react";
-import { useState } from "react";
+import { Fragment, useState } from "react";
 import type { Schemas } from "../api/client";
 import { Check, type Entered, Field, FieldGroup, invalid, Lines, Select } from "../ui/form";
 import type { Client } from "./clients";
 
 type Attribute = Schemas["RADIUSAttribute"];
+type RADIUS = Client["radius"];
 
 export function passwordModes(protocol?: string): [value: string, label: string][] {
 	const usual = "Device passwords, and the account password of people without a second factor";
@@ -35,11 +36,14 @@ function readAttributes(entered: Entered): Attribute[] {
 	});
 }
 
+// asNetwork turns a single address into the network that has only this address.
+const asNetwork = (text: string) => (text.includes("/") ? text : `${text}/${text.includes(":") ? 128 : 32}`);
+
 // readProtocol returns what ProtocolFields say.
-export function readProtocol(entered: Entered, protocol?: string, linux = false): Pick<Client, "passwords" | "allowed_ips" | "radius" | "sudo_group"> {
-	const shared = { passwords: entered.text("passwords") as Client["passwords"], allowed_ips: entered.words("allowed_ips") };
+export function readProtocol(entered: Entered, protocol?: string, linux = false): Partial<Client> {
+	const shared = { passwords: entered.text("passwords") as Client["passwords"], allowed_ips: entered.words("allowed_ips").map(asNetwork) };
 	if (linux) {
-		return { ...shared, sudo_group: entered.text("sudo_group") };
+		return { ...shared, sudo_group: entered.text("sudo_group"), access_token_lifetime: entered.number("access_token_lifetime") };
 	}
 	if (protocol !== "radius") {
 		return shared;
@@ -51,7 +55,9 @@ export function readProtocol(entered: Entered, protocol?: string, linux = false)
 		no_disconnect: entered.checked("no_disconnect"),
 		certificates: entered.words("certificates"),
 	};
-	return { ...shared, radius };
+	// The API leaves out empty fields. With them, unchanged settings would count as changed, and overwrite somebody else's change.
+	const filled = Object.entries(radius).filter(([, value]) => (Array.isArray(value) ? value.length > 0 : value));
+	return { ...shared, radius: Object.fromEntries(filled) };
 }
 
 const attributeKinds: [string, string][] = [
@@ -60,10 +66,10 @@ const attributeKinds: [string, string][] = [
 	["integer", "Number attribute"],
 ];
 
-function AttributeRow({ row, remove }: { row: Attribute; remove: () => void }) {
+function AttributeRow({ row, number, remove }: { row: Attribute; number: number; remove: () => void }) {
 	const [kind, setKind] = useState(!row.attribute ? "vlan" : row.integer === undefined ? "text" : "integer");
 	return (
-		<div className="fields">
+		<div className="claim fields" role="group" aria-label={`Row ${number}`}>
 			<div className="pair">
 				<Field label="Group" name="radius.group" defaultValue={row.group} placeholder="Everybody" />
 				<Select label="Gets" name="radius.kind" options={attributeKinds} value={kind} onChange={(event) => setKind(event.target.value)} />
@@ -85,13 +91,13 @@ function AttributeRow({ row, remove }: { row: Attribute; remove: () => void }) {
 	);
 }
 
-function Attributes({ start }: { start: Attribute[] }) {
+function Attributes({ start, put }: { start: Attribute[]; put: (radius: RADIUS) => void }) {
 	const [rows, setRows] = useState(start.map((row, key) => ({ key, row })));
 	const add = () => setRows([...rows, { key: (rows.at(-1)?.key ?? 0) + 1, row: {} }]);
 	return (
-		<FieldGroup legend="VLANs and attributes" name="radius" hint="A person gets the first VLAN that applies to them, and the first value of each attribute.">
-			{rows.map(({ key, row }) => (
-				<AttributeRow key={key} row={row} remove={() => setRows(rows.filter((other) => other.key !== key))} />
+		<FieldGroup<RADIUS> legend="VLANs and attributes" name="radius" put={put} hint="A person gets the first VLAN that applies to them, and for each attribute the values of the first group that applies.">
+			{rows.map(({ key, row }, i) => (
+				<AttributeRow key={key} row={row} number={i + 1} remove={() => setRows(rows.filter((other) => other.key !== key))} />
 			))}
 			<div className="buttons">
 				<button type="button" onClick={add}>
@@ -102,45 +108,66 @@ function Attributes({ start }: { start: Attribute[] }) {
 	);
 }
 
-// ProtocolFields are the settings of an LDAP or RADIUS application.
-export function ProtocolFields({ protocol, linux, client }: { protocol?: string; linux?: boolean; client?: Client }) {
-	const radius = client?.radius;
-	const networks =
-		protocol === "radius"
-			? "Required: the addresses of the access points, gateways or switches. Two RADIUS applications can't have the same network."
-			: "The application can connect only from these. Leave this empty to allow all.";
+// RADIUSFields make up the client's field radius. They all start again when somebody else's change is put into the form.
+function RADIUSFields({ start }: { start: RADIUS }) {
+	const [{ round, radius }, setForm] = useState({ round: 0, radius: start });
+	return (
+		<Fragment key={round}>
+			<Attributes start={radius?.attributes ?? []} put={(merged) => setForm({ round: round + 1, radius: merged })} />
+			<details>
+				<summary>More settings for devices</summary>
+				<div className="fields">
+					<Field label="Port for Disconnect-Request" name="disconnect_port" type="number" min={1} max={65535} defaultValue={radius?.disconnect_port} placeholder="3799" />
+					<Check label="Send no Disconnect-Request" name="no_disconnect" defaultChecked={radius?.no_disconnect} hint="Somebody who loses access then stays connected until the device next checks with Keystone." />
+					<Check
+						label="Accept requests without a Message-Authenticator"
+						name="message_authenticator_optional"
+						defaultChecked={radius?.message_authenticator_optional}
+						hint="Only for devices that can't send one, such as older pam_radius. It makes forged answers easier."
+					/>
+					<Lines label="Certificates of RadSec devices" name="certificates" values={radius?.certificates} hint="SHA-256 fingerprints, one per line." />
+				</div>
+			</details>
+		</Fragment>
+	);
+}
+
+function LinuxFields({ client }: { client?: Client }) {
 	return (
 		<>
-			{linux && (
-				<Field
-					label="Group that may use sudo"
-					name="sudo_group"
-					defaultValue={client?.sudo_group ?? ""}
-					placeholder="Nobody"
-					hint="Its members can become root on these hosts, if they may log in. The help desk can't change their accounts."
-				/>
-			)}
+			<Field
+				label="Group that may use sudo"
+				name="sudo_group"
+				defaultValue={client?.sudo_group ?? ""}
+				placeholder="Nobody"
+				hint="Its members can become root on these hosts, if they may log in. The help desk can't change their accounts."
+			/>
+			<Field
+				label="Lifetime of SSH certificates (seconds)"
+				name="access_token_lifetime"
+				type="number"
+				min={60}
+				max={86400}
+				defaultValue={client?.access_token_lifetime || undefined}
+				placeholder="28800"
+				hint="Leave this empty for 8 hours."
+			/>
+		</>
+	);
+}
+
+// ProtocolFields are the settings of an LDAP application, a RADIUS application or a group of Linux hosts.
+export function ProtocolFields({ protocol, linux, client }: { protocol?: string; linux?: boolean; client?: Client }) {
+	const networks =
+		protocol === "radius"
+			? "Required: the addresses or networks of the access points, gateways or switches, one per line. Two RADIUS applications can't have the same network."
+			: `The ${linux ? "hosts" : "application"} can connect to Keystone only from these addresses or networks, one per line. Leave this empty to allow all.`;
+	return (
+		<>
+			{linux && <LinuxFields client={client} />}
 			<Select label="Accepted passwords" name="passwords" options={passwordModes(protocol)} defaultValue={modeOf(client)} hint="People create device passwords on their account page." />
 			<Lines label="Allowed networks" name="allowed_ips" values={client?.allowed_ips} placeholder="10.0.0.0/24" hint={networks} />
-			{protocol === "radius" && (
-				<>
-					<Attributes start={radius?.attributes ?? []} />
-					<details>
-						<summary>More settings for devices</summary>
-						<div className="fields">
-							<Field label="Port for Disconnect-Request" name="disconnect_port" type="number" min={1} max={65535} defaultValue={radius?.disconnect_port} placeholder="3799" />
-							<Check label="Send no Disconnect-Request" name="no_disconnect" defaultChecked={radius?.no_disconnect} hint="Somebody who loses access then stays connected until the device next checks with Keystone." />
-							<Check
-								label="Accept requests without a Message-Authenticator"
-								name="message_authenticator_optional"
-								defaultChecked={radius?.message_authenticator_optional}
-								hint="Only for devices that can't send one, such as older pam_radius. It makes forged answers easier."
-							/>
-							<Lines label="Certificates of RadSec devices" name="certificates" values={radius?.certificates} hint="SHA-256 fingerprints, one per line." />
-						</div>
-					</details>
-				</>
-			)}
+			{protocol === "radius" && <RADIUSFields start={client?.radius} />}
 		</>
 	);
 }

@@ -10,10 +10,21 @@ import { Loaded, Note } from "../ui/state";
 import type { Client } from "./clients";
 import { SSHAuthority } from "./sshauthority";
 
-const secretHint = "The secret that was shown when the client was created or its secret was rotated";
+// secretPlaceholder stands for the client's secret, as in the API's settings. The console knows the secret only right after creating the client.
+const secretPlaceholder = "CLIENT_SECRET";
 
-function Values({ all }: { all: [label: string, text: string | undefined][] }) {
-	return all.map(([label, text]) => text && <Snippet key={label} label={label} text={text} />);
+function Values({ all, secret }: { all: [label: string, text: string | undefined][]; secret?: string }) {
+	return all.map(([label, text]) => {
+		if (text === secretPlaceholder && !secret) {
+			return (
+				<figure key={label} className="snippet">
+					<figcaption>{label}</figcaption>
+					<p className="quiet">This is the client's secret, which was shown only once. If it is lost, create a new secret.</p>
+				</figure>
+			);
+		}
+		return text && <Snippet key={label} label={label} text={secret ? text.replace(secretPlaceholder, () => secret) : text} />;
+	});
 }
 
 function NoListener({ settings }: { settings: string }) {
@@ -41,15 +52,17 @@ function LDAPValues({ client }: { client: Client }) {
 								<p className="quiet">
 									{ready.note} {ready.tested ? "These settings were tested with the real application." : "These settings were not tested with the real application."}
 								</p>
-								<Values all={ready.settings.map(({ name, value }) => [name, value.replace("CLIENT_SECRET", () => client.client_secret ?? secretHint)])} />
+								<Values secret={client.client_secret} all={ready.settings.map(({ name, value }) => [name, value])} />
 							</>
 						) : (
 							<Values
+								secret={client.client_secret}
 								all={[
-									["Address (ldap:// needs StartTLS)", ldap.urls.join("\n")],
+									["Address", ldap.urls.find((url) => url.startsWith("ldaps:"))],
+									["Address with StartTLS", ldap.urls.find((url) => url.startsWith("ldap:"))],
 									["Base DN", ldap.base_dn],
 									["Bind DN", ldap.bind_dn],
-									["Bind password", client.client_secret ?? secretHint],
+									["Bind password", secretPlaceholder],
 									["Base of people", ldap.people_dn],
 									["Base of groups", ldap.groups_dn],
 									["Filter for people", ldap.user_filter],
@@ -80,8 +93,8 @@ function LinuxValues({ client }: { client: Client }) {
 								<p>{warning}</p>
 							</Note>
 						))}
-						<Snippet label="Write the files to a folder" text={`keystone client linux ${id} --output ${id}-setup`} />
-						<Snippet label="Copy the folder to each host, and run this there" text={`sudo apt install sssd-ldap libnss-sss libpam-sss curl\nsudo ${id}-setup/install.sh`} />
+						<Snippet label="Write the files to a folder (on a node, or with --url after keystone login)" text={`keystone client linux ${id} --output ${id}-setup`} />
+						<Snippet label="Copy the folder to each host, and run this there" text={`sudo apt install sssd-ldap libnss-sss libpam-sss openssh-server curl\nsudo ${id}-setup/install.sh`} />
 						<p className="quiet">The script asks for the client's secret, and puts it in place of CLIENT_SECRET in sssd.conf.</p>
 						<Select label="Show a file" name="file" options={files.map(({ path }): [string, string] => [path, path])} value={chosen} onChange={(event) => choose(event.target.value)} />
 						{file && <Snippet label={file.purpose} text={file.content} />}
@@ -97,23 +110,29 @@ function RADIUSValues({ client, listeners }: { client: Client; listeners: Schema
 		<>
 			{!listeners.radius && !listeners.radsec && <NoListener settings="KEYSTONE_RADIUS or KEYSTONE_RADSEC" />}
 			<Values
+				secret={client.client_secret}
 				all={[
 					["RADIUS server (UDP)", listeners.radius],
+					["Accounting server (UDP, on the same port)", listeners.radius],
 					["RadSec server (TLS)", listeners.radsec],
-					["Shared secret", client.client_secret ?? secretHint],
+					["Shared secret", secretPlaceholder],
 					["Domain that phones and laptops expect", listeners.server_name],
 				]}
 			/>
-			<p className="quiet">Add the other nodes as further servers. People find their own settings under Wi-Fi on their account page.</p>
+			<p className="quiet">
+				Add the other nodes as further servers.{" "}
+				{!client.radius?.no_disconnect && `Turn on dynamic authorization (CoA) on port ${client.radius?.disconnect_port ?? 3799} of the devices, so that Keystone can disconnect people who lose access. `}
+				People find their own settings under Wi-Fi on their account page.
+			</p>
 		</>
 	);
 }
 
 const replaceAuthority: Action = {
-	label: "Replace the authority",
+	label: "Replace the certificate authority",
 	icon: RefreshCw,
 	danger: true,
-	question: "Create a new certificate authority? Do this only if its keys may have been stolen. All LDAP applications and Wi-Fi devices will need the new certificate before they can connect again.",
+	question: "Create a new certificate authority? Do this only if its keys may have been stolen. All LDAP applications, Linux hosts, RadSec devices and Wi-Fi devices will need the new certificate before they can connect again.",
 	run: async () => {
 		await must(call.POST("/api/v1/admin/listeners/replace-authority"));
 		return <Note tone="good">The authority is replaced. Download its certificate, and install it everywhere.</Note>;

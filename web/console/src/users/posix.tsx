@@ -36,7 +36,7 @@ export function UserPosix({ user }: { user: User }) {
 			<Facts
 				facts={[
 					["POSIX name", user.posix_name],
-					["User number (uid)", String(user.uid_number)],
+					["Number (uid)", String(user.uid_number)],
 					["Primary group (gid)", String(user.gid_number)],
 				]}
 			/>
