@@ -57,5 +57,5 @@ func (s *Site) answerDevice(ctx context.Context, q *Request, p signin.Progress, 
 	if err != nil {
 		return nil, err
 	}
-	return s.show(q, &Reply{Index: index}, http.StatusOK, pages.DeviceDone{App: p.Client.Name, Allowed: allow})
+	return s.show(q, &Reply{Index: index}, http.StatusOK, pages.DeviceDone{App: p.Client.Name, Allowed: allow, SSH: p.Client.Linux})
 }

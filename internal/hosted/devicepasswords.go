@@ -125,6 +125,10 @@ func (s *Site) describeDevicePasswords(ctx context.Context, user iam.ID, page *p
 		u, _ := r.User(user)
 		subject, all := access.Resolve(r, u), access.DevicePasswordsOf(access.Moment{State: r, Now: s.Now(), Version: access.Latest}, user)
 		page.Username, page.Full = u.Username, len(all) >= iam.MaxDevicePasswords
+		if chosen := access.ClientNamed(r, page.Chosen); page.Password != "" && !page.WiFi && chosen != nil && chosen.Linux {
+			identity, _ := r.Posix(user) // Linux hosts know people only by this name
+			page.Username = cmp.Or(identity.Name, u.Username)
+		}
 		for _, k := range all {
 			if client := access.ClientNamed(r, k.ClientID); client != nil && (!page.WiFi || speaksRADIUS(client)) {
 				page.All = append(page.All, shownDevicePassword(r, k, &subject, client))

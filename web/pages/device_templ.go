@@ -84,7 +84,7 @@ func (p DeviceCode) body(t *texts) templ.Component {
 // deviceWarning is for people who were sent a code: whoever sent it would get into their account.
 //
 //go:noinline
-func deviceWarning(t *texts, d Device) templ.Component {
+func deviceWarning(t *texts, d Device, compare, phishing string) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -105,7 +105,7 @@ func deviceWarning(t *texts, d Device) templ.Component {
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
-		templ_7745c5c3_Err = phrase(t.Device.Compare, "code", d.Code).Render(ctx, templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = phrase(compare, "code", d.Code).Render(ctx, templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
@@ -113,7 +113,7 @@ func deviceWarning(t *texts, d Device) templ.Component {
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
-		templ_7745c5c3_Err = paragraph(t.Device.Phishing).Render(ctx, templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = paragraph(phishing).Render(ctx, templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
@@ -140,10 +140,25 @@ func deviceWarning(t *texts, d Device) templ.Component {
 }
 
 func (p DeviceDone) title(t *texts) string {
-	if p.Allowed {
+	switch {
+	case p.Allowed && p.SSH:
+		return t.SSH.Allowed
+	case p.Allowed:
 		return t.Device.Allowed
 	}
 	return t.Device.Denied
+}
+
+func (p DeviceDone) explain(t *texts) string {
+	switch {
+	case p.Allowed && p.SSH:
+		return t.SSH.AllowedExplain
+	case p.Allowed:
+		return t.Device.AllowedExplain
+	case p.SSH:
+		return t.SSH.Denied
+	}
+	return t.Device.DeniedExplain
 }
 
 //go:noinline
@@ -172,16 +187,9 @@ func (p DeviceDone) body(t *texts) templ.Component {
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
-		if p.Allowed {
-			templ_7745c5c3_Err = phrase(t.Device.AllowedExplain, "app", p.App).Render(ctx, templ_7745c5c3_Buffer)
-			if templ_7745c5c3_Err != nil {
-				return templ_7745c5c3_Err
-			}
-		} else {
-			templ_7745c5c3_Err = phrase(t.Device.DeniedExplain, "app", p.App).Render(ctx, templ_7745c5c3_Buffer)
-			if templ_7745c5c3_Err != nil {
-				return templ_7745c5c3_Err
-			}
+		templ_7745c5c3_Err = phrase(p.explain(t), "app", p.App).Render(ctx, templ_7745c5c3_Buffer)
+		if templ_7745c5c3_Err != nil {
+			return templ_7745c5c3_Err
 		}
 		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 10, "</p>")
 		if templ_7745c5c3_Err != nil {

@@ -93,6 +93,7 @@ type DeviceCode struct {
 type DeviceDone struct {
 	App     string
 	Allowed bool
+	SSH     bool // the request was for an SSH certificate
 }
 
 // SignOut asks whether to sign out. It sends Answer = Confirm or Cancel.

@@ -115,6 +115,12 @@ var samples = []sample{
 		"device-warning consent-other consent-deny consent-allow",
 	},
 	{"device-allowed", DeviceDone{App: "psql", Allowed: true}, "device-done"},
+	{
+		"ssh-consent",
+		Consent{Form: sent, App: "Servers", Verified: true, Person: lena, NotYou: "/login?other=1", Device: &Device{Code: "BCDF-GHJK", Address: "203.0.113.7"}, SSH: true},
+		"device-warning consent-ssh consent-other consent-deny consent-allow",
+	},
+	{"ssh-allowed", DeviceDone{App: "Servers", Allowed: true, SSH: true}, "device-done"},
 	{"device-denied", DeviceDone{App: "psql"}, "device-done"},
 	{"sign-out", SignOut{Form: sent, App: "Northwind Orders", Person: lena}, "logout-confirm logout-cancel"},
 	{"signed-out", SignedOut{App: "Northwind Orders", Return: "https://orders.northwind.example/bye", SignIn: "/login"}, "logout-return logout-login"},

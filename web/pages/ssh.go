@@ -50,7 +50,8 @@ type SSHCertificate struct {
 type sshTexts struct {
 	Title, Explain, Open, Account, Keys, KeysExplain, Since, Suspended, Limited, Fed, Remove, Removed string
 	New, NewExplain, PublicKey, PublicKeyHint, Name, NameHint, Add, Added, Full, Again                string
-	Certificates, CertificatesExplain, Until, Revoke, Revoked, Lets                                   string
+	Certificates, CertificatesExplain, Until, Revoke, Revoked, Lets, RemoveUnknown                    string
+	ConsentTitle, ConsentCompare, ConsentPhishing, ConsentRevoke, Allowed, AllowedExplain, Denied     string
 	Private, Certificate, Options, Several, Weak, Unreadable, Exists, WrongName, NeedsSignIn          string
 	KeyWasAdded, KeyWasRemoved, CertificateWasIssued, CertificateWasRevoked                           string
 }
