@@ -30,7 +30,8 @@ var (
 	}
 	radiusUnknownDeviceText = text{
 		radiusUnknownDevice, warning, "Addresses that sent RADIUS packets in the last hour, but belong to no RADIUS client: %d.",
-		"If they are your devices, add them to the allowed addresses of their client.", "keystone client update CLIENT_ID --allowed-ip NETWORK", pageRADIUS,
+		"If they are your devices, add them to the allowed addresses of their client. The command replaces the list, so repeat the existing networks.",
+		"keystone client update CLIENT_ID --allowed-ip NETWORK", pageRADIUS,
 	}
 	radiusWrongSecretText = text{
 		radiusWrongSecret, warning, "Devices that sent RADIUS packets with a wrong shared secret in the last hour: %d.",
@@ -43,11 +44,12 @@ var (
 	}
 	radiusCertificateText = text{
 		radiusCertificate, warning, "Devices whose RadSec handshake or certificate was refused in the last hour: %d.",
-		"Make these devices trust the server's certificate, and register the fingerprints of theirs.", "keystone client update CLIENT_ID --radsec-certificate FILE", pageRADIUS,
+		"Make these devices trust the server's certificate, and register their own certificates. The command replaces the list, so name all of them.",
+		"keystone client update CLIENT_ID --radsec-certificate FILE", pageRADIUS,
 	}
 	radiusAmbiguousText = text{
 		radiusAmbiguous, warning, "Devices that get no RADIUS answers because two clients have their network: %d.",
-		"Remove the network from one of the clients.", "keystone client update CLIENT_ID --allowed-ip NETWORK", pageRADIUS,
+		"Remove the network from one of the clients, by listing only its other networks.", "keystone client update CLIENT_ID --allowed-ip NETWORK", pageRADIUS,
 	}
 	radiusClientUnusableText = text{
 		radiusClientUnusable, warning, "Devices that get no RADIUS answers because their client is disabled or has no shared secret: %d.",
