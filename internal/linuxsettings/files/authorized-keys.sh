@@ -10,6 +10,9 @@ case $user in '' | [!a-z]* | *[!a-z0-9._-]*) exit 0 ;; esac
 # A Keystone user must not open a local account of the same name. Status 1 means "not found"; an error counts as found.
 cut -d : -f 1 /etc/passwd | grep -qxF -- "$user" && exit 0
 [ $? = 1 ] && [ -r /etc/passwd ] || exit 0
+# Nor an account from another source in nsswitch.conf, such as systemd-homed or a second directory.
+account=$(getent -s sss passwd "$user") || exit 0
+[ "$account" = "$(getent passwd "$user")" ] || exit 0
 
 case $type in
 *-cert-v01@openssh.com)

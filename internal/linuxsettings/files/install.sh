@@ -14,6 +14,11 @@ for program in sssd sss_ssh_authorizedkeys sshd ssh-keygen visudo curl; do
   command -v "$program" >/dev/null ||
     fail "$program is missing. On Debian and Ubuntu, run: apt install sssd-ldap libnss-sss libpam-sss openssh-server sudo curl"
 done
+grep -qE '^passwd:[^#]*[[:space:]]sss' /etc/nsswitch.conf ||
+  fail "/etc/nsswitch.conf doesn't use SSSD. On Debian and Ubuntu, install libnss-sss. On Red Hat, run: authselect select sssd with-mkhomedir"
+# Without this step of PAM, a host that can't reach Keystone would accept cached keys forever.
+grep -qsE '^[[:space:]]*-?account[^#]*pam_sss' /etc/pam.d/common-account /etc/pam.d/password-auth /etc/pam.d/sshd ||
+  fail "PAM doesn't check accounts with SSSD. On Debian and Ubuntu, install libpam-sss and run: pam-auth-update --enable sss"
 # Replacing another directory or source of keys could lock out the administrators who use it.
 if [ -s /etc/sssd/sssd.conf ] && ! grep -q '^# Written by Keystone' /etc/sssd/sssd.conf; then
   fail "/etc/sssd/sssd.conf has other settings. Move it away if Keystone replaces them."
@@ -24,11 +29,28 @@ if grep -hsiE '^[[:space:]]*AuthorizedKeysCommand[[:space:]=]' /etc/ssh/sshd_con
   grep -qvE 'keystone-host|[[:space:]=]none[[:space:]]*$'; then
   fail "sshd already has an AuthorizedKeysCommand, and can run only one. Remove it from the settings in /etc/ssh first."
 fi
+# Options on sshd's command line win over all files. The package ec2-instance-connect sets one.
+if other=$(grep -lis '^[^#]*AuthorizedKeysCommand' /etc/default/ssh /etc/sysconfig/sshd /etc/systemd/system/ssh*.service.d/*.conf \
+  /usr/lib/systemd/system/ssh*.service.d/*.conf | head -n 1) && [ -n "$other" ]; then
+  fail "$other starts sshd with an AuthorizedKeysCommand, and sshd can run only one. Remove that option or its package first."
+fi
 if grep -q '^@SUDO_GROUP@:' /etc/group; then
   fail "This host has a local group @SUDO_GROUP@, whose members would get sudo. Delete that group first."
 fi
 mkdir -p /run/sshd # sshd -t needs it, and it exists only while sshd runs
 sshd -t || fail "The current settings of sshd have an error."
+# sshd uses the first value that it reads for each setting. So ask it what a copy of its settings means with the new file among them.
+trial=$(mktemp -d)
+cp /etc/ssh/sshd_config.d/*.conf "$trial" 2>/dev/null || true
+cp etc/ssh/sshd_config.d/10-keystone.conf "$trial"
+sed -E "s#([[:space:]])(/etc/ssh/)?sshd_config\.d/\*\.conf#\1$trial/*.conf#" /etc/ssh/sshd_config >"$trial/main"
+effective=$(sshd -T -f "$trial/main") || effective=
+rm -r "$trial"
+[ -n "$effective" ] || fail "sshd would not start with the new settings. Move the Include line to the top of /etc/ssh/sshd_config."
+for setting in 'UsePAM yes' 'AuthorizedKeysCommand /usr/libexec/keystone-host/authorized-keys'; do
+  printf '%s\n' "$effective" | grep -qi "^$setting" ||
+    fail "sshd would ignore Keystone's ${setting%% *}, because it reads another value first. Remove that line from the settings in /etc/ssh."
+done
 visudo -cqf etc/sudoers.d/keystone || fail "etc/sudoers.d/keystone has an error."
 
 secret=$(sed -n 's/^ldap_default_authtok = //p' etc/sssd/sssd.conf)
@@ -76,21 +98,28 @@ FILES
 } >/etc/sssd/sssd.conf
 mkdir -p /etc/sssd/conf.d
 # Otherwise sudo goes by the groups that a session had when it began.
-grep -qs '^Set group_source' /etc/sudo.conf || printf '\nSet group_source dynamic\n' >>/etc/sudo.conf
+grep -s '^Set group_source' /etc/sudo.conf | tail -n 1 | grep -qw dynamic || printf '\nSet group_source dynamic\n' >>/etc/sudo.conf
 
 if command -v pam-auth-update >/dev/null; then
-  DEBIAN_FRONTEND=noninteractive pam-auth-update --package --enable keystone-host sss mkhomedir </dev/null
+  DEBIAN_FRONTEND=noninteractive pam-auth-update --package --enable keystone-host sss </dev/null
   grep -q pam_localuser /etc/pam.d/common-auth ||
     echo "Warning: /etc/pam.d/common-auth was edited by hand, so it was left alone. Run pam-auth-update --force." >&2
-else
-  echo "Enable SSSD for PAM and NSS. On Red Hat and Fedora, run: authselect select sssd with-mkhomedir" >&2
 fi
+if printf '%s\n' "$effective" | grep -qiE '^allow(users|groups) '; then
+  echo "Warning: sshd has AllowUsers or AllowGroups, and refuses Keystone's users unless you list them there." >&2
+fi
+if grep -qE '^passwd:[^#]*(ldap|winbind|nis|oslogin)' /etc/nsswitch.conf; then
+  echo "Warning: /etc/nsswitch.conf has another directory. A Keystone password opens its account of the same name, so remove it." >&2
+fi
+[ ! -S /run/nscd/socket ] || echo "Warning: nscd caches users and groups, which delays taking sudo away. Remove nscd." >&2
 
 /usr/libexec/keystone-host/refresh || echo "Warning: SSH certificates are refused until this host has a revocation list." >&2
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload
-  # sssd.conf starts these services itself.
-  systemctl disable --now sssd-nss.socket sssd-pam.socket sssd-pam-priv.socket sssd-ssh.socket 2>/dev/null || true
+  # sssd.conf starts these services itself. Each gets its own command, because SSSD 2.10 has no pam-priv.
+  for socket in nss pam pam-priv ssh; do
+    systemctl disable --now "sssd-$socket.socket" 2>/dev/null || true
+  done
   systemctl enable sssd.service
   systemctl restart sssd.service
   systemctl enable --now keystone-host-refresh.timer

@@ -5,21 +5,33 @@ set -eu
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
 folder=/etc/keystone-host
 
-# names FILE and numbers FILE print those of /etc/passwd or /etc/group that Keystone could also have.
-names() { awk -F : '$1 ~ /^[a-z][a-z0-9._-]*$/ { print $1 }' "$1" | sort -u; }
-numbers() { awk -F : '$3 ~ /^[0-9]+$/ && $3 >= 1000 { print $3 }' "$1" | sort -u; }
+# local_entries passwd and local_entries group print the host's own users or groups. They leave out the numbers that systemd lends to
+# running services and login screens, because each change restarts SSSD.
+local_entries() {
+  cat "/etc/$1"
+  for source in systemd extrausers altfiles; do
+    getent -s "$source" "$1" 2>/dev/null | awk -F : '$3 < 60514 || $3 > 65519'
+  done
+}
+# names and numbers print those of the local users or groups that Keystone could also have.
+names() { local_entries "$1" | awk -F : '$1 ~ /^[a-z][a-z0-9._-]*$/ { print $1 }' | LC_ALL=C sort -u; }
+numbers() { local_entries "$1" | awk -F : '$3 ~ /^[0-9]+$/ && $3 >= 1000 { print $3 }' | LC_ALL=C sort -u; }
 # equals ATTRIBUTE turns each line into a part of an LDAP filter.
 equals() { awk -v attribute="$1" '{ printf "(%s=%s)", attribute, $0 }'; }
 
 hide_local_accounts() {
   snippet=/etc/sssd/conf.d/keystone-local.conf
-  gids=$(numbers /etc/group | equals gidNumber)
-  users=$(names /etc/passwd | equals uid)$(numbers /etc/passwd | equals uidNumber)
-  groups=$(names /etc/group | equals cn)
-  settings="# Generated from /etc/passwd and /etc/group by $0.
+  gids=$(numbers group | equals gidNumber)
+  users=$(names passwd | equals uid)$(numbers passwd | equals uidNumber)
+  groups=$(names group | equals cn)
+  # Keystone refuses a filter of more than 4,096 parts, and SSSD then acts as if no node answered.
+  if [ "$(printf %s "$users$gids" | tr -cd = | wc -c)" -gt 4000 ] || [ "$(printf %s "$groups$gids" | tr -cd = | wc -c)" -gt 4000 ]; then
+    echo "Warning: this host has too many local users and groups, so SSSD can't look up Keystone's users. Keep them below 1,300 each." >&2
+  fi
+  settings="# Generated from the local users and groups by $0.
 [domain/keystone]
-filter_users = $(names /etc/passwd | paste -s -d ,)
-filter_groups = $(names /etc/group | paste -s -d ,)
+filter_users = $(names passwd | paste -s -d ,)
+filter_groups = $(names group | paste -s -d ,)
 ldap_user_search_base = @PEOPLE_DN@?subtree?(!(|$users$gids))
 ldap_group_search_base = @BASE_DN@?subtree?(!(|$groups$gids))"
   [ "$settings" != "$(cat "$snippet" 2>/dev/null)" ] || return 0

@@ -4,7 +4,7 @@
 set -eu
 tools=$PWD/bin/tools
 root=$tools/linux
-packages="libnss-sss libpam-sss openssh-server sssd-common sssd-ldap sudo curl"
+packages="libnss-sss libnss-systemd libpam-sss openssh-server sssd-common sssd-ldap sudo curl"
 if ! command -v apt-get >/dev/null; then
   echo "The tests of Linux hosts need these Debian packages: $packages" >&2
   exit 1

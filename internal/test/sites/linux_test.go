@@ -59,7 +59,9 @@ func TestLinuxHostAtCutOffSite(t *testing.T) {
 	s.install()
 
 	s.checkLogins(ada, bob)
+	s.checkPrivateHome("ada")
 	s.checkLocalAccounts(namesake, localKey)
+	s.checkSystemdAccount()
 	s.checkRevocations(bob)
 	s.checkSudoGroupChange(ada, bob)
 	ada.password = s.checkPasswordChange(ada)
@@ -107,6 +109,7 @@ func (s linuxShip) install() {
 		refused(t, s.host.Install(settings, secret), "Nothing was changed")
 		s.host.Run("rm "+file+"; test ! -e /etc/keystone-host", "")
 	}
+	s.checkUnfitHosts(settings, secret)
 	refused(t, s.host.Install(settings, ""), "Enter the client's secret")
 	if err := errors.Join(s.host.Install(settings, secret), s.host.Install(settings, "")); err != nil { // the second run keeps the secret
 		t.Fatal(err)

@@ -27,7 +27,7 @@ rm -rf /etc/sssd/sssd.conf /etc/sssd/conf.d/* /etc/ssh/sshd_config.d/* /etc/ssh/
 cp /usr/share/openssh/sshd_config /etc/ssh/sshd_config
 ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key
 grep -q '^sshd:' /etc/passwd || useradd --system --no-log-init --home-dir /run/sshd sshd
-sed -i -E 's/^(passwd|group|shadow):.*/\1: files sss/' /etc/nsswitch.conf
+sed -i -E 's/^(passwd|group|shadow):.*/\1: files systemd sss/' /etc/nsswitch.conf
 DEBIAN_FRONTEND=noninteractive pam-auth-update --package --force
 
 # What differs from a real host: no dictionary of words, no audit of the kernel, no slow greetings, and no DNS.
