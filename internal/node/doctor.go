@@ -2,6 +2,7 @@ package node
 
 import (
 	"net"
+	"slices"
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/doctor"
@@ -11,7 +12,9 @@ import (
 func (n *Node) localFacts() doctor.Local {
 	c := n.config
 	facts := doctor.Local{Mail: n.mailer.Configured(), MailToLog: c.MailToLog, NoLimits: c.NoLimits, ApplyFailed: n.applyFailed.Load()}
-	facts.Alone = len(c.Initial) <= 1 && len(c.Join) == 0
+	// keystone init lists the first node's own address among those to join.
+	joinsOthers := slices.ContainsFunc(c.Join, func(address string) bool { return address != c.Advertise })
+	facts.Alone = len(c.Initial) <= 1 && !joinsOthers
 	facts.RADIUSDrops, facts.OutdatedSecrets = n.radiusDrops, n.outdatedSecrets
 	if n.cert == nil {
 		at, ok := n.http.Addr().(*net.TCPAddr)
