@@ -215,9 +215,12 @@ func explainConnection(cmd *cobra.Command, made connected, unknown error) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "\nThe secret is shown only once.")
 	}
 	change := "keystone client update " + made.ClientID
-	if made.FirstParty {
+	behindProxy := iam.SignIn{RedirectURIs: made.RedirectURIs}.HasProxyCallback()
+	switch {
+	case behindProxy && made.FirstParty: // such a website works only as first-party, so there is nothing to choose
+	case made.FirstParty:
 		say(made.ClientID+" is a first-party application: people are not asked for consent. If somebody else runs it:", change+" --third-party")
-	} else {
+	default:
 		say(made.ClientID+" is a third-party application: people are asked for consent. If it is your own:", change+" --first-party")
 	}
 	switch {
@@ -225,6 +228,9 @@ func explainConnection(cmd *cobra.Command, made connected, unknown error) {
 		say(fmt.Sprintf("The issuer could not be read: %v It is this setting:", unknown), "keystone settings show KEYSTONE_PUBLIC_URL")
 	case made.Issuer == "":
 		say("KEYSTONE_PUBLIC_URL is not set, so applications cannot find the cluster. Set it to the URL that browsers use:", "keystone settings set KEYSTONE_PUBLIC_URL=https://auth.example.com")
+	case behindProxy:
+		say("A website behind a proxy needs none of these values. Next, print the configuration for nginx, caddy or traefik:",
+			"keystone proxy config nginx --client "+made.ClientID+" --upstream HOST:PORT")
 	case made.ClientType == string(iam.Public):
 		fmt.Fprintln(cmd.ErrOrStderr(), "\nNext, enter these values in the application and sign in there.")
 	default:
