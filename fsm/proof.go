@@ -245,7 +245,7 @@ func loggedIn(tx *store.Tx, m Meta, u iam.User, proofs []Proof) {
 	}
 	seen(m, &u, &more)
 	countActivity(tx, m, more)
-	u.LastLogin, u.LockedUntil = m.At, 0
+	u.LastLogin, u.LockedUntil, u.HeldStreak = m.At, 0, 0
 	if m.Version >= 5 {
 		u = u.WithSignInFrom(m.IP)
 	}

@@ -41,6 +41,11 @@ func (c *RecordSignIn) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.ErrPasswordMustChange()
 	}
 	loggedIn(tx, m, u, c.Proofs)
+	if skippedFactor := waived.acr != "" && len(c.Proofs) == 1 && access.HasSecondFactor(&tx.Reader, u.ID); skippedFactor {
+		signedIn, _ := tx.User(u.ID)
+		signedIn.HeldStreak = u.FailureStreak() + 1
+		tx.PutUser(signedIn)
+	}
 	return nil, nil
 }
 

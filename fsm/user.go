@@ -192,7 +192,7 @@ func (c *UpdateUser) apply(tx *store.Tx, m Meta) (any, error) {
 	u := c.User
 	u.PasswordHash, u.PasswordChangedAt, u.PreviousHashes = old.PasswordHash, old.PasswordChangedAt, old.PreviousHashes
 	u.LockedUntil, u.LastLogin, u.Seen, u.CreatedAt, u.ConfirmedApart = old.LockedUntil, old.LastLogin, old.Seen, old.CreatedAt, old.ConfirmedApart
-	u.Holder, u.SignInAddresses = old.Holder, old.SignInAddresses
+	u.Holder, u.SignInAddresses, u.HeldStreak = old.Holder, old.SignInAddresses, old.HeldStreak
 	settleUser(tx, m, old, &u)
 	if m.Version >= 4 && (old.Verified != u.Verified || iam.Fold(u.Email) != iam.Fold(old.Email)) { // only administrators change these here
 		u.Holder = iam.HolderVouched

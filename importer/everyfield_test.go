@@ -27,6 +27,7 @@ var notCarried = map[string]string{
 	"Group.Version": logIndex, "Group.Provider": "providers are matched by name",
 	"Client.Generation": logIndex, "Client.SessionsFrom": logIndex, "Factor.Index": logIndex, "LegacySession.Index": logIndex,
 	"User.SignInAddresses":     "belongs to the throttle of one cluster",
+	"User.HeldStreak":          "belongs to the count of failed sign-ins of one cluster",
 	"User.Seen":                "belongs to the activity counts of one cluster",
 	"User.EnabledAt":           "the import starts the count of inactive days anew",
 	"User.SignedOutAtEnd":      "is about the sessions of one cluster",

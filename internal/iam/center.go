@@ -144,7 +144,7 @@ func (u User) WithLocalPart(of User) User {
 	u.PasswordHash, u.PreviousHashes, u.PasswordChangedAt = of.PasswordHash, of.PreviousHashes, of.PasswordChangedAt
 	u.MustChangePassword, u.SitePassword, u.Blocked = of.MustChangePassword, of.SitePassword, of.Blocked
 	u.LockedUntil, u.LastLogin, u.Seen, u.EnabledAt, u.SignedOutAtEnd = of.LockedUntil, of.LastLogin, of.Seen, of.EnabledAt, of.SignedOutAtEnd
-	u.UpdatedAt, u.Version, u.SignInAddresses = of.UpdatedAt, of.Version, of.SignInAddresses
+	u.UpdatedAt, u.Version, u.SignInAddresses, u.HeldStreak = of.UpdatedAt, of.Version, of.SignInAddresses, of.HeldStreak
 	return u
 }
 

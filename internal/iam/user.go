@@ -59,6 +59,8 @@ type User struct {
 	NamesMark ID `cbor:"185,keyasint,omitzero"`
 	// SignInAddresses are digests of the last network addresses that the user signed in from; see HasSignedInFrom.
 	SignInAddresses []byte `cbor:"420,keyasint,omitempty"`
+	// HeldStreak is 1 more than the FailureStreak if the last sign-in has left out the user's second factor, and 0 otherwise.
+	HeldStreak int64 `cbor:"655,keyasint,omitempty"`
 
 	// Fed says that this is a site, and the account comes from its center; see WithLocalPart.
 	Fed          bool `cbor:"190,keyasint,omitempty"`
@@ -77,6 +79,15 @@ func (u User) WithHash(hash string, remember int) User {
 	u.PreviousHashes = previous[:min(max(0, remember), MaxPreviousHashes, len(previous))]
 	u.PasswordHash = hash
 	return u
+}
+
+// FailureStreak names the user's current count of wrong passwords and codes. It changes with every sign-in, except those at clients
+// that waive the user's second factor: whoever knows the password could otherwise reset the count of their guesses at the code.
+func (u User) FailureStreak() int64 {
+	if u.HeldStreak != 0 {
+		return u.HeldStreak - 1
+	}
+	return int64(u.LastLogin)
 }
 
 // Revision is the user's id and which version of it this is.

@@ -315,7 +315,9 @@ func streak(name string, user iam.User, known bool) string {
 	return streakOf(user)
 }
 
-func streakOf(user iam.User) string { return fmt.Sprintf("logins %s %d", user.ID, user.LastLogin) }
+func streakOf(user iam.User) string {
+	return fmt.Sprintf("logins %s %d", user.ID, user.FailureStreak())
+}
 
 // lockMail bounds the messages to one owner: who guesses without end locks the account again and again.
 var lockMail = ratelimit.Limit{Name: "lock_mail", Count: 3, Per: 24 * time.Hour}

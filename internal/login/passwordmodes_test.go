@@ -160,6 +160,39 @@ func TestPasswordAloneDoesNotForgiveWrongCodes(t *testing.T) {
 	w.refused(w.atDevice(alone), iam.AccountLocked)
 }
 
+func TestHourlyRecordDoesNotForgiveWrongCodes(t *testing.T) {
+	for _, usesCode := range []bool{false, true} {
+		w := withDevices(t)
+		seed, _ := w.enrol()
+		alone := login.Attempt{Client: "alone", Password: alice.Password}
+		w.wait(time.Hour - time.Minute)
+		for range w.Settings().Lockout.Attempts - 1 {
+			w.refused(w.bind(alice.Password, "00000x"), iam.InvalidGrant)
+		}
+		w.wait(2 * time.Minute)
+		if err := w.atDevice(alone); err != nil {
+			t.Fatal(err)
+		}
+		user, _ := w.UserByID(w.alice.ID)
+		if user.LastLogin != w.Now() {
+			t.Fatal("the sign-in is not recorded")
+		}
+		user.FirstName, user.HeldStreak = "Alice", 0 // as from a writer who read the row earlier
+		w.state.Must(t, &fsm.UpdateUser{User: user})
+		if usesCode {
+			if err := w.bind(alice.Password, w.code(seed)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		w.refused(w.bind(alice.Password, "00000x"), iam.InvalidGrant)
+		if err := w.atDevice(alone); usesCode && err != nil {
+			t.Errorf("a sign-in with the code has not reset the count: %v", err)
+		} else if !usesCode {
+			w.refused(err, iam.AccountLocked)
+		}
+	}
+}
+
 func TestPasswordThatEndsInDigits(t *testing.T) {
 	const password = "Harbor-Crane-202612"
 	w := withDevices(t)

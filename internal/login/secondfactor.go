@@ -21,7 +21,7 @@ func (s *Service) checkCode(ctx context.Context, o fsm.Origin, user iam.User, co
 	if err != nil {
 		return fsm.Proof{}, err
 	}
-	tries := s.CountSentCode(user.ID, user.LastLogin)
+	tries := s.CountSentCode(user.ID, user.FailureStreak())
 	proof, fits, err := s.Codes.Check(ctx, user.ID, code)
 	if err == nil && !fits {
 		proof, fits, err = s.matchOneTimeCode(user.ID, code)
@@ -51,9 +51,9 @@ func (s *Service) codeLockout() Lockout {
 // MaxCodeTries is how many codes somebody may try within iam.SentCodeLifetime if theirs was sent, also where nothing locks accounts.
 const MaxCodeTries = 5
 
-// CountSentCode counts an attempt at a code that was sent, over all nodes, and returns how many there were since the time.
-func (s *Service) CountSentCode(user iam.ID, since iam.Time) int {
-	return s.Limiter.RecordFailure(fmt.Sprintf("codes %s %d", user, since), iam.SentCodeLifetime)
+// CountSentCode counts an attempt at a code that was sent, over all nodes, and returns how many there were in that streak.
+func (s *Service) CountSentCode(user iam.ID, streak int64) int {
+	return s.Limiter.RecordFailure(fmt.Sprintf("codes %s %d", user, streak), iam.SentCodeLifetime)
 }
 
 // countCode counts an attempt at a second factor of somebody whose password was right, together with the wrong passwords and over
