@@ -124,7 +124,8 @@ func (s *Service) authenticateThrottled(ctx context.Context, a Attempt) (access.
 	subject, _, err := state.Get(s.State, func(r *store.Reader) (access.Subject, bool) {
 		u, exists := r.User(user)
 		subject := access.Resolve(r, u)
-		if a.mayRecall && proofs[0].Method == fsm.ByPassword && outlastsSecond(r, began, &subject, access.ClientNamed(r, a.Client)) {
+		byLastingPassword := a.mayRecall && proofs[0].Method == fsm.ByPassword && s.passwordOutlastsSecond(began, u)
+		if byLastingPassword && outlastsSecond(r, began, &subject, access.ClientNamed(r, a.Client)) {
 			s.bursts.passwords.Put(began, burstKey{client: a.Client, name: a.Name}, &subject)
 		}
 		return subject, exists

@@ -2,6 +2,7 @@ package login
 
 import (
 	"context"
+	"time"
 
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -26,6 +27,11 @@ type burstKey struct {
 // outlastsSecond tells whether nothing that an admission rests on expires in the second of the stamp.
 func outlastsSecond(r *store.Reader, at state.Stamp, subject *access.Subject, client *iam.Client) bool {
 	return access.Deadline(r, access.Issued{Subject: subject, Client: client, NamesGroups: true, Expires: at.Second + 1}) > at.Second
+}
+
+// passwordOutlastsSecond tells whether the user's password stays below its maximum age throughout the second of the stamp.
+func (s *Service) passwordOutlastsSecond(at state.Stamp, u iam.User) bool {
+	return !u.MustReplacePassword(s.Settings().Passwords, iam.TimeOf(time.Unix(at.Second+1, 0)))
 }
 
 // admitInBurst returns the user if this password has admitted them at this very state, and nil if the attempt needs a full sign-in.

@@ -43,3 +43,28 @@ func TestBurstEndsWithAccess(t *testing.T) {
 		}
 	}
 }
+
+func TestBurstEndsWithPasswordAge(t *testing.T) {
+	const day = 24 * time.Hour
+	w := withDevices(t)
+	rules := w.Settings()
+	rules.Passwords.MaxAgeDays = 1
+	w.Settings = func() iam.Settings { return rules }
+	half := iam.TimeOf(w.Now().Std().Truncate(time.Second).Add(1500 * time.Millisecond))
+	w.wait(half.Sub(w.Now()))
+	user, _ := w.UserByID(w.alice.ID)
+	made, err := w.Hasher.Hash(w.Context(), alice.Password)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.state.Must(t, &fsm.SetPassword{ID: user.ID, New: fsm.NewPassword{Hash: made, OldHash: user.PasswordHash}})
+	w.wait(day - 100*time.Millisecond)
+	attempt := login.Attempt{Client: "default", Password: alice.Password}
+	for range 3 {
+		if err := w.atDevice(attempt); err != nil {
+			t.Fatal(err)
+		}
+	}
+	w.wait(200 * time.Millisecond)
+	w.refused(w.atDevice(attempt), iam.PasswordExpired)
+}
