@@ -51,7 +51,11 @@ func APIKeyEnded(m Moment, k iam.APIKey) bool {
 	if client == nil {
 		return false
 	}
-	return client.ID.IsZero() || k.Index < max(client.SessionsFrom, m.State.RuleMarks(client.ID).APIKeys) ||
+	validFrom := client.SessionsFrom
+	if k.SSH == nil { // for Linux hosts, this mark is about the passwords that they accept
+		validFrom = max(validFrom, m.State.RuleMarks(client.ID).APIKeys)
+	}
+	return client.ID.IsZero() || k.Index < validFrom ||
 		bindingChanged(m.State, client.ID, k.Index) || Lapsed(m.State, u, client, strength, k.Index)
 }
 

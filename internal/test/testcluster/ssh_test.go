@@ -127,6 +127,12 @@ func checkSSHCertificate(v *visitor) {
 	if strings.Contains(b.open(issuer+"/account").Page, "own profile") {
 		t.Error("the hosts are listed as an application with scopes")
 	}
+	for _, mode := range []string{iam.PasswordsWithCode, iam.PasswordsDefault} {
+		v.setRules(api.ClientOptions{Passwords: api.To(mode)})
+		if !v.opensHosts(issued) {
+			t.Errorf("setting passwords to %s revokes the certificate", mode)
+		}
+	}
 	b.open(issuer + "/account/activity").shows("SSH certificate issued")
 	explained, err := v.operator.ExplainAccess(t.Context(), v.name, v.name, "")
 	if err != nil || explained.Claims["ssh"]["certificate_principal"] != principal {
