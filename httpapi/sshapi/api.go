@@ -100,6 +100,10 @@ func (a *API) sendFile(x *engine.Exchange, mediaType string, content func(contex
 	if err := x.Enter(); err != nil {
 		return err
 	}
+	// Even where stale reads are allowed: an old file would replace a host's newer one, and the host would not ask the next node.
+	if err := a.OAuth.State.RequireLease(x.Context()); err != nil {
+		return err
+	}
 	if err := a.SSH.CheckInUse(x.Context()); err != nil {
 		return err
 	}
