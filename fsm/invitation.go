@@ -246,6 +246,9 @@ func invitationsAffectedBy(before *store.Reader, changes []store.Change) (all []
 		case iam.User:
 			makers = append(makers, row.ID)
 		case iam.Client:
+			if old, _ := before.Client(row.ID); old.SudoGroup != row.SudoGroup {
+				return before.Invitations()
+			}
 			makers = append(makers, row.ID)
 		case iam.Group:
 			if _, existed := before.Group(row.ID); existed {

@@ -153,7 +153,7 @@ func init() {
 		{DeleteGroup, aGroup, roles, "delete %s", []check{couldRemoveMembers, groupNotAbove}},
 		{ChangeMembers, aGroup, users, "change the members of %s", []check{memberNotAbove, memberNotProvided}},
 		{AddMembers, aGroup, users, "add members to %s", []check{holdsAllOfGroup, memberNotAbove}},
-		{InviteMembers, aGroup, users, "invite people to %s", []check{invitesNoAdministrators, holdsAllOfGroup, givesDefaultRole}},
+		{InviteMembers, aGroup, users, "invite people to %s", []check{invitesNoAdministrators, invitesNobodyToSudo, holdsAllOfGroup, givesDefaultRole}},
 		{ChangeGroupPosix, aGroup, roles, "choose the POSIX name or number of %s", []check{holdsEverything}},
 
 		{Import, newRow, iam.ScopeAdminImport, "import %s", []check{holdsEverything}},

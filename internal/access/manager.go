@@ -15,7 +15,7 @@ import (
 var managerChecks = map[Action][]check{
 	ChangeMembers: {groupIsManageable, managerRemovesNoProvided, managerAddsNoDisabled},
 	AddMembers:    {groupIsManageable, managerDoesNotOutstay},
-	InviteMembers: {groupIsManageable, managerDoesNotOutstay, givesDefaultRole},
+	InviteMembers: {groupIsManageable, invitesNobodyToSudo, managerDoesNotOutstay, givesDefaultRole},
 }
 
 // asManager decides an action for an actor who manages the target group. applies is false for other actors, targets and actions.
@@ -118,6 +118,35 @@ func invitesNoAdministrators(a *Actor, t Target) *obstacle {
 		return nil
 	}
 	return &obstacle{code: iam.Forbidden, because: "it gives administrative or support rights", remedy: "Create each user, and invite them by name."}
+}
+
+// invitesNobodyToSudo keeps a forwarded invitation from making a stranger root. A group whose members could add themselves to a sudo
+// group counts too.
+func invitesNobodyToSudo(a *Actor, t Target) *obstacle {
+	if !a.leadsToSudo(t.group.ID) {
+		return nil
+	}
+	return &obstacle{code: iam.Forbidden, because: "its members can get sudo on Linux hosts", remedy: "Add each person to the group by name."}
+}
+
+// leadsToSudo remembers its answers, because one command may check a thousand invitations.
+func (a *Actor) leadsToSudo(group iam.ID) bool {
+	p := a.protection
+	if leads, known := p.waysToSudo[group]; known {
+		return leads
+	}
+	if p.waysToSudo == nil {
+		p.waysToSudo = Holdings{}
+	}
+	reached := a.reachableGroups(group)
+	if slices.ContainsFunc(reached, func(g iam.Group) bool { return p.isSudoGroup(g.ID) }) {
+		p.waysToSudo[group] = true
+		return true
+	}
+	for _, g := range reached {
+		p.waysToSudo[g.ID] = false
+	}
+	return false
 }
 
 // CheckManages refuses an actor who does not manage the group. scope is the one that would do instead.

@@ -13,6 +13,7 @@ import (
 type Protection struct {
 	siteAdministrators Holdings // the administrator groups of all sites; nil until it is needed
 	sudoGroups         Holdings // the answers of isSudoGroup
+	waysToSudo         Holdings // the answers of Actor.leadsToSudo
 
 	r *store.Reader
 }

@@ -1,26 +1,33 @@
 package testcluster_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testldap"
 )
 
 func TestLinuxClient(t *testing.T) {
 	t.Parallel()
-	e := &entrance{Cluster: testcluster.StartWith(t, 3, testcluster.WithProtocols)}
+	e := &entrance{Cluster: testcluster.StartWith(t, 3, func(c *node.Config) {
+		testcluster.WithProtocols(c)
+		c.Settings.URL = "https://auth.example.org" // for invitations
+	})}
 	if _, err := e.Leader().Operator().CreateRole(t.Context(), api.RoleRequest{Name: "auditor"}); err != nil {
 		t.Fatal(err)
 	}
 	for name, check := range map[string]func(*visitor){
 		"fields": checkLinuxFields, "sudo group": checkSudoGroup, "limited administrators": checkWhoMaySetSudoGroup,
-		"apply": checkApplyOfLinuxClient, "every node": checkSettingsListEveryNode,
+		"apply": checkApplyOfLinuxClient, "every node": checkSettingsListEveryNode, "invitations": checkNoInvitationGivesSudo,
 	} {
 		t.Run(name, func(t *testing.T) { check(e.newVisitor(t, wayIn{})) })
 	}
@@ -104,6 +111,56 @@ func checkWhoMaySetSudoGroup(v *visitor) {
 			}
 		}
 	}
+}
+
+func checkNoInvitationGivesSudo(v *visitor) {
+	ctx, hosts := v.t.Context(), v.createLinuxHosts()
+	sudoers, inner, leads, other := v.name+"-sudoers", v.name+"-inner", v.name+"-leads", v.name+"-other"
+	v.must(v.operator.CreateGroup(ctx, api.GroupSpec{Name: api.To(leads)}))
+	v.must(v.operator.PatchGroup(ctx, leads, api.GroupSpec{ManagedBy: list(leads)}))
+	v.must(v.operator.CreateGroup(ctx, api.GroupSpec{Name: api.To(sudoers), ManagedBy: list(leads)}))
+	v.must(v.operator.CreateGroup(ctx, api.GroupSpec{Name: api.To(inner), ManagedBy: list(leads), Parents: list(sudoers)}))
+	v.must(v.operator.CreateGroup(ctx, api.GroupSpec{Name: api.To(other), ManagedBy: list(leads)}))
+	name, manager := v.delegate("auditor")
+	v.must(v.operator.ChangeMembers(ctx, leads, api.MembersRequest{Add: []string{name}}))
+	v.catchUp()
+	invite := func(by *client.Client, group string) error {
+		return errorOf(by.CreateGroupInvitation(ctx, api.GroupInvitationRequest{Groups: []string{group}}))
+	}
+	for _, group := range []string{sudoers, inner, leads, other} {
+		v.must(nil, invite(manager, group))
+	}
+	v.must(v.operator.PatchClient(ctx, hosts, sudoGroupChange(sudoers)))
+	v.catchUp()
+	for _, group := range []string{sudoers, inner, leads} {
+		v.isRefusedWith("can get sudo", invite(manager, group))
+		v.isRefusedWith("can get sudo", invite(v.operator, group))
+	}
+	v.must(v.operator.PatchClient(ctx, hosts, sudoGroupChange("")))
+	v.catchUp()
+	left, err := v.operator.GroupInvitations(ctx, client.ListQuery{})
+	if err != nil || len(left.Invitations) != 1 || left.Invitations[0].Groups[0] != other {
+		v.t.Errorf("want only the invitation to %s, got %+v, %v", other, left, err)
+	}
+}
+
+func TestCutOffNodeServesHostsNoOldFiles(t *testing.T) {
+	t.Parallel()
+	c := testcluster.StartWith(t, 3, func(c *node.Config) { c.StaleReads = time.Hour })
+	testldap.NewApp(t, c.Leader().Operator(), "hosts", api.ClientOptions{Linux: api.To(true)})
+	left := c.Nodes[2].Client()
+	testcluster.Poll(t, "there is no revocation list", func() error { return errorOf(left.SSHRevocationList(t.Context())) })
+	c.Nodes[0].Stop()
+	c.Nodes[1].Stop()
+	testcluster.Poll(t, "the node still answers", func() error {
+		if _, err := left.SSHRevocationList(t.Context()); client.CodeOf(err) != "temporarily_unavailable" {
+			return errors.Join(errors.New("no refusal"), err)
+		}
+		return nil
+	})
+	c.Nodes[0].Start()
+	c.Nodes[1].Start()
+	c.WaitReady()
 }
 
 func checkApplyOfLinuxClient(v *visitor) {
