@@ -95,7 +95,7 @@ func (f feeding) keepClientDormant(c iam.Client) {
 	was, _ := f.tx.FedRow(iam.FedKindClient, c.ID)
 	d.Row.Secrets = was.Secrets
 	if isSecretDigest(c.SecretDigest) {
-		d.SecretDigest = c.SecretDigest
+		d.SecretDigest, d.SealedSecret = c.SecretDigest, c.SealedSecret
 	}
 	if f.m.Version >= iam.SiteCredentialsSince && !center.Begun.Retired && (d.LockedDown || d.SecretDigest != nil) {
 		f.tx.PutDormantAccount(d)
@@ -112,7 +112,7 @@ func (f feeding) welcomeClientBack(c *iam.Client, is iam.FedRow) {
 		return
 	}
 	if *c = c.WithSiteLock(d.LockedDown); d.SecretDigest != nil && f.restoredAt == 0 {
-		c.SecretDigest = d.SecretDigest
+		c.SecretDigest, c.SealedSecret = d.SecretDigest, d.SealedSecret
 	}
 	f.endLockedDownSecrets(c, d.Row, is)
 }

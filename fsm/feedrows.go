@@ -292,6 +292,9 @@ func (f feeding) putClient(row iam.FedClient, memo *iam.FedRow) {
 	if revived := f.restoredAt != 0 && c.Active && !old.Active; !exists || revived {
 		c.SecretDigest, c.PreviousDigest, c.PreviousUntil = iam.NoSecret, nil, 0
 	}
+	if c.Protocol == iam.ProtocolRADIUS && len(c.SealedSecret) == 0 { // a secret from before command version 5 has only its digest
+		c.SecretDigest = iam.NoSecret
+	}
 	if !exists {
 		f.welcomeClientBack(&c, *memo)
 		c.Generation, c.SessionsFrom = m.Index, m.Index

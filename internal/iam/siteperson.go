@@ -130,6 +130,7 @@ type DormantAccount struct {
 
 	// These are of a client, which has none of the credentials above.
 	SecretDigest []byte `cbor:"10,keyasint,omitempty"`
+	SealedSecret []byte `cbor:"531,keyasint,omitempty"` // of a RADIUS client
 	LockedDown   bool   `cbor:"11,keyasint,omitempty"`
 }
 

@@ -39,7 +39,9 @@ func (s *Service) planDeclaredClient(ctx context.Context, by iam.Permissions, ol
 	case p.Row.Type == iam.Public:
 		return nil, iam.Invalid("client_secret", "must be left out for a public client")
 	case digest.Equal(old.SecretDigest): // a random secret cannot be guessed by comparing
-		return p, nil
+		if lost, err := s.lostSharedSecret(ctx, old); err != nil || !lost {
+			return p, err
+		}
 	}
 	_, digest := clientSecret(p.Row, spec.ClientSecret)
 	if err := s.State.Read(func(r *store.Reader) error { return access.CheckNotLeaked(r, digest) }); err != nil || old.ID.IsZero() {

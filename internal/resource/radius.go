@@ -68,6 +68,16 @@ func (s *Service) sealSharedSecret(ctx context.Context, c iam.Client, text strin
 	return s.Vault.SealSharedSecret(ctx, text)
 }
 
+// lostSharedSecret tells whether a RADIUS client has only the digest of its secret, as after an import or a restore under another
+// cluster secret.
+func (s *Service) lostSharedSecret(ctx context.Context, c iam.Client) (bool, error) {
+	if c.Protocol != iam.ProtocolRADIUS {
+		return false, nil
+	}
+	text, err := s.Vault.SharedSecret(ctx, c.SealedSecret, c.SecretDigest)
+	return text == nil, err
+}
+
 // checkRADIUSNetworks refuses a new network that another RADIUS client has, because the address of a device decides which client it
 // belongs to. Imports, feeds and simultaneous changes can still bring one. The server answers no device in such a network.
 func (s *Service) checkRADIUSNetworks(ctx context.Context, old, next iam.Client) error {
