@@ -31,6 +31,9 @@ type ImportRequest struct {
 	Clients  []ImportClient  `json:"clients,omitempty"`
 	Sessions []ImportSession `json:"sessions,omitempty"`
 	Deleted  []ImportDeleted `json:"deleted,omitempty"`
+
+	// POSIX names and numbers that are no longer in use at the source, and that nobody else may get.
+	FormerPosix []ImportFormerPosix `json:"former_posix,omitempty"`
 }
 
 // ImportScope is a scope of another system.

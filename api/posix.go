@@ -16,3 +16,13 @@ type PosixRequest struct {
 	// The primary group. If it is one of Keystone's groups, it applies only while the user is a member. 1879048192 is the default.
 	GIDNumber *int64 `json:"gid_number,omitzero"`
 }
+
+// ImportFormerPosix are the POSIX names and numbers that a user or a group no longer has, because they were changed or the owner was
+// deleted. The cluster gives them to nobody else.
+type ImportFormerPosix struct {
+	ID      string `json:"id"`                 // The ID of the user or group, which need not exist.
+	IsGroup bool   `json:"is_group,omitempty"` // Whether the owner is a group.
+	// The first 16 bytes of the SHA-256 of each name, written like a UUID. At most 51.
+	NameDigests []string `json:"name_digests,omitempty"`
+	Numbers     []int64  `json:"numbers,omitempty"` // At most 51.
+}

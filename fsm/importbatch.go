@@ -35,6 +35,8 @@ type ImportBatch struct {
 	KeepRates bool `cbor:"13,keyasint,omitempty"`
 	// Groups are taken after the roles, in their order.
 	Groups []ImportedGroup `cbor:"70,keyasint,omitempty"`
+	// FormerPosix are taken before groups and users, so that none of those is assigned one of the names or numbers.
+	FormerPosix []iam.FormerPosix `cbor:"600,keyasint,omitempty"`
 
 	// Rehearsal is of a batch that is only tried: it fits wherever the import stands.
 	Rehearsal bool `cbor:"-"`
@@ -219,6 +221,9 @@ func (b *importing) take() error {
 	}
 	for _, r := range b.batch.Roles {
 		b.role(r)
+	}
+	for _, former := range b.batch.FormerPosix {
+		b.formerPosix(former)
 	}
 	for _, g := range b.batch.Groups {
 		b.group(g)

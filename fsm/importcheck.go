@@ -41,14 +41,15 @@ func (c *ImportBatch) Validate() error {
 	case c.Refused < 0 || c.Refused+c.rows() > iam.MaxImportRows:
 		return iam.Errorf(iam.PayloadTooLarge, "A batch has at most %d rows: split it.", iam.MaxImportRows)
 	}
-	if wrong := (&ImportBatch{Scopes: c.Scopes, Roles: c.Roles, Groups: c.Groups, Users: c.Users, Clients: c.Clients, Sessions: c.Sessions, Deleted: c.Deleted}).DropInvalid(); len(wrong) > 0 {
+	sifted := *c
+	if wrong := sifted.DropInvalid(); len(wrong) > 0 {
 		return iam.Invalid(wrong[0].Field, "%s", wrong[0].Reason)
 	}
 	return nil
 }
 
 func (c *ImportBatch) rows() int {
-	return len(c.Scopes) + len(c.Roles) + len(c.Groups) + len(c.Users) + len(c.Clients) + len(c.Sessions) + len(c.Deleted)
+	return len(c.Scopes) + len(c.Roles) + len(c.Groups) + len(c.Users) + len(c.Clients) + len(c.Sessions) + len(c.Deleted) + len(c.FormerPosix)
 }
 
 // DropInvalid leaves out the rows that no state could take, counts them as refused and says what is wrong with
@@ -57,6 +58,7 @@ func (c *ImportBatch) DropInvalid() (notes []ImportNote) {
 	s := sieve{seen: map[ImportedKey]bool{}, notes: &notes}
 	c.Scopes = sift(s, iam.ImportScope, c.Scopes, func(r iam.Scope) iam.ID { return r.ID }, checkImportedScope)
 	c.Roles = sift(s, iam.ImportRole, c.Roles, func(r ImportedRole) iam.ID { return r.Role.ID }, checkImportedRole)
+	c.FormerPosix = sift(s, iam.ImportFormerPosix, c.FormerPosix, func(r iam.FormerPosix) iam.ID { return r.Owner }, checkFormerPosix)
 	c.Groups = sift(s, iam.ImportGroup, c.Groups, func(r ImportedGroup) iam.ID { return r.Group.ID }, checkImportedGroup)
 	c.Users = sift(s, iam.ImportUser, c.Users, func(r ImportedUser) iam.ID { return r.User.ID }, checkImportedUser)
 	c.Clients = sift(s, iam.ImportClient, c.Clients, func(r ImportedClient) iam.ID { return r.Client.ID }, checkImportedClient)

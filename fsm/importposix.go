@@ -7,7 +7,7 @@ import (
 )
 
 func (c *ImportBatch) hasPosix() bool {
-	return slices.ContainsFunc(c.Users, func(u ImportedUser) bool { return !u.Posix.IsZero() }) ||
+	return len(c.FormerPosix) > 0 || slices.ContainsFunc(c.Users, func(u ImportedUser) bool { return !u.Posix.IsZero() }) ||
 		slices.ContainsFunc(c.Groups, func(g ImportedGroup) bool { return !g.Posix.IsZero() })
 }
 
@@ -36,4 +36,58 @@ func (b *importing) takePosix(owner posixOwner, theirs iam.PosixChoice, outcome 
 	}
 	b.out.Revoked = b.out.Revoked || (changed && !owner.isNew)
 	return outcome
+}
+
+func checkFormerPosix(f iam.FormerPosix) error {
+	if len(f.Names) > iam.MaxFormerPosix || slices.Contains(f.Names, iam.ID{}) {
+		return iam.Invalid("name_digests", "must be at most %d digests, each written like a UUID", iam.MaxFormerPosix)
+	}
+	if len(f.Numbers) > iam.MaxFormerPosix || slices.Contains(f.Numbers, 0) {
+		return iam.Invalid("numbers", "must be at most %d numbers that a user or a group can have", iam.MaxFormerPosix)
+	}
+	return nil
+}
+
+// formerPosix reserves the names and numbers that a user or a group has had at the source. It takes none away from anybody.
+func (b *importing) formerPosix(theirs iam.FormerPosix) {
+	tx, owner := b.tx, posixOwner{id: theirs.Owner, isGroup: theirs.IsGroup}
+	if rec, known := b.known(iam.ImportGroup, owner.id); known && owner.isGroup {
+		owner.id = rec.Local()
+	}
+	p, usable := owner.row(tx)
+	if !usable {
+		b.refuse(iam.ImportFormerPosix, theirs.Owner, "is_group", "does not match the user or group that has this id here")
+		return
+	}
+	names := reserveFormer(b, "name_digests", owner, &p.FormerNames, theirs.Names, tx.PosixDigestHolder)
+	numbers := reserveFormer(b, "numbers", owner, &p.FormerNumbers, theirs.Numbers, tx.PosixNumberHolder)
+	_, existed := tx.PosixRow(owner.id)
+	outcome := iam.ImportUnchanged
+	if names || numbers {
+		tx.PutPosix(p)
+		outcome = outcomeOf(existed, false)
+	}
+	b.done(iam.ImportFormerPosix, theirs.Owner, outcome)
+}
+
+// reserveFormer adds those of the source's names or numbers to an owner's former ones that nobody has or had here.
+func reserveFormer[T comparable](b *importing, field string, owner posixOwner, former *[]T, theirs []T, holderOf func(bool, T) (iam.PosixIdentity, bool)) (added bool) {
+	var taken, full bool
+	for _, one := range theirs {
+		switch holder, held := holderOf(owner.isGroup, one); {
+		case held || slices.Contains(*former, one):
+			taken = taken || (held && holder.Owner != owner.id)
+		case len(*former) >= iam.MaxFormerPosix:
+			full = true
+		default:
+			*former, added = append(slices.Clip(*former), one), true
+		}
+	}
+	if taken {
+		b.note(field, "another "+owner.kind()+" has or had one of them here: check the files and rules on hosts")
+	}
+	if full {
+		b.note(field, "some were left out, because the "+owner.kind()+" has had too many")
+	}
+	return added
 }

@@ -36,6 +36,10 @@ func (c *ImportBatch) Split() (parts []*ImportBatch) {
 		p := next(store.Encode(&c.Roles[i]))
 		p.Roles = append(p.Roles, c.Roles[i])
 	}
+	for i := range c.FormerPosix {
+		p := next(store.Encode(&c.FormerPosix[i]))
+		p.FormerPosix = append(p.FormerPosix, c.FormerPosix[i])
+	}
 	for i := range c.Groups {
 		p := next(store.Encode(&c.Groups[i]))
 		p.Groups = append(p.Groups, c.Groups[i])

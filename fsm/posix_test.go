@@ -116,7 +116,7 @@ func TestPosixNamesAndNumbersAreNeverReused(t *testing.T) {
 
 	m.do(&RevokeAll{Reason: "restore", MinNumber: 1000})
 	m.do(&CreateUser{User: person(5, "eve")})
-	m.wantPosix(id('u', 5), "eve +100006")
+	m.wantPosix(id('u', 5), "eve +110006")
 }
 
 func TestImportsKeepPosixNumbers(t *testing.T) {
@@ -154,6 +154,34 @@ func TestImportsKeepPosixNumbers(t *testing.T) {
 	}
 	take(5, "eve", iam.PosixChoice{})
 	m.wantPosix(id('u', 5), "eve +71")
+}
+
+func TestImportsReserveFormerPosixIdentities(t *testing.T) {
+	m := peopled(t)
+	m.do(ldapClient(2, "nas"))
+	cursor := ""
+	take := func(former ...iam.FormerPosix) (out ImportOutcome) {
+		t.Helper()
+		if err := m.do(&ImportBatch{Source: "s", After: cursor, Cursor: cursor + "x", OnConflict: iam.ConflictSkip, FormerPosix: former}).Decode(&out); err != nil {
+			t.Fatal(err)
+		}
+		cursor += "x"
+		return out
+	}
+	digest, next := iam.PosixNameDigest, iam.PosixSharedGroupNumber+3
+	deleted := iam.FormerPosix{Owner: dan, Names: []iam.ID{digest("cem"), digest("cem"), digest("ann")}, Numbers: []uint32{next}}
+	renamed := iam.FormerPosix{Owner: bob, Names: []iam.ID{digest("bob"), digest("rob")}}
+	if out := take(deleted, renamed, iam.FormerPosix{Owner: ann, IsGroup: true}); out.Created != 1 || out.Updated != 1 || out.Refused != 1 || len(out.Notes) != 2 {
+		t.Errorf("want notes about the name ann and about the wrong kind: %+v", out)
+	}
+	if out := take(deleted, renamed); out.Unchanged != 2 {
+		t.Errorf("a repeated import: %+v", out)
+	}
+	m.wantPosix(ann, "ann +1")
+	m.do(&CreateUser{User: person(3, "cem")})
+	m.wantPosix(cem, "cem2 +4")
+	m.refuse(&SetPosix{Owner: cem, Choice: iam.PosixChoice{Name: "rob"}}, iam.Conflict)
+	m.do(&SetPosix{Owner: bob, Choice: iam.PosixChoice{Name: "rob"}})
 }
 
 func TestPosixAtASite(t *testing.T) {

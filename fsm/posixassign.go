@@ -29,6 +29,8 @@ const (
 	posixRowsAtOnce = 200
 	// posixNumbersAfterRestore are skipped after a restore, because they may have been assigned since the backup.
 	posixNumbersAfterRestore = 100_000
+	// The same backup may be restored twice, so a restore skips up to posixRestoreSpread more, depending on the second in which it runs.
+	posixRestoreSpread, posixSpreadPerSecond = 1_000_000, 10
 )
 
 func (*AssignPosix) apply(tx *store.Tx, _ Meta) (any, error) {
@@ -188,12 +190,23 @@ func posixNameIsFree(tx *store.Tx, owner posixOwner, name string) bool {
 // posixRange returns the state, with Last at least just below the cluster's range, and the end of that range.
 func posixRange(tx *store.Tx) (state iam.PosixState, end uint32) {
 	state, _ = tx.PosixState()
+	below, end := iam.PosixSharedGroupNumber, iam.FirstSitePosixNumber-1
 	if tx.IsSite() {
-		state.Last = max(state.Last, iam.FirstSitePosixNumber-1)
-		return state, iam.LastPosixNumber
+		below, end = iam.FirstSitePosixNumber-1, iam.LastPosixNumber
 	}
-	state.Last = max(state.Last, iam.PosixSharedGroupNumber)
-	return state, iam.FirstSitePosixNumber - 1
+	if state.Last < below {
+		state.Last = below
+		if _, restored := tx.Meta.LastJump(); restored { // the first numbers may have been assigned since the backup
+			state.Last += posixNumbersToSkip(tx)
+		}
+	}
+	return state, end
+}
+
+// posixNumbersToSkip uses the epoch as its clock, because a restore numbers that by the second.
+func posixNumbersToSkip(tx *store.Tx) uint32 {
+	epoch, _ := tx.Epoch()
+	return posixNumbersAfterRestore + uint32(epoch.Number*posixSpreadPerSecond%posixRestoreSpread)
 }
 
 // nextPosixNumber returns a number that no user and no group has had, so that hosts can give each user a private group. 0 = none is left.
@@ -225,6 +238,6 @@ func notePosixNumber(tx *store.Tx, chosen uint32) {
 
 func skipPosixNumbers(tx *store.Tx) {
 	state, end := posixRange(tx)
-	state.Last = min(state.Last+posixNumbersAfterRestore, end)
+	state.Last = min(state.Last+posixNumbersToSkip(tx), end)
 	tx.PutPosixState(state)
 }

@@ -89,6 +89,10 @@ var originChanges = []struct {
 		o.PutFactor(iam.Factor{User: originID("ada"), ID: originID("sms"), Kind: iam.FactorSMS, Phone: "+4930654321", CreatedAt: o.at})
 	}},
 	{"it is removed", "user", func(o origin) { o.DeleteFactor(originID("ada"), originID("sms")) }},
+	{"the POSIX name of a deleted user", "former_posix", func(o origin) {
+		o.PutPosix(iam.PosixIdentity{Owner: originID("left"), Number: 5001, FormerNames: []iam.ID{iam.PosixNameDigest("left")}})
+	}},
+	{"the number of a deleted group", "former_posix", func(o origin) { o.PutPosix(iam.PosixIdentity{Owner: originID("team"), IsGroup: true, Number: 6001}) }},
 	{"a connected account", "user", func(o origin) { o.PutLink(iam.Link{User: originID("ada"), Provider: sampleProvider.ID, Subject: "7"}) }},
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// planExportTables finds the tables that only an export has: that of groups, and those beside other rows.
+// planExportTables finds the tables that only an export has: those of groups and of former POSIX names, and those beside other rows.
 func (s *Source) planExportTables(ctx context.Context, conn *pgx.Conn) (err error) {
 	s.beside, s.detailed = nil, false
 	if s.tables[usersShape].relation.query != "" {
@@ -36,11 +36,16 @@ func (s *Source) planExportTables(ctx context.Context, conn *pgx.Conn) (err erro
 	if !s.exported {
 		return nil
 	}
-	t, err := s.exportTable(ctx, conn, s.tables[usersShape], groupsShape)
-	if t != nil {
-		s.tables[groupsShape] = t
+	for _, shape := range []*tableSpec{groupsShape, formerPosixShape} {
+		t, err := s.exportTable(ctx, conn, s.tables[usersShape], shape)
+		if err != nil {
+			return err
+		}
+		if t != nil {
+			s.tables[shape] = t
+		}
 	}
-	return err
+	return nil
 }
 
 // exportTable plans a table in the schema of another one. It returns nil if there is no such table.

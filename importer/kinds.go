@@ -49,6 +49,10 @@ func init() {
 			request: listOf((*row).role, func(r *api.ImportRequest) *[]api.ImportRole { return &r.Roles }, func(r *api.ImportRole) string { return r.ID }),
 		},
 		{
+			shape: formerPosixShape, verify: verifyFormerPosix, exportWhole: (*exporter).writeFormerPosix,
+			request: listOf((*row).formerPosix, func(r *api.ImportRequest) *[]api.ImportFormerPosix { return &r.FormerPosix }, func(f *api.ImportFormerPosix) string { return f.ID }),
+		},
+		{
 			shape: groupsShape, verify: verifyGroups, exportWhole: (*exporter).writeGroups,
 			request: listOf((*row).group, func(r *api.ImportRequest) *[]api.ImportGroup { return &r.Groups }, func(g *api.ImportGroup) string { return g.ID }),
 		},
@@ -79,7 +83,8 @@ func init() {
 			groups = append(groups, k.export)
 		}
 	}
-	deleteOrder = slices.Clone(sendOrder)
+	// A POSIX name stays reserved, even if the source forgets it in a restore.
+	deleteOrder = slices.DeleteFunc(slices.Clone(sendOrder), func(s *tableSpec) bool { return s == formerPosixShape })
 	slices.Reverse(deleteOrder)
 }
 

@@ -37,8 +37,8 @@ func parsePosition(cursor string) (position, error) {
 	if cursor == "" || cursor == ended {
 		return position{}, nil
 	}
-	if table == groupsTable.name {
-		return position{table: table}, nil // they are not read in the order of ids
+	if table == groupsTable.name || table == formerPosixTable.name {
+		return position{table: table}, nil // they are sent again as a whole; groups are not read in the order of ids
 	}
 	if s := specOf(table); !ok || s == nil || !s.ofRows() {
 		return position{}, errors.New("the cluster has stored a position in the source that this version cannot read: start again with --restart")

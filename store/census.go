@@ -2,12 +2,14 @@ package store
 
 import "github.com/keystone-auth/keystone/internal/iam"
 
-// Census counts rows that a restore or a recovery may end. Those that had ended or expired before are left out.
+// Census counts rows that a restore or a recovery may end or set back. Those that had ended or expired before are left out.
 type Census struct {
 	Sessions, Browsers, LegacySessions int
 	KnownDevices, DeviceRequests       int
 	Tickets                            map[iam.EmailTokenPurpose]int
 	AuthenticatorApps                  int
+	WiFiPasswords                      int // device passwords that have an NT hash
+	SSHKeys, PosixNames                int
 }
 
 // Census reads whole tables, so it is for a state that does not serve.
@@ -21,7 +23,12 @@ func (r *Reader) Census(now iam.Time) Census {
 		KnownDevices:      countRows(r, &knownDevices, func(row *iam.KnownDevice) bool { return row.ExpiresAt > now && row.Index > epoch.Index }),
 		DeviceRequests:    countRows(r, &devices, func(row *iam.DeviceRequest) bool { return row.ExpiresAt > now }),
 		AuthenticatorApps: countRows(r, &factors, func(row *iam.Factor) bool { return row.Kind == iam.FactorTOTP }),
-		Tickets:           map[iam.EmailTokenPurpose]int{},
+		WiFiPasswords: countRows(r, &apiKeys, func(row *iam.APIKey) bool {
+			return len(row.NTHash) > 0 && row.ExpiresAt > now && row.Index >= epoch.APIKeysFrom()
+		}),
+		SSHKeys:    countRows(r, &sshKeys, func(*iam.SSHKey) bool { return true }),
+		PosixNames: countRows(r, &posixIdentities, func(row *iam.PosixIdentity) bool { return row.Name != "" }),
+		Tickets:    map[iam.EmailTokenPurpose]int{},
 	}
 	r.fail(r.each(&tickets, func(row any) {
 		if t := row.(iam.EmailToken); t.ExpiresAt > now && s.ticket(&t) {

@@ -79,7 +79,17 @@ func (r *Reader) PosixRow(owner iam.ID) (iam.PosixIdentity, bool) {
 
 // PosixNameHolder returns the row that has a name, or once had it.
 func (r *Reader) PosixNameHolder(isGroup bool, name string) (iam.PosixIdentity, bool) {
-	return posixIdentities.by(r, "posix_by_name", posixNameKey(isGroup, iam.PosixNameDigest(name)))
+	return r.PosixDigestHolder(isGroup, iam.PosixNameDigest(name))
+}
+
+// PosixDigestHolder is PosixNameHolder for the digest of a name.
+func (r *Reader) PosixDigestHolder(isGroup bool, digest iam.ID) (iam.PosixIdentity, bool) {
+	return posixIdentities.by(r, "posix_by_name", posixNameKey(isGroup, digest))
+}
+
+// PosixRows returns up to most rows after an owner's id, including those of deleted users and groups.
+func (r *Reader) PosixRows(after iam.ID, most int) []iam.PosixIdentity {
+	return posixIdentities.page(r, start(after), most)
 }
 
 // PosixNumberHolder returns the row that has a number, or once had it.

@@ -28,7 +28,7 @@ const shortCode = "BCDF-GHJK-LMNP"
 // rules are what a schema says beyond the kind of a member; for a list, of its members.
 var rules = map[string]engine.Object{
 	// A row without a UUID is refused by itself, and the batch is not.
-	"ImportGroup.id": rowID, "Claim.type": {{"enum", []string{"string", "list", "boolean", "number"}}},
+	"ImportGroup.id": rowID, "ImportFormerPosix.id": rowID, "Claim.type": {{"enum", []string{"string", "list", "boolean", "number"}}},
 	"ImportScope.id": rowID, "ImportRole.id": rowID, "ImportUser.id": rowID, "ImportClient.id": rowID, "ImportSession.id": rowID, "ImportDeleted.id": rowID,
 	"ImportNote.id": rowID, "ImportUser.email": {}, "on_conflict": {{"enum", []string{"skip", "rename", "fail"}}},
 	"ImportPerson.email": {}, "ImportInvitation.email": {},
@@ -186,6 +186,7 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"SSHKeyRequest.public_key": sampleSSHKey, "SSHKey.public_key": sampleSSHKey, "SSHCertificateRequest.public_key": sampleSSHKey, "SSHAuthority.public_key": sampleSSHKey,
 	"SSHKey.fingerprint": sampleSSHFingerprint, "SSHCertificate.fingerprint": sampleSSHFingerprint, "SSHAuthority.fingerprint": sampleSSHFingerprint,
 	"SSHKeyRequest.name": "Work laptop", "SSHKey.name": "Work laptop", "SSHKey.suspended": leftOut{}, "SSHKey.fed": leftOut{}, "ImportUser.ssh_keys": leftOut{},
+	"ImportRequest.former_posix": leftOut{}, "name_digests": []string{}, "ImportFormerPosix.numbers": []int{5001}, "ImportFormerPosix.is_group": false,
 	"SSHLoginRequest.client_id": "servers", "SSHCertificate.client_id": "servers", "SSHCertificate.serial": 4711, "SSHCertificate.posix_name": "ada",
 	"SSHCertificate.principal": "keystone:servers:ada", "SSHCertificate.certificate": "ssh-ed25519-cert-v01@openssh.com AAAA…", "SSHCertificateRequest.device_code": "ksd_AQAHm8k",
 	"Listeners.ldap": "ldap://auth.example.com:389", "Listeners.ldaps": "ldaps://auth.example.com:636", "Listeners.radius": "auth.example.com:1812",

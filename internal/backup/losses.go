@@ -16,9 +16,10 @@ const (
 	Ended     = string(access.RestoreEnds)
 	Suspended = string(access.RestoreSuspends) // until the operator resumes it
 	Lost      = "lost"                         // it is encrypted with a cluster secret that this node does not have
+	Review    = "review"                       // it works, but a later change that took access away may be undone
 )
 
-// Loss is one kind of thing that stops working with a restore or a recovery.
+// Loss is one kind of thing that stops working with a restore or a recovery, or that the operator must review after one.
 type Loss struct {
 	Kind    string `json:"kind"` // a code for scripts
 	Title   string `json:"title"`
@@ -47,8 +48,11 @@ func consequences(s *store.Store, foreign bool) (out Consequences, err error) {
 		now := iam.Now()
 		census := r.Census(now)
 		out.Losses = append(credentialLosses(access.Moment{State: r, Now: now, Version: access.Latest}), issuedLosses(census)...)
+		out.Losses = append(out.Losses, hostReviews(census)...)
 		if foreign {
 			out.Losses = append(out.Losses, sealedLosses(r, census)...)
+		} else {
+			out.Losses = append(out.Losses, authorityReviews(r)...)
 		}
 		return nil
 	})
@@ -89,6 +93,25 @@ func issuedLosses(c store.Census) []Loss {
 	}
 }
 
+// hostReviews are what Linux hosts rely on, and what the state has as it was. It can't know what changed later.
+func hostReviews(c store.Census) []Loss {
+	return []Loss{
+		{"ssh_key", "SSH keys", c.SSHKeys, Review, "If the removal of a key was lost, the key works again. Remove it with keystone ssh key remove, or lock its owner down."},
+		{"posix_name", "POSIX names", c.PosixNames, Review, "Names of lost users and groups are free again, although hosts may still refer to them. Give them back with keystone user set-posix and keystone group update."},
+	}
+}
+
+// authorityReviews are for authorities that keep their keys, because a new one would have to be installed on every device.
+func authorityReviews(r *store.Reader) []Loss {
+	_, hasAuthority := r.Authority()
+	_, hasSSHAuthority := r.SSHAuthority()
+	const isBack = "If its replacement was lost, the old key is in use again. Then run "
+	return []Loss{
+		{"authority_key", "certificate authority for LDAP and RADIUS", oneIf(hasAuthority), Review, isBack + "keystone authority replace."},
+		{"ssh_authority_key", "SSH authority", oneIf(hasSSHAuthority), Review, isBack + "keystone ssh authority replace."},
+	}
+}
+
 // sealedLosses has a row for everything that is encrypted with the cluster secret or with a data key. Signing keys are left out, because
 // every restore replaces them.
 func sealedLosses(r *store.Reader, c store.Census) []Loss {
@@ -105,15 +128,18 @@ func sealedLosses(r *store.Reader, c store.Census) []Loss {
 		webhooks += oneIf(s.Kind == iam.StreamWebhook && !s.IsSyslog())
 		receivers += oneIf(s.Kind != iam.StreamWebhook && len(s.Secret) > 0)
 	}
-	bearerTokens := 0
+	bearerTokens, sharedSecrets := 0, 0
 	for _, client := range r.Clients(iam.ID{}, math.MaxInt32) {
 		bearerTokens += oneIf(len(client.WorkloadBearer) > 0)
+		sharedSecrets += oneIf(len(client.SealedSecret) > 0)
 	}
 	return []Loss{
 		{"mail_password", "password of the mail server", oneIf(settings.Mail.Password != ""), Lost, "Enter it again with keystone settings mail. No email is sent until then."},
 		{"authenticator_app", "authenticator apps", c.AuthenticatorApps, Lost, "Users sign in with a recovery code and set up the app again."},
 		{"provider_secret", "secrets of identity providers", providers, Lost, "Enter each one again; keystone provider list shows the providers."},
 		{"workload_bearer_token", "bearer tokens for the keys of workloads", bearerTokens, Lost, "Enter each one again with keystone client update --workload-bearer-token-file."},
+		{"radius_secret", "shared secrets of RADIUS clients", sharedSecrets, Lost, "Set each one again with keystone apply, or run keystone client rotate-secret and enter the new secret on the devices."},
+		{"wifi_password", "device passwords for Wi-Fi with PEAP", c.WiFiPasswords, Lost, "Users create new device passwords. Resumed ones work only with PAP and EAP-TTLS."},
 		{"webhook_key", "webhook signing keys", webhooks, Lost, "Run keystone webhook rotate-key for each webhook, and give its receiver the new key."},
 		{"signal_authorization", "authorization headers for shared signals", receivers, Lost, "Each receiver updates its stream with the header."},
 		{"saml_key", "SAML signing keys", len(r.SAMLKeys()), Lost, "Run keystone saml rotate, and give each SAML application the new certificate."},

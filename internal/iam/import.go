@@ -16,10 +16,15 @@ const (
 	ImportClient  ImportKind = 4
 	ImportSession ImportKind = 5
 	ImportGroup   ImportKind = 6
+	// ImportFormerPosix is a FormerPosix. Such a row is never deleted.
+	ImportFormerPosix ImportKind = 7
 )
 
 // ImportKinds are the names of the kinds.
-var ImportKinds = [...]string{ImportScope: "scope", ImportRole: "role", ImportUser: "user", ImportClient: "client", ImportSession: "session", ImportGroup: "group"}
+var ImportKinds = [...]string{
+	ImportScope: "scope", ImportRole: "role", ImportUser: "user", ImportClient: "client", ImportSession: "session", ImportGroup: "group",
+	ImportFormerPosix: "former_posix",
+}
 
 // ImportFactorKinds are the names of second factors in exports and imports. Authenticator apps travel separately.
 var ImportFactorKinds = [...]string{FactorPasskey: "passkey", FactorRecovery: "recovery_codes", FactorEmail: "email", FactorSMS: "sms"}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"slices"
 )
 
 // PosixIdentity is the name and number that a user or a group has on Linux hosts. Files and sudo rules there outlive accounts, so the
@@ -43,6 +44,26 @@ func (c PosixChoice) Mark() ID {
 // Choice returns what gives another cluster the same identity.
 func (p PosixIdentity) Choice() PosixChoice {
 	return PosixChoice{Name: p.Name, Number: p.Number, PrimaryGroup: p.PrimaryGroup}
+}
+
+// FormerPosix are the names and numbers that a user or a group no longer has. An import reserves them for that owner.
+type FormerPosix struct {
+	Owner   ID       `cbor:"1,keyasint"`
+	IsGroup bool     `cbor:"2,keyasint,omitempty"`
+	Names   []ID     `cbor:"3,keyasint,omitempty"` // see PosixNameDigest
+	Numbers []uint32 `cbor:"4,keyasint,omitempty"`
+}
+
+// MaxFormerPosix bounds the names, and the numbers, of a FormerPosix. A deletion adds the last ones to MaxPosixChanges others.
+const MaxFormerPosix = MaxPosixChanges + 1
+
+// Former returns the names and numbers that the owner no longer has. Those are all of them once the owner is deleted.
+func (p PosixIdentity) Former() FormerPosix {
+	names, numbers := p.FormerNames, p.FormerNumbers
+	if p.Name == "" && p.Number != 0 {
+		numbers = append(slices.Clip(numbers), p.Number)
+	}
+	return FormerPosix{Owner: p.Owner, IsGroup: p.IsGroup, Names: names[max(0, len(names)-MaxFormerPosix):], Numbers: numbers[max(0, len(numbers)-MaxFormerPosix):]}
 }
 
 // PosixState is where the assignment of identities stands. A cluster that has never had an identity or an LDAP client has no such row.

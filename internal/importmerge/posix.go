@@ -23,6 +23,20 @@ func (in *importIn) posix(kind iam.ImportKind, id iam.ID, theirs api.Posix) iam.
 	return iam.PosixChoice{Name: theirs.PosixName, Number: number("uid_number", theirs.UIDNumber), PrimaryGroup: number("gid_number", theirs.GIDNumber)}
 }
 
+// formerPosix leaves a digest or a number that it cannot read zero, for which the batch refuses the row.
+func formerPosix(id iam.ID, theirs api.ImportFormerPosix) iam.FormerPosix {
+	f := iam.FormerPosix{Owner: id, IsGroup: theirs.IsGroup}
+	for _, text := range theirs.NameDigests {
+		digest, _ := iam.ParseID(text)
+		f.Names = append(f.Names, digest)
+	}
+	for _, value := range theirs.Numbers {
+		number, _ := iam.PosixNumber("numbers", value)
+		f.Numbers = append(f.Numbers, number)
+	}
+	return f
+}
+
 // postponePosix leaves identities out while the cluster can't store them, so that the rest of the batch is still imported.
 func (s Service) postponePosix(in *importIn) error {
 	return s.State.Read(func(r *store.Reader) error {
@@ -37,6 +51,10 @@ func (s Service) postponePosix(in *importIn) error {
 				}})
 			}
 		}
+		for _, f := range in.batch.FormerPosix {
+			in.refuse(iam.ImportFormerPosix.String(), f.Owner.String(), "id", "needs command version 5: import again after the upgrade")
+		}
+		in.batch.Refused, in.batch.FormerPosix = in.batch.Refused+len(in.batch.FormerPosix), nil
 		for i := range in.batch.Users {
 			drop(iam.ImportUser, in.batch.Users[i].User.ID, &in.batch.Users[i].Posix)
 		}

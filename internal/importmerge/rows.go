@@ -58,6 +58,11 @@ func readImport(r api.ImportRequest) *importIn {
 			in.batch.Roles = append(in.batch.Roles, fsm.ImportedRole{Scopes: role.Scopes, Role: r})
 		}
 	}
+	for _, f := range r.FormerPosix {
+		if id, ok := in.id(iam.ImportFormerPosix.String(), f.ID); ok {
+			in.batch.FormerPosix = append(in.batch.FormerPosix, formerPosix(id, f))
+		}
+	}
 	for _, g := range r.Groups {
 		if id, ok := in.id("group", g.ID); ok {
 			in.batch.Groups = append(in.batch.Groups, in.group(id, g))
