@@ -48,6 +48,7 @@ func (b *Backend) SignIn(ctx context.Context, a radius.Attempt) (radius.Verdict,
 		signedIn
 		password iam.APIKey
 	}
+	used.Index = b.Applied() // so that a sign-out during the check of an account password ends the connection
 	subject, err := b.Login.Authenticate(ctx, login.Attempt{
 		Name: a.Name, Password: a.Password, KnowsNTHash: a.KnowsNTHash, Token: a.Challenge, Code: a.Code, ByEAP: a.ByEAP, CanAskForCode: !a.ByEAP,
 		Client: a.ClientID, Origin: originOf(a),
@@ -72,7 +73,9 @@ func (b *Backend) grant(subject *access.Subject, client *iam.Client, how signedI
 	now, given := b.Login.Now(), claims.RADIUSAttributes(subject, client)
 	b.Used(client, now)
 	grant := &radius.Grant{Ticket: radius.Ticket{User: subject.User.ID}, Username: subject.User.Username, Attributes: encodeAttributes(given)}
-	how.At, how.Index, how.Attributes = now, b.Applied(), digestOf(given)
+	if how.At, how.Attributes = now, digestOf(given); how.ByDevicePassword {
+		how.Index = b.Applied() // the node may have caught up to find the password
+	}
 	if _, err := binary.Encode(grant.Ticket.Detail[:], binary.BigEndian, how); err != nil {
 		return nil, err
 	}
