@@ -47,7 +47,6 @@ var notCarried = map[string]string{
 	"Link.LinkedAt":            "the import connects the account anew",
 	"Link.LastUsed":            "likewise",
 
-	"PosixIdentity.FormerNames": "an export has no history", "PosixIdentity.FormerNumbers": "likewise",
 	"PosixIdentity.SourceMark": "is about one import",
 
 	"Client.CacheLeaseSuspendedUntil": "is about the callers of one cluster",
@@ -192,7 +191,7 @@ func sampleRows(r *rand.Rand, n int) []any {
 		iam.Scope{ID: id("scope"), Name: name("read:thing"), Description: text(), Resource: maybe(r, "thing"), Action: maybe(r, "read"), CreatedAt: at(), UpdatedAt: at()},
 		iam.Role{ID: id("role"), Name: name("role"), Description: text(), Scopes: maybe(r, scopes), CreatedAt: at(), UpdatedAt: at(), SecondFactor: flag(), Protected: n%2 == 0, BuiltIn: n%3 == 0, DirectoryName: text(), ExternalID: text()},
 		u, c,
-		iam.PosixIdentity{Owner: u.ID, Name: name("login"), Number: 5000 + uint32(n), PrimaryGroup: 4000},
+		iam.PosixIdentity{Owner: u.ID, Name: name("login"), Number: 5000 + uint32(n), PrimaryGroup: 4000, FormerNames: []iam.ID{iam.PosixNameDigest(name("old"))}, FormerNumbers: []uint32{8000 + uint32(n)}},
 		iam.PosixIdentity{Owner: inner, IsGroup: true, Name: name("crew"), Number: 70_000 + uint32(n)},
 		iam.Factor{
 			User: u.ID, ID: id("passkey"), Kind: iam.FactorPasskey, Name: text(), Credential: []byte(name("credential")), PublicKey: digest(), Counter: maybe(r, r.Uint32()),

@@ -62,7 +62,7 @@ func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
 	switch {
 	case r.EarlierImport != "":
 		fmt.Fprintf(out, "The file seems to be a copy of one that was imported before. To update those people, add --name %s.\n", r.EarlierImport)
-	case slices.ContainsFunc(r.Notes, func(n api.ImportFileNote) bool { return strings.Contains(n.Reason, "belongs to another") }):
+	case slices.ContainsFunc(r.Notes, isNameConflict):
 		fmt.Fprintln(out, "If these people were imported from another file, pass the --name of that import to update them.")
 		fmt.Fprintln(out, "If they are different people from the existing users with these names, add --on-conflict rename.")
 	}
@@ -98,4 +98,9 @@ func printFileNotes(out io.Writer, r api.ImportFileReport, notesFile string) {
 	case len(rows) < len(r.Notes)+r.NotesLeftOut:
 		fmt.Fprintln(out, "Add --report FILE to get the note on each row.")
 	}
+}
+
+// isNameConflict tells whether --on-conflict applies to a note. A POSIX name or number that is taken is only left out.
+func isNameConflict(n api.ImportFileNote) bool {
+	return strings.Contains(n.Reason, "belongs to another") && !slices.Contains([]string{"posix_name", "uid_number", "gid_number"}, n.Field)
 }
