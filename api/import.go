@@ -13,11 +13,12 @@ const (
 // scopes by name, because their IDs may differ in this cluster. Existing rows with the same ID are replaced.
 type ImportRequest struct {
 	Source string `json:"source"` // The name of the import, under which the cluster stores the cursor.
-	// The current cursor, as far as the caller knows. If the cluster has a different one, another import is running.
+	// The cursor that the caller expects the cluster to have. If the cluster has a different cursor, another import is running.
 	After      string `json:"after"`
 	Cursor     string `json:"cursor"`      // The cursor to store with this batch.
-	OnConflict string `json:"on_conflict"` // skip, rename or fail
-	// Whether to only report what the batch would do, regardless of the cursor. A dry run does not see rows that other batches would import.
+	OnConflict string `json:"on_conflict"` // How to handle a conflict with an existing name: skip, rename or fail.
+	// Whether to only report the changes that the batch would make, regardless of the cursor. A dry run does not see rows that other batches
+	// would import.
 	DryRun bool `json:"dry_run,omitempty"`
 	// Whether to keep the existing rate limits of clients, and give new clients none.
 	IgnoreRateLimits bool `json:"ignore_rate_limits,omitempty"`
@@ -87,9 +88,10 @@ type ImportUser struct {
 	// The names of the groups that the user is a direct member of. The user's groups in Keystone stay as they are until the source changes
 	// this list.
 	Groups []string `json:"groups,omitzero"`
-	// The source and end time of some of the roles and groups. The others get the source import, or their group's provider.
+	// Who gave the user's roles and groups, and when they end. For a role or group that is not listed, the source is the import, or the
+	// group's provider.
 	Memberships []ImportMembership `json:"memberships,omitzero"`
-	// SSHKeys are the public keys that the user has at the source. Keys that were added here stay.
+	// The user's SSH public keys at the source. Keys that were added in Keystone stay.
 	SSHKeys []ImportSSHKey `json:"ssh_keys,omitempty"`
 	UserDetails
 	Posix
@@ -97,14 +99,14 @@ type ImportUser struct {
 
 // ImportIdentity is the account of a user at an identity provider.
 type ImportIdentity struct {
-	Provider string `json:"provider"`           // its name here, or one that begins with its kind, such as google_oauth2
-	Subject  string `json:"subject"`            // the ID of the user there; at Microsoft the object ID (oid)
+	// The provider's name in Keystone, or a name that begins with the provider's kind, such as google_oauth2.
+	Provider string `json:"provider"`
+	Subject  string `json:"subject"`            // The user's ID at the provider. For Microsoft, this is the object ID (oid).
 	Account  string `json:"account,omitempty"`  // The name that the user knows the account by, such as an email address.
-	Verbatim bool   `json:"verbatim,omitempty"` // provider and subject are exactly as Keystone stores them, as in an export
+	Verbatim bool   `json:"verbatim,omitempty"` // Whether provider and subject are given exactly as Keystone stores them, as in an export.
 }
 
-// ImportApp is an authenticator app (TOTP, RFC 6238) that a user has set up in another system. Its secret is sealed before it
-// is stored.
+// ImportApp is an authenticator app (TOTP, RFC 6238) that a user has set up in another system. Its secret is stored encrypted.
 type ImportApp struct {
 	Secret    string `json:"secret"`
 	Encoding  string `json:"encoding,omitempty"`  // The encoding of the secret: base32 (the default), hex, or text as in Keycloak.
@@ -119,7 +121,7 @@ type ImportApp struct {
 type ExportedApp struct {
 	UserID string `json:"user_id"`
 	ImportApp
-	// Lost is set if the secret cannot be opened, because the cluster was restored under another cluster secret.
+	// Whether the secret cannot be decrypted, because the cluster was restored with a different cluster secret.
 	Lost bool `json:"lost,omitempty"`
 }
 
@@ -155,7 +157,7 @@ type ImportClient struct {
 type ImportSession struct {
 	ID        string    `json:"id"`
 	UserID    string    `json:"user_id"`
-	TokenHash string    `json:"token_hash"` // Argon2id of the whole token
+	TokenHash string    `json:"token_hash"` // The Argon2id hash of the whole token.
 	IssuedAt  time.Time `json:"issued_at"`
 	ExpiresAt time.Time `json:"expires_at"`
 	IP        string    `json:"client_ip,omitempty"`
@@ -190,7 +192,7 @@ type ImportResponse struct {
 	Notes []ImportNote `json:"notes,omitempty"`
 }
 
-// ImportNote tells what was done with one row, and why.
+// ImportNote explains the result of importing one row.
 type ImportNote struct {
 	Kind    string `json:"kind"` // scope, role, group, user, client or session
 	ID      string `json:"id"`
@@ -217,7 +219,7 @@ type Imports struct {
 	Imports []ImportState `json:"imports"`
 }
 
-// ImportedRows are the IDs of imported rows, which the source may delete.
+// ImportedRows lists the IDs of imported rows that the source is allowed to delete.
 type ImportedRows struct {
 	IDs  []string `json:"ids"`
 	Next string   `json:"next,omitempty"` // Send this value as after to get more links. Absent at the end.

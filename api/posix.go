@@ -1,17 +1,19 @@
 package api
 
-// Posix is what a user or a group is called on Linux hosts. Everybody has these fields once the cluster has an LDAP client.
+// Posix holds the name and numbers of a user or a group on Linux hosts. All users and groups have them once the cluster has an LDAP
+// client.
 type Posix struct {
 	PosixName string `json:"posix_name,omitzero"` // the name on Linux hosts, which stays when the user or group is renamed
 	UIDNumber int64  `json:"uid_number,omitzero"` // the number of a user
 	GIDNumber int64  `json:"gid_number,omitzero"` // the number of a group, or of a user's primary group
 }
 
-// PosixRequest changes what a user is called on Linux hosts. Fields that are left out stay as they are.
+// PosixRequest changes a user's name and numbers on Linux hosts. Fields that are left out stay as they are.
 type PosixRequest struct {
-	// At most 32 lowercase letters, digits, dots, hyphens or underscores. No other user may ever have had it.
+	// The user's name on Linux hosts: at most 32 lowercase letters, digits, dots, hyphens or underscores. It must never have belonged to
+	// another user.
 	PosixName *string `json:"posix_name,omitzero"`
-	// From 1000 to 59999, or from 65536 to 2147352574. No other user may ever have had it.
+	// The user's number, from 1000 to 59999 or from 65536 to 2147352574. It must never have belonged to another user.
 	UIDNumber *int64 `json:"uid_number,omitzero"`
 	// The primary group. If it is one of Keystone's groups, it applies only while the user is a member. 1879048192 is the default.
 	GIDNumber *int64 `json:"gid_number,omitzero"`

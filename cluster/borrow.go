@@ -170,7 +170,7 @@ func (n *Node) borrowFromAny(ctx context.Context, peers []target) bool {
 		failures = append(failures, fmt.Errorf("%s: %w", nameOf(peer.nodeID), err))
 	}
 	if !n.bootstrapper.said.before("borrow") {
-		n.config.Logger.Warn("this node has an intact log but no state, and no other node has sent one yet: start the other nodes, "+
+		n.config.Logger.Warn("this node has an intact log but no state, and no other node has sent a copy of the state yet: start the other nodes, "+
 			"or see keystone cluster recover --help", "error", errors.Join(failures...))
 	}
 	return false

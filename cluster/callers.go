@@ -119,7 +119,7 @@ func (c *Callers) ownLease() (lease.Stamp, bool) {
 func callerRefusal(err error) error {
 	switch {
 	case errors.Is(err, lease.ErrTooManyCallers):
-		refusal := iam.Errorf(iam.RateLimitExceeded, "This node has too many callers with a cache lease: the limit is %d, and %d of one client. Use another node, or introspect without a cache.",
+		refusal := iam.Errorf(iam.RateLimitExceeded, "This node has too many callers with a cache lease: the limit is %d, with at most %d for one client. Use another node, or introspect without a cache.",
 			lease.MaxCallers, lease.MaxCallersOfClient)
 		refusal.RetryAfter = 10 * time.Second
 		return refusal

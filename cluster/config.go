@@ -143,7 +143,7 @@ func (c *Config) check() error {
 	case c.FSM == nil || c.Snapshots == nil || c.Logger == nil || c.Fatal == nil:
 		return errors.New("BUG: the cluster needs a state machine, its snapshots, a logger and Fatal")
 	case c.Secret.IsZero():
-		return errors.New("no cluster secret was given: every node of a cluster needs the same one")
+		return errors.New("no cluster secret was given: every node of a cluster needs the same secret")
 	case c.NonVoter && len(c.Initial) > 0:
 		return errors.New("every node in the initial list is a voter: to start a non-voter, give it the address of a member to join instead")
 	}

@@ -74,7 +74,7 @@ func (d *disk) wait(found error) bool {
 		case <-time.After(diskPause):
 		}
 	}
-	d.logger.Info("the disk has free space again, the node continues", "folder", d.folder)
+	d.logger.Info("the disk has free space again, so the node continues", "folder", d.folder)
 	return true
 }
 
@@ -166,7 +166,7 @@ func (c *spaceCheck) run(ctx context.Context) {
 			continue
 		}
 		if s, found := c.roomierVoter(ctx); found {
-			c.logger.Error("giving up the leadership", "error", fmt.Errorf("little space is left for %s, and %s has more: free some", c.disk.folder, nameOf(string(s.ID))))
+			c.logger.Error("giving up the leadership", "error", fmt.Errorf("little space is left for %s, and %s has more: free some space", c.disk.folder, nameOf(string(s.ID))))
 			// Left to itself, raft would choose by the log alone. A failure is tried again in the next round.
 			_ = await(ctx, c.disk.closed, c.members.raft.Load().LeadershipTransferToServer(s.ID, s.Address))
 		}

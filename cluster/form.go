@@ -247,7 +247,7 @@ func (f *bootstrapper) fault(a found) error {
 	case i.NodeID == f.nodeID && a.peer.Name != "":
 		return fmt.Errorf("the address %s of node %s leads to this node, which is called %s: two nodes have one name, or the list is wrong", a.peer.Address, a.peer.Name, f.config.Name)
 	case i.NodeID == f.nodeID:
-		return fmt.Errorf("the address %s to join leads to this node itself: give the address of another one", a.peer.Address)
+		return fmt.Errorf("the address %s to join leads to this node itself: give the address of another node", a.peer.Address)
 	case i.Name == f.config.Name:
 		return fmt.Errorf("two nodes are called %s, this one and the one at %s: give each its own name", i.Name, a.peer.Address)
 	case a.peer.Name != "" && a.peer.Name != i.Name:

@@ -59,7 +59,7 @@ func readLocation(folder string) (p location, err error) {
 		return p, fmt.Errorf("%s cannot be read: restore it: %w", path, err)
 	}
 	if p.Format > placeFormat {
-		return p, fmt.Errorf("%s was written by a newer Keystone: start that version, nothing was changed", path)
+		return p, fmt.Errorf("%s was written by a newer Keystone: start that version; nothing was changed", path)
 	}
 	return p, nil
 }

@@ -155,7 +155,7 @@ func (a *admission) admit(ctx context.Context, from caller, request joinRequest)
 		}
 	}
 	if other, taken := a.members.at(request.Address); taken {
-		return joinReply{}, iam.Errorf(iam.Conflict, "The address %s belongs to node %s of the cluster: advertise another one, or remove that node first.", request.Address, nameOf(string(other.ID)))
+		return joinReply{}, iam.Errorf(iam.Conflict, "The address %s belongs to node %s of the cluster: advertise another address, or remove that node first.", request.Address, nameOf(string(other.ID)))
 	}
 	if isKnown {
 		if err := a.members.settle(ctx, a.closed, request.NodeID, request.Address); err != nil {

@@ -87,7 +87,7 @@ var errReplaced = errors.New("the cluster of this node was recovered without it,
 // stranger makes a sentence of err if it says that somebody else's node answered.
 func (n *Node) stranger(address string, err error) error {
 	if errors.Is(err, errForeignSecret) {
-		return fmt.Errorf("the node at %s was given another cluster secret than this one, whose data is in %s: use the right secret, data folder or addresses, nothing was changed", address, n.config.DataDir)
+		return fmt.Errorf("the node at %s has a different cluster secret from this node, whose data is in %s: use the right secret, data folder or addresses; nothing was changed", address, n.config.DataDir)
 	}
 	var other *otherClusterError
 	if !errors.As(err, &other) {
@@ -96,7 +96,7 @@ func (n *Node) stranger(address string, err error) error {
 	if other.replaces {
 		return fmt.Errorf("%w %s at %s: move the data folder %s aside, then start this node on an empty folder with --join %s", errReplaced, other.theirs, address, n.config.DataDir, address)
 	}
-	return fmt.Errorf("the data in %s belongs to cluster %s, and the node at %s to cluster %s: use the right data folder or the right addresses, nothing was changed",
+	return fmt.Errorf("the data in %s belongs to cluster %s, and the node at %s to cluster %s: use the right data folder or the right addresses; nothing was changed",
 		n.config.DataDir, n.self.identity.cluster(), address, other.theirs)
 }
 

@@ -32,7 +32,7 @@ func openLogFile(path string, readOnly bool) (*raftLog, error) {
 	l := &raftLog{path: path, readOnly: readOnly}
 	switch err := l.open(); {
 	case errors.Is(err, boltfile.ErrInUse):
-		return nil, fmt.Errorf("%s is in use by another Keystone process: stop that one, or choose another data folder", path)
+		return nil, fmt.Errorf("%s is in use by another Keystone process: stop that process, or choose another data folder", path)
 	case errors.Is(err, store.ErrDamaged):
 		return nil, rejoinError{fmt.Errorf("the log %w", err)}
 	case err != nil:

@@ -188,7 +188,7 @@ func (m *mux) connect(ctx context.Context, protocol, address, wanted string) (*p
 	if err := conn.HandshakeContext(ctx); err != nil {
 		_ = raw.Close()
 		if isOtherPort(err) {
-			return nil, fmt.Errorf("%s does not seem to be the cluster port of a node, which is 7400 unless you chose another one: %w", address, err)
+			return nil, fmt.Errorf("%s does not seem to be the cluster port of a node, which is 7400 unless you chose another port: %w", address, err)
 		}
 		return nil, fmt.Errorf("the node at %s is not usable: %w", address, err)
 	}

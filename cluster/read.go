@@ -152,9 +152,9 @@ func (r *readers) refusal() error {
 	case r.leases.clockTrouble() != nil:
 		return iam.Unavailable(10*time.Second, "The clock of this node is wrong, so it cannot know what has expired: correct the clock, or ask another node.")
 	case r.leases.disk.trouble() != nil:
-		return iam.Unavailable(10*time.Second, "The disk of this node is full, and it has missed changes since: free some space, or ask another node.")
+		return iam.Unavailable(10*time.Second, "The disk of this node is full, so the node has missed changes: free some space, or ask another node.")
 	}
-	return iam.Unavailable(time.Second, "This node cannot reach the leader of the cluster, so it cannot know what was revoked.")
+	return iam.Unavailable(time.Second, "This node cannot reach the leader of the cluster, so it cannot know which tokens were revoked.")
 }
 
 func (r *readers) join(q *readQueue, how manner) *batch {

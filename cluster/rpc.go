@@ -67,7 +67,7 @@ func handle[Request, Reply any](fn func(context.Context, caller, Request) (Reply
 	return route{handle: func(ctx context.Context, from caller, body []byte) (any, error) {
 		var request Request
 		if err := store.Decode(body, &request); err != nil {
-			return nil, fmt.Errorf("a request of another node cannot be read: %w", err)
+			return nil, fmt.Errorf("a request from another node cannot be read: %w", err)
 		}
 		return fn(ctx, from, request)
 	}}

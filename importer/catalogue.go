@@ -347,10 +347,10 @@ func (s *Source) tableOf(shape *tableSpec, found *relation) (*table, error) {
 		if len(t.columns) == 0 {
 			what = "the table " + found.name
 		}
-		return nil, fmt.Errorf("the user %s may not read %s: run %s as its owner, or name another user", s.user, what, grant)
+		return nil, fmt.Errorf("the user %s may not read %s: run %s as the table's owner, or connect as another user", s.user, what, grant)
 	}
 	if shape == usersShape && slices.Contains(t.missing, "username") && slices.Contains(t.missing, "email") {
-		return nil, fmt.Errorf("there is neither a column username nor a column email in the table %s, and people need one of them to log in: name the right one in a mapping, see keystone import mapping", found.name)
+		return nil, fmt.Errorf("there is neither a column username nor a column email in the table %s, and people need one of them to log in: name the right column in a mapping; see keystone import mapping", found.name)
 	}
 	if err := s.keysOf(t); err != nil {
 		return nil, err

@@ -117,7 +117,7 @@ func settingsOfURL(scheme, rest string, settings map[string]string) error {
 	scheme, _, _ = strings.Cut(scheme, "+")
 	if !slices.Contains(schemes, scheme) {
 		if scheme == "prisma" {
-			return errors.New("the URL is one of Prisma's own services: name the PostgreSQL database itself, as postgres://user:password@host:5432/name")
+			return errors.New("the URL points to one of Prisma's own services: name the PostgreSQL database itself, as postgres://user:password@host:5432/name")
 		}
 		return errURL
 	}
@@ -260,7 +260,7 @@ func secureAs(settings map[string]string) error {
 	case "", "disable", "allow", "prefer", "require", "verify-ca", "verify-full":
 		return nil
 	}
-	return errors.New("the URL of the database has a value for ssl that is not known: use sslmode=require, verify-full or disable")
+	return errors.New("the URL of the database has an unknown value for ssl: use sslmode=require, verify-full or disable")
 }
 
 func sslMode(value string) string {

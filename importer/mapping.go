@@ -177,7 +177,7 @@ func (s *Source) writeTable(w *strings.Builder, shape *tableSpec) {
 
 // writeAccess writes what columns say of who may come in. Where an import knows by itself, the line is commented out.
 func (s *Source) writeAccess(w *strings.Builder, shape *tableSpec, found *relation, used map[string]bool) {
-	said, title := s.mapping.Tables[shape.name].Access, "    access: # who may come in, by columns of the database\n"
+	said, title := s.mapping.Tables[shape.name].Access, "    access: # the columns that decide who may sign in\n"
 	for _, a := range found.columns {
 		means, known := said[a.name]
 		rule, clear := guessAccess(a)
@@ -197,7 +197,7 @@ func (s *Source) writeAccess(w *strings.Builder, shape *tableSpec, found *relati
 		case clear && fits:
 			fmt.Fprintf(w, "      # %s: %s\n", yamlText(a.name), g.yaml())
 		default:
-			fmt.Fprintf(w, "      %s: %s # a guess: %s, or a list of values that let somebody in\n", yamlText(a.name), accessBlocked, strings.Join(accessRules, ", "))
+			fmt.Fprintf(w, "      %s: %s # a guess: %s, or a list of values that allow a user to sign in\n", yamlText(a.name), accessBlocked, strings.Join(accessRules, ", "))
 		}
 	}
 }

@@ -83,7 +83,7 @@ func (r replicaIdentity) obstacle(id string) string {
 	case r.Partitioned && !slices.Contains(r.PrimaryKey, id): // new partitions inherit the key, but not REPLICA IDENTITY
 		return fmt.Sprintf("is partitioned and has no primary key with %s that is not deferrable, so that publishing it would make updates and deletes of new partitions fail at the source", id)
 	case len(r.Columns) == 0:
-		return "has no primary key, a deferrable one, or a REPLICA IDENTITY that names no index" + harm + ": give it a plain primary key, or REPLICA IDENTITY FULL"
+		return "has no primary key, a deferrable one, or a REPLICA IDENTITY that names no index" + harm + ": give the table a plain primary key, or REPLICA IDENTITY FULL"
 	case generated >= 0 && r.Version >= 18_00_00:
 		return "has the generated column " + r.Generated[generated] + " in its replica identity" + harm
 	case slices.Contains(r.Generated, id):

@@ -98,7 +98,7 @@ func (s *Source) fit(ctx context.Context, conn *pgx.Conn, sessions bool) (system
 	}
 	switch {
 	case standby:
-		return "", &unfit{"the source is a standby: name its primary to follow it by logical replication"}
+		return "", &unfit{"the source is a standby: connect to its primary to use logical replication"}
 	case level != "logical":
 		return "", &unfit{"wal_level of the source is " + level + ": logical replication needs it to be logical (on Amazon RDS and Aurora: rds.logical_replication = 1), which needs a restart of the source"}
 	}
@@ -178,7 +178,7 @@ func (s *Source) dropSlot(ctx context.Context, name string) (dropped bool, err e
 			return err == nil, s.explain(ctx, err)
 		}
 		if time.Now().After(deadline) {
-			return false, fmt.Errorf("the replication slot %s is in use: stop the keystone sync that follows it", name)
+			return false, fmt.Errorf("the replication slot %s is in use: stop the keystone sync that uses the slot", name)
 		}
 		select {
 		case <-time.After(100 * time.Millisecond):

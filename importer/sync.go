@@ -295,7 +295,7 @@ func (y *syncer) slot(ctx context.Context, conn *pgx.Conn, republished bool) (fr
 	case y.kept.phase != following || !same:
 		fresh = "the cluster has not followed it from this slot"
 	case is.confirmed > y.kept.lsn:
-		fresh = "somebody else has read from the slot"
+		fresh = "another program has read from the slot"
 	default:
 		return "", nil
 	}

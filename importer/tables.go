@@ -157,7 +157,7 @@ func checkTables(ctx context.Context, conn *pgx.Conn) error {
 		case kind == "":
 			continue
 		case kind != "r" && kind != "p":
-			return fmt.Errorf("%s is a view or something else in this database and not a table: name an empty database, or one with the documented schema", t.name)
+			return fmt.Errorf("%s is a view or something else that is not a table in this database: name an empty database, or one with the documented schema", t.name)
 		}
 		if err := t.fits(found); err != nil {
 			return err

@@ -58,7 +58,7 @@ func targetError(ctx context.Context, config *pgx.ConnConfig, err error) error {
 		return nil
 	}
 	if ctx.Err() != nil {
-		return fmt.Errorf("it was stopped, and nothing was written: %w", ctx.Err())
+		return fmt.Errorf("the export was stopped, and nothing was written: %w", ctx.Err())
 	}
 	where := place(config)
 	var refused *pgconn.PgError
@@ -85,7 +85,7 @@ func refusalOf(e *pgconn.PgError, user string) error {
 	case "3D000":
 		return errors.New("does not exist: create it, or correct the name in the URL")
 	case "42501":
-		return fmt.Errorf("does not let the user %s do this (%s): grant it the right, or name another user", user, e.Message)
+		return fmt.Errorf("does not let the user %s do this (%s): grant the missing privilege, or connect as another user", user, e.Message)
 	case "25006":
 		return errors.New("is read-only: connect to the primary instead of a standby")
 	case "53100":
@@ -97,7 +97,7 @@ func refusalOf(e *pgconn.PgError, user string) error {
 	case "57P01", "57P02", "57P03":
 		return errors.New("is being shut down or started, and nothing was written: try again when it answers")
 	case "KS001":
-		return fmt.Errorf("holds rows in the table %s, which this would delete: nothing was changed; with --drop-rows they are deleted", e.Message)
+		return fmt.Errorf("holds rows in the table %s, which this command would delete: nothing was changed; add --drop-rows to delete them", e.Message)
 	case "23505", "23514", "23502", "23503":
 		return fmt.Errorf("has a constraint that one of the cluster's rows violates (%s of the table %s), and nothing was written: drop the constraint, or change the row", e.ConstraintName, e.TableName)
 	case "22001":

@@ -57,7 +57,7 @@ func checkUnsealed(file *boltfile.Tx) error {
 	}
 	_, sequence := r.AuditRange()
 	if last, ok := r.AuditEntry(sequence); ok && (sequence != meta.AuditSequence || last.Hash != meta.AuditHash) {
-		return errors.New("the header does not fit the last audit entry")
+		return errors.New("the header does not match the last audit entry")
 	}
 	return r.err
 }
@@ -86,7 +86,7 @@ func (r *Reader) checkRows(meta Meta, decodeAll bool) error {
 		}
 	}
 	if meta.Hash != hash {
-		return fmt.Errorf("the state hash %x does not fit the rows, whose hash is %x", meta.Hash, hash)
+		return fmt.Errorf("the state hash %x does not match the rows, whose hash is %x", meta.Hash, hash)
 	}
 	return miscounted
 }
@@ -123,7 +123,7 @@ func (r *Reader) sumTable(t anyTable, hash *stateHash, decode bool) (tableSum, e
 		}
 		hash.toggleRow(t, key, data, row)
 		if !bytes.Equal(t.keyOf(row), key) {
-			return fmt.Errorf("%s: row %x lies under a key that is not its own", t.name(), key)
+			return fmt.Errorf("%s: row %x is stored under a key that is not its own", t.name(), key)
 		}
 		for i := range sum.indexes {
 			values := t.indexed(i, row)
@@ -149,7 +149,7 @@ func (r *Reader) checkIndex(ix indexInfo, want indexSum, meta Meta) error {
 		got.add(entry, key)
 	}
 	if got != want {
-		return fmt.Errorf("%s: its %d entries are not the %d that the rows need", ix.bucket, got.entries, want.entries)
+		return fmt.Errorf("%s: it has %d entries, but the rows need %d", ix.bucket, got.entries, want.entries)
 	}
 	return nil
 }

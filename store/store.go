@@ -23,9 +23,9 @@ const Format = 1
 // Errors of Open.
 var (
 	// ErrInUse means that another process has the file open.
-	ErrInUse = errors.New("the data is in use by another Keystone process: stop that one, or choose another data folder")
+	ErrInUse = errors.New("the data is in use by another Keystone process: stop that process, or choose another data folder")
 	// ErrNewerFormat means that a newer Keystone wrote the file.
-	ErrNewerFormat = errors.New("the data was written by a newer Keystone: start that version, nothing was changed")
+	ErrNewerFormat = errors.New("the data was written by a newer Keystone: start that version; nothing was changed")
 	// ErrDamaged means that a file does not hold what was written to it. Any method of a Store can find that out, and all
 	// of them fail from then on.
 	ErrDamaged = boltfile.ErrDamaged
@@ -202,14 +202,14 @@ func openFile(path string) (*boltfile.File, error) {
 }
 
 // restoreIt is what to do about a file that is broken.
-const restoreIt = "put the data folder back as it was, or, if other nodes of the cluster are running, empty it and let this node join again"
+const restoreIt = "put the data folder back as it was; or, if other nodes of the cluster are running, empty the folder and let this node join again"
 
 // Advice says what to do about a file of the data folder that cannot be opened. Nobody may be told to empty the folder
 // because of its rights or its disk: it can hold the only copy.
 func Advice(err error) string {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		return "give the data folder and everything in it to the user that runs the node, with chown -R"
+		return "use chown -R to give the data folder and everything in it to the user that runs the node"
 	case errors.As(err, new(syscall.Errno)):
 		return "check the disk and how it is mounted, then start the node again"
 	}

@@ -45,7 +45,7 @@ func (s *Service) CreateSetupLink(ctx context.Context, t Target, seconds int64, 
 	case err != nil:
 		return link, err
 	case mail && !s.Login.Mailer.Configured():
-		return link, iam.Invalid("send_email", "needs a mail server: connect one in the console or with keystone settings mail, or leave this out and pass the link on yourself")
+		return link, iam.Invalid("send_email", "needs a mail server: connect one in the console or with keystone settings mail, or leave this field out and pass the link on yourself")
 	}
 	token := secret.NewTicket()
 	digest := secret.DigestOf(token)

@@ -26,7 +26,7 @@ func (c UserChange) limit(r *store.Reader, u *iam.User) error {
 func (c UserChange) keepsCodeAddress(r *store.Reader, u iam.User) error {
 	removed := c.Email != nil && *c.Email == "" && u.Email != ""
 	if removed && slices.ContainsFunc(r.FactorsOf(u.ID), func(f iam.Factor) bool { return f.Kind == iam.FactorEmail }) {
-		return iam.Invalid("email", "cannot be removed while the user gets sign-in codes there: remove that second factor first")
+		return iam.Invalid("email", "cannot be removed while the user gets sign-in codes at this address: remove that second factor first")
 	}
 	return nil
 }

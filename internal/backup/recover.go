@@ -137,7 +137,7 @@ func (r *Recovery) fits(s *store.Store) error {
 	return s.View(func(reader *store.Reader) error {
 		for _, k := range reader.Keys() {
 			if _, err := sealer.Open(k.Sealed, []byte(k.ID)); errors.Is(err, secret.ErrOtherSecret) {
-				return errors.New("this is not the secret of the node's cluster: set KEYSTONE_SECRET or KEYSTONE_SECRET_FILE to the one that it was run with, nothing was changed")
+				return errors.New("this is not the secret of the node's cluster: set KEYSTONE_SECRET or KEYSTONE_SECRET_FILE to the secret that the node was run with; nothing was changed")
 			}
 		}
 		return nil

@@ -99,13 +99,13 @@ func CopyStopped(into, folder string) error {
 		}
 		if !info.IsDir() {
 			if err := copyFile(filepath.Join(into, filepath.Base(path)), path); err != nil {
-				return fmt.Errorf("the data cannot be copied: %w: name a folder that has room with TMPDIR", err)
+				return fmt.Errorf("the data cannot be copied: %w: set TMPDIR to a folder with enough free space", err)
 			}
 			continue
 		}
 		below := filepath.Join(into, filepath.Base(path))
 		if err := os.CopyFS(below, os.DirFS(path)); err != nil {
-			return fmt.Errorf("the data cannot be copied: %w: name a folder that has room with TMPDIR", err)
+			return fmt.Errorf("the data cannot be copied: %w: set TMPDIR to a folder with enough free space", err)
 		}
 	}
 	return nil

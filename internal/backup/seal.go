@@ -53,7 +53,7 @@ func ForRecipients(names []string) (l Lock, err error) {
 		if !strings.HasPrefix(name, "age1") {
 			text, err := textfile.Read(name)
 			if err != nil {
-				return l, fmt.Errorf("%s is not an age recipient, nor a file of recipients that can be read: create a recipient with age-keygen", shortened(name))
+				return l, fmt.Errorf("%s is not an age recipient, nor a readable file of recipients: create a recipient with age-keygen", shortened(name))
 			}
 			source = bytes.NewReader(text)
 		}
@@ -241,7 +241,7 @@ func unseal(file *os.File, k Keys) (io.ReadCloser, error) {
 
 func decrypt(r io.Reader, k Keys, need Need) (io.Reader, error) {
 	if len(k.identities) == 0 {
-		return nil, errors.New("it is encrypted: give the passphrase or the identity that opens it")
+		return nil, errors.New("it is encrypted: give the passphrase or the identity that decrypts it")
 	}
 	content, err := age.Decrypt(r, k.identities...)
 	var none *age.NoIdentityMatchError

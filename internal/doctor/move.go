@@ -110,7 +110,7 @@ func (m *move) checkApplications(r *store.Reader) {
 	const scope = iam.ScopeReadClients
 	m.addEach("oidc_applications", scope, oidc, "Applications that use OpenID Connect", "Give them the new URL as their issuer. Until then, nobody can sign in to them.")
 	m.addEach("saml_applications", scope, saml, "Applications that use SAML", "Keystone's entity ID changes, so give them the new metadata. Until then, nobody can sign in to them.")
-	m.addEach("proxied_websites", scope, proxied, "Websites behind a proxy", "Run keystone proxy config again for them.")
+	m.addEach("proxied_websites", scope, proxied, "Websites behind a proxy", "Run keystone proxy config again for these websites.")
 	m.addEach("services", scope, services, "Other clients, such as services", "Give them the new URL, unless they use one of KEYSTONE_INTERNAL_URLS.")
 	m.addEach("linux_hosts", scope, hosts, "Groups of Linux hosts",
 		"Run keystone client linux CLIENT_ID --output FOLDER after the move, and install.sh on each host. A host that can't reach the old URL doesn't learn of revoked SSH certificates.")

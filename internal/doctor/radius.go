@@ -39,7 +39,7 @@ var (
 	}
 	radiusNoAuthenticatorText = text{
 		radiusNoAuthenticator, warning, "Devices that sent RADIUS requests without a Message-Authenticator in the last hour: %d.",
-		"Turn it on in these devices. If a device can't send it, give the device a client of its own with an exception.",
+		"Turn on the Message-Authenticator on these devices. If a device can't send it, create a separate client for that device and make the Message-Authenticator optional there.",
 		"keystone client update CLIENT_ID --message-authenticator-optional", pageRADIUS,
 	}
 	radiusCertificateText = text{
@@ -53,7 +53,7 @@ var (
 	}
 	radiusClientUnusableText = text{
 		radiusClientUnusable, warning, "Devices that get no RADIUS answers because their client is disabled or has no shared secret: %d.",
-		"Enable the client. After an import, and at a site, it needs a new secret.", "keystone client rotate-secret CLIENT_ID", pageRADIUS,
+		"Enable the client. An imported client, or a client at a site, also needs a new secret.", "keystone client rotate-secret CLIENT_ID", pageRADIUS,
 	}
 	radiusExceptionText = text{
 		radiusException, warning, "RADIUS clients that accept requests without a Message-Authenticator: %d.",

@@ -115,7 +115,7 @@ func (s *Service) askServer(ctx context.Context, d directory, address string, co
 func (d *directory) bind() error {
 	err := d.conn.Bind(d.ClientID, d.password)
 	if refusesPerson(err) {
-		return errors.New("the directory does not accept the DN or the password of the account that searches it")
+		return errors.New("the directory does not accept the DN or the password of the search account")
 	}
 	return explainLDAP(err)
 }
@@ -140,7 +140,7 @@ func (s *Service) dialDirectory(ctx context.Context, address string) (*ldap.Conn
 	}
 	if err := conn.StartTLS(s.Web.TLS(u.Hostname())); err != nil {
 		_ = conn.Close() // the error that counts is that of TLS
-		return nil, fmt.Errorf("the directory does not begin TLS: %w", explainLDAP(err))
+		return nil, fmt.Errorf("the directory does not start TLS: %w", explainLDAP(err))
 	}
 	return conn, nil
 }

@@ -262,5 +262,5 @@ func (s *Site) checkOrigin(q *Request) error {
 	case q.FetchSite == "" && (q.Origin == "" || q.Origin == s.Settings().Origin()):
 		return nil
 	}
-	return iam.Errorf(iam.Forbidden, "The form was sent by a page of another site.")
+	return iam.Errorf(iam.Forbidden, "The form was sent from a page on another website.")
 }

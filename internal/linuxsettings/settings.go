@@ -33,9 +33,9 @@ var hostFiles = []struct{ path, mode, template, purpose string }{
 	{"/etc/keystone-host/ca.pem", "0644", "@CA_CERTIFICATE@", "The certificate authority of the LDAP servers."},
 	{"/etc/keystone-host/ssh-authority.pub", "0644", "@SSH_AUTHORITY@", "The authority that signs people's SSH certificates."},
 	{"/etc/keystone-host/urls", "0644", "@HTTP_URLS@", "Where the host downloads the list of revoked certificates."},
-	{"/usr/libexec/keystone-host/refresh", "0755", "refresh.sh", "Downloads that list, and hides users and groups that match local ones."},
+	{"/usr/libexec/keystone-host/refresh", "0755", "refresh.sh", "Downloads the revocation list, and hides users and groups that match local ones."},
 	{"/etc/systemd/system/keystone-host-refresh.service", "0644", "refresh.service", "Runs that script."},
-	{"/etc/systemd/system/keystone-host-refresh.timer", "0644", "refresh.timer", "Starts that service every minute."},
+	{"/etc/systemd/system/keystone-host-refresh.timer", "0644", "refresh.timer", "Starts the download of the revocation list every minute."},
 }
 
 // For returns the settings for the hosts of a Linux client. Its client_id needs no quoting in any of the files.

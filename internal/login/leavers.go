@@ -150,7 +150,7 @@ func (s *Service) applyStanding(ctx context.Context, asked access.AccountOwner, 
 		// This comes first, while the roles and groups still show that a site selects the person.
 		answer := fsm.NoteDirectoryAnswer{Link: asked.Link, AskedAfter: askedAfter, Left: !standing.Present, Stamp: standing.Stamp}
 		if problem := s.noteForSites(ctx, answer, ""); problem != nil { // the next round tries again
-			s.Federation.Log.Warn("an answer of a directory could not be recorded for sites", "provider", asked.Directory, "error", problem)
+			s.Federation.Log.Warn("a directory's answer could not be recorded for sites", "provider", asked.Directory, "error", problem)
 		}
 		_, err = s.takeRoles(ctx, system, user, asked.Provider, standing.Roles)
 		err = cmp.Or(err, s.TakeGroups(ctx, system, user.ID, asked.Provider, standing.Groups))

@@ -13,7 +13,7 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-var readsDirectory = iam.Need{Scope: iam.ScopeAdminUsers, Why: "shows what the directory knows of people"}
+var readsDirectory = iam.Need{Scope: iam.ScopeAdminUsers, Why: "shows the directory's data about people"}
 
 // TestProvider tries what a sign-in with a provider needs, and changes nothing. name is somebody to look up in a directory, or "".
 func (s *Service) TestProvider(ctx context.Context, by iam.Permissions, p iam.Provider, callback, name string) (*federation.Report, error) {
@@ -62,7 +62,7 @@ func (s *Service) testAccount(r *store.Reader, p iam.Provider, person federation
 	case p.Disabled:
 		return "", errors.New("the provider is disabled")
 	case !local.ID.IsZero() && local.ID != user.ID:
-		return "", fmt.Errorf("the account %s has this name or email address, and is not linked to the entry: rename it, or make the directory its owner", local.Username)
+		return "", fmt.Errorf("the account %s has this name or email address, and is not linked to the entry: rename the account, or make the directory its owner", local.Username)
 	case !linked && !p.SignUp:
 		return "", errors.New("the person has no account and gets none, because sign-up is off")
 	case !linked:

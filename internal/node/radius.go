@@ -161,7 +161,7 @@ func askAllNodes[Request, Row any](ctx context.Context, n *Node, path string, re
 var (
 	radiusAnswersDesc       = prometheus.NewDesc("keystone_radius_sign_ins_total", "RADIUS sign-ins that this node accepted or rejected.", []string{"result"}, nil)
 	radiusDroppedDesc       = prometheus.NewDesc("keystone_radius_dropped_total", "RADIUS packets that got no answer, by reason.", []string{"reason"}, nil)
-	radiusDisconnectsDesc   = prometheus.NewDesc("keystone_radius_disconnects_total", "Disconnect-Requests that devices have confirmed or not.", []string{"result"}, nil)
+	radiusDisconnectsDesc   = prometheus.NewDesc("keystone_radius_disconnects_total", "Disconnect-Requests, by whether the device confirmed them.", []string{"result"}, nil)
 	radiusConversationsDesc = prometheus.NewDesc("keystone_radius_conversations", "Sign-ins by EAP that are under way.", nil, nil)
 	radiusSessionsDesc      = prometheus.NewDesc("keystone_radius_sessions", "Connections that this node would end with a Disconnect-Request.", nil, nil)
 )

@@ -131,7 +131,7 @@ func verdictOnAPIKey(m access.Moment, raw string) tokenVerdict {
 	case k.ExpiresAt <= m.Now:
 		return tokenVerdict{string(token.Expired), "The API key expired at " + dateOf(k.ExpiresAt.Unix()) + ".", createKey}
 	case access.APIKeyEnded(m, k):
-		return tokenVerdict{string(view.StageToken), "The API key was ended, because its owner lost access or a rule became stricter.", createKey}
+		return tokenVerdict{string(view.StageToken), "The API key was revoked, because its owner lost access or a rule became stricter.", createKey}
 	case access.APIKeySuspended(m.State, k):
 		return tokenVerdict{"api_key_suspended", "A restore or a recovery has suspended the API key.", "Review it with: keystone api-key suspended"}
 	}

@@ -114,7 +114,7 @@ func (s *Service) sharedKey(keys []iam.Key, now iam.Time) (iam.Key, error) {
 	}
 	key, err := token.ImportHS256([]byte(s.SharedKey.Reveal()), now, now, s.Seal)
 	if usual := token.Usual(keys); err == nil && len(usual) > 0 && usual[len(usual)-1].ID == key.ID {
-		err = iam.Errorf(iam.Conflict, "The JWT_SECRET_KEY of this node is already in use: set the new one on every node first, and then rotate.")
+		err = iam.Errorf(iam.Conflict, "The JWT_SECRET_KEY of this node is already in use: set the new key on every node first, and then rotate.")
 	}
 	return key, err
 }

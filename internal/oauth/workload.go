@@ -40,7 +40,7 @@ func (s *Service) provesWorkload(ctx context.Context, c *iam.Client, text string
 	}
 	switch {
 	case provider == "":
-		return refuse(iam.CauseWorkloadAudience, "Keystone has no public URL that could be its audience. Set KEYSTONE_PUBLIC_URL.")
+		return refuse(iam.CauseWorkloadAudience, "Keystone has no public URL to use as the token's audience. Set KEYSTONE_PUBLIC_URL.")
 	case len(a.Audience) == 0 || slices.ContainsFunc(a.Audience, isOther):
 		return refuse(iam.CauseWorkloadAudience, "its only audience must be %s.", provider)
 	case a.ExpiresAt <= float64(now):

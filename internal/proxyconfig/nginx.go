@@ -126,7 +126,7 @@ func (w *writer) nginxWebsite(s *site) {
 	w.write(`
         auth_request /_keystone/{{id}};
         error_page 401 403 500 = @keystone-{{id}};
-        # These replace what a visitor sends under the same names. Keystone refuses all other identity headers.`)
+        # These headers replace a visitor's headers with the same names. Keystone refuses all other identity headers.`)
 	for i, header := range s.Headers {
 		w.set("number", strconv.Itoa(i), "header", header, "variable", strings.ToLower(strings.ReplaceAll(header, "-", "_")))
 		w.write(`
@@ -169,7 +169,7 @@ func (w *writer) nginxChecks(s *site) {
 	w.write(`
     }
 
-    # If not, Keystone answers the visitor with a redirect or the reason. If you add &scope=, add it to both queries.
+    # If the check fails, Keystone redirects the visitor or explains the refusal. If you add &scope=, add it to both queries.
     location @keystone-{{id}} {
         rewrite ^ /api/v1/auth/verify?application={{client}}&mode=explain? break;
         proxy_pass {{nodes}};

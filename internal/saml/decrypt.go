@@ -119,7 +119,7 @@ func open(data *etree.Element, secret []byte) ([]byte, error) {
 		return nil, err
 	}
 	if len(sealed) < gcm.NonceSize() {
-		return nil, errors.New("the data are too short")
+		return nil, errors.New("the data is too short")
 	}
 	return gcm.Open(nil, sealed[:gcm.NonceSize()], sealed[gcm.NonceSize():], nil)
 }

@@ -117,7 +117,7 @@ func (v Service) assertion(response *etree.Element, p Provider) (*etree.Element,
 	signed := signatureOf(response) != nil
 	destination := response.SelectAttrValue("Destination", "")
 	if destination != v.ACS && (signed || destination != "") { // only unsigned answers may lack it (SAML 2.0 Bindings §3.5.5.2)
-		return nil, refusal("The identity provider has sent the answer for another address: its Destination is not the callback URL.")
+		return nil, refusal("The identity provider sent a response that is meant for another address: its Destination is not the callback URL.")
 	}
 	if signed {
 		var err error
@@ -138,19 +138,19 @@ func (v Service) assertion(response *etree.Element, p Provider) (*etree.Element,
 	}
 	all := children(response, nsAssertion, "Assertion")
 	if len(all) != 1 {
-		return nil, refusal("The answer of the identity provider must have one assertion.")
+		return nil, refusal("The identity provider's response must have exactly one assertion.")
 	}
 	if signed {
 		return all[0], nil
 	}
 	if signatureOf(all[0]) == nil {
-		return nil, refusal("The answer of the identity provider is not signed.")
+		return nil, refusal("The identity provider's response is not signed.")
 	}
 	return p.covered(all[0])
 }
 
 func foreign() error {
-	return refusal("The answer was issued by another identity provider: its Issuer is not the entity ID in the metadata.")
+	return refusal("The response was issued by another identity provider: its Issuer is not the entity ID in the metadata.")
 }
 
 // covered is an element as a signature by one of the provider's certificates covers it.
@@ -182,7 +182,7 @@ func checkShape(response *etree.Element) error {
 			places[at] = true
 		}
 		if wrong {
-			return refusal("The answer of the identity provider is signed in a way that SAML does not allow.")
+			return refusal("The identity provider's response is signed in a way that SAML does not allow.")
 		}
 	}
 	return nil

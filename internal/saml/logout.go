@@ -48,7 +48,7 @@ func (v Service) ReadLogout(m *Message, p Provider, now iam.Time) (r LogoutReque
 		return r, refusal("The logout request of the identity provider is not signed.")
 	}
 	if m.root.SelectAttrValue("Destination", "") != v.Logout { // signed messages have one (SAML 2.0 Bindings §3.4.5.2, §3.5.5.2)
-		return r, refusal("The identity provider has sent the logout request for another address: its Destination is not Keystone's single logout service.")
+		return r, refusal("The identity provider sent a logout request that is meant for another address: its Destination is not Keystone's single logout service.")
 	}
 	if r, err = m.LogoutRequest(now); err == nil && r.Subject.NameID == "" {
 		err = refusal("The logout request of the identity provider has no NameID, or an encrypted one, which is not supported.")

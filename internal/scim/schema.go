@@ -68,7 +68,7 @@ var (
 func labels(about, usual string) []attribute {
 	return []attribute{
 		{name: "value", kind: text, about: about, required: true},
-		{name: "type", kind: text, about: "What the value is for.", values: []string{usual}},
+		{name: "type", kind: text, about: "The purpose of the value.", values: []string{usual}},
 		{name: "primary", kind: boolean, about: "Whether this value is the preferred one."},
 		{name: "display", kind: text, dropped: true},
 		{name: "$ref", kind: reference, dropped: true},
@@ -110,7 +110,7 @@ var groups = resourceType{
 	attributes: []attribute{
 		idAttribute, keyAttribute, metaAttribute,
 		{name: "displayName", kind: text, about: "The name in the directory. The role is named after it.", required: true, unique: true},
-		{name: "members", kind: complexed, about: "The people and groups in it.", multi: true, sub: []attribute{
+		{name: "members", kind: complexed, about: "The people and groups that are members.", multi: true, sub: []attribute{
 			{name: "value", kind: text, about: "The id of the member.", exact: true},
 			{name: "display", kind: text, dropped: true},
 			{name: "type", kind: text, about: "Whether the member is a user or a group.", values: []string{"User", "Group"}},

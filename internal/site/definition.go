@@ -74,7 +74,7 @@ func refuseOwnLimits(spec api.SiteSpec, p iam.SiteProfile) error {
 		{"settings", len(spec.Settings.Value) > 0},
 	} {
 		if field.differs {
-			return iam.Invalid(field.name, "comes from the site's profile %s: change the profile, or give the site another one", p.Name)
+			return iam.Invalid(field.name, "comes from the site's profile %s: change the profile, or give the site another profile", p.Name)
 		}
 	}
 	return nil

@@ -113,7 +113,7 @@ func (l lossFinder) ofClients(old, s iam.Site) (texts []string) {
 		switch was, is := l.client(id); {
 		case was.ID.IsZero():
 		case is.ID.IsZero() || !slices.Contains(s.Clients, id):
-			texts = append(texts, fmt.Sprintf("The application %s is removed, with the secret that it has there", was.ClientID))
+			texts = append(texts, fmt.Sprintf("The application %s is removed, together with its secret at the site", was.ClientID))
 		case was.Version != is.Version || !sameVariables:
 			if text := l.ofClient(old, s, was, is); text != "" {
 				texts = append(texts, fmt.Sprintf("The application %s %s", was.ClientID, text))

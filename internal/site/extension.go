@@ -77,7 +77,7 @@ func parseExtensionCode(text string, key []byte) (extensionCode, error) {
 		return extensionCode{}, iam.Invalid("code", "must be six groups of four letters and digits")
 	}
 	if !hmac.Equal(raw, signCode(key, raw[:codeSignedBytes])) {
-		return extensionCode{}, iam.Invalid("code", "is mistyped or is for another site: read it back to the center")
+		return extensionCode{}, iam.Invalid("code", "is mistyped or is for another site: read the code back to the person at the center")
 	}
 	fields := binary.BigEndian.Uint64(raw)
 	return extensionCode{issuedAt: iam.Time(fields>>16) * 1000, hours: uint16(fields)}, nil
@@ -133,7 +133,7 @@ func (c *Center) NewExtensionCode(ctx context.Context, by iam.Permissions, o fsm
 func checkExtension(r *store.Reader, s iam.Site, seconds int64) error {
 	switch {
 	case r.SiteFormat(s) < iam.FleetFormat:
-		return iam.Errorf(iam.Conflict, "The site %s runs Keystone 0.3.0, which accepts no extension codes. Bring it a new feed. If it was upgraded, import a report from it first.", s.Name)
+		return iam.Errorf(iam.Conflict, "The site %s runs Keystone 0.3.0, which accepts no extension codes. Send the site a new feed. If the site has been upgraded, import one of its reports first.", s.Name)
 	case s.MaxExtensionSeconds == 0:
 		return iam.Errorf(iam.Conflict, "The site %s allows no extension codes. To allow them from its next feed on, run: keystone site update %[1]s --max-extension 14d", s.Name)
 	case r.SiteStatus(s.ID).Deadline == 0:

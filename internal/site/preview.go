@@ -51,7 +51,7 @@ func previewOf(r *store.Reader, old, site iam.Site) (api.SitePreview, error) {
 		p.Losses = append(p.Losses, newLossFinder(r, r).of(old, site)...)
 	} else {
 		for _, text := range newLossFinder(r, r).keysEndingAtCenter(old, site) {
-			p.Warnings = append(p.Warnings, text+". If it also runs against the center, select a second client with other keys for sites.")
+			p.Warnings = append(p.Warnings, text+". If the application also uses the center, select a second client with other keys for sites.")
 		}
 	}
 	for _, names := range []*[]string{

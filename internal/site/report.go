@@ -147,7 +147,7 @@ func (c *Center) openReport(ctx context.Context, encrypted []byte) (reportBody, 
 	}
 	packed, err := decryptWith(keys.identity, encrypted)
 	if err != nil { // its signature is good, so it is not damaged
-		return reportBody{}, refuseFile("The report is encrypted for another center: have the site join this one again.")
+		return reportBody{}, refuseFile("The report is encrypted for another center: have the site join this center again.")
 	}
 	return parseReport(packed)
 }

@@ -51,7 +51,7 @@ func parseRequest(text string) (r request, err error) {
 		return request{}, iam.Invalid("request", "is damaged or truncated: copy it again")
 	}
 	if _, err := age.ParseX25519Recipient(r.Recipient); err != nil {
-		return request{}, iam.Invalid("request", "has a key that this version of Keystone cannot encrypt for")
+		return request{}, iam.Invalid("request", "has a key that this version of Keystone cannot use for encryption")
 	}
 	return r, nil
 }

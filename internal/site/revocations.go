@@ -63,7 +63,7 @@ func describeRevocation(rules *selection, status iam.SiteStatus, id iam.ID, now 
 	}
 	switch id {
 	case rules.site.ID, rules.site.Profile:
-		return entry("other", "what is sent to "+rules.site.Name, "reduced")
+		return entry("other", "the data that is sent to "+rules.site.Name, "reduced")
 	case fsm.AllSites:
 		return entry("other", "a setting, role or provider that concerns all sites", "reduced")
 	}

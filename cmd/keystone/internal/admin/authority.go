@@ -66,7 +66,7 @@ func authorityExportCommand() *cobra.Command {
 
 func authorityReplaceCommand() *cobra.Command {
 	cmd := cli.JSONFlag(listenersCommand(&cobra.Command{
-		Use: "replace", Short: "Create a new authority, if the keys of the old one may have been stolen", Example: "  keystone authority replace --yes",
+		Use: "replace", Short: "Create a new certificate authority, if the current authority's keys may have been stolen", Example: "  keystone authority replace --yes",
 	}, (*client.Client).ReplaceAuthority, printListeners))
 	return cli.Asking(cmd, func(*cobra.Command, []string) string {
 		return "all LDAP applications, Linux hosts and Wi-Fi devices will need the new certificate before they can connect again"

@@ -222,7 +222,7 @@ func updateManySites(ctx context.Context, s siteCall) error {
 		specs[site.ID] = spec
 	}
 	if loses {
-		if err := cli.Confirm(s.cmd, "the sites lose this with their next feed"); err != nil {
+		if err := cli.Confirm(s.cmd, "the sites lose the access listed above with their next feed"); err != nil {
 			return err
 		}
 	}

@@ -56,7 +56,7 @@ func printLastingLoss(w io.Writer, loss api.AccessLoss) (question string) {
 		question = "their owners will have to create new ones"
 	}
 	if PrintSiteLoss(w, loss) {
-		question = "the sites lose this with their next feed"
+		question = "the sites lose the access listed above with their next feed"
 	}
 	return question
 }
@@ -122,7 +122,7 @@ func PrintSiteLoss(w io.Writer, loss api.AccessLoss) bool {
 	printPeopleAtSites(w, loss.SiteRights, "1 person loses", "people lose", "a role, a scope or a group at")
 	PrintSiteLosses(w, loss.SiteLosses)
 	if loss.Partial {
-		fmt.Fprintln(w, "    There were too many people to look at all, so more may be removed")
+		fmt.Fprintln(w, "    There were too many people to check them all, so more may be removed")
 	}
 	return true
 }

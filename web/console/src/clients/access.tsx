@@ -43,7 +43,7 @@ export function AccessFields({ client }: { client?: Client }) {
 				<Picker legend="Allowed groups" name="allowed_groups" source={groupSource} chosen={client?.allowed_groups ?? []} merged={merged} />
 				<Picker legend="Allowed roles" name="allowed_roles" source={roleSource} chosen={client?.allowed_roles ?? []} merged={merged} />
 			</div>
-			<Check label="People need a second factor for it" name="second_factor" defaultChecked={client?.second_factor ?? false} />
+			<Check label="People need a second factor for this application" name="second_factor" defaultChecked={client?.second_factor ?? false} />
 		</>
 	);
 }

@@ -25,13 +25,13 @@ const newSecret = (client: Client, first: boolean): Action => ({
 	label: "New secret",
 	icon: KeyRound,
 	question: first ? `Create the first secret of ${client.name} at this site?` : `Create a new secret for ${client.name}?`,
-	fields: !first && <Select label="The old one stops working" name="grace_seconds" options={graces} defaultValue={24 * hour} hint="Leave time to change the application's settings." autoFocus />,
+	fields: !first && <Select label="The old secret stops working" name="grace_seconds" options={graces} defaultValue={24 * hour} hint="Leave time to change the application's settings." autoFocus />,
 	run: async (entered) => {
 		const grace = entered.number("grace_seconds");
 		const { client_secret: secret = "" } = await must(call.POST("/api/v1/admin/clients/{id}/rotate-secret", { ...pathOf(client), body: { grace_seconds: grace } }));
 		return (
 			<Note tone="good">
-				<p>The new secret is shown only now. {first ? "It works only at this site." : grace > 0 ? `The old one works for another ${duration(grace)}.` : "The old one no longer works."}</p>
+				<p>The new secret is shown only now. {first ? "It works only at this site." : grace > 0 ? `The old secret works for another ${duration(grace)}.` : "The old secret no longer works."}</p>
 				<Secret text={secret} label="Client secret" />
 			</Note>
 		);

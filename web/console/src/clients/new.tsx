@@ -114,7 +114,7 @@ function Details({ kind, back, done }: { kind: Kind; back: () => void; done: (cl
 					<ProtocolFields protocol={protocol} linux={kind.id === "linux"} />
 				</>
 			) : (
-				<Picker legend="Scopes" name="scopes" source={scopeSource} hint="What the service may do." />
+				<Picker legend="Scopes" name="scopes" source={scopeSource} hint="The permissions of the service." />
 			)}
 		</Form>
 	);

@@ -123,7 +123,7 @@ function RADIUSFields({ start }: { start: RADIUS }) {
 						label="Accept requests without a Message-Authenticator"
 						name="message_authenticator_optional"
 						defaultChecked={radius?.message_authenticator_optional}
-						hint="Only for devices that can't send one, such as older pam_radius. It makes forged answers easier."
+						hint="Only for devices that can't send a Message-Authenticator, such as older versions of pam_radius. This makes it easier to forge answers."
 					/>
 					<Lines label="Certificates of RadSec devices" name="certificates" values={radius?.certificates} hint="SHA-256 fingerprints, one per line." />
 				</div>
@@ -140,7 +140,7 @@ function LinuxFields({ client }: { client?: Client }) {
 				name="sudo_group"
 				defaultValue={client?.sudo_group ?? ""}
 				placeholder="Nobody"
-				hint="Its members can become root on these hosts, if they may log in. The help desk can't change their accounts."
+				hint="The group's members can become root on these hosts, if they may log in. The help desk can't change their accounts."
 			/>
 			<Field
 				label="Lifetime of SSH certificates (seconds)"

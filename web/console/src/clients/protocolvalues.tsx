@@ -94,7 +94,7 @@ function LinuxValues({ client }: { client: Client }) {
 							</Note>
 						))}
 						<Snippet label="Write the files to a folder (on a node, or with --url after keystone login)" text={`keystone client linux ${id} --output ${id}-setup`} />
-						<Snippet label="Copy the folder to each host, and run this there" text={`sudo apt install sssd-ldap libnss-sss libpam-sss openssh-server curl\nsudo ${id}-setup/install.sh`} />
+						<Snippet label="Copy the folder to each host, and run these commands there" text={`sudo apt install sssd-ldap libnss-sss libpam-sss openssh-server curl\nsudo ${id}-setup/install.sh`} />
 						<p className="quiet">The script asks for the client's secret, and puts it in place of CLIENT_SECRET in sssd.conf.</p>
 						<Select label="Show a file" name="file" options={files.map(({ path }): [string, string] => [path, path])} value={chosen} onChange={(event) => choose(event.target.value)} />
 						{file && <Snippet label={file.purpose} text={file.content} />}

@@ -14,7 +14,7 @@ const changeAction = (user: User): Action => ({
 	question: "On Linux hosts, this person gets the files and sudo rules of the new name and numbers. Existing files keep the old numbers, and the home directory changes with the name.",
 	fields: (
 		<>
-			<Field label="POSIX name" name="posix_name" defaultValue={user.posix_name} maxLength={32} required hint="Lowercase letters, digits, dots, hyphens and underscores. A name that another user has had is refused." />
+			<Field label="POSIX name" name="posix_name" defaultValue={user.posix_name} maxLength={32} required hint="Lowercase letters, digits, dots, hyphens and underscores. A name that ever belonged to another user is refused." />
 			<Field label="User number (uid)" name="uid_number" type="number" min={1000} defaultValue={user.uid_number} required />
 			<Field label="Primary group number (gid)" name="gid_number" type="number" min={1000} defaultValue={user.gid_number} required hint="The number of a Keystone group applies only while the person is a member." />
 		</>
