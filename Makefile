@@ -206,7 +206,7 @@ fuzz: need-go ## Run every fuzz target for FUZZTIME (30s)
 	  | sed -E 's|^(.*)/[^/]*:[0-9]+:func (.*)$$|\1 \2|' \
 	  | while read -r folder target; do \
 	      echo "fuzzing $$target in $$folder for $(FUZZTIME)"; \
-	      go test -tags $(TAGS) -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) "$$folder"; \
+	      go test -tags $(TAGS) -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 1s "$$folder"; \
 	    done
 
 torture: need-go need-cc need-postgres ## Run the long versions of the tests, then every fuzz target for five minutes (hours)

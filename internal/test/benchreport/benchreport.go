@@ -32,7 +32,7 @@ func Write(b *testing.B, row limits.Row) {
 	row.Release = os.Getenv("BENCH_RELEASE")
 	text, err := json.Marshal([]limits.Row{row})
 	if err == nil {
-		err = os.WriteFile(filepath.Join(folder, row.Name+".json"), text, 0o600)
+		err = os.WriteFile(filepath.Join(folder, row.Name+".json"), text, 0o600) //nolint:gosec // whoever runs the benchmark names the folder
 	}
 	if err != nil {
 		b.Fatal(err)

@@ -121,11 +121,11 @@ func protocolRows(o api.ClientOptions) []table.Row {
 	if o.Protocol.Value == "" {
 		return nil
 	}
-	passwords := cmp.Or(o.Passwords.Value, iam.PasswordsDefault)
+	mode := cmp.Or(o.Passwords.Value, iam.PasswordsDefault)
 	if o.Protocol.Value == iam.ProtocolRADIUS && o.Passwords.Value == "" {
-		passwords = "device for Wi-Fi (EAP), default otherwise"
+		mode = "device for Wi-Fi (EAP), default otherwise"
 	}
-	rows := []table.Row{{"protocol", o.Protocol.Value}, {"passwords", passwords}}
+	rows := []table.Row{{"protocol", o.Protocol.Value}, {"passwords", mode}}
 	if o.Linux.Value {
 		rows = append(rows, table.Row{"Linux hosts", yes(true)}, table.Row{"sudo group", cmp.Or(o.SudoGroup.Value, "none")})
 	}
