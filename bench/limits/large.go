@@ -22,7 +22,7 @@ func largeRows() []measurement {
 		return measurement{Row{Name: name, What: what, Against: "100,000", Unit: "×", Target: target, AtLeast: true}, p.result(scenario)}
 	}
 	memory := func(name string, target float64, p *largePair) measurement {
-		return measurement{Row{Name: name, What: "more memory after that, without mapped files", Against: "100,000", Unit: "MB", Target: target}, p.result(ownMemory)}
+		return measurement{Row{Name: name, What: "extra memory with 1,000,000 of these rows, without mapped files", Against: "100,000", Unit: "MB", Target: target}, p.result(ownMemory)}
 	}
 	return []measurement{
 		ratio("sessions-refresh", "refresh of 1,000,000 live sessions in no order", 0.70, sessions, "refresh"),

@@ -35,7 +35,9 @@ func TestEveryRowHasANameOfItsOwn(t *testing.T) {
 
 // TestInside measures what needs no cluster, for a moment.
 func TestInside(t *testing.T) {
-	times = 50_000
+	if raceDetector { // which makes the count meaningless, and a million hits take minutes
+		times = 50_000
+	}
 	l := &testbed{options: Options{Rounds: 1}, folder: t.TempDir()}
 	figures, _, err := hitAllocations(t.Context(), l)
 	if err != nil || len(figures) != 1 || figures[0] != 0 && !raceDetector {

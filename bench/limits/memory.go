@@ -188,7 +188,7 @@ func inside(l *testbed, measure func(s *state) (float64, error)) (figures []floa
 const seen = 10_000 // tokens that a hit is one of
 
 // times is how often a hit is repeated in a round.
-var times = 1_000_000 // the test needs fewer
+var times = 1_000_000 // fewer in tests under the race detector
 
 // introspectSeen introspects tokens that were seen before, and tells what one costs: the time and the
 // allocations. Nothing else allocates in this process meanwhile, but for what the runtime does by itself.

@@ -50,8 +50,8 @@ func soakRows() []measurement {
 	}
 	return []measurement{
 		level("soak-memory", "memory in the last quarter of a mixed soak", 1.1, func(at soakSample) float64 { return at.memory }),
-		level("soak-log", "the log file in that quarter", 1.1, func(at soakSample) float64 { return at.log }),
-		level("soak-rest", "the state without revocations in that quarter", 1.05, s.withoutRevocations),
+		level("soak-log", "size of the log file in the last quarter of the soak", 1.1, func(at soakSample) float64 { return at.log }),
+		level("soak-rest", "size of the stored data without revocations in the last quarter of the soak", 1.05, s.withoutRevocations),
 		s.row(Row{Name: "soak-state", What: "growth of the whole state in the last 40 %, for each new revocation", Unit: "bytes", Target: 500}, s.bytesPerRevocation),
 	}
 }

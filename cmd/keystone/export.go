@@ -34,8 +34,8 @@ func exportCommand() *cobra.Command {
 		Short: "Export everything to a PostgreSQL database",
 		Long: `Writes a consistent copy of the cluster's data into a PostgreSQL database (14 or newer). It creates the documented
 tables: users, roles, scopes, service_clients, the links between them, user_sessions, and refresh_tokens that the old
-system issued and that are still valid. Data that has no place in them, such as the audit log, goes into tables whose
-names begin with keystone_. keystone import reads users, roles, scopes and clients back from both.
+system issued and that are still valid. Other data, such as the audit log, goes into tables whose names begin with
+keystone_. keystone import reads users, roles, scopes and clients from both sets of tables.
 
 If the database already contains an export, only the differences are written. Rows that did not come from an export are
 replaced only with --overwrite. Everything happens in one transaction, so other readers see the old or the new copy.

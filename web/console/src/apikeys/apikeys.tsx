@@ -30,7 +30,7 @@ const createAction = (owner: Owner): Action => ({
 			<Field label="Name" name="name" required hint="What the key is for." autoFocus />
 			<Field label="Scopes" name="scopes" placeholder="read:orders" hint="Separated by spaces. The key's owner must have these scopes." />
 			<Field label="Days until it expires" name="expires_in_days" type="number" min={1} max={730} defaultValue={90} />
-			{!owner.service && <Field label="Application" name="application" hint="Optional: the client ID of the application that the key is for. The key gets its audiences, access rules and claims." />}
+			{!owner.service && <Field label="Application" name="application" hint="Optional: the client ID of the application that the key is for. The key gets that application's audiences, access rules and claims." />}
 		</>
 	),
 	run: async (entered) => {

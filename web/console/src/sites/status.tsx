@@ -95,7 +95,7 @@ const downloadReport: Action = {
 		return (
 			<Note tone="good">
 				<p>
-					Your browser saves {file.file_name}. It confirms the feed, and has the blocks and {counted(file.audit_events ?? 0, "audit entry", "audit entries")}. Only the center can read it.
+					Your browser saves {file.file_name}. This report tells the center which feed the site has and which users are blocked here, and contains {counted(file.audit_events ?? 0, "audit entry", "audit entries")}. Only the center can read it.
 				</p>
 				<p>Import it at the center under Sites, or with: keystone site import {file.file_name}</p>
 			</Note>
