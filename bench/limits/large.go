@@ -21,15 +21,16 @@ func largeRows() []measurement {
 	ratio := func(name, what string, target float64, p *largePair, scenario string) measurement {
 		return measurement{Row{Name: name, What: what, Against: "100,000", Unit: "×", Target: target, AtLeast: true}, p.result(scenario)}
 	}
-	memory := func(name string, target float64, p *largePair) measurement {
-		return measurement{Row{Name: name, What: "extra memory with 1,000,000 of these rows, without mapped files", Against: "100,000", Unit: "MB", Target: target}, p.result(ownMemory)}
+	memory := func(rows string, target float64, p *largePair) measurement {
+		what := "extra memory with 1,000,000 " + rows + ", without mapped files"
+		return measurement{Row{Name: rows + "-memory", What: what, Against: "100,000", Unit: "MB", Target: target}, p.result(ownMemory)}
 	}
 	return []measurement{
 		ratio("sessions-refresh", "refresh of 1,000,000 live sessions in no order", 0.70, sessions, "refresh"),
-		memory("sessions-memory", 50, sessions),
+		memory("sessions", 50, sessions),
 		ratio("revocations-introspect", "introspection with 1,000,000 revocations", 0.90, revocations, "introspect"),
 		ratio("revocations-revoke", "revocation with 1,000,000 revocations", 0.70, revocations, "revoke"),
-		memory("revocations-memory", 200, revocations),
+		memory("revocations", 200, revocations),
 	}
 }
 
