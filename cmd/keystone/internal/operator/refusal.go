@@ -159,7 +159,7 @@ func appendNames[T any](names []string, rows []T, nameOf func(T) string) []strin
 	return names
 }
 
-var noSuch = regexp.MustCompile(`^(?:There is no such ([a-z]+)|Nothing has this name or id)\.$`)
+var noSuch = regexp.MustCompile(`^(?:There is no such ([a-z]+)|(?:Nothing|No resource) has this name or id)\.$`) // older nodes say "Nothing"
 
 // describeNotFound adds the name that was typed to "There is no such user.". It returns nothing if it is unclear which name is meant.
 func describeNotFound(cmd *cobra.Command, description string) string {
