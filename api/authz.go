@@ -14,7 +14,7 @@ type AuthzVerdict struct {
 	Roles  []string `json:"roles"` // The names of the roles that grant the permission.
 }
 
-// AuthzBulkRequest asks up to 1000 questions at once.
+// AuthzBulkRequest has up to 1000 permission checks.
 type AuthzBulkRequest struct {
 	Checks []AuthzCheck `json:"checks,omitzero"`
 }

@@ -22,7 +22,7 @@ type SetupLink struct {
 	Username  string    `json:"username"`         // The username with which the person signs in afterwards.
 	URL       string    `json:"url,omitzero"`     // The link. Absent if it was mailed.
 	QRCode    string    `json:"qr_svg,omitzero"`  // the URL as a QR code, an SVG document; absent if the link was mailed
-	SentTo    string    `json:"sent_to,omitzero"` // the address to which the link is mailed; delivery says whether that has worked
+	SentTo    string    `json:"sent_to,omitzero"` // the email address to which the link is sent; the field delivery says whether the email was sent
 	ExpiresAt time.Time `json:"expires_at"`
 	// Delivery is the state of the email: sent, queued or failed. Absent if the link was not mailed.
 	Delivery string `json:"delivery,omitzero"`

@@ -125,7 +125,7 @@ func accessFlags(f *pflag.FlagSet) {
 	f.Bool("second-factor", false, "require a second factor to use the application")
 	f.Bool("cache-lease", false, "let the client's services cache introspection answers; revocations then wait until these caches are updated; needs admin:cluster")
 	f.StringArray("open-path", nil, "path of a website behind a proxy that needs no sign-in, such as /health, or /api/ for everything below it; can be repeated; replaces the current list")
-	f.StringArray("claim", nil, `additional claim as NAME=SOURCE or NAME=JSON, such as policy=attributes.policy or 'tier={"value":"gold"}'; can be repeated; replaces all of them`)
+	f.StringArray("claim", nil, `additional claim as NAME=SOURCE or NAME=JSON, such as policy=attributes.policy or 'tier={"value":"gold"}'; can be repeated; replaces the current list`)
 	keycloakFlags(f)
 }
 

@@ -15,12 +15,12 @@ import (
 func keycloakFlags(f *pflag.FlagSet) {
 	f.Bool("allow-wildcard-redirects", false, "allow redirect and logout URIs that end with /*; every page below that path can then receive authorization codes")
 	f.StringSlice("web-origin", nil, "origin of pages that can call the OAuth endpoints with credentials, such as https://shop.example; can be repeated; replaces the current list")
-	f.StringSlice("default-scope", nil, "scope that is added to every sign-in request: profile, email, phone, address or groups; can be repeated; replaces all of them")
+	f.StringSlice("default-scope", nil, "scope that is added to every sign-in request: profile, email, phone, address or groups; can be repeated; replaces the current list")
 	f.Bool("keycloak-tokens", false, "add Keycloak's claims, such as realm_access, to the client's access tokens, and issue its refresh tokens as JWTs")
 	f.Bool("limit-roles", false, "send the client only the roles in --token-role, even if that list is empty")
-	f.StringSlice("token-role", nil, "role that may appear in the client's tokens and claims (default: all); can be repeated; replaces all of them")
-	f.StringSlice("service-role", nil, "role to put into the client's own service tokens, with --keycloak-tokens; can be repeated; replaces all of them")
-	f.StringArray("role-name", nil, `name of a role in Keycloak's claims, such as app-admin=admin or 'refunds={"client":"shop","name":"refund"}'; can be repeated; replaces all of them`)
+	f.StringSlice("token-role", nil, "role that may appear in the client's tokens and claims (default: all); can be repeated; replaces the current list")
+	f.StringSlice("service-role", nil, "role to put into the client's own service tokens, with --keycloak-tokens; can be repeated; replaces the current list")
+	f.StringArray("role-name", nil, `name of a role in Keycloak's claims, such as app-admin=admin or 'refunds={"client":"shop","name":"refund"}'; can be repeated; replaces the current list`)
 }
 
 func readKeycloakFlags(f *pflag.FlagSet, o *api.ClientOptions) error {

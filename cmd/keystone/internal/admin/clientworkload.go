@@ -25,7 +25,7 @@ import (
 func workloadFlags(f *pflag.FlagSet) {
 	f.String("workload-issuer", "", "issuer of the platform whose tokens the client uses instead of a secret, such as https://kubernetes.default.svc.cluster.local; empty = none")
 	f.String("workload-subject", "", "exact sub claim of the platform's tokens, such as system:serviceaccount:shop:billing")
-	f.StringArray("workload-claim", nil, "additional claim that the platform's tokens must have, such as ref=refs/heads/main; can be repeated; replaces all of them")
+	f.StringArray("workload-claim", nil, "additional claim that the platform's tokens must have, such as ref=refs/heads/main; can be repeated; replaces the current list")
 	f.String("workload-jwks", "", "file with the platform's public keys, if Keystone can't fetch them")
 	f.String("workload-jwks-uri", "", "address of the platform's public keys, if discovery doesn't find them")
 	f.String("workload-ca", "", "file with the certificate authority of the platform's server, in PEM")

@@ -197,7 +197,7 @@ then resume each of the other sites.`,
 func siteRotateKeyCommand() *cobra.Command {
 	return siteSubcommand(&cobra.Command{
 		Use: "rotate-key", Short: "Replace the key that signs feeds",
-		Long:    "Replaces the key that signs feeds. Sites accept the new key with their next feed, because the old key signs it.",
+		Long:    "Replaces the key that signs feeds. Sites accept the new key with their next feed, because the new key is signed with the old one.",
 		Example: "  keystone site rotate-key",
 	}, roleCenter, func(ctx context.Context, s siteCall) error {
 		key, err := s.RotateFeedKey(ctx)
