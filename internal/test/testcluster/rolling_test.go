@@ -61,8 +61,10 @@ func (p *people) turn(at int) {
 func (p *people) try(at int, what func(*client.Client) error) {
 	start := time.Now()
 	err := what(p.nodes[at%len(p.nodes)])
-	if err != nil {
-		err = what(p.nodes[(at+1)%len(p.nodes)])
+	if first, after := err, time.Since(start); first != nil {
+		if err = what(p.nodes[(at+1)%len(p.nodes)]); err != nil {
+			err = fmt.Errorf("node %d after %v: %w; then the next node: %w", at%len(p.nodes), after, first, err)
+		}
 	}
 	p.done.Add(1)
 	if err != nil {
