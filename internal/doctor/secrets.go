@@ -4,7 +4,7 @@ import "github.com/keystone-auth/keystone/internal/iam"
 
 const (
 	previousSecretInUse code = "previous_secret_in_use"
-	ldapWrongSecret     code = "ldap_wrong_secret"
+	ldapWrongSecret     code = "ldap_wrong_secret" //nolint:gosec // the code of a finding, not a secret
 )
 
 var (
