@@ -84,10 +84,10 @@ func (l *stateLender) lend(_ context.Context, from caller, request loanRequest) 
 // begin makes the copy for a new transfer. The caller holds l.mu.
 func (l *stateLender) begin(from caller, request loanRequest) error {
 	if l.copy != nil && l.borrower != from.nodeID {
-		return errors.New("it is sending its state to another node")
+		return errors.New("that node is already sending its state to another node")
 	}
 	if applied := l.fsm.Applied(); applied < request.AtLeast {
-		return fmt.Errorf("its state ends with entry %d, and entry %d is needed", applied, request.AtLeast)
+		return fmt.Errorf("that node's state ends with entry %d, but entry %d is needed", applied, request.AtLeast)
 	}
 	l.dropCopy()
 	meta, copied, err := l.snapshots.OpenLive()
@@ -170,8 +170,8 @@ func (n *Node) borrowFromAny(ctx context.Context, peers []target) bool {
 		failures = append(failures, fmt.Errorf("%s: %w", nameOf(peer.nodeID), err))
 	}
 	if !n.bootstrapper.said.before("borrow") {
-		n.config.Logger.Warn("this node has an intact log but no state, and no other node has sent a copy of the state yet: start the other nodes, "+
-			"or see keystone cluster recover --help", "error", errors.Join(failures...))
+		n.config.Logger.Warn("this node has an intact log but no state file, and no other node has sent a copy of the state yet: start the other nodes, or "+
+			"see keystone cluster recover --help", "error", errors.Join(failures...))
 	}
 	return false
 }
@@ -187,7 +187,7 @@ func (n *Node) borrowState(ctx context.Context, peer target) error {
 		return err
 	}
 	if err := n.log.checkLeadsTo(store.Meta{Index: part.Index, Term: part.Term}); err != nil {
-		return errors.New("its state does not fit this node's log")
+		return errors.New("that node's state does not match this node's log")
 	}
 	sink, err := n.config.Snapshots.Create(raft.SnapshotVersionMax, part.Index, part.Term, raft.DecodeConfiguration(part.Configuration), part.ConfigurationIndex, nil)
 	if err != nil {

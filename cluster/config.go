@@ -145,7 +145,7 @@ func (c *Config) check() error {
 	case c.Secret.IsZero():
 		return errors.New("no cluster secret was given: every node of a cluster needs the same secret")
 	case c.NonVoter && len(c.Initial) > 0:
-		return errors.New("every node in the initial list is a voter: to start a non-voter, give it the address of a member to join instead")
+		return errors.New("a non-voter can't be started with an initial list of nodes, because every node in that list votes: give the non-voter the address of a member to join instead")
 	}
 	for _, address := range c.Join {
 		if _, _, err := net.SplitHostPort(address); err != nil {

@@ -78,7 +78,7 @@ func openDataDir(path, name string) (*dataDir, error) {
 	case d.location.Format > placeFormat:
 		return nil, fmt.Errorf("%s was written by a newer Keystone: start that version; nothing was changed", d.file())
 	case d.location.Format < 1 || d.location.NodeID == "" || nameOf(d.location.NodeID) != d.location.Name:
-		return nil, fmt.Errorf("%s is not complete: restore it or let this node join again with an empty data folder%s", d.file(), orRecover)
+		return nil, fmt.Errorf("%s is not complete: restore the file, or let this node join again with an empty data folder%s", d.file(), orRecover)
 	case d.location.Name != name:
 		return nil, fmt.Errorf("the data in %s belongs to the node called %s and this node is called %s: use that name or another data folder", path, d.location.Name, name)
 	}
@@ -146,7 +146,7 @@ func (d *dataDir) settle(hasLog, hasState bool) error {
 	before := p
 	switch {
 	case p.Joined && !hasLog:
-		return boltfile.Damaged("the data in "+d.path, errors.New("the log of this node is gone although the node is a member of a cluster"))
+		return boltfile.Damaged("the data in "+d.path, errors.New("the log of this node is gone, although the node is a member of a cluster"))
 	case !p.Joined && !hasLog && hasState:
 		return fmt.Errorf("the data folder %s has a state file but no log: restore the whole folder, or empty it%s", d.path, orRecover)
 	case !p.Joined && hasLog && p.ClusterID == "":

@@ -121,7 +121,7 @@ type found struct {
 // run returns when this node is in a cluster, or an error that trying again cannot mend.
 func (f *bootstrapper) run(ctx context.Context) error {
 	if len(f.config.Join) > 0 && len(f.others()) == 0 {
-		return fmt.Errorf("this node has no data in %s and knows no other node: name a member of its cluster with --join, or begin a new cluster with keystone init", f.config.DataDir)
+		return fmt.Errorf("this node has no data in %s and knows no other node: name a member of its cluster with --join, or create a new cluster with keystone init", f.config.DataDir)
 	}
 	for {
 		answers, missing, err := f.greetAll(ctx)
@@ -245,7 +245,7 @@ func (f *bootstrapper) fault(a found) error {
 	i := a.intro
 	switch {
 	case i.NodeID == f.nodeID && a.peer.Name != "":
-		return fmt.Errorf("the address %s of node %s leads to this node, which is called %s: two nodes have one name, or the list is wrong", a.peer.Address, a.peer.Name, f.config.Name)
+		return fmt.Errorf("the address %s of node %s leads to this node, which is called %s: two nodes have the same name, or the initial list is wrong", a.peer.Address, a.peer.Name, f.config.Name)
 	case i.NodeID == f.nodeID:
 		return fmt.Errorf("the address %s to join leads to this node itself: give the address of another node", a.peer.Address)
 	case i.Name == f.config.Name:
@@ -264,7 +264,7 @@ func (s *self) compareLists(name string, list []Peer) error {
 	if bytes.Equal(own, other) {
 		return nil
 	}
-	return fmt.Errorf("the initial lists differ: this node was given (%s), hash %.4x, and node %s (%s), hash %.4x: give all nodes the same list",
+	return fmt.Errorf("the initial lists differ: this node was given (%s), hash %.4x, and node %s was given (%s), hash %.4x: give all nodes the same list",
 		listText(s.config.Initial), own, name, listText(list), other)
 }
 

@@ -213,7 +213,7 @@ func TestRefusedConfigurations(t *testing.T) {
 		"to two nodes":               {Name: "b", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}, {Name: "c", Address: "h:1"}}},
 		"the initial list gives":     {Name: "b", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h"}}},
 		"to join is not host:port":   {Name: "b", Secret: clusterSecret, Join: []string{"h"}},
-		"initial list is a voter":    {Name: "b", Secret: clusterSecret, NonVoter: true, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}}},
+		"that list votes":            {Name: "b", Secret: clusterSecret, NonVoter: true, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}}},
 		"on all addresses":           {Name: "b", Secret: clusterSecret, Bind: ":0"},
 		"cannot be opened":           {Name: "b", Secret: clusterSecret, Bind: "192.0.2.1:1"},
 	} {

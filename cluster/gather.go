@@ -121,8 +121,8 @@ func (g *Gathered) checkOneHistory(s Sources) error {
 		}
 	}
 	if jump, restored := g.Meta.LastJump(); restored && ownEnd > jump.KeptIndex && ownEnd < jump.NextIndex {
-		return fmt.Errorf("%s is from a cluster that was restored without this node, and using it would lose this node's changes: "+
-			"leave it out, or recover a node of the restored cluster; nothing was changed", g.Used[0])
+		return fmt.Errorf("%s is from a cluster that was restored without this node, and using it would lose this node's changes: recover without it, "+
+			"or run the recovery on a node of the restored cluster; nothing was changed", g.Used[0])
 	}
 	return nil
 }

@@ -81,8 +81,8 @@ func (p location) nextHealing(peers []string) (*healing, error) {
 		next.Attempts += p.Healing.Attempts
 	}
 	if next.Attempts > maxDamagedCopies {
-		return nil, fmt.Errorf("%d new copies in a row were damaged too: replace the disk and keep a copy of the data folder, then start the node on an empty "+
-			"data folder with --join, or run keystone cluster recover on the copy if no majority is left", maxDamagedCopies)
+		return nil, fmt.Errorf("%d new copies in a row were damaged too: keep a copy of the data folder and replace the disk. Then start the node on an "+
+			"empty data folder with --join. If no majority of the nodes is left, run keystone cluster recover on the copy instead", maxDamagedCopies)
 	}
 	return next, nil
 }

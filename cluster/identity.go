@@ -29,7 +29,7 @@ const (
 
 // Why a node at the other end is not the one that was wanted.
 var (
-	errForeignSecret = errors.New("it has a different cluster secret than this node: give both the same one")
+	errForeignSecret = errors.New("it has a different cluster secret than this node: give both nodes the same secret")
 	errOtherCluster  = errors.New("it belongs to another cluster")
 	errOtherNode     = errors.New("a different node answers at that address")
 	errNoMember      = errors.New("it is not a member of the cluster")
@@ -186,7 +186,7 @@ func (id *identity) config(protocols []string, verify func(tls.ConnectionState) 
 // identify proves the other end's certificate and reads who it is.
 func (id *identity) identify(state tls.ConnectionState) (caller, error) {
 	if len(state.PeerCertificates) == 0 {
-		return caller{}, errors.New("it shows no certificate")
+		return caller{}, errors.New("it presents no certificate")
 	}
 	leaf := state.PeerCertificates[0]
 	_, err := leaf.Verify(x509.VerifyOptions{Roots: id.trusted, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})

@@ -50,7 +50,7 @@ func readLocation(folder string) (p location, err error) {
 	path := (&dataDir{path: folder}).file()
 	data, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
-		return p, fmt.Errorf("%s holds no node's data: %w: name its data folder with --data", folder, err)
+		return p, fmt.Errorf("%s holds no node's data: %w: name the node's data folder with --data", folder, err)
 	}
 	if err != nil {
 		return p, fmt.Errorf("the data folder %s cannot be read: %w", folder, err)

@@ -145,7 +145,7 @@ func (l *leases) watch() {
 	}
 	if err := l.checkJump(now, day); err != nil {
 		if !l.said.before("jump") {
-			l.logger.Error("this node does not follow its clock", "error", err)
+			l.logger.Error("this node ignores a jump of its system clock", "error", err)
 		}
 		return
 	}

@@ -82,7 +82,7 @@ func (n *Node) isLeftBehind(err error) bool {
 
 // errReplaced begins the sentence for a node that was left behind when its cluster was recovered. With its data it would
 // be a second cluster with another history.
-var errReplaced = errors.New("the cluster of this node was recovered without it, as cluster")
+var errReplaced = errors.New("this node was left out when its cluster was recovered")
 
 // stranger makes a sentence of err if it says that somebody else's node answered.
 func (n *Node) stranger(address string, err error) error {
@@ -94,9 +94,9 @@ func (n *Node) stranger(address string, err error) error {
 		return nil
 	}
 	if other.replaces {
-		return fmt.Errorf("%w %s at %s: move the data folder %s aside, then start this node on an empty folder with --join %s", errReplaced, other.theirs, address, n.config.DataDir, address)
+		return fmt.Errorf("%w. The recovered cluster has the id %s and answers at %s: move the data folder %s aside, then start this node on an empty folder with --join %s", errReplaced, other.theirs, address, n.config.DataDir, address)
 	}
-	return fmt.Errorf("the data in %s belongs to cluster %s, and the node at %s to cluster %s: use the right data folder or the right addresses; nothing was changed",
+	return fmt.Errorf("the data in %s belongs to cluster %s, but the node at %s belongs to cluster %s: use the right data folder or the right addresses; nothing was changed",
 		n.config.DataDir, n.self.identity.cluster(), address, other.theirs)
 }
 
@@ -207,7 +207,7 @@ func (n *Node) WaitReady(ctx context.Context) error {
 		case <-n.closed:
 			return errors.New("this node was stopped before it was ready")
 		case <-ctx.Done():
-			return fmt.Errorf("this node (%s) is not ready: it has no leader, or has not caught up with it: %w", n.Role(), ctx.Err())
+			return fmt.Errorf("this node (%s) is not ready: it has no leader, or has not caught up with the leader: %w", n.Role(), ctx.Err())
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
@@ -253,7 +253,7 @@ func (n *Node) close(ctx context.Context) error {
 	}
 	n.cancel()
 	if err := bounded(ctx, n.running.Wait); err != nil {
-		return fmt.Errorf("the node's work did not end: %w", err)
+		return fmt.Errorf("the node's background tasks did not stop: %w", err)
 	}
 	n.mu.Lock()
 	g, transport := n.gossip, n.transport

@@ -92,9 +92,9 @@ func (n *Node) WithoutLease() (notice string, answers bool) {
 	case !known:
 		return "", false
 	case staleness < n.leases.link.allowance():
-		return "The leader is far away, so some answers are delayed. A longer KEYSTONE_LEASE avoids these delays.", true
+		return "The network latency to the leader is high, so some answers are delayed. A longer KEYSTONE_LEASE avoids these delays.", true
 	case staleness < n.config.StaleReads:
-		return "This node cannot reach the leader. It answers from an older state, as KEYSTONE_STALE_READS allows, and refuses changes.", true
+		return "This node cannot reach the leader. It refuses changes, and answers from data that may be out of date, as KEYSTONE_STALE_READS allows.", true
 	}
 	return "", false
 }

@@ -104,7 +104,7 @@ func (l *raftLog) verify() (unprotected spans, err error) {
 
 func (l *raftLog) load(tx *boltfile.Tx) (unprotected spans, err error) {
 	if names := tx.Buckets(); len(names) > 0 && !slices.Equal(names, []string{votesBucket, entriesBucket}) {
-		return nil, errors.New("it does not have the buckets of a log")
+		return nil, errors.New("it does not have the structure of a Raft log file")
 	}
 	l.mark.Transaction = tx.ID()
 	c := tx.Bucket(votesBucket).Cursor()

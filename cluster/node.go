@@ -180,7 +180,7 @@ func (n *Node) wire() {
 	}}
 	n.serving.Go(func() {
 		if err := n.rpc.serve(n.mux.queues[protocolRPC]); err != nil && !errors.Is(err, net.ErrClosed) {
-			n.fail(fmt.Errorf("this node can no longer answer the others: %w", err))
+			n.fail(fmt.Errorf("this node can no longer answer the other nodes: %w", err))
 		}
 	})
 	go func() {

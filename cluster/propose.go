@@ -75,7 +75,7 @@ func (p *proposer) propose(ctx context.Context, origin fsm.Origin, cmd fsm.Comma
 	}
 	// Whoever was told of a change sees it on the node that told him.
 	if err := p.fsm.WaitApplied(ctx, result.Index); err != nil {
-		return fsm.Result{}, iam.Unavailable(time.Second, "The change was made, but this node does not show it yet.")
+		return fsm.Result{}, iam.Unavailable(time.Second, "The change was made, but this node has not applied it to its own copy of the data yet.")
 	}
 	origin.Receipts.Add(result.Receipt)
 	return result, nil

@@ -126,7 +126,7 @@ func (a *admission) spare(ctx context.Context, leaves raft.Server) error {
 	}
 	all.Wait()
 	if 2*alive.Load() <= voters {
-		return iam.Errorf(iam.Conflict, "Without this node the cluster would have no majority: only %d of the %d other voting nodes answer. Bring the others back, or remove them first.", alive.Load(), voters)
+		return iam.Errorf(iam.Conflict, "Without this node the cluster would have no majority: only %d of the %d other voting nodes answer. Start the nodes that are down, or remove those nodes first.", alive.Load(), voters)
 	}
 	return nil
 }

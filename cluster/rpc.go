@@ -29,7 +29,7 @@ const (
 )
 
 // errNotLeader is the answer of a node that cannot do what only the leader does. Nothing happened.
-var errNotLeader = errors.New("this node does not lead the cluster")
+var errNotLeader = errors.New("this node is not the leader of the cluster")
 
 // errRemote is a failure that the other node reported.
 var errRemote = errors.New("the request failed on the other node")
@@ -134,7 +134,7 @@ func (s *rpcServer) answer(request *fasthttp.RequestCtx) {
 func (s *rpcServer) reply(from caller, path string, body []byte) answer {
 	r, known := s.route(path)
 	if !known {
-		return answer{Fault: "this node does not know the request: it runs another version of Keystone"}
+		return answer{Fault: "this node does not support the request, because it runs another version of Keystone"}
 	}
 	if !r.open && s.identity.members.starting() {
 		return answer{NotLeader: true} // who asks may still take this node for the leader that it was

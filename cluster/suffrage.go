@@ -81,7 +81,7 @@ func (a *admission) promote(ctx context.Context, s raft.Server) error {
 	case err != nil:
 		return iam.Errorf(iam.Conflict, "Node %s does not answer, so it cannot be promoted.", nameOf(string(s.ID)))
 	case r.Applied+maxBehind < at:
-		return iam.Errorf(iam.Conflict, "Node %s is %d log entries behind: ask again when it has caught up.", nameOf(string(s.ID)), at-r.Applied)
+		return iam.Errorf(iam.Conflict, "Node %s is %d log entries behind: try again when it has caught up.", nameOf(string(s.ID)), at-r.Applied)
 	}
 	if err := a.tell(ctx, s, true); err != nil {
 		return err

@@ -56,7 +56,7 @@ func (c *RequestAccess) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	switch _, taken := tx.AccessRequest(a.ID); {
 	case taken:
-		return nil, iam.Errorf(iam.Conflict, "An access request with this id exists.")
+		return nil, iam.Errorf(iam.Conflict, "An access request with this id already exists.")
 	case access.IsInGroup(&tx.Reader, u, g.ID):
 		return nil, iam.Errorf(iam.Conflict, "You are already in the group %s.", g.Name)
 	case len(own)-len(outdated) >= iam.MaxRequestsOfUser:
@@ -122,7 +122,7 @@ func (*AnswerAccessRequest) event() Event { return Event{} }
 // Validate implements Command.
 func (c *AnswerAccessRequest) Validate() error {
 	if c.Answer < ApproveRequest || c.Answer > WithdrawRequest {
-		return iam.Errorf(iam.InternalError, "An access request is approved, declined or withdrawn.")
+		return iam.Errorf(iam.InternalError, "The outcome of an access request must be approved, declined or withdrawn.")
 	}
 	if !c.Until.IsDate() {
 		return iam.Invalid("until", "must be in the years 1970 to 9998")

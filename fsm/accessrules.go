@@ -46,10 +46,10 @@ func checkNotInRules(tx *store.Tx, kind string, id iam.ID) error {
 		return iam.Errorf(iam.Conflict, "The client %s names this %s in its allowed_%[2]ss or claims: change the client first.", c.ClientID, kind)
 	}
 	for _, p := range tx.SiteProfilesSelecting(id) {
-		return iam.Errorf(iam.Conflict, "The site profile %s selects its people by this %s: change the profile first.", p.Name, kind)
+		return iam.Errorf(iam.Conflict, "The site profile %s uses this %s to select the users for its sites: change the profile first.", p.Name, kind)
 	}
 	for _, s := range tx.SitesSelecting(id, 1) {
-		return iam.Errorf(iam.Conflict, "The site %s selects its people by this %s: change the site first.", s.Name, kind)
+		return iam.Errorf(iam.Conflict, "The site %s uses this %s to select its users: change the site first.", s.Name, kind)
 	}
 	return nil
 }
@@ -57,7 +57,7 @@ func checkNotInRules(tx *store.Tx, kind string, id iam.ID) error {
 // checkRoleUnused refuses to delete a role that a group or a client refers to.
 func checkRoleUnused(tx *store.Tx, id iam.ID) error {
 	if len(tx.GroupsWithRole(id, 1)) > 0 {
-		return iam.Errorf(iam.Conflict, "A group still holds the role.")
+		return iam.Errorf(iam.Conflict, "A group still has this role: remove the role from the group first.")
 	}
 	return checkNotInRules(tx, "role", id)
 }
@@ -144,7 +144,7 @@ func takeFromMembers(tx *store.Tx, m Meta, group iam.ID, change func()) error {
 	if slices.Contains(before, admin.ID) && hasAdmin(tx, iam.ID{}) {
 		if err := tx.Attempt(func() error {
 			if change(); !hasAdmin(tx, iam.ID{}) {
-				return iam.Errorf(iam.Conflict, "The last active administrator has the role through this group: create another one first.")
+				return iam.Errorf(iam.Conflict, "The last active administrator would lose the role admin, which they get through this group. Create another administrator first.")
 			}
 			return nil
 		}); err != nil {

@@ -30,7 +30,7 @@ func transferAccount(tx *store.Tx, m Meta, u *iam.User, to NewOwner) error {
 			return noProvider()
 		}
 		if other, taken := tx.LinkBySubject(p.ID, l.Subject); taken && other.User != u.ID {
-			return iam.Errorf(iam.Conflict, "This person of the directory has another account.")
+			return iam.Errorf(iam.Conflict, "This directory user is already linked to another Keystone account.")
 		}
 		next.Directory = p.Name
 	}

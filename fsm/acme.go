@@ -43,7 +43,7 @@ func (*PutACME) event() Event { return Event{} }
 // Validate implements Command.
 func (c *PutACME) Validate() error {
 	if c.Key == "" || len(c.Key) > maxACMEKey || len(c.Sealed) == 0 || len(c.Sealed) > maxACMEValue || len(c.OldValue) != 0 && len(c.OldValue) != sha256.Size {
-		return iam.Errorf(iam.InternalError, "What belongs to a certificate needs a key of at most 512 bytes and a sealed value of at most 64 KiB.")
+		return iam.Errorf(iam.InternalError, "To store certificate data, the key must be at most 512 bytes and the encrypted value at most 64 KiB.")
 	}
 	return nil
 }
@@ -53,7 +53,7 @@ func (c *PutACME) apply(tx *store.Tx, m Meta) (any, error) {
 	if len(c.OldValue) > 0 {
 		sum := sha256.Sum256(old.Sealed)
 		if !exists || subtle.ConstantTimeCompare(sum[:], c.OldValue) != 1 {
-			return nil, iam.Errorf(iam.PreconditionFailed, "Somebody else changed it in the meantime: read it again.")
+			return nil, iam.Errorf(iam.PreconditionFailed, "Another node changed the stored certificate data in the meantime: read the data again.")
 		}
 	}
 	if !exists && len(tx.ACMEItems("", maxACMEItems)) == maxACMEItems {
@@ -80,7 +80,7 @@ func (*DeleteACME) event() Event { return Event{} }
 // Validate implements Command.
 func (c *DeleteACME) Validate() error {
 	if c.Key == "" || len(c.Key) > maxACMEKey {
-		return iam.Errorf(iam.InternalError, "Which item of a certificate to forget was not said.")
+		return iam.Errorf(iam.InternalError, "The request to delete certificate data does not name the item to delete.")
 	}
 	return nil
 }
@@ -114,7 +114,7 @@ func (*TakeLock) event() Event { return Event{} }
 // Validate implements Command.
 func (c *TakeLock) Validate() error {
 	if c.Name == "" || len(c.Name) > maxLockName || c.Holder.IsZero() || c.Seconds < 1 || c.Seconds > MaxLockSeconds {
-		return iam.Errorf(iam.InternalError, "A lock needs a name of at most 255 bytes, a holder and a time of at most ten minutes.")
+		return iam.Errorf(iam.InternalError, "A lock needs a name of at most 255 bytes, a holder, and a duration of at most ten minutes.")
 	}
 	return nil
 }
@@ -148,7 +148,7 @@ func (*ReleaseLock) event() Event { return Event{} }
 // Validate implements Command.
 func (c *ReleaseLock) Validate() error {
 	if c.Name == "" || len(c.Name) > maxLockName || c.Holder.IsZero() {
-		return iam.Errorf(iam.InternalError, "Whose lock to give back was not said.")
+		return iam.Errorf(iam.InternalError, "The request to release a lock must name the lock and its holder.")
 	}
 	return nil
 }

@@ -53,13 +53,13 @@ func (c *CreateAPIKey) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Errorf(iam.InsufficientLogin, "This session ended when a second factor became required. Sign in again.")
 	}
 	if len(access.Filter(k.Scope, access.HoldsForAPIKey(&tx.Reader, k))) < len(k.Scope) {
-		return nil, iam.Invalid("scopes", "must all be held by the owner of the key: give them to the client, or to a role of the person, first")
+		return nil, iam.Invalid("scopes", "must be scopes that the owner of the key has. First give the missing scopes to the client, or to one of the user's roles")
 	}
 	_, sameID := tx.APIKey(k.ID)
 	_, sameSecret := tx.APIKeyByDigest(k.Digest)
 	switch live := access.APIKeysOf(moment, k.Owner); {
 	case sameID || sameSecret:
-		return nil, iam.Errorf(iam.Conflict, "This API key exists.")
+		return nil, iam.Errorf(iam.Conflict, "This API key already exists.")
 	case k.Device && len(access.DevicePasswordsOf(moment, k.Owner)) >= iam.MaxDevicePasswords:
 		return nil, iam.Errorf(iam.Conflict, "A person can have at most %d device passwords: revoke one first.", iam.MaxDevicePasswords)
 	case !k.Device && len(live) >= iam.MaxAPIKeys:

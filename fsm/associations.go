@@ -27,7 +27,7 @@ func (b *importing) refusesAssociations(old, c iam.Client) bool {
 	case c.CheckAssociations(c.Registrant) != nil:
 		b.refuse(iam.ImportClient, c.ID, "registrant", "a client that registered itself cannot have apps or passkey origins")
 	case checkAssociationRoom(b.tx, old, c) != nil:
-		b.refuse(iam.ImportClient, c.ID, "android_apps", "too many clients have apps or passkey origins")
+		b.refuse(iam.ImportClient, c.ID, "android_apps", "the maximum number of clients with apps or passkey origins has been reached")
 	default:
 		return false
 	}

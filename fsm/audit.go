@@ -35,7 +35,7 @@ func (c *TrimAudit) event() Event {
 // Validate implements Command.
 func (c *TrimAudit) Validate() error {
 	if !c.Checkpoint.Removed {
-		return iam.Errorf(iam.InternalError, "The checkpoint does not say that entries are removed.")
+		return iam.Errorf(iam.InternalError, "To remove audit entries, the checkpoint must be marked as the checkpoint of a removal.")
 	}
 	return checkCheckpoint(c.Checkpoint)
 }
@@ -77,7 +77,7 @@ func (c *SignAudit) Validate() error {
 	}
 	for i, checkpoint := range c.Checkpoints {
 		if i > 0 && checkpoint.Sequence <= c.Checkpoints[i-1].Sequence {
-			return iam.Errorf(iam.InternalError, "The checkpoints are not in order.")
+			return iam.Errorf(iam.InternalError, "The audit checkpoints must be sorted by entry number.")
 		}
 		if err := checkCheckpoint(checkpoint); err != nil {
 			return err

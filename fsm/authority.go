@@ -26,7 +26,7 @@ func (c *PutAuthority) Validate() error {
 	a := c.Authority
 	for _, part := range [][]byte{a.Certificate, a.SealedKey, a.SealedServerKey} {
 		if a.ID.IsZero() || len(part) == 0 || len(part) > 4<<10 {
-			return iam.Errorf(iam.InternalError, "A certificate authority needs an id, a certificate and sealed keys.")
+			return iam.Errorf(iam.InternalError, "A certificate authority needs an id, a certificate and encrypted keys.")
 		}
 	}
 	return nil

@@ -45,7 +45,7 @@ func (c *BlockUser) apply(tx *store.Tx, m Meta) (any, error) {
 	_, blocked := tx.Block(c.User)
 	switch {
 	case !tx.IsSite():
-		return nil, iam.Errorf(iam.Conflict, "This cluster is no site: disable the account, or lock it down.")
+		return nil, iam.Errorf(iam.Conflict, "Users can be blocked only at a site, and this cluster is not a site. Disable the account instead, or lock it down.")
 	case !exists && !(c.Lift && blocked):
 		return nil, noUser()
 	case c.Lift:
@@ -103,13 +103,13 @@ func (c *IssueFactorCode) apply(tx *store.Tx, m Meta) (any, error) {
 	case !exists:
 		return nil, noUser()
 	case !u.FedFactor:
-		return nil, iam.Errorf(iam.Conflict, "This person needs no code: they can sign in and set up a second factor on their account page.")
+		return nil, iam.Errorf(iam.Conflict, "This person does not need a setup code: they can sign in and set up a second factor on their account page.")
 	case m.Version < 5 && (unusable != nil || u.Blocked):
 		return nil, iam.Errorf(iam.Conflict, "The account is disabled or blocked.")
 	case unusable != nil:
 		return nil, iam.Errorf(iam.Conflict, "This person can't sign in, so they can't use a code. %s", access.Usable(momentOf(tx, m), u).Reason(nil))
 	case !access.NeedsFactorCode(&tx.Reader, u):
-		return nil, iam.Errorf(iam.Conflict, "This person has a second factor here, and can add another one with it. If it is lost, reset their second factors first.")
+		return nil, iam.Errorf(iam.Conflict, "This person already has a second factor at this site, and can sign in with it to add another one. If they have lost it, reset their second factors first.")
 	case tx.HasTicket(c.Digest):
 		return nil, iam.Errorf(iam.Conflict, "This ticket exists.")
 	}
@@ -133,7 +133,7 @@ func (c *AddFactor) checkAtSite(tx *store.Tx, m Meta, u iam.User) error {
 	}
 	code, issued := tx.EmailToken(iam.FactorCode, u.ID)
 	if !issued || code.ExpiresAt <= m.At || !equal(code.Digest, c.FactorCode) || access.SetupCodeBeyondMaker(momentOf(tx, m), u) {
-		return iam.Invalid("setup_code", "is wrong or has expired: ask an administrator of this site for one")
+		return iam.Invalid("setup_code", "is wrong or has expired: ask an administrator of this site for a new setup code")
 	}
 	return nil
 }

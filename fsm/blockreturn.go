@@ -80,7 +80,7 @@ func (*RestoreBlocks) event() Event { return Event{} }
 func (c *RestoreBlocks) Validate() error {
 	wrong := func(b iam.Block) bool { return b.User.IsZero() || len(b.Reason) > iam.MaxBlockReason }
 	if len(c.Reported.Blocks) > MaxRestoredBlocks || slices.ContainsFunc(c.Reported.Blocks, wrong) {
-		return iam.Errorf(iam.InvalidRequest, "The feed has blocks that no site would report.")
+		return iam.Errorf(iam.InvalidRequest, "The feed's list of blocked users is not valid: the list is too long, or an entry has no user or too long a reason.")
 	}
 	return nil
 }
@@ -137,7 +137,7 @@ func (*EndSiteReview) event() Event { return Event{} }
 // Validate implements Command.
 func (c *EndSiteReview) Validate() error {
 	if len(c.Users) > MaxReviewed {
-		return iam.Invalid("users", "must be at most %d", MaxReviewed)
+		return iam.Invalid("users", "must have at most %d entries", MaxReviewed)
 	}
 	return nil
 }
@@ -145,7 +145,7 @@ func (c *EndSiteReview) Validate() error {
 func (c *EndSiteReview) apply(tx *store.Tx, m Meta) (any, error) {
 	source, _ := tx.FeedSource()
 	if len(source.Restores) == 0 {
-		return nil, iam.Errorf(iam.Conflict, "This center was never restored, so no site has blocked anybody for a review.")
+		return nil, iam.Errorf(iam.Conflict, "There is nothing to review. Sites block users for a review only after the center was restored from a backup, and this center was never restored.")
 	}
 	restore := source.Restores[len(source.Restores)-1].Epoch
 	if len(c.Users) == 0 {

@@ -33,10 +33,10 @@ func (c *StartBrowser) event() Event { return Event{"browser.started", c.Browser
 func (c *StartBrowser) Validate() error {
 	b := c.Browser
 	if b.ID.IsZero() || len(b.Secret) != sha256.Size || b.IdleSeconds <= 0 || b.EndsAt <= 0 {
-		return iam.Errorf(iam.InternalError, "A browser session needs an id, a digest and an end.")
+		return iam.Errorf(iam.InternalError, "A browser session needs an id, a digest and an expiry time.")
 	}
 	if len(b.AMR) > 0 || b.ACR != "" {
-		return iam.Errorf(iam.InternalError, "How a user logged in follows from the proofs.")
+		return iam.Errorf(iam.InternalError, "A new browser session must not set amr or acr. Keystone derives both from the credentials that it has verified.")
 	}
 	return validateProofs(c.Proofs)
 }
@@ -56,7 +56,7 @@ func (c *StartBrowser) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, err
 	}
 	if _, exists := tx.Browser(c.Browser.ID); exists {
-		return nil, iam.Errorf(iam.Conflict, "A browser session with this id exists.")
+		return nil, iam.Errorf(iam.Conflict, "A browser session with this id already exists.")
 	}
 	if old, ok := tx.Browser(c.Replaces); ok {
 		endBrowser(tx, m, old)
@@ -86,7 +86,7 @@ func (c *StartBrowser) apply(tx *store.Tx, m Meta) (any, error) {
 
 func validateProofs(proofs []Proof) error {
 	if len(proofs) == 0 {
-		return iam.Errorf(iam.InternalError, "A login needs a proof.")
+		return iam.Errorf(iam.InternalError, "A sign-in needs at least one verified credential.")
 	}
 	for _, p := range proofs {
 		if err := p.validate(); err != nil {
@@ -199,7 +199,7 @@ func (c *EndBrowsers) event() Event {
 // Validate implements Command.
 func (c *EndBrowsers) Validate() error {
 	if (c.User.IsZero() || c.Browser.IsZero()) == (c.Expired == 0) || c.Expired < 0 {
-		return iam.Errorf(iam.InternalError, "Either one browser session must be named or a number of expired ones.")
+		return iam.Errorf(iam.InternalError, "The request to end browser sessions must give either one session or the number of expired sessions to end.")
 	}
 	return nil
 }

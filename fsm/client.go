@@ -208,7 +208,7 @@ func (c *DeleteClient) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, err
 	}
 	if c.IfAbandoned && !old.Abandoned(m.At, true) {
-		return nil, iam.Errorf(iam.Conflict, "The client is used.")
+		return nil, iam.Errorf(iam.Conflict, "The client is still in use, so it was not deleted.")
 	}
 	removeClient(tx, m, old)
 	return nil, nil

@@ -34,7 +34,7 @@ func (c *RotateSecret) needsVersion() uint64 { return withField(len(c.Sealed) > 
 // Validate implements Command.
 func (c *RotateSecret) Validate() error {
 	if len(c.Digest) != sha256.Size {
-		return iam.Errorf(iam.InternalError, "The digest of a secret has 32 bytes.")
+		return iam.Errorf(iam.InternalError, "The digest of a secret must be 32 bytes long.")
 	}
 	if c.Grace < 0 || c.Grace > iam.MaxGrace {
 		return iam.Invalid("grace_seconds", "must be between 0 and %d", iam.MaxGrace)
@@ -95,11 +95,11 @@ func (*RecordUse) event() Event { return Event{} }
 // Validate implements Command.
 func (c *RecordUse) Validate() error {
 	if len(c.Uses) > MaxUses {
-		return iam.Errorf(iam.InternalError, "One change can contain the uses of at most %d clients.", MaxUses)
+		return iam.Errorf(iam.InternalError, "One change can record the usage of at most %d clients.", MaxUses)
 	}
 	for _, u := range c.Uses {
 		if u.Requests < 0 || u.Last < 0 {
-			return iam.Errorf(iam.InternalError, "A use is counted upwards.")
+			return iam.Errorf(iam.InternalError, "The request count and the last use recorded for a client must not be negative.")
 		}
 	}
 	return nil

@@ -46,16 +46,16 @@ func (c *Initialize) checkSet() error {
 	scopes, roles, names := map[iam.ID]bool{}, map[iam.ID]bool{}, map[string]bool{}
 	for _, s := range c.Scopes {
 		if scopes[s.ID] || names["scope "+s.Name] {
-			return iam.Errorf(iam.InternalError, "Two of the first scopes have one id or name.")
+			return iam.Errorf(iam.InternalError, "Two of the initial scopes have the same id or name.")
 		}
 		scopes[s.ID], names["scope "+s.Name] = true, true
 	}
 	for _, r := range c.Roles {
 		if roles[r.ID] || names["role "+r.Name] {
-			return iam.Errorf(iam.InternalError, "Two of the first roles have one id or name.")
+			return iam.Errorf(iam.InternalError, "Two of the initial roles have the same id or name.")
 		}
 		if slices.ContainsFunc(r.Scopes, func(id iam.ID) bool { return !scopes[id] }) {
-			return iam.Errorf(iam.InternalError, "One of the first roles has a scope that is not among the first scopes.")
+			return iam.Errorf(iam.InternalError, "One of the initial roles has a scope that is not among the initial scopes.")
 		}
 		roles[r.ID], names["role "+r.Name] = true, true
 	}
@@ -126,7 +126,7 @@ func (c *SetSettings) Validate() error { return c.Settings.Check() }
 
 func (c *SetSettings) apply(tx *store.Tx, _ Meta) (any, error) {
 	if is, _ := tx.Settings(); is.Version != 0 { // which takes a command of version 2
-		return nil, iam.Errorf(iam.Conflict, "The settings of this cluster are changed by keystone settings set.")
+		return nil, iam.Errorf(iam.Conflict, "To change the settings of this cluster, use keystone settings set.")
 	}
 	tx.PutSettings(c.Settings)
 	return nil, nil

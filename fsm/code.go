@@ -35,7 +35,7 @@ func (c *RedeemCode) event() Event { return Event{"session.started", c.Session.U
 // Validate implements Command.
 func (c *RedeemCode) Validate() error {
 	if len(c.Code) != sha256.Size || c.Session.Browser.IsZero() || c.Session.ClientID == "" {
-		return iam.Errorf(iam.InternalError, "A code needs a digest, a client and a browser session.")
+		return iam.Errorf(iam.InternalError, "An authorization code needs a digest, a client and a browser session.")
 	}
 	return validateSession(c.Session)
 }

@@ -72,6 +72,15 @@ type Meta struct {
 	cause iam.Cause
 }
 
+// wording picks the text of a refusal or an import note that version 1 can produce. At that version the text counts for the
+// state hash, so the first wording must never change; see store.Outcome.Worded.
+func (m Meta) wording(version1, later string) string {
+	if m.Version < 2 {
+		return version1
+	}
+	return later
+}
+
 func (m Meta) because(cause iam.Cause) Meta {
 	m.cause = cause
 	return m
@@ -98,7 +107,7 @@ func (r Result) Decode(v any) error {
 // seen what somebody else has changed meanwhile. 0 wants no particular version.
 func unchanged(want, is uint64) error {
 	if want != 0 && want != is {
-		return iam.Errorf(iam.PreconditionFailed, "Somebody else changed it in the meantime: read it again.")
+		return iam.Errorf(iam.PreconditionFailed, "Another node changed the stored certificate data in the meantime: read the data again.")
 	}
 	return nil
 }
@@ -129,7 +138,7 @@ func Encode(origin Origin, at iam.Time, cmd Command) ([]byte, error) {
 		Origin: bounded(origin), Payload: store.Encode(tidy(cmd)),
 	})
 	if len(entry) > MaxCommand {
-		return nil, iam.Errorf(iam.PayloadTooLarge, "The request is too large to be one change: split it.")
+		return nil, iam.Errorf(iam.PayloadTooLarge, "The request is too large to be stored as one change: split it into smaller requests.")
 	}
 	// An entry that cannot be read back would stop every node of the cluster, for ever. Text that is
 	// not UTF-8 is enough, and whoever sends a request chooses its bytes.
@@ -187,7 +196,7 @@ func cut(s string, most int) string {
 // carries, and the version that it needs. The error is an *iam.Error.
 func (f *FSM) Check(entry []byte) (at iam.Time, needs uint64, err error) {
 	if len(entry) > MaxCommand {
-		return 0, 0, iam.Errorf(iam.InternalError, "A log entry of that size cannot be made.")
+		return 0, 0, iam.Errorf(iam.InternalError, "The change is too large for one entry in the cluster's log.")
 	}
 	e, cmd, err := decode(entry, f.Version)
 	if err == nil {
@@ -195,9 +204,9 @@ func (f *FSM) Check(entry []byte) (at iam.Time, needs uint64, err error) {
 	}
 	switch {
 	case e.MinVersion > f.Version:
-		return 0, 0, iam.Errorf(iam.Conflict, "This is not possible before all nodes run the newer Keystone: it needs version %d of the commands, and the node that leads knows version %d. Upgrade the others.", e.MinVersion, f.Version)
+		return 0, 0, iam.Errorf(iam.Conflict, "This change is not possible until all nodes run the newer Keystone: it needs command version %d, and the leader supports only version %d. Upgrade the other nodes.", e.MinVersion, f.Version)
 	case err != nil:
-		return 0, 0, iam.Errorf(iam.InternalError, "The node that leads cannot make this change: it runs another version of Keystone than the node that was asked.")
+		return 0, 0, iam.Errorf(iam.InternalError, "The leader cannot make this change, because it runs another version of Keystone than the node that received the request.")
 	}
 	return e.At, e.MinVersion, nil
 }

@@ -75,5 +75,5 @@ func ConsoleOf(r *store.Reader, b iam.Browser) (iam.Session, bool) {
 }
 
 func signedOut() *iam.Error {
-	return iam.Errorf(iam.Unauthorized, "Nobody is signed in in this browser: sign in first.")
+	return iam.Errorf(iam.Unauthorized, "You are not signed in with this browser: sign in first.")
 }

@@ -42,7 +42,7 @@ func (c *RecordDelivery) Validate() error {
 	knownState := slices.Contains([]iam.DeliveryState{iam.DeliverySent, iam.DeliveryQueued, iam.DeliveryFailed}, d.State)
 	knownProblem := d.Problem == "" || d.Problem.Sentence() != ""
 	if c.User.IsZero() || !knownState || !knownProblem || len(c.Digest) > sha256.Size || len(d.Node) > 255 {
-		return iam.Errorf(iam.InternalError, "The record of an email needs a user and a known state.")
+		return iam.Errorf(iam.InternalError, "To record the delivery of an email, the change must name a user and a valid delivery state.")
 	}
 	return nil
 }

@@ -26,10 +26,10 @@ func (c *StartDevice) event() Event { return Event{} }
 func (c *StartDevice) Validate() error {
 	r := c.Request
 	if r.ID.IsZero() || len(r.UserCode) != sha256.Size || r.ClientID == "" || r.Answered() {
-		return iam.Errorf(iam.InternalError, "A device request needs an id, a user code and a client, and has no answer yet.")
+		return iam.Errorf(iam.InternalError, "A new device sign-in needs an id, a user code and a client, and must not be approved or denied yet.")
 	}
 	if len(iam.JoinScopes(r.Scope))+len(strings.Join(r.Audience, " ")) > maxAsked {
-		return iam.Errorf(iam.InvalidRequest, "The request is too long: scope and resource may have %d bytes together.", maxAsked)
+		return iam.Errorf(iam.InvalidRequest, "The request is too long: scope and resource together must be at most %d bytes.", maxAsked)
 	}
 	return nil
 }
@@ -43,7 +43,7 @@ func (c *StartDevice) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	if old, taken := tx.DeviceRequestByCode(c.Request.UserCode); taken {
 		if old.ExpiresAt > m.At {
-			return nil, iam.Errorf(iam.Conflict, "Another device has this user code.")
+			return nil, iam.Errorf(iam.Conflict, "Another device is already using this user code.")
 		}
 		tx.DeleteDeviceRequest(old.ID)
 	}
@@ -78,7 +78,7 @@ func (c *AnswerDevice) event() Event {
 // Validate implements Command.
 func (c *AnswerDevice) Validate() error {
 	if c.ID.IsZero() || c.User.IsZero() || c.Browser.IsZero() {
-		return iam.Errorf(iam.InternalError, "The answer to a device needs a request, a user and a browser session.")
+		return iam.Errorf(iam.InternalError, "Approving or denying a device sign-in needs the device's request, a user and a browser session.")
 	}
 	return iam.CheckText("scope", iam.JoinScopes(c.Scope), 20_000)
 }
@@ -86,7 +86,7 @@ func (c *AnswerDevice) Validate() error {
 func (c *AnswerDevice) apply(tx *store.Tx, m Meta) (any, error) {
 	r, ok := tx.DeviceRequest(c.ID)
 	if !ok || r.ExpiresAt <= m.At || r.Answered() {
-		return nil, iam.Errorf(iam.NotFound, "The device is no longer waiting.")
+		return nil, iam.Errorf(iam.NotFound, "The device is no longer waiting for approval. Start the sign-in on the device again.")
 	}
 	if b, ok := tx.Browser(c.Browser); !ok || b.UserID != c.User || b.ExpiresAt <= m.At {
 		return nil, badGrant()

@@ -41,7 +41,7 @@ func (c *IssueEmailToken) needsVersion() uint64 { return withField(c.Client != "
 // Validate implements Command.
 func (c *IssueEmailToken) Validate() error {
 	if c.Purpose != iam.ResetPassword && c.Purpose != iam.VerifyEmail || c.User.IsZero() || len(c.Digest) != sha256.Size {
-		return iam.Errorf(iam.InternalError, "A ticket needs a purpose, a user and a digest.")
+		return iam.Errorf(iam.InternalError, "An email link needs a purpose, a user and a digest.")
 	}
 	return iam.CheckEmail(c.Email)
 }
@@ -59,7 +59,7 @@ func (c *IssueEmailToken) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Errorf(iam.Conflict, "The e-mail address is already confirmed.")
 	}
 	if last, sent := tx.EmailToken(c.Purpose, c.User); c.Unasked && m.Version >= 3 && sent && len(last.Issued) > 0 && m.At.Sub(last.Issued[0]) < iam.MailDelivery {
-		return nil, iam.Errorf(iam.Conflict, "The last message may still be on its way.")
+		return nil, iam.Errorf(iam.Conflict, "No new email was sent, because the previous email may still be on its way.")
 	}
 	return nil, putEmailToken(tx, m, iam.EmailToken{Purpose: c.Purpose, User: c.User, Digest: c.Digest, Email: c.Email, Client: c.Client})
 }

@@ -30,7 +30,7 @@ func (*ExtendFeed) event() Event { return Event{} }
 // Validate implements Command.
 func (c *ExtendFeed) Validate() error {
 	if hasCode := c.CodeIssuedAt > 0 && c.CodeSeconds > 0; hasCode != c.Administrator.IsZero() {
-		return iam.Errorf(iam.InternalError, "An extension needs either a code or an administrator.")
+		return iam.Errorf(iam.InternalError, "Extending a feed needs either an extension code or an administrator.")
 	}
 	return nil
 }
@@ -43,7 +43,7 @@ func (c *ExtendFeed) apply(tx *store.Tx, m Meta) (any, error) {
 	case !center.Joined():
 		err = NotJoined()
 	case center.Intake.Applying:
-		err = iam.Errorf(iam.Conflict, "A new feed is being applied, which brings a new deadline. See keystone site status.")
+		err = iam.Errorf(iam.Conflict, "The feed can't be extended now, because a new feed with a new expiry time is being applied. See keystone site status.")
 	case center.Applied.Retired:
 		err = iam.Errorf(iam.Conflict, "The center has retired this site, so its feed can't be extended.")
 	case c.Administrator.IsZero():
@@ -67,7 +67,7 @@ func (c *ExtendFeed) extendByCode(tx *store.Tx, m Meta, head iam.FeedHead, term 
 	case c.CodeIssuedAt == term.LastCode:
 		return iam.Errorf(iam.Conflict, "This code has been used already.")
 	case term.Extensions.ByCode:
-		return iam.Errorf(iam.Conflict, "This feed has been extended with a code already, which works only once. Import a new feed.")
+		return iam.Errorf(iam.Conflict, "This feed has already been extended with a code, and a feed can be extended with a code only once. Import a new feed.")
 	case c.CodeIssuedAt < head.Mark.AsOf:
 		return iam.Errorf(iam.Conflict, "This code was made for an earlier feed. Ask the center for a new code.")
 	case until <= m.At:
@@ -85,7 +85,7 @@ func NoExtensionAllowed() *iam.Error {
 }
 
 func errExtensionTooShort(until, now iam.Time) error {
-	return iam.Errorf(iam.Conflict, "The extension would end on %s, and the clock of this site already shows %s. Nothing was changed. Import a new feed, or set the clock if it is wrong.", feedDate(until), feedDate(now))
+	return iam.Errorf(iam.Conflict, "The extension would end on %s, but the clock of this site already shows %s. Nothing was changed. Import a new feed, or set the clock if it is wrong.", feedDate(until), feedDate(now))
 }
 
 func (c *ExtendFeed) extendInEmergency(tx *store.Tx, m Meta, head iam.FeedHead, term *iam.FeedTerm) error {
@@ -94,13 +94,13 @@ func (c *ExtendFeed) extendInEmergency(tx *store.Tx, m Meta, head iam.FeedHead, 
 	case head.Allowance.Emergency() == 0:
 		return iam.Errorf(iam.Conflict, "This site's feed does not allow an emergency extension. The center must set --emergency-extension before it makes the feed.")
 	case request.Emergency:
-		return iam.Errorf(iam.Conflict, "This feed has had its emergency extension, which works only once. Import a new feed.")
+		return iam.Errorf(iam.Conflict, "The emergency extension has already been used for this feed, and it can be used only once. Import a new feed.")
 	case !term.Expired(m.At):
-		return iam.Errorf(iam.Conflict, "The feed is valid until %s. An emergency extension is possible only after that.", feedDate(term.ValidUntil))
+		return iam.Errorf(iam.Conflict, "The feed is valid until %s. An emergency extension is possible only after the feed has expired.", feedDate(term.ValidUntil))
 	case until <= m.At:
 		return errExtensionTooShort(until, m.At)
 	case !countsInEmergency(tx, m, c.Administrator, *term):
-		return iam.Errorf(iam.Forbidden, "An emergency extension needs two administrators with the role admin, whose accounts were created before the feed expired.")
+		return iam.Errorf(iam.Forbidden, "An emergency extension needs two administrators with the role admin. Both accounts must have been created before the feed expired.")
 	}
 	waiting := request.AwaitsConfirmation(m.At) && countsInEmergency(tx, m, request.RequestedBy, *term)
 	switch {

@@ -65,7 +65,7 @@ func (c *AddFactor) Validate() error {
 		}
 	}
 	if !ok || f.ID.IsZero() || f.User.IsZero() || len(f.Seed) > 1024 || len(f.Transports) > 10 || len(f.Model) > 16 {
-		return iam.Errorf(iam.InternalError, "A factor needs ids and what belongs to its kind.")
+		return iam.Errorf(iam.InternalError, "The second factor is not valid: it needs an id, a user, and the fields that its kind requires.")
 	}
 	return iam.CheckText("name", f.Name, 100)
 }
@@ -88,11 +88,11 @@ func (c *AddFactor) apply(tx *store.Tx, m Meta) (any, error) {
 	case c.Proven != nil && u.LockedAt(m.At):
 		return nil, access.UserLocked.Refusal(u)
 	case c.Proven != nil && HasSecondFactor(&tx.Reader, f.User):
-		return nil, iam.Errorf(iam.SecondFactorRequired, "The account has a second factor already: log in with it to add another one.")
+		return nil, iam.Errorf(iam.SecondFactorRequired, "The account already has a second factor. To add another one, first log in with the existing second factor.")
 	case exists || taken:
 		return nil, iam.Errorf(iam.Conflict, "This passkey is set up already.")
 	case f.Kind == iam.FactorRecovery && !HasSecondFactor(&tx.Reader, f.User):
-		return nil, iam.Errorf(iam.Conflict, "Recovery codes are of use only with a second factor: set up one first.")
+		return nil, iam.Errorf(iam.Conflict, "Recovery codes replace a lost second factor, and this account has no second factor. Set up a second factor first.")
 	case !c.codeHolds(tx, m, u):
 		return nil, iam.Invalid("code", "is wrong, was used already or has expired")
 	}
@@ -143,10 +143,10 @@ func (c *RemoveFactor) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, noFactor()
 	}
 	if u, ok := tx.User(c.User); ok && isLastFactor(tx, f) && NeedsSecondFactor(&tx.Reader, u) {
-		return nil, iam.Errorf(iam.Conflict, "This account needs a second factor: set up another one before you remove the last.")
+		return nil, iam.Errorf(iam.Conflict, "This account needs a second factor, and this is its last one. Set up another second factor before you remove this one.")
 	}
 	if m.Version >= 4 && isOnlyWayIn(tx, f) {
-		return nil, iam.Errorf(iam.Conflict, "This passkey is the only way to sign in to the account: add another one first.")
+		return nil, iam.Errorf(iam.Conflict, "This passkey is the only way to sign in to the account: add another passkey before you remove it.")
 	}
 	withdrawFactor(tx, m, f, c.Caller)
 	return nil, nil
@@ -261,14 +261,14 @@ func (*PutDataKey) event() Event { return Event{} }
 // Validate implements Command.
 func (c *PutDataKey) Validate() error {
 	if c.Key.Name == "" || len(c.Key.Name) > 64 || len(c.Key.Sealed) == 0 || len(c.Key.Sealed) > 1024 {
-		return iam.Errorf(iam.InternalError, "A data key needs a name and sealed material.")
+		return iam.Errorf(iam.InternalError, "A data encryption key needs a name and encrypted key material.")
 	}
 	return nil
 }
 
 func (c *PutDataKey) apply(tx *store.Tx, _ Meta) (any, error) {
 	if is, exists := tx.DataKey(c.Key.Name); exists && !equal(is.Sealed, c.Was) {
-		return nil, iam.Errorf(iam.Conflict, "The data key was made by somebody else meanwhile.")
+		return nil, iam.Errorf(iam.Conflict, "Another node created the data encryption key in the meantime.")
 	}
 	tx.PutDataKey(c.Key)
 	return nil, nil

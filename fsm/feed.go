@@ -74,11 +74,11 @@ func (c *PutCenter) apply(tx *store.Tx, _ Meta) (any, error) {
 
 // NotJoined is the refusal of what only a site can do.
 func NotJoined() *iam.Error {
-	return iam.Errorf(iam.Conflict, "This cluster is no site yet: run keystone site request, have the center add it, and run keystone site join.")
+	return iam.Errorf(iam.Conflict, "This cluster is not a site yet. Run keystone site request here, add the site at the center, and then run keystone site join here.")
 }
 
 func errIsCenter() error {
-	return iam.Errorf(iam.Conflict, "This cluster has sites, so it cannot be one.")
+	return iam.Errorf(iam.Conflict, "This cluster is the center of other sites, so it cannot become a site itself.")
 }
 
 // Limits of a feed on its way in.
@@ -114,7 +114,7 @@ func (c *StageFeed) Validate() error {
 	p := c.Part
 	if c.Upload.IsZero() || p.Number < 0 || p.Number >= MaxFeedParts || len(p.Changes) > MaxFeedPartChanges ||
 		slices.ContainsFunc(p.Changes, func(change iam.FeedChange) bool { return !change.Storable() }) {
-		return iam.Errorf(iam.InternalError, "A part of a feed needs an upload, and at most %d changes that can be stored.", MaxFeedPartChanges)
+		return iam.Errorf(iam.InternalError, "Each part of a feed needs the id of its upload, and must contain at most %d changes, all of them valid.", MaxFeedPartChanges)
 	}
 	return nil
 }
@@ -180,7 +180,7 @@ func (c *BeginFeed) Validate() error {
 	h := c.Head
 	dated := h.Mark.AsOf > 0 && h.ValidUntil > h.Mark.AsOf && h.ValidUntil.IsDate() && h.ValidUntil <= h.Mark.AsOf.Add(iam.MaxFeedAge)
 	if len(c.FeedKey) != ed25519.PublicKeySize || !dated || len(h.Name) > 255 || c.Parts < 0 || len(h.DisabledAccounts) > iam.MaxDisabledLocalAccounts {
-		return iam.Errorf(iam.InvalidRequest, "The feed has no key, no usable name, or no time in which it is valid.")
+		return iam.Errorf(iam.InvalidRequest, "The feed's header is not valid: its key, its name, its validity period or its list of disabled accounts is missing or out of range.")
 	}
 	return iam.CheckURL("link", c.Link)
 }
@@ -197,7 +197,7 @@ func CheckFeed(r *store.Reader, now iam.Time, h iam.FeedHead, join bool) error {
 	case h.Site != iam.SiteID(center.Keys.ReportKey):
 		return iam.Errorf(iam.InvalidRequest, "The feed is for another site. Nothing was changed.")
 	case (!join || h.Recipient == center.Begun.Recipient) && h.Mark.Compare(center.Begun.Mark) < 0:
-		return iam.Errorf(iam.Conflict, "The feed is from %s, and older than the one of %s that this site has. Nothing was changed.", feedDate(h.Mark.AsOf), feedDate(center.Begun.Mark.AsOf))
+		return iam.Errorf(iam.Conflict, "This feed was made on %s, so it is older than the site's current feed, which was made on %s. Nothing was changed.", feedDate(h.Mark.AsOf), feedDate(center.Begun.Mark.AsOf))
 	case h.ValidUntil <= now:
 		return iam.Errorf(iam.Conflict, "The feed expired on %s, and the clock of this site shows %s. Get a new feed from the center, or set the clock if it is wrong. Nothing was changed.", feedDate(h.ValidUntil), feedDate(now))
 	case r.RulesVersion() >= 5 && !h.Retired && (iam.FeedTerm{AsOf: h.Mark.AsOf}).ClockBehind(now):
@@ -222,7 +222,7 @@ func (c *BeginFeed) apply(tx *store.Tx, m Meta) (any, error) {
 	case err != nil:
 		return nil, err
 	case c.Join && !hasAdmin(tx, iam.ID{}):
-		return nil, iam.Errorf(iam.Conflict, "A site needs an administrator of its own, who can still sign in when its feed has expired: run keystone admin create first.")
+		return nil, iam.Errorf(iam.Conflict, "A site needs a local administrator, who can still sign in after the site's feed has expired. Run keystone admin create first.")
 	case c.SharesPasskeys != settings.SharesPasskeysWith(c.Head.PasskeyDomain, tx.HasPasskeys()):
 		return nil, iam.Errorf(iam.PreconditionFailed, "The passkey domain of this site changed in the meantime. Nothing was changed: try again.")
 	}

@@ -44,7 +44,7 @@ func (c *PutGroup) apply(tx *store.Tx, m Meta) (any, error) {
 	g := c.Group
 	old, exists := tx.Group(g.ID)
 	if exists && c.IfVersion == 0 {
-		return nil, iam.Errorf(iam.Conflict, "A group with this id exists.")
+		return nil, iam.Errorf(iam.Conflict, "A group with this id already exists.")
 	}
 	if err := cmp.Or(unchanged(c.IfVersion, old.Version), checkPosixChoice(tx, posixOwnerOfGroup(g), c.Posix)); err != nil {
 		return nil, err
@@ -95,7 +95,7 @@ func checkGroup(tx *store.Tx, old, g iam.Group) error {
 		return iam.Errorf(iam.Conflict, "A group with this name already exists (upper and lower case are the same).")
 	}
 	if other, taken := tx.GroupOfProvider(g.Provider, g.ExternalID); taken && other.ID != g.ID {
-		return iam.Errorf(iam.Conflict, "Another group has this external_id at the provider.")
+		return iam.Errorf(iam.Conflict, "Another group of the same identity provider already has this external_id.")
 	}
 	if _, exists := tx.Provider(g.Provider); !exists && !g.Provider.IsZero() && g.Provider != old.Provider {
 		return iam.Invalid("provider", "names a provider that does not exist")
@@ -104,7 +104,7 @@ func checkGroup(tx *store.Tx, old, g iam.Group) error {
 		return iam.Errorf(iam.Conflict, "There are %d groups, which is the limit: delete some first.", iam.MaxGroups)
 	}
 	if old.ID.IsZero() && isUsedID(tx, g.ID) {
-		return iam.Errorf(iam.Conflict, "A role or a deleted group has this id.")
+		return iam.Errorf(iam.Conflict, "This id is already used by a role, or was used by a group that has been deleted.")
 	}
 	if err := checkRoles(tx, g.Roles); err != nil || !lacks(old.Parents, g.Parents) {
 		return err
@@ -315,7 +315,7 @@ func (c *ChangeMembers) addMember(tx *store.Tx, m Meta, old iam.User, out *Membe
 	case terms.Until == c.Until:
 		return nil
 	case terms.Source == iam.SourceProvider:
-		return iam.Errorf(iam.Conflict, "An identity provider has put this person into the group, so the membership can't get an end time here. Change it at the provider.")
+		return iam.Errorf(iam.Conflict, "An identity provider has put this person into the group, so you can't set an end time for the membership in Keystone. Change the membership at the provider.")
 	default:
 		out.Updated++
 	}
@@ -352,7 +352,7 @@ func settleGroups(tx *store.Tx, old iam.User, u *iam.User) error {
 	}
 	u.Groups = slices.DeleteFunc(iam.SortedIDs(u.Groups), func(id iam.ID) bool { _, exists := tx.Group(id); return !exists })
 	if len(u.Groups) > iam.MaxGroupsOfUser {
-		return iam.Invalid("groups", "must be at most %d for one user", iam.MaxGroupsOfUser)
+		return iam.Invalid("groups", "must have at most %d entries for one user", iam.MaxGroupsOfUser)
 	}
 	return nil
 }

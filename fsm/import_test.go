@@ -128,9 +128,9 @@ func TestImportConflicts(t *testing.T) {
 	t.Run("rename", func(t *testing.T) {
 		s := importInto(peopled(t))
 		s.policy = iam.ConflictRename
-		s.want("+4 ~0 =0 -0 !0; user created username: the username belongs to another user: this one has ANN-00000003 instead; "+
-			"user created email: the e-mail address belongs to another user: this one has BOB+00000004@example.org instead; "+
-			"user created username: the username belongs to another user: this one has Dan-00000006 instead", rows)
+		s.want("+4 ~0 =0 -0 !0; user created username: the username belongs to another user, so the import used ANN-00000003 instead; "+
+			"user created email: the e-mail address belongs to another user, so the import used BOB+00000004@example.org instead; "+
+			"user created username: the username belongs to another user, so the import used Dan-00000006 instead", rows)
 		if s.userOf(id('u', 4)).Verified || !s.userOf(id('u', 3)).Verified {
 			t.Error("an address that nobody has proven counts as verified, or one that was proven does not")
 		}
@@ -412,7 +412,7 @@ func TestImportDeletes(t *testing.T) {
 	gone := func(kind iam.ImportKind, of iam.ID) ImportBatch {
 		return ImportBatch{Deleted: []ImportedKey{{kind, of}}}
 	}
-	const foreign = "; %s refused id: this import has not brought it"
+	const foreign = "; %s refused id: it was not created by this import"
 	for kind, native := range map[iam.ImportKind]iam.ID{
 		iam.ImportUser: bob, iam.ImportClient: id('c', 1), iam.ImportRole: roleUser, iam.ImportScope: scopeRead,
 	} {
@@ -425,7 +425,7 @@ func TestImportDeletes(t *testing.T) {
 		Clients: []ImportedClient{tool(2, "tool", "h", "new:scope", "read:demo")},
 	})
 	m.do(login(m, id('u', 3), 1))
-	s.want("+0 ~0 =1 -0 !0; scope unchanged id: it was here before the import and stays", gone(iam.ImportScope, id('P', 2)))
+	s.want("+0 ~0 =1 -0 !0; scope unchanged id: it existed in Keystone before the import, so it is not deleted", gone(iam.ImportScope, id('P', 2)))
 	if out := s.want("+0 ~0 =0 -1 !0", gone(iam.ImportScope, id('P', 1))); !out.Revoked {
 		t.Error("a scope is gone without a word to the other nodes")
 	}
@@ -443,7 +443,7 @@ func TestImportDeletes(t *testing.T) {
 	s.want("+0 ~0 =1 -0 !0", gone(iam.ImportUser, id('u', 3)))
 	s.want("+1 ~0 =0 -0 !0", people(theirs(3, "cat", "hash"))) // at the source again, and so here
 	m.do(&DeleteUser{ID: id('u', 3)})
-	s.want("+0 ~0 =0 -0 !1; user refused id: "+goneHere, people(with(theirs(3, "cat", "hash"), func(*iam.User) {})))
+	s.want("+0 ~0 =0 -0 !1; user refused id: "+goneHere(Meta{Version: Version()}), people(with(theirs(3, "cat", "hash"), func(*iam.User) {})))
 	s.want("+0 ~0 =1 -0 !0", gone(iam.ImportUser, id('u', 3)))
 }
 

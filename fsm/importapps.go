@@ -11,11 +11,11 @@ const fieldApps = "authenticator_apps"
 
 func checkImportedApps(r ImportedUser) error {
 	if len(r.Apps) > iam.MaxImportedApps {
-		return iam.Invalid(fieldApps, "must be at most %d", iam.MaxImportedApps)
+		return iam.Invalid(fieldApps, "must have at most %d entries", iam.MaxImportedApps)
 	}
 	for _, f := range r.Apps {
 		if f.User != r.User.ID || f.ID.IsZero() || f.Kind != iam.FactorTOTP || len(f.Seed) == 0 || len(f.Seed) > 1024 || !r.TellsApps {
-			return iam.Invalid(fieldApps, "must have ids and sealed secrets")
+			return iam.Invalid(fieldApps, "must each have an id and an encrypted secret")
 		}
 		if err := iam.CheckText(fieldApps, f.Name, 100); err != nil {
 			return err
@@ -58,7 +58,7 @@ func (b *importing) apps(row ImportedUser, rec *iam.Imported) (changed bool) {
 		switch {
 		case here || slices.Contains(rec.Apps, f.ID):
 		case own:
-			b.note(fieldApps, "a second factor was set up here and stays, without the authenticator app of the source")
+			b.note(fieldApps, "the source's authenticator app was not imported, because the user has set up a second factor in Keystone")
 		default:
 			f.CreatedAt, f.LastUsed, f.Index = b.m.At, 0, b.m.Index
 			b.tx.PutFactor(f)

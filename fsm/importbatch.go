@@ -317,7 +317,10 @@ func (b *importing) remember(rec iam.Imported) {
 
 // goneHere is why a row is not made anew that was imported and deleted here since: an administrator
 // who has removed an account must not find it again because the source touched its row.
-const goneHere = "it was deleted here since it was imported: an import under another name brings it again"
+func goneHere(m Meta) string {
+	return m.wording("it was deleted here since it was imported: an import under another name brings it again",
+		"it was imported before and then deleted in Keystone: to import it again, run the import under another name")
+}
 
 // named finds the rows of those names, and says which there are not.
 func (b *importing) named(field, what string, names []string, cache map[string]iam.ID, find func(string) (iam.ID, bool)) (found []iam.ID, all bool) {

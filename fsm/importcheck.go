@@ -88,7 +88,7 @@ func sift[R any](s sieve, kind iam.ImportKind, rows []R, id func(R) iam.ID, chec
 
 func (s sieve) refuses(key ImportedKey, err error) bool {
 	if err == nil && s.seen[key] {
-		err = iam.Invalid("id", "is that of another row of the batch")
+		err = iam.Invalid("id", "is also used by another row of the batch")
 	}
 	s.seen[key] = true
 	if err == nil {

@@ -41,11 +41,12 @@ func (b *importing) scope(s iam.Scope) {
 			local = rec.Local()
 		}
 		if _, other := b.tx.Scope(local); other {
-			b.refuse(iam.ImportScope, s.ID, "name", "a scope keeps its name, for tokens carry it: make a new scope instead")
+			b.refuse(iam.ImportScope, s.ID, "name", b.m.wording("a scope keeps its name, for tokens carry it: make a new scope instead",
+				"a scope can't be renamed, because tokens contain its name: create a new scope instead"))
 			return
 		}
 		if known {
-			b.refuse(iam.ImportScope, s.ID, "id", goneHere)
+			b.refuse(iam.ImportScope, s.ID, "id", goneHere(b.m))
 			return
 		}
 	}
@@ -137,7 +138,7 @@ func (b *importing) role(row ImportedRole) {
 	case b.refusesFed(iam.ImportRole, r.ID, here.Fed):
 		return
 	case known && !exists:
-		b.refuse(iam.ImportRole, r.ID, "id", goneHere)
+		b.refuse(iam.ImportRole, r.ID, "id", goneHere(b.m))
 		return
 	case exists && here.Name != r.Name && (fixed(b.tx, here.Name) || !known || rec.Adopted):
 		b.refuse(iam.ImportRole, r.ID, "name", "the role keeps the name that it has here")
@@ -236,7 +237,7 @@ func (b *importing) client(row ImportedClient, last bool) (waits bool, err error
 	case b.refusesFed(iam.ImportClient, id, old.Fed):
 		return false, nil
 	case known && !exists:
-		b.refuse(iam.ImportClient, id, "id", goneHere)
+		b.refuse(iam.ImportClient, id, "id", goneHere(b.m))
 		return false, nil
 	}
 	if missing := b.bindAccessRules(&row); missing != "" {
@@ -379,7 +380,7 @@ func (b *importing) dropLeakedSecrets(old iam.Client, c *iam.Client) {
 	if secret := currentSecret(*c); bytes.Equal(secret, currentSecret(old)) || !b.tx.IsLeakedSecret(secret) {
 		return
 	}
-	b.note("client_secret_hash", "the secret was in use before a lock-down and may have leaked, so it is not imported")
+	b.note("client_secret_hash", "the secret was not imported, because it was in use before the client was locked down and may have leaked")
 	if c.SecretDigest, c.SecretHash = old.SecretDigest, old.SecretHash; currentSecret(old) == nil {
 		c.SecretDigest, c.SecretHash = nil, iam.UnusableHash // which the next secret of the source replaces
 	}

@@ -15,7 +15,8 @@ func (b *importing) delete(key ImportedKey) {
 	rec, known := b.tx.Imported(key.Kind, key.ID)
 	if !known || rec.Source != b.batch.Source {
 		if b.exists(key) {
-			b.refuse(key.Kind, key.ID, "id", "this import has not brought it")
+			b.refuse(key.Kind, key.ID, "id", b.m.wording("this import has not brought it",
+				"it was not created by this import"))
 		} else {
 			b.done(key.Kind, key.ID, iam.ImportUnchanged)
 		}
@@ -25,7 +26,8 @@ func (b *importing) delete(key ImportedKey) {
 	local := ImportedKey{key.Kind, rec.Local()}
 	switch {
 	case rec.Adopted:
-		b.note("id", "it was here before the import and stays")
+		b.note("id", b.m.wording("it was here before the import and stays",
+			"it existed in Keystone before the import, so it is not deleted"))
 	case b.exists(local):
 		outcome, reason = iam.ImportDeleted, b.remove(local)
 	}
@@ -67,7 +69,7 @@ func (b *importing) remove(key ImportedKey) (reason string) {
 		reason = b.removeRole(key.ID)
 	case iam.ImportGroup:
 		if removeGroup(b.tx, b.m, key.ID) != nil {
-			return "a client or a site names it, other groups are inside it, or the last administrator needs it"
+			return "the group is still needed: a client or a site refers to it, it contains other groups, or the last administrator gets their role from it"
 		}
 	case iam.ImportUser:
 		u, _ := b.tx.User(key.ID)
@@ -94,7 +96,7 @@ func (b *importing) remove(key ImportedKey) (reason string) {
 }
 
 // tooMuchAtOnce is why a row stays that others refer to, after a batch has changed thousands of rows.
-const tooMuchAtOnce = "too much would change at once: the next run deletes it"
+const tooMuchAtOnce = "it was not deleted yet, because this batch has already changed too many rows: the next run deletes it"
 
 func (b *importing) removeScope(id iam.ID) (reason string) {
 	s, _ := b.tx.Scope(id)
@@ -129,7 +131,7 @@ func (b *importing) removeRole(id iam.ID) (reason string) {
 	case fixed(b.tx, r.Name):
 		return "it is a role that Keystone needs"
 	case checkRoleUnused(b.tx, id) != nil:
-		return "a group holds it, or a client or a site names it"
+		return "the role is still in use by a group, a client or a site"
 	case b.m.later && len(holders) > 0:
 		return tooMuchAtOnce
 	case len(holders) > maxDetached:

@@ -141,7 +141,7 @@ func secretless(c iam.Client) bool {
 
 func checkUserDetails(u iam.User) error {
 	if len(u.PreviousHashes) > iam.MaxPreviousHashes || slices.ContainsFunc(u.PreviousHashes, func(hash string) bool { return len(hash) > iam.MaxHashLength }) {
-		return iam.Invalid("previous_hashes", "must be at most %d, of at most %d bytes each", iam.MaxPreviousHashes, iam.MaxHashLength)
+		return iam.Invalid("previous_hashes", "must be at most %d certificates, of at most %d bytes each", iam.MaxPreviousHashes, iam.MaxHashLength)
 	}
 	return checkMoments(moment{"confirmed_apart", u.ConfirmedApart})
 }

@@ -71,7 +71,7 @@ func TestImportedFactors(t *testing.T) {
 			t.Errorf("%s: factors %q with %d codes, want %q with %d", c.name, has, left, c.has, c.codes)
 		}
 	}
-	s.want("+0 ~0 =0 -0 !1; user refused second_factors: one of the passkeys belongs to another user here", people(withFactors(dan, passkey(dan.User.ID, 9))))
+	s.want("+0 ~0 =0 -0 !1; user refused second_factors: one of the passkeys belongs to another user in Keystone", people(withFactors(dan, passkey(dan.User.ID, 9))))
 	for name, row := range map[string]ImportedUser{
 		"somebody else's": withFactors(dan, key), "twice": withFactors(cat, key, key),
 		"no kind": withFactors(cat, iam.Factor{User: user, ID: key.ID}), "an app": withFactors(cat, authenticator(user, 1)),

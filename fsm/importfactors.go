@@ -13,15 +13,15 @@ const fieldFactors = "second_factors"
 
 func checkImportedFactors(r ImportedUser) error {
 	if len(r.Apps)+len(r.Factors) > iam.MaxFactors {
-		return iam.Invalid(fieldFactors, "must be at most %d, with the authenticator apps", iam.MaxFactors)
+		return iam.Invalid(fieldFactors, "must have at most %d entries, counting the authenticator apps", iam.MaxFactors)
 	}
 	for i, f := range r.Factors {
 		added := AddFactor{Factor: f, Code: make([]byte, sha256.Size)} // the source has checked the code
 		if !r.TellsFactors || f.User != r.User.ID || f.Kind == iam.FactorTOTP || min(f.CreatedAt, f.LastUsed) < 0 || added.Validate() != nil {
-			return iam.Invalid(fieldFactors, "must each have a UUID, a kind (passkey, recovery_codes, email or sms) and the members of that kind")
+			return iam.Invalid(fieldFactors, "must each have a UUID, a kind (passkey, recovery_codes, email or sms) and the fields that this kind requires")
 		}
 		if slices.ContainsFunc(r.Factors[:i], func(other iam.Factor) bool { return excludes(f, other) }) {
-			return iam.Invalid(fieldFactors, "must have different ids, and only passkeys may be there more than once")
+			return iam.Invalid(fieldFactors, "must have different ids, and must not repeat any kind other than passkey")
 		}
 	}
 	return nil
@@ -71,7 +71,7 @@ func (b *importing) factors(row ImportedUser, rec *iam.Imported) (changed bool) 
 			changed = b.spendAsSource(stored, f) || changed
 		case slices.Contains(rec.Factors, f.ID):
 		case own || taken || len(all) >= iam.MaxFactors || slices.ContainsFunc(all, func(other iam.Factor) bool { return excludes(f, other) }):
-			b.note(fieldFactors, "a second factor was set up here and stays, without that of the source")
+			b.note(fieldFactors, "the source's second factor was not imported, because the user has set up a second factor in Keystone")
 		default:
 			f.Index = b.m.Index
 			b.tx.PutFactor(f)

@@ -32,7 +32,7 @@ func checkImportedGroup(r ImportedGroup) error {
 
 func checkGroupLinks(field string, names []string, most int) error {
 	if len(names) > most {
-		return iam.Invalid(field, "must be at most %d", most)
+		return iam.Invalid(field, "must have at most %d entries", most)
 	}
 	for _, name := range names {
 		if err := iam.CheckText(field, name, iam.MaxGroupName); err != nil {
@@ -71,7 +71,7 @@ func (b *importing) group(row ImportedGroup) {
 		here, exists = b.tx.GroupByName(theirs.Name)
 	}
 	if known && !exists {
-		b.refuse(iam.ImportGroup, theirs.ID, "id", goneHere)
+		b.refuse(iam.ImportGroup, theirs.ID, "id", goneHere(b.m))
 		return
 	}
 	if b.refusesFed(iam.ImportGroup, theirs.ID, here.Fed) {
@@ -191,7 +191,7 @@ func (b *importing) bindAccessRules(row *ImportedClient) (missing string) {
 		b.note("allowed_groups", missing)
 		return ""
 	case missing == "" && row.Client.HasAccessRules() && checkAccessRules(b.tx, old, row.Client) != nil:
-		return "too many clients have allowed_roles or allowed_groups"
+		return "the maximum number of clients with allowed_roles or allowed_groups has been reached"
 	}
 	return missing
 }

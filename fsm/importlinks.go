@@ -11,7 +11,7 @@ const fieldLinks = "linked_identities"
 
 func checkImportedLinks(r ImportedUser) error {
 	if len(r.Links) > iam.MaxImportedIdentities {
-		return iam.Invalid(fieldLinks, "must be at most %d", iam.MaxImportedIdentities)
+		return iam.Invalid(fieldLinks, "must have at most %d entries", iam.MaxImportedIdentities)
 	}
 	for _, l := range r.Links {
 		if l.User != r.User.ID || l.Check() != nil || !r.TellsLinks {
@@ -64,9 +64,9 @@ func (b *importing) links(row ImportedUser, rec *iam.Imported) (changed bool) {
 		switch {
 		case taken && holder.User == l.User:
 		case taken:
-			b.note(fieldLinks, "the account at "+p.Name+" is linked to another user here")
+			b.note(fieldLinks, "the account at "+p.Name+" is already linked to another user in Keystone")
 		case has:
-			b.note(fieldLinks, "the user has another account at "+p.Name+" here, which stays")
+			b.note(fieldLinks, "the user is already linked to another account at "+p.Name+", and the existing link is kept")
 		default:
 			putLink(b.tx, b.m, l)
 			changed = true

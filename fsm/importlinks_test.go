@@ -43,8 +43,8 @@ func TestImportedLinks(t *testing.T) {
 		{"one unlinked here", &UnlinkIdentity{User: cat.User.ID, Provider: id('I', 1)}, withLinks(cat, "aB"), "+0 ~0 =1 -0 !0", "B"},
 		{"another one there", nil, withLinks(cat, "cB"), "+0 ~1 =0 -0 !0", "cB"},
 		{"none there", nil, withLinks(cat, ""), "+0 ~1 =0 -0 !0", ""},
-		{"two at one provider", nil, withLinks(cat, "de"), "+0 ~1 =0 -0 !0; user updated linked_identities: the user has another account at google here, which stays", "d"},
-		{"somebody else's", nil, withLinks(theirs(4, "dan", "h"), "d"), "+1 ~0 =0 -0 !0; user created linked_identities: the account at google is linked to another user here", ""},
+		{"two at one provider", nil, withLinks(cat, "de"), "+0 ~1 =0 -0 !0; user updated linked_identities: the user is already linked to another account at google, and the existing link is kept", "d"},
+		{"somebody else's", nil, withLinks(theirs(4, "dan", "h"), "d"), "+1 ~0 =0 -0 !0; user created linked_identities: the account at google is already linked to another user in Keystone", ""},
 		{"without a password", nil, withLinks(with(theirs(5, "eve", "h"), func(u *iam.User) { u.PasswordHash = iam.UnusableHash }), "f"), "+1 ~0 =0 -0 !0", "f"},
 	} {
 		if c.here != nil {

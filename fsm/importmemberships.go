@@ -21,16 +21,16 @@ func (c *ImportBatch) hasMemberships() bool {
 
 func checkImportedMemberships(r ImportedUser) error {
 	if len(r.Memberships) > 2*iam.MaxGroupsOfUser || len(r.User.Memberships) > 0 {
-		return iam.Invalid("memberships", "must be at most %d", 2*iam.MaxGroupsOfUser)
+		return iam.Invalid("memberships", "must have at most %d entries", 2*iam.MaxGroupsOfUser)
 	}
 	for _, t := range r.Memberships {
 		switch {
 		case (t.Role == "") == (t.Group == ""):
 			return iam.Invalid("memberships", "must each name either a role or a group")
 		case t.Source > iam.SourceProvider:
-			return iam.Invalid("memberships", "must have the source administrator, scim, import or provider")
+			return iam.Invalid("memberships", "must each have one of these sources: administrator, scim, import or provider")
 		case (t.Source == iam.SourceProvider) != (t.Provider != ""):
-			return iam.Invalid("memberships", "must name a provider if the source is provider, and only then")
+			return iam.Invalid("memberships", "must name a provider if the source is provider, and must not name a provider for any other source")
 		case !t.Until.IsDate():
 			return iam.Invalid("memberships", "must end in the years 1970 to 9998")
 		}
@@ -71,7 +71,7 @@ func (b *importing) takeMemberships(u *iam.User, old iam.User, row ImportedUser,
 			continue
 		}
 		if _, exists := b.tx.Provider(t.Provider); !t.Provider.IsZero() && !exists {
-			b.note("memberships", "a role or group comes from a provider that does not exist here, so it does not count")
+			b.note("memberships", "a membership comes from an identity provider that does not exist in Keystone, so the membership gives no access")
 		}
 		*u = u.WithTerms(t)
 	}

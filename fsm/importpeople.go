@@ -64,11 +64,11 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	case b.refusesFed(iam.ImportUser, id, old.Fed):
 		return false, nil
 	case known && !exists:
-		return refuse("id", goneHere)
+		return refuse("id", goneHere(b.m))
 	case (row.User.Superuser || old.Superuser) && !b.batch.Superusers:
 		return refuse("is_superuser", "only a superuser or the operator may import superusers")
 	case b.takesCredential(row):
-		return refuse(fieldFactors, "one of the passkeys belongs to another user here")
+		return refuse(fieldFactors, "one of the passkeys belongs to another user in Keystone")
 	}
 	if _, taken := b.tx.ClientByClientID(id.String()); taken && !exists {
 		// Whoever reads the subject of a token must not take a program for a person.
@@ -266,12 +266,13 @@ func (b *importing) settleNames(u *iam.User, old iam.User, last bool) (waits boo
 func (b *importing) conflict(kind iam.ImportKind, id iam.ID, field, what string, other func() string) (renamed string, refused iam.FieldError, err error) {
 	switch b.batch.OnConflict {
 	case iam.ConflictFail:
-		refusal := iam.Errorf(iam.Conflict, "A row has the name of another one: nothing of the batch was kept.")
-		refusal.Fields = []iam.FieldError{{Field: field, Message: "the " + what + " of the " + kind.String() + " " + id.String() + " belongs to another one"}}
+		refusal := iam.Errorf(iam.Conflict, "%s", b.m.wording("A row has the name of another one: nothing of the batch was kept.",
+			"An imported row has a name that is already in use, so nothing in this batch was imported."))
+		refusal.Fields = []iam.FieldError{{Field: field, Message: "the " + what + " of the " + kind.String() + " " + id.String() + " belongs to another " + b.m.wording("one", kind.String())}}
 		return "", refused, refusal
 	case iam.ConflictRename:
 		if renamed = other(); renamed != "" {
-			b.note(field, "the "+what+" belongs to another "+kind.String()+": this one has "+renamed+" instead")
+			b.note(field, "the "+what+" belongs to another "+kind.String()+b.m.wording(": this one has ", ", so the import used ")+renamed+" instead")
 			return renamed, refused, nil
 		}
 	}
@@ -358,7 +359,8 @@ func (b *importing) session(s iam.LegacySession) {
 		b.refuse(iam.ImportSession, s.ID, "expires_at", "it has expired")
 		return
 	case outlived(b.tx, s):
-		b.refuse(iam.ImportSession, s.ID, "issued_at", "everything that its user held at that time was taken back here")
+		b.refuse(iam.ImportSession, s.ID, "issued_at", b.m.wording("everything that its user held at that time was taken back here",
+			"it was issued before all of its user's tokens were revoked in Keystone"))
 		return
 	}
 	if _, err := usableUser(b.tx, b.m, s.UserID); err != nil {

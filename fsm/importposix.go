@@ -56,7 +56,7 @@ func (b *importing) formerPosix(theirs iam.FormerPosix) {
 	}
 	p, usable := owner.row(tx)
 	if !usable {
-		b.refuse(iam.ImportFormerPosix, theirs.Owner, "is_group", "does not match the user or group that has this id here")
+		b.refuse(iam.ImportFormerPosix, theirs.Owner, "is_group", "must be true for a group and false for a user, but Keystone has the other kind under this id")
 		return
 	}
 	names := reserveFormer(b, "name_digests", owner, &p.FormerNames, theirs.Names, tx.PosixDigestHolder)
@@ -84,10 +84,10 @@ func reserveFormer[T comparable](b *importing, field string, owner posixOwner, f
 		}
 	}
 	if taken {
-		b.note(field, "another "+owner.kind()+" has or had one of them here: check the files and rules on hosts")
+		b.note(field, "some were not reserved, because another "+owner.kind()+" in Keystone uses or once used them: check file ownership and access rules on your Linux hosts")
 	}
 	if full {
-		b.note(field, "some were left out, because the "+owner.kind()+" has had too many")
+		b.note(field, "some were left out, because the "+owner.kind()+" has reached the limit for former POSIX names or numbers")
 	}
 	return added
 }

@@ -40,7 +40,7 @@ func TestImportRoles(t *testing.T) {
 		t.Errorf("got %+v", u)
 	}
 	s.want("+0 ~0 =0 -0 !1; role refused name: the role keeps the name that it has here", role(1, "boss"))
-	s.want("+0 ~0 =0 -0 !1; scope refused name: a scope keeps its name, for tokens carry it: make a new scope instead",
+	s.want("+0 ~0 =0 -0 !1; scope refused name: a scope can't be renamed, because tokens contain its name: create a new scope instead",
 		ImportBatch{Scopes: []iam.Scope{{ID: scopeRead, Name: "other:name"}}})
 }
 
@@ -63,7 +63,7 @@ func TestImportClients(t *testing.T) {
 	s.want("+1 ~0 =0 -0 !1; client refused client_id: the client_id belongs to another client", rows(tool(2, "tool", "h", "read:demo"), tool(3, "app", "h")))
 	s.want("+0 ~0 =0 -0 !1; client refused client_id: the client_id belongs to another client", rows(tool(3, bob.String(), "h")))
 	s.policy = iam.ConflictRename
-	s.want("+1 ~0 =0 -0 !0; client created client_id: the client_id belongs to another client: this one has app-00000003 instead", rows(tool(3, "app", "h")))
+	s.want("+1 ~0 =0 -0 !0; client created client_id: the client_id belongs to another client, so the import used app-00000003 instead", rows(tool(3, "app", "h")))
 
 	made := get(2)
 	if made.Generation != made.Version || made.SessionsFrom != made.Version || !slices.Equal(made.Scopes, []iam.ID{scopeRead}) {
@@ -111,7 +111,7 @@ func TestImportSessions(t *testing.T) {
 		t.Error("a token that was used is good again")
 	}
 	m.do(&EndSessions{User: bob})
-	s.want("+0 ~0 =0 -0 !1; session refused issued_at: everything that its user held at that time was taken back here", ImportBatch{Sessions: []iam.LegacySession{m.old(4, bob)}})
+	s.want("+0 ~0 =0 -0 !1; session refused issued_at: it was issued before all of its user's tokens were revoked in Keystone", ImportBatch{Sessions: []iam.LegacySession{m.old(4, bob)}})
 	fresh := m.old(5, bob)
 	fresh.IssuedAt = m.now + 1
 	s.want("+1 ~0 =0 -0 !0", ImportBatch{Sessions: []iam.LegacySession{fresh}})

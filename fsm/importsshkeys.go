@@ -16,7 +16,7 @@ func (c *ImportBatch) hasSSHKeys() bool {
 func checkImportedSSHKeys(r ImportedUser) error {
 	wrong := func(k iam.SSHKey) bool { return !k.Storable() || k.Fed || iam.CheckSSHKeyName(k.Name) != nil }
 	if len(r.SSHKeys) > iam.MaxSSHKeys || slices.ContainsFunc(r.SSHKeys, wrong) {
-		return iam.Invalid(fieldSSHKeys, "must be at most %d, each with a name and a public key", iam.MaxSSHKeys)
+		return iam.Invalid(fieldSSHKeys, "must have at most %d entries, each with a name and a public key", iam.MaxSSHKeys)
 	}
 	return nil
 }
@@ -47,9 +47,9 @@ func (b *importing) sshKeys(row ImportedUser, rec *iam.Imported) (changed bool) 
 		switch {
 		case isHere || slices.Contains(rec.SSHKeys, k.ID):
 		case u.Hold == iam.HoldLockedDown:
-			b.note(fieldSSHKeys, "a key was left out, because the account is locked down")
+			b.note(fieldSSHKeys, "an SSH key was left out, because the account is locked down")
 		case len(here) >= iam.MaxSSHKeys:
-			b.note(fieldSSHKeys, "a key was left out, because the user has too many")
+			b.note(fieldSSHKeys, "an SSH key was left out, because the user has too many keys")
 		default:
 			if k.User = user; k.CreatedAt == 0 {
 				k.CreatedAt = b.m.At

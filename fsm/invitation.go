@@ -62,7 +62,7 @@ func (c *CreateInvitation) apply(tx *store.Tx, m Meta) (any, error) {
 	case tx.InvitationCount() >= iam.MaxInvitations:
 		return nil, iam.Errorf(iam.Conflict, "There are %d invitations, which is the limit. Withdraw some first.", iam.MaxInvitations)
 	case len(tx.InvitationsBy(i.Maker)) >= iam.MaxInvitationsOfMaker:
-		return nil, iam.Errorf(iam.Conflict, "You have %d invitations, which is the limit. Withdraw some, or let one invitation serve several people.", iam.MaxInvitationsOfMaker)
+		return nil, iam.Errorf(iam.Conflict, "You have %d invitations, which is the limit. Withdraw some invitations, or create one invitation that several people can use.", iam.MaxInvitationsOfMaker)
 	}
 	tx.PutInvitation(i)
 	for _, group := range i.Groups {

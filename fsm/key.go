@@ -36,7 +36,7 @@ func (c *AddKey) needsVersion() uint64 { return withField(c.Key.Beside, 2) }
 // Validate implements Command.
 func (c *AddKey) Validate() error {
 	if c.Key.ID == "" || len(c.Key.ID) > 128 || len(c.Key.Sealed) == 0 || c.Key.SignFrom <= 0 {
-		return iam.Errorf(iam.InternalError, "A key needs an id, sealed material and a time from which it signs.")
+		return iam.Errorf(iam.InternalError, "A signing key needs an id, encrypted key material and the time at which it starts signing.")
 	}
 	return nil
 }
@@ -102,7 +102,7 @@ func (c *ResealKeys) event() Event { return Event{"key.resealed", ""} }
 func (c *ResealKeys) Validate() error {
 	for _, k := range c.Keys {
 		if k.ID == "" || len(k.ID) > 128 || len(k.Sealed) == 0 {
-			return iam.Errorf(iam.InternalError, "A key needs an id and sealed material.")
+			return iam.Errorf(iam.InternalError, "A signing key needs an id and encrypted key material.")
 		}
 	}
 	return nil

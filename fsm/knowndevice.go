@@ -27,7 +27,7 @@ func (c *RememberDevice) event() Event { return Event{"device.remembered", c.Dev
 // Validate implements Command.
 func (c *RememberDevice) Validate() error {
 	if c.Device.ID.IsZero() || len(c.Device.Secret) != sha256.Size || c.Browser.IsZero() {
-		return iam.Errorf(iam.InternalError, "A known device needs an id, a digest and a browser session.")
+		return iam.Errorf(iam.InternalError, "Remembering a browser needs an id, a digest and a browser session.")
 	}
 	return nil
 }
@@ -38,9 +38,9 @@ func (c *RememberDevice) apply(tx *store.Tx, m Meta) (any, error) {
 	u, ok := tx.User(d.User)
 	switch {
 	case !ok || !signedIn || b.UserID != u.ID || b.ExpiresAt <= m.At || b.ACR == iam.ACRPassword:
-		return nil, iam.Errorf(iam.InsufficientLogin, "Only a browser where a second factor was used can be remembered.")
+		return nil, iam.Errorf(iam.InsufficientLogin, "Keystone can remember this browser only after you have used a second factor in it.")
 	case !MayKnowDevices(&tx.Reader, u):
-		return nil, iam.Errorf(iam.Forbidden, "This account needs its second factor at every login.")
+		return nil, iam.Errorf(iam.Forbidden, "Keystone can't remember this browser, because this account needs its second factor at every login.")
 	}
 	if known := tx.KnownDevices(u.ID); len(known) >= iam.MaxKnownDevices {
 		tx.DeleteKnownDevice(u.ID, known[0].ID)

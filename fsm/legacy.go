@@ -34,7 +34,7 @@ func (c *RedeemLegacy) event() Event { return Event{"session.redeemed", c.Sessio
 // Validate implements Command.
 func (c *RedeemLegacy) Validate() error {
 	if c.ID.IsZero() || c.TokenHash == "" {
-		return iam.Errorf(iam.InternalError, "Which token of the other system was presented was not said.")
+		return iam.Errorf(iam.InternalError, "The request does not say which imported refresh token was presented.")
 	}
 	return validateSession(c.Session)
 }
@@ -98,7 +98,7 @@ func (c *EndLegacy) event() Event { return Event{"session.ended", c.User.String(
 // Validate implements Command.
 func (c *EndLegacy) Validate() error {
 	if c.User.IsZero() {
-		return iam.Errorf(iam.InternalError, "Whose sessions to end was not said.")
+		return iam.Errorf(iam.InternalError, "The request does not name the user whose sessions are to be ended.")
 	}
 	if len(c.Jti) > 255 {
 		return iam.Errorf(iam.InvalidToken, "The token has no usable id.")

@@ -51,9 +51,9 @@ func (c *IssueOneTimeCode) apply(tx *store.Tx, m Meta) (any, error) {
 	case usable != access.Admitted:
 		return nil, iam.Errorf(iam.Conflict, "This person can't sign in, so they can't use a code. %s", usable.Reason(nil))
 	case !access.HasSecondFactor(&tx.Reader, u.ID):
-		return nil, iam.Errorf(iam.Conflict, "This person has no second factor here, so a one-time code has nothing to replace.")
+		return nil, iam.Errorf(iam.Conflict, "A one-time code stands in for a second factor, but this person has no second factor in this cluster.")
 	case iam.Unusable(u.PasswordHash) && len(tx.LinksOf(u.ID)) == 0:
-		return nil, iam.Errorf(iam.Conflict, "This person signs in only with a passkey, and a one-time code needs a password. Create a reset link first.")
+		return nil, iam.Errorf(iam.Conflict, "A one-time code works only together with a password, but this person signs in only with a passkey. Create a reset link first.")
 	case tx.HasTicket(c.Digest):
 		return nil, iam.Errorf(iam.Conflict, "This ticket exists.")
 	}

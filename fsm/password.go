@@ -21,7 +21,7 @@ type NewPassword struct {
 
 func (p NewPassword) validate() error {
 	if p.Hash == "" || p.OldHash == "" || p.Hash == p.OldHash || p.Remember < 0 || p.Remember > iam.MaxPreviousHashes {
-		return iam.Errorf(iam.InternalError, "A new password needs two different hashes.")
+		return iam.Errorf(iam.InternalError, "A password change needs the old hash and a different new hash.")
 	}
 	return nil
 }

@@ -188,7 +188,7 @@ func checkPosixChoice(tx *store.Tx, owner posixOwner, choice iam.PosixChoice) er
 	}
 	p, field := withPosixChoice(old, choice), iam.PosixNumberField(owner.isGroup)
 	taken := func(field, what string, isCurrent bool) error {
-		text := "belonged to another " + owner.kind() + ", and is never used again because files or rules on hosts may still refer to it"
+		text := "belonged to another " + owner.kind() + ", and is never used again because files or access rules on Linux hosts may still refer to it"
 		if isCurrent {
 			text = "belongs to another " + owner.kind()
 		}
@@ -209,9 +209,9 @@ func checkPosixChoice(tx *store.Tx, owner posixOwner, choice iam.PosixChoice) er
 	case isNew && tx.SiteCount() > 0 && isOfSites:
 		return iam.Invalid(field, "must be below %d at a center, because sites assign the higher numbers", iam.FirstSitePosixNumber)
 	case choice.Name != "" && len(p.FormerNames) > iam.MaxPosixChanges:
-		return iam.Invalid("posix_name", "must be one that the %s had before, because it has had %d names already", owner.kind(), iam.MaxPosixChanges)
+		return iam.Invalid("posix_name", "must be one of the earlier names of this %s, because it has reached the limit of %d name changes", owner.kind(), iam.MaxPosixChanges)
 	case len(p.FormerNumbers) > iam.MaxPosixChanges:
-		return iam.Invalid(field, "must be one that the %s had before, because it has had %d numbers already", owner.kind(), iam.MaxPosixChanges)
+		return iam.Invalid(field, "must be one of the earlier numbers of this %s, because it has reached the limit of %d number changes", owner.kind(), iam.MaxPosixChanges)
 	}
 	return nil
 }

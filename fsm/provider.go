@@ -52,7 +52,7 @@ func (c *PutProvider) apply(tx *store.Tx, m Meta) (any, error) {
 	case !exists && len(tx.Providers()) >= iam.MaxProviders:
 		return nil, iam.Errorf(iam.Conflict, "There can be at most %d providers: delete one first.", iam.MaxProviders)
 	case exists && (p.Kind != old.Kind || p.Issuer != old.Issuer && !mayMove):
-		return nil, iam.Errorf(iam.Conflict, "A provider keeps its kind and issuer, because its users are linked to accounts: create another provider.")
+		return nil, iam.Errorf(iam.Conflict, "You can't change the kind or the issuer of a provider, because accounts are linked to its users. Create another provider instead.")
 	}
 	if err := unchanged(c.IfVersion, old.Version); err != nil {
 		return nil, err
@@ -188,7 +188,7 @@ func (c *UnlinkIdentity) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Errorf(iam.NotFound, "The account is not linked to this provider.")
 	}
 	if ownerOf(tx, m, u).Provider.ID == c.Provider {
-		return nil, iam.Errorf(iam.Conflict, "This directory owns the account: only an administrator can change that.")
+		return nil, iam.Errorf(iam.Conflict, "This directory checks the account's password, so only an administrator can remove the link to the directory.")
 	}
 	another := func(l iam.Link) bool { return l.Provider != c.Provider && enabled(tx, l.Provider) }
 	passkey := func(f iam.Factor) bool { return f.Kind == iam.FactorPasskey }

@@ -73,7 +73,8 @@ func (c *PutRole) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, err
 	}
 	if exists && r.Name != old.Name && fixed(tx, old.Name) {
-		return nil, iam.Errorf(iam.Conflict, "The roles admin, user and service, and the one that new users get, keep their names.")
+		return nil, iam.Errorf(iam.Conflict, "%s", m.wording("The roles admin, user and service, and the one that new users get, keep their names.",
+			"You can't rename the roles admin, user and service, or the default role for new users."))
 	}
 	if err := keepsAdministration(tx, m, old, r); err != nil {
 		return nil, err
@@ -141,7 +142,7 @@ func (c *DeleteRole) event() Event { return Event{"role.deleted", c.ID.String()}
 // Validate implements Command.
 func (c *DeleteRole) Validate() error { return nil }
 
-func (c *DeleteRole) apply(tx *store.Tx, _ Meta) (any, error) {
+func (c *DeleteRole) apply(tx *store.Tx, m Meta) (any, error) {
 	r, ok := tx.Role(c.ID)
 	if !ok {
 		return nil, iam.Errorf(iam.NotFound, "There is no such role.")
@@ -151,9 +152,10 @@ func (c *DeleteRole) apply(tx *store.Tx, _ Meta) (any, error) {
 	}
 	switch {
 	case fixed(tx, r.Name):
-		return nil, iam.Errorf(iam.Conflict, "The roles admin, user and service, and the one that new users get, cannot be deleted.")
+		return nil, iam.Errorf(iam.Conflict, "%s", m.wording("The roles admin, user and service, and the one that new users get, cannot be deleted.",
+			"The roles admin, user and service, and the default role for new users, cannot be deleted."))
 	case r.IsPermanent():
-		return nil, iam.Errorf(iam.Conflict, "The role %s is built in and can't be deleted. While it is unchanged and nobody has it, you can create a role of your own with its name.", r.Name)
+		return nil, iam.Errorf(iam.Conflict, "The role %s is built in and can't be deleted. You can still create your own role with the same name, as long as the built-in role is unchanged and nobody has it.", r.Name)
 	case len(tx.UsersWithRole(r.ID, 1)) > 0:
 		return nil, iam.Errorf(iam.Conflict, "The role is still in use.")
 	}
@@ -211,13 +213,14 @@ func (c *PutScope) apply(tx *store.Tx, m Meta) (any, error) {
 		}
 	}
 	if m.Version >= 3 && !exists && iam.IsIdentity(s.Name) {
-		return nil, iam.Invalid("name", "must not be one of the scopes of OpenID Connect, which every application may ask for")
+		return nil, iam.Invalid("name", "must not be a standard OpenID Connect scope, because every application may request those scopes")
 	}
 	if err := unchanged(c.IfVersion, old.Version); err != nil {
 		return nil, err
 	}
 	if exists && old.Name != s.Name {
-		return nil, iam.Errorf(iam.Conflict, "A scope keeps its name: make a new one instead.")
+		return nil, iam.Errorf(iam.Conflict, "%s", m.wording("A scope keeps its name: make a new one instead.",
+			"A scope can't be renamed: create a new scope instead."))
 	}
 	s.CreatedAt, s.UpdatedAt, s.Version = m.At, m.At, m.Index
 	if exists {

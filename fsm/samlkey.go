@@ -25,7 +25,7 @@ func (c *PutSAMLKey) event() Event { return Event{"saml_key.saved", c.Key.ID.Str
 func (c *PutSAMLKey) Validate() error {
 	k := c.Key
 	if k.ID.IsZero() || len(k.Certificate) == 0 || len(k.Certificate) > 4<<10 || len(k.Sealed) == 0 || len(k.Sealed) > 8<<10 || k.SignFrom <= 0 {
-		return iam.Errorf(iam.InternalError, "A SAML key needs an id, a certificate, sealed material and a time.")
+		return iam.Errorf(iam.InternalError, "A SAML key needs an id, a certificate, encrypted key material and the time at which it starts signing.")
 	}
 	return nil
 }
@@ -41,13 +41,13 @@ func (c *PutSAMLKey) apply(tx *store.Tx, m Meta) (any, error) {
 	case last.ID != c.Was:
 		return nil, iam.Errorf(iam.Conflict, "The SAML keys were changed by somebody else meanwhile.")
 	case waits && k.ID != last.ID:
-		return nil, iam.Errorf(iam.Conflict, "The next SAML certificate is published already: only its date can be changed.")
+		return nil, iam.Errorf(iam.Conflict, "The next SAML certificate is already published. You can change only the date on which Keystone starts signing with it.")
 	case waits:
 		last.SignFrom = k.SignFrom
 		tx.PutSAMLKey(last)
 		return last, nil
 	case k.ID == last.ID:
-		return nil, iam.Errorf(iam.Conflict, "This SAML key signs already.")
+		return nil, iam.Errorf(iam.Conflict, "Keystone already signs with this SAML key.")
 	}
 	if len(keys) == iam.MaxSAMLKeys {
 		tx.DeleteSAMLKey(keys[0].ID)

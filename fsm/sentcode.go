@@ -35,7 +35,7 @@ func (c *IssueCode) Validate() error {
 	case iam.SMSCode:
 		return iam.CheckPhone(c.To)
 	}
-	return iam.Errorf(iam.InternalError, "A code is sent by e-mail or SMS.")
+	return iam.Errorf(iam.InternalError, "A code can be sent only by e-mail or SMS.")
 }
 
 func (c *IssueCode) apply(tx *store.Tx, m Meta) (any, error) {
@@ -50,7 +50,7 @@ func (c *IssueCode) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	for _, f := range tx.FactorsOf(u.ID) {
 		if c.Purpose == iam.EmailCode && f.Suspended {
-			return nil, iam.Errorf(iam.Conflict, "The password was reset by e-mail, so a code by e-mail is not enough: use another second factor or a recovery code.")
+			return nil, iam.Errorf(iam.Conflict, "The password was reset by e-mail, so a code sent by e-mail is not accepted as the second factor. Use another second factor or a recovery code.")
 		}
 	}
 	return nil, putEmailToken(tx, m, iam.EmailToken{Purpose: c.Purpose, User: c.User, Digest: c.Digest, Email: c.To})

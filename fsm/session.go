@@ -58,7 +58,7 @@ func (c *StartSession) event() Event { return Event{"session.started", c.Session
 // Validate implements Command.
 func (c *StartSession) Validate() error {
 	if (c.VerifiedHash == "") == (len(c.Proofs) == 0) || len(c.Proofs) > 0 && c.Rehashed != "" {
-		return iam.Errorf(iam.InternalError, "A session needs either proofs or a verified password hash.")
+		return iam.Errorf(iam.InternalError, "A new session needs either verified credentials or a verified password hash.")
 	}
 	for _, p := range c.Proofs {
 		if err := p.validate(); err != nil {
@@ -72,13 +72,13 @@ func (c *StartSession) Validate() error {
 // the proofs.
 func validateSession(s iam.Session) error {
 	if s.ID.IsZero() || len(s.Family) != sha256.Size || len(s.Refresh) != sha256.Size || s.TokenID == "" || s.ExpiresAt <= 0 {
-		return iam.Errorf(iam.InternalError, "A session needs an id, a token, two digests and an end.")
+		return iam.Errorf(iam.InternalError, "A session needs an id, a token, two digests and an expiry time.")
 	}
 	if len(s.AMR) > 0 || s.ACR != "" {
-		return iam.Errorf(iam.InternalError, "How a user logged in follows from the proofs.")
+		return iam.Errorf(iam.InternalError, "A new browser session must not set amr or acr. Keystone derives both from the credentials that it has verified.")
 	}
 	if len(s.KeyThumbprint) > 64 || len(s.CertThumbprint) > 64 {
-		return iam.Errorf(iam.InternalError, "A thumbprint has 43 characters.")
+		return iam.Errorf(iam.InternalError, "A thumbprint must be 43 characters long.")
 	}
 	return iam.CheckText("scope", iam.JoinScopes(s.Scope), 20_000)
 }
@@ -174,10 +174,10 @@ func (c *RotateSession) event() Event { return Event{"session.refreshed", c.ID.S
 // Validate implements Command.
 func (c *RotateSession) Validate() error {
 	if c.ID.IsZero() || len(c.Family) != sha256.Size || len(c.Presented) != sha256.Size || len(c.Next) != sha256.Size || c.TokenID == "" || c.ExpiresAt <= 0 {
-		return iam.Errorf(iam.InternalError, "A rotation needs a session, a token, three digests and an end.")
+		return iam.Errorf(iam.InternalError, "Rotating a refresh token needs a session, a token, three digests and an expiry time.")
 	}
 	if equal(c.Presented, c.Next) {
-		return iam.Errorf(iam.InternalError, "A token cannot be replaced by itself.")
+		return iam.Errorf(iam.InternalError, "The new refresh token must differ from the token that it replaces.")
 	}
 	return nil
 }
@@ -285,10 +285,10 @@ func (c *EndSessions) event() Event {
 // Validate implements Command.
 func (c *EndSessions) Validate() error {
 	if c.User.IsZero() && (c.Session.IsZero() || len(c.Family) == 0) {
-		return iam.Errorf(iam.InternalError, "Whose sessions to end was not said.")
+		return iam.Errorf(iam.InternalError, "The request does not name the user whose sessions are to be ended.")
 	}
 	if len(c.Family) != 0 && len(c.Family) != sha256.Size {
-		return iam.Errorf(iam.InternalError, "The digest of a chain has 32 bytes.")
+		return iam.Errorf(iam.InternalError, "The digest of a refresh token chain must be 32 bytes long.")
 	}
 	if len(c.Jti) > 255 {
 		return iam.Errorf(iam.InvalidToken, "The token has no usable id.")

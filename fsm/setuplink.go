@@ -38,7 +38,7 @@ func (c *IssueSetupLink) Validate() error {
 		return iam.Errorf(iam.InternalError, "A link needs a user and a digest.")
 	}
 	if len(c.CodeDigest) > 0 && (len(c.CodeDigest) != sha256.Size || equal(c.CodeDigest, c.Digest) || c.Mailed) {
-		return iam.Errorf(iam.InternalError, "A short code needs a digest of its own, and a mailed link has none.")
+		return iam.Errorf(iam.InternalError, "A short code needs its own digest. A link that is sent by email must not have a short code.")
 	}
 	return checkLinkLifetime(c.Seconds)
 }
@@ -128,7 +128,7 @@ func (c *RedeemSetupLink) Validate() error {
 	case c.Password == nil && c.Passkey != nil && c.Passkey.Kind == iam.FactorPasskey && c.Passkey.User == c.User:
 		return (&AddFactor{Factor: *c.Passkey}).Validate()
 	}
-	return iam.Errorf(iam.InternalError, "A link is exchanged for either a password or a passkey of its user.")
+	return iam.Errorf(iam.InternalError, "Using a setup link needs either a new password or a new passkey for the link's user.")
 }
 
 func (c *RedeemSetupLink) apply(tx *store.Tx, m Meta) (any, error) {
@@ -163,7 +163,7 @@ func (c *RedeemSetupLink) fits(tx *store.Tx, m Meta, u iam.User) error {
 		return c.Password.fits(u)
 	}
 	if !access.SetupLinkAddsPasskey(momentOf(tx, m), u) {
-		return iam.Errorf(iam.Forbidden, "The account has a second factor: choose a password, and add the passkey after signing in.")
+		return iam.Errorf(iam.Forbidden, "This link can't add a passkey, because the account has a second factor. Choose a password, and add the passkey after signing in.")
 	}
 	if _, taken := tx.FactorByCredential(c.Passkey.Credential); taken {
 		return iam.Errorf(iam.Conflict, "This passkey is set up already.")

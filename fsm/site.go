@@ -67,13 +67,13 @@ func CheckSitePlace(r *store.Reader, s iam.Site, isNew bool) error {
 	_, isSite := r.FeedTerm()
 	switch other, taken := r.SiteByName(s.Name); {
 	case isSite:
-		return iam.Errorf(iam.Conflict, "This cluster is a site itself: add the new one at its center.")
+		return iam.Errorf(iam.Conflict, "This cluster is itself a site, so it can't have sites. Add the new site at the center.")
 	case old.Retired():
-		return iam.Errorf(iam.Conflict, "The site with these keys is retired, and others may know them: set it up again with an empty data folder.")
+		return iam.Errorf(iam.Conflict, "This request has the keys of a retired site, and those keys may have leaked. Set the site up again with an empty data folder.")
 	case exists && isNew:
-		return iam.Errorf(iam.Conflict, "This request was accepted before, as the site %s. For another feed, run: keystone site feed %[1]s", old.Name)
+		return iam.Errorf(iam.Conflict, "This request was already used to add the site %s. To create another feed for that site, run: keystone site feed %[1]s", old.Name)
 	case taken && !other.Retired() && other.ID != s.ID:
-		return iam.Errorf(iam.Conflict, "A site with this name exists: retire it first, or choose another name.")
+		return iam.Errorf(iam.Conflict, "A site with this name already exists: retire that site first, or choose another name.")
 	}
 	return nil
 }

@@ -69,7 +69,7 @@ func (c *DisableSiteAccount) checkAccount(s iam.Site, status iam.SiteStatus) err
 	case reported.IsLastFullAdministrator(c.Account, status.DisabledAccounts):
 		return iam.Errorf(iam.Conflict, "This is the last local administrator of %s. Have the site create another one and send a report, then try again.", s.Name)
 	case len(status.DisabledAccounts) >= iam.MaxDisabledLocalAccounts:
-		return iam.Errorf(iam.Conflict, "The center has disabled %d accounts of %s, which is the limit. Release those that the site has deleted.", iam.MaxDisabledLocalAccounts, s.Name)
+		return iam.Errorf(iam.Conflict, "The center has disabled %d accounts of %s, which is the limit. Run keystone site release-account for the accounts that the site has since deleted.", iam.MaxDisabledLocalAccounts, s.Name)
 	}
 	return nil
 }
@@ -113,7 +113,7 @@ func checkStaysDisabled(before *store.Reader, old, u iam.User) error {
 		return nil
 	}
 	if center, _ := before.Center(); slices.Contains(center.Begun.DisabledAccounts, u.ID) {
-		return iam.Errorf(iam.Conflict, "The center has disabled this account. It can be enabled after the center has released it with keystone site release-account.")
+		return iam.Errorf(iam.Conflict, "The center has disabled this account. To enable it, first run keystone site release-account at the center.")
 	}
 	return nil
 }
@@ -162,9 +162,9 @@ func checkFedUser(before *store.Reader, m Meta, old, u iam.User) error {
 		}
 		switch gives := access.Resolve(before, holder); {
 		case slices.ContainsFunc(gives.Scopes(), before.RulesKeystone):
-			return iam.Errorf(iam.Conflict, "This account comes from the center, so only the center can give it rights over Keystone, with keystone site update --admin-group.")
+			return iam.Errorf(iam.Conflict, "This account comes from the center, so only the center can make it an administrator of Keystone. At the center, use keystone site update --admin-group.")
 		case t.Until == 0 && len(g.ManagedBy) == 0:
-			return iam.Errorf(iam.Conflict, "This account comes from the center: change it there. This site can only give it a membership with an end time, or one in a group that has managers.")
+			return iam.Errorf(iam.Conflict, "This account comes from the center, so change its memberships at the center. This site can only add a membership that has an end time, or add the account to a group that has managers.")
 		}
 	}
 	return nil

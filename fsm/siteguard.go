@@ -59,7 +59,7 @@ func checkNotFed(before *store.Reader, m Meta, c store.Change) error {
 		}
 	case iam.Client:
 		if old, _ := before.Client(row.ID); old.Fed && (c.Deleted || !sameRow(old, row.WithLocalPart(old))) {
-			return iam.Errorf(iam.Conflict, "This application comes from the center: change it there. If it has a secret, this site can replace that, or take it away by a lock-down.")
+			return iam.Errorf(iam.Conflict, "This application comes from the center: change it there. This site can only replace the application's secret, or remove the secret by locking the application down.")
 		}
 	case iam.Role:
 		old, _ := before.Role(row.ID)
@@ -93,7 +93,7 @@ func refuseIfFed(fed bool, what string) error {
 }
 
 func errSharedKeyAtSite() error {
-	return iam.Errorf(iam.Conflict, "A site cannot sign with HS256, because whoever took it would have the shared key: set JWT_ALGORITHM to ES256.")
+	return iam.Errorf(iam.Conflict, "A site cannot sign with HS256, because anybody who stole the site's machines would get the shared signing key: set JWT_ALGORITHM to ES256.")
 }
 
 func sameRow[R any](a, b R) bool { return bytes.Equal(store.Encode(&a), store.Encode(&b)) }

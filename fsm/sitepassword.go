@@ -34,7 +34,7 @@ func (*NoteDirectoryAnswer) event() Event { return Event{} }
 // Validate implements Command.
 func (c *NoteDirectoryAnswer) Validate() error {
 	if len(c.Stamp.Value) > iam.MaxPasswordStamp || (c.Hash != "" && !isKeptHash(c.Hash)) {
-		return iam.Errorf(iam.InternalError, "An answer of a directory needs a short stamp, and an Argon2id hash or none.")
+		return iam.Errorf(iam.InternalError, "The result of a directory's password check is not valid: its password stamp is too long, or its hash is not an Argon2id hash.")
 	}
 	return c.Link.Check()
 }
@@ -157,9 +157,9 @@ func (c *ChoosePasswordForSites) apply(tx *store.Tx, m Meta) (any, error) {
 func CheckPasswordForSites(r *store.Reader, u iam.User) error {
 	switch {
 	case !access.SendsPasswordToSites(r, u):
-		return iam.Errorf(iam.Conflict, "Your account is not sent to any site that uses passwords.")
+		return iam.Errorf(iam.Conflict, "You don't need a password for sites, because your account is not sent to any site that uses passwords.")
 	case !access.ChoosesPasswordForSites(r, u):
-		return iam.Errorf(iam.Conflict, "Only people who sign in through OpenID Connect or SAML, and have no password here, choose one for sites.")
+		return iam.Errorf(iam.Conflict, "You can choose a password for sites only if you sign in through OpenID Connect or SAML and have no Keystone password.")
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ func (c *PutSiteProfile) apply(tx *store.Tx, m Meta) (any, error) {
 	case !exists && c.IfVersion != 0:
 		return nil, NoSiteProfile()
 	case taken && (other.ID != p.ID || c.IfVersion == 0):
-		return nil, iam.Errorf(iam.Conflict, "A site profile with this name exists.")
+		return nil, iam.Errorf(iam.Conflict, "A site profile with this name already exists.")
 	case !exists && tx.SiteProfileCount() >= iam.MaxSiteProfiles:
 		return nil, iam.Errorf(iam.Conflict, "There are %d site profiles, which is the limit.", iam.MaxSiteProfiles)
 	}
@@ -83,7 +83,7 @@ func (c *DeleteSiteProfile) apply(tx *store.Tx, _ Meta) (any, error) {
 		return nil, err
 	}
 	if following := tx.SitesOfProfile(p.ID, 1); len(following) > 0 {
-		return nil, iam.Errorf(iam.Conflict, "The site %s has this profile: give it another profile or retire it first.", following[0].Name)
+		return nil, iam.Errorf(iam.Conflict, "The site %s has this profile: first give that site another profile, or retire the site.", following[0].Name)
 	}
 	tx.DeleteSiteProfile(p.ID)
 	return nil, nil

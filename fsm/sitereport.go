@@ -56,7 +56,7 @@ func (c *RecordFeed) apply(tx *store.Tx, _ Meta) (any, error) {
 		return nil, err
 	}
 	if s.Version != c.IfVersion {
-		return nil, iam.Unavailable(time.Second, "The site was changed while its feed was made: try again.")
+		return nil, iam.Unavailable(time.Second, "The site was changed while its feed was being created: try again.")
 	}
 	var rows, hashes [256][]iam.ID
 	for _, id := range c.Rows.List() {
@@ -91,7 +91,7 @@ func CheckFed(r *store.Reader, s iam.Site) error {
 	case s.Retired():
 		return retiredSite()
 	case source.Pauses(s):
-		return iam.Errorf(iam.Conflict, "The feeds of this site are paused, because the center was restored. At the center, repeat what was revoked since the backup, then run: keystone site resume %s", s.Name)
+		return iam.Errorf(iam.Conflict, "The feeds of this site are paused, because the center was restored. At the center, repeat all revocations that were made after the backup, then run: keystone site resume %s", s.Name)
 	}
 	return nil
 }
@@ -134,7 +134,7 @@ func (c *RecordSiteReport) Validate() error {
 	}
 	long := func(b iam.Block) bool { return len(b.Reason) > iam.MaxBlockReason }
 	if r := c.Report; r != nil && (len(r.Version) > 100 || len(r.Blocks) > iam.MaxReportedBlocks || slices.ContainsFunc(r.Blocks, long)) {
-		return iam.Errorf(iam.InvalidRequest, "The report is larger than any site makes one.")
+		return iam.Errorf(iam.InvalidRequest, "The site's report is not valid: it lists too many blocked users, or contains a text that is too long.")
 	}
 	return nil
 }
@@ -148,7 +148,7 @@ func (c *RecordSiteReport) apply(tx *store.Tx, m Meta) (any, error) {
 	case s.Retired():
 		return nil, retiredSite()
 	case c.Report != nil && c.Report.Mark.Compare(status.Report.Mark) < 0:
-		return nil, iam.Errorf(iam.Conflict, "The report is older than the last one of this site. Nothing was changed.")
+		return nil, iam.Errorf(iam.Conflict, "This report is older than the last report that was imported from this site. Nothing was changed.")
 	}
 	followSiteReport(tx, m, c, status.Report)
 	if r := c.Report; r != nil {

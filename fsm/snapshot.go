@@ -201,7 +201,7 @@ func checkTrailer(file *os.File) error {
 	}
 	size := end - sha256.Size
 	if size <= 0 {
-		return errors.New("it is too short")
+		return errors.New("the snapshot is too short")
 	}
 	sum, want := sha256.New(), make([]byte, sha256.Size)
 	if _, err := io.Copy(sum, io.NewSectionReader(file, 0, size)); err != nil {
@@ -211,7 +211,7 @@ func checkTrailer(file *os.File) error {
 		return err
 	}
 	if subtle.ConstantTimeCompare(sum.Sum(nil), want) != 1 {
-		return errors.New("its checksum does not fit")
+		return errors.New("its checksum does not match its content")
 	}
 	return file.Truncate(size)
 }

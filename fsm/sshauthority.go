@@ -32,7 +32,7 @@ func (c *PutSSHAuthority) Validate() error {
 	a := c.Authority
 	for _, part := range [][]byte{a.PublicKey, a.SealedKey} {
 		if a.ID.IsZero() || len(part) == 0 || len(part) > iam.MaxSSHKeySize || len(a.Replaced) > 0 {
-			return iam.Errorf(iam.InternalError, "An SSH authority needs an id, a public key and a sealed key.")
+			return iam.Errorf(iam.InternalError, "An SSH certificate authority needs an id, a public key and an encrypted private key.")
 		}
 	}
 	return nil

@@ -69,7 +69,7 @@ func (c *IssueSSHCertificate) apply(tx *store.Tx, m Meta) (any, error) {
 func (c *IssueSSHCertificate) admitted(tx *store.Tx, m Meta, request iam.DeviceRequest) (k iam.APIKey, refusal error) {
 	moment, client := momentOf(tx, m), access.ClientNamed(&tx.Reader, request.ClientID)
 	if client == nil || !client.Linux {
-		return k, iam.Errorf(iam.InvalidGrant, "The device code is not for Linux hosts.")
+		return k, iam.Errorf(iam.InvalidGrant, "This device code was not issued for signing in to Linux hosts.")
 	}
 	if decision := access.AdmitSSHLogin(moment, request); decision != access.Admitted {
 		return k, decision.SSHLoginRefusal(client)

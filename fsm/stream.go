@@ -51,7 +51,7 @@ func (c *PutStream) apply(tx *store.Tx, m Meta) (any, error) {
 			return nil, noClient()
 		}
 		if other, has := StreamOf(&tx.Reader, s.Client); has && other.ID != s.ID {
-			return nil, iam.Errorf(iam.Conflict, "This receiver has a stream: change or delete it.")
+			return nil, iam.Errorf(iam.Conflict, "This receiver already has a stream: change or delete the existing stream.")
 		}
 	}
 	first, last := tx.AuditRange()
@@ -120,7 +120,7 @@ func (c *MoveStream) Validate() error {
 		return iam.Invalid("state", "must have at most 1000 bytes")
 	}
 	if c.Sites != nil && len(*c.Sites) > MaxSiteCursors {
-		return iam.Errorf(iam.InternalError, "One change can move a stream for at most %d sites.", MaxSiteCursors)
+		return iam.Errorf(iam.InternalError, "One change can update a stream's delivery position for at most %d sites.", MaxSiteCursors)
 	}
 	return nil
 }
@@ -131,7 +131,7 @@ func (c *MoveStream) apply(tx *store.Tx, _ Meta) (any, error) {
 		return nil, noStream()
 	}
 	if s.Replayed != c.Replayed {
-		return nil, iam.Errorf(iam.PreconditionFailed, "The stream was reset in the meantime.")
+		return nil, iam.Errorf(iam.PreconditionFailed, "The stream's delivery position was reset in the meantime.")
 	}
 	_, last := tx.AuditRange()
 	s.Cursor, s.Failing, s.Status = min(max(s.Cursor, c.Cursor), last), c.Failing, c.Status

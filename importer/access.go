@@ -85,7 +85,7 @@ func (s *Source) gatesOf(ctx context.Context, conn *pgx.Conn, t *table) (gates [
 		g := gate{a, said[name]}
 		if g.means.Rule != accessIgnored {
 			if _, ok := g.sql(); !ok {
-				return nil, nil, fmt.Errorf("the column %s of the table %s has the type %s, which cannot be %s as the mapping says", name, t.relation.name, a.kind, g.means)
+				return nil, nil, fmt.Errorf("the column %s of the table %s has the type %s, which does not fit the mapping's access rule %s", name, t.relation.name, a.kind, g.means)
 			}
 			gates = append(gates, g)
 		}
@@ -148,7 +148,9 @@ func doubt(t *table, columns []string) error {
 	for i, c := range columns {
 		lines[i] = yamlText(c) + ": …"
 	}
-	return fmt.Errorf("%s of the table %s may block users at the source, but its meaning is unclear: describe it in a mapping under tables: %s: access: {%s}, with one of %s, or a list of the values that allow a user to sign in; keystone import mapping prints a file to start from",
+	return fmt.Errorf("%s of the table %s may block users at the source, but its meaning is unclear. Describe it in a mapping under tables: %s: "+
+		"access: {%s}. Use one of %s, or a list of the values that allow a user to sign in. To get a mapping file to start from, run "+
+		"keystone import mapping",
 		strings.Join(columns, ", "), t.relation.name, t.tableSpec.name, strings.Join(lines, ", "), strings.Join(accessRules, ", "))
 }
 

@@ -258,7 +258,7 @@ func (s *Source) plan(ctx context.Context, conn *pgx.Conn) error {
 		switch {
 		case name == "":
 			if shape == usersShape {
-				return fmt.Errorf("the mapping leaves out the table users, without which there is nothing to import")
+				return fmt.Errorf("the mapping leaves out the table users, which every import needs")
 			}
 			continue
 		case found == nil && shape.optional && name == shape.name:
@@ -398,7 +398,7 @@ func (s *Source) Plan(sessions bool) (all []PlannedTable) {
 		case t == nil && s.guesses[shape.name] != nil:
 			p.Note = "left out, but the database seems to have such data: see keystone import mapping"
 		case t == nil:
-			p.Note = "not there, and not needed"
+			p.Note = "not in the database, and not needed"
 		case shape == tokensShape && !sessions:
 			p.Source, p.Note = t.relation.where(), "left out: add --sessions to import them"
 		default:

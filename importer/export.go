@@ -204,7 +204,7 @@ func commit(ctx context.Context, tx pgx.Tx) error {
 	if err == nil || errors.As(err, &refused) {
 		return err
 	}
-	return errors.New("the connection to the database was lost while committing, so it has either the whole export or none of it: run the export again")
+	return errors.New("the connection to the database was lost while committing, so the database has either the whole export or none of it: run the export again")
 }
 
 func (e *exporter) report() *ExportReport {
@@ -253,11 +253,11 @@ func (e *exporter) known(ctx context.Context) (index uint64, err error) {
 	case err == nil && owner != cluster:
 		return 0, &refusal{"this database holds a copy of another cluster, and nothing was changed: name another database, or replace that copy with --overwrite"}
 	case err == nil && uint64(at) > now.index:
-		return 0, &refusal{fmt.Sprintf("this database holds a later state of the cluster (index %d, while this export has index %d), and nothing was changed: to replace it anyway, add --overwrite", at, now.index)}
+		return 0, &refusal{fmt.Sprintf("this database holds a later state of the cluster (index %d, while this export has index %d), and nothing was changed: to replace that state anyway, add --overwrite", at, now.index)}
 	case err != nil:
 		for _, t := range documented {
 			if !e.empty[t] {
-				return 0, &refusal{fmt.Sprintf("the table %s of this database has rows that no export wrote, and nothing was changed: name an empty database, or add --overwrite, which deletes the rows that the cluster does not have", t.name)}
+				return 0, &refusal{fmt.Sprintf("the table %s of this database has rows that no export wrote, and nothing was changed. Name an empty database, or add --overwrite to delete the rows that the cluster does not have", t.name)}
 			}
 		}
 	}

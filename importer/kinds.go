@@ -70,7 +70,7 @@ func init() {
 		// written, or the difference between two states would not show it.
 		{export: groupOf(sessionKind, sessionsTable, besideSessions), unverified: "Keystone's own sessions are valid in one cluster only"},
 		{
-			shape: tokensShape, unverified: "the first refresh with an old token removes it from the cluster",
+			shape: tokensShape, unverified: "the cluster deletes an imported refresh token when the token is first used",
 			export:  groupOf(legacyKind, refreshTable),
 			request: listOf((*row).session, func(r *api.ImportRequest) *[]api.ImportSession { return &r.Sessions }, func(s *api.ImportSession) string { return s.ID }),
 		},

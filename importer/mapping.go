@@ -163,7 +163,7 @@ func (s *Source) writeTable(w *strings.Builder, shape *tableSpec) {
 				remark = " # a guess"
 			}
 			if f.essential {
-				remark += "; there must be one"
+				remark += "; this column is required"
 				missing = guess == "" // so that the import asks for it: without passwords everybody has to set a new one
 			}
 		}
@@ -193,7 +193,7 @@ func (s *Source) writeAccess(w *strings.Builder, shape *tableSpec, found *relati
 		case known:
 			fmt.Fprintf(w, "      %s: %s\n", yamlText(a.name), gate{a, means}.yaml())
 		case rule == accessOneOf:
-			fmt.Fprintf(w, "      # %s: [active] # the values that let somebody in, where an import cannot tell\n", yamlText(a.name))
+			fmt.Fprintf(w, "      # %s: [active] # list the values that allow a user to sign in, if the import cannot tell\n", yamlText(a.name))
 		case clear && fits:
 			fmt.Fprintf(w, "      # %s: %s\n", yamlText(a.name), g.yaml())
 		default:

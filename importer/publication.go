@@ -86,7 +86,7 @@ func (y *syncer) withdraw(ctx context.Context, slotToo bool) {
 		var exists bool
 		err = conn.QueryRow(ctx, "SELECT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = $1 AND database = current_database())", y.o.Slot).Scan(&exists)
 		if exists && !slotToo {
-			y.o.Say("The source still keeps its log for the slot " + y.o.Slot + ": keystone sync --drop removes it.")
+			y.o.Say("The source still keeps its write-ahead log for the replication slot " + y.o.Slot + ". To remove the slot, run keystone sync --drop.")
 		} else if exists {
 			y.o.Say("Dropping the replication slot " + y.o.Slot + ", which is no longer used.")
 			_, err = y.source.dropSlot(ctx, y.o.Slot)

@@ -40,7 +40,7 @@ const replicaIdentities = `
 // PostgreSQL lets any table be published, and only then refuses the UPDATEs and DELETEs of its application.
 func (t *table) checkPublishable(ctx context.Context, conn *pgx.Conn) error {
 	if !t.relation.isTable {
-		return &unfit{t.relation.name + " is a view or a foreign table, whose changes are not in the log"}
+		return &unfit{t.relation.name + " is a view or a foreign table, whose changes are not in PostgreSQL's write-ahead log"}
 	}
 	rows, err := conn.Query(ctx, replicaIdentities, t.relation.schema, t.relation.name)
 	if err != nil {
@@ -77,19 +77,19 @@ func (r replicaIdentity) obstacle(id string) string {
 	})
 	switch {
 	case !r.Logged:
-		return "is unlogged or foreign, so its changes are not in the log"
+		return "is unlogged or foreign, so its changes are not in PostgreSQL's write-ahead log"
 	case r.Inherits:
-		return "inherits from an imported table, and the log does not report its changes as changes of that table"
+		return "inherits from an imported table, and logical replication does not report its changes as changes of the imported table"
 	case r.Partitioned && !slices.Contains(r.PrimaryKey, id): // new partitions inherit the key, but not REPLICA IDENTITY
-		return fmt.Sprintf("is partitioned and has no primary key with %s that is not deferrable, so that publishing it would make updates and deletes of new partitions fail at the source", id)
+		return fmt.Sprintf("is partitioned and has no non-deferrable primary key that includes %s, so that publishing it would make updates and deletes of new partitions fail at the source", id)
 	case len(r.Columns) == 0:
-		return "has no primary key, a deferrable one, or a REPLICA IDENTITY that names no index" + harm + ": give the table a plain primary key, or REPLICA IDENTITY FULL"
+		return "has no primary key, has a deferrable primary key, or has a REPLICA IDENTITY that names no index" + harm + ": give the table a plain primary key, or REPLICA IDENTITY FULL"
 	case generated >= 0 && r.Version >= 18_00_00:
 		return "has the generated column " + r.Generated[generated] + " in its replica identity" + harm
 	case slices.Contains(r.Generated, id):
-		return "generates its column " + id + ", which the log leaves out"
+		return "generates its column " + id + ", and logical replication leaves generated columns out"
 	case !slices.Contains(r.Columns, id):
-		return fmt.Sprintf("has a key that does not hold %s, so the log does not say whose row was deleted: set REPLICA IDENTITY FULL on the table", id)
+		return fmt.Sprintf("has a key that does not include %s, so logical replication does not report whose row was deleted: set REPLICA IDENTITY FULL on the table", id)
 	}
 	return ""
 }

@@ -123,7 +123,7 @@ func (r *reader) table(ctx context.Context, t *table, after string, out chan<- *
 		if nameless > 0 {
 			first := &batch{kind: t.tableSpec.kind, rows: nameless, refused: nameless}
 			first.notes = append(first.notes, api.ImportNote{
-				Kind: t.tableSpec.kind, Outcome: api.ImportRefused, Field: "id", Reason: fmt.Sprintf("is null in %d rows, where there must be a value", nameless),
+				Kind: t.tableSpec.kind, Outcome: api.ImportRefused, Field: "id", Reason: fmt.Sprintf("is null in %d rows, but a value is required", nameless),
 			})
 			if err := hand(ctx, out, first); err != nil {
 				return err
@@ -217,7 +217,7 @@ func (b *batch) add(r *row, size int, twins map[string]string) {
 		_, named := r.table.tableSpec.linked()
 		b.notes = append(b.notes, api.ImportNote{
 			Kind: b.kind, ID: r.name(), Outcome: api.ImportKept, Field: named.name,
-			Reason: fmt.Sprintf("the source lacks %d of its %s, which are left out", r.unknown, named.name),
+			Reason: fmt.Sprintf("%d of its %s do not exist in the source, and are left out", r.unknown, named.name),
 		})
 	}
 }
@@ -477,7 +477,7 @@ func (r *reader) connect(ctx context.Context) error {
 	}
 	if _, err = conn.Exec(ctx, beginSnapshot); pooled(err) {
 		r.loose = true
-		r.say("The connection pooler in front of the database allows no transactions, so changes made during the import may arrive only in part: run the command again afterwards.")
+		r.say("The connection pooler in front of the database allows no transactions. Changes made during the import may therefore be imported only in part: run the command again afterwards.")
 		r.disconnect(ctx)
 		return r.connect(ctx)
 	}

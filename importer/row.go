@@ -56,7 +56,7 @@ func (r *row) value(name string) (text string, ok bool) {
 func (r *row) must(name string) string {
 	text, ok := r.value(name)
 	if !ok {
-		r.refuse(name, "is null where there must be a value")
+		r.refuse(name, "is null, but a value is required")
 	}
 	return text
 }
@@ -134,7 +134,7 @@ func (r *row) superuser() bool {
 func (r *row) id(name string, of *tableSpec) string {
 	text, ok := r.value(name)
 	if !ok {
-		r.refuse(name, "is null where there must be a value")
+		r.refuse(name, "is null, but a value is required")
 		return ""
 	}
 	return r.table.idOf(of, text).String()
@@ -331,12 +331,12 @@ func (r *row) logins(u *api.ImportUser) {
 	email, _ := r.value("email")
 	username, email = strings.TrimSpace(username), strings.TrimSpace(email)
 	if username == "" && email == "" {
-		r.refuse("username", "is missing, and so is the email address")
+		r.refuse("username", "is missing, and the email address is missing too")
 		return
 	}
 	address, reason := iam.TidyEmail(email, id)
 	if email == "" {
-		reason = "is missing, so the user has none until you set one"
+		reason = "is missing, so the user has no email address until you set one"
 	}
 	if u.Email = address; address == "" {
 		u.Verified = false
@@ -357,7 +357,7 @@ func (r *row) logins(u *api.ImportUser) {
 func (r *row) unshadow(u *api.ImportUser, id iam.ID) {
 	key, _ := r.value("id")
 	for _, name := range r.table.shadowed[key] {
-		const reason = "belongs to another user who is active, and this user is disabled, so it was changed during the import"
+		const reason = "belongs to another user who is active. This user is disabled, so the import gave this user a different value"
 		if name == "username" {
 			u.Username = iam.OtherUsername(u.Username, id)
 			r.keep(name, reason)

@@ -48,11 +48,11 @@ const leastSafe = 32 << 20
 func (s slotState) endangered(most int64) string {
 	switch {
 	case s.retained > most:
-		return fmt.Sprintf("the source keeps %s of its log for the slot, and --max-slot-bytes allows %s", bytesOf(s.retained), bytesOf(most))
+		return fmt.Sprintf("the source keeps %s of write-ahead log for the replication slot, but --max-slot-bytes allows only %s", bytesOf(s.retained), bytesOf(most))
 	case s.status == "lost" || s.status == "unreserved":
 		return "the source is dropping the slot, because its log has grown beyond max_slot_wal_keep_size"
 	case s.safe != nil && *s.safe < leastSafe:
-		return fmt.Sprintf("the log of the source is %s away from max_slot_wal_keep_size", bytesOf(max(*s.safe, 0)))
+		return fmt.Sprintf("the source's write-ahead log can grow by only %s before it reaches max_slot_wal_keep_size", bytesOf(max(*s.safe, 0)))
 	}
 	return ""
 }
@@ -100,11 +100,11 @@ func (s *Source) fit(ctx context.Context, conn *pgx.Conn, sessions bool) (system
 	case standby:
 		return "", &unfit{"the source is a standby: connect to its primary to use logical replication"}
 	case level != "logical":
-		return "", &unfit{"wal_level of the source is " + level + ": logical replication needs it to be logical (on Amazon RDS and Aurora: rds.logical_replication = 1), which needs a restart of the source"}
+		return "", &unfit{"wal_level of the source is " + level + ", but logical replication needs the value logical (on Amazon RDS and Aurora: rds.logical_replication = 1). Changing it needs a restart of the source"}
 	}
 	for _, t := range s.followed(sessions) {
 		if t.timed != "" {
-			return "", &unfit{fmt.Sprintf("%s.%s blocks users from or until a certain time, which logical replication does not report", t.relation.name, t.timed)}
+			return "", &unfit{fmt.Sprintf("%s.%s blocks users from or until a certain time, and logical replication does not report when that time is reached", t.relation.name, t.timed)}
 		}
 		if len(t.keys) > 0 {
 			return "", &unfit{"the key of " + t.relation.name + " has several columns"}

@@ -171,7 +171,7 @@ func (s *Source) refusal(e *pgconn.PgError) error {
 	case "57P01", "57P02", "57P03":
 		return errors.New("is being shut down or started: run the command again when it answers")
 	case "57014":
-		return errors.New("ended a query that took too long: raise statement_timeout for the user, or in the URL by options=-cstatement_timeout=0")
+		return errors.New("ended a query that took too long: raise statement_timeout for the user, or add options=-cstatement_timeout=0 to the URL")
 	}
 	return fmt.Errorf("answers with the error %s (%s)", e.Code, e.Message)
 }

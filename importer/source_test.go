@@ -341,7 +341,7 @@ func TestOddValues(t *testing.T) {
 	reasons, nameless := map[string]string{}, false
 	for _, b := range readAll(t, s, position{}) {
 		for _, n := range b.notes {
-			if n.Reason == "is null in 2 rows, where there must be a value" {
+			if n.Reason == "is null in 2 rows, but a value is required" {
 				nameless = true
 				continue
 			}

@@ -211,7 +211,7 @@ func (y *syncer) begin(ctx context.Context) (err error) {
 }
 
 func (y *syncer) run(ctx context.Context) error {
-	why := "it was asked for"
+	why := "you chose polling"
 	if y.o.Method != SyncPolling {
 		fresh, err := y.prepare(ctx)
 		if err == nil {
@@ -293,7 +293,7 @@ func (y *syncer) slot(ctx context.Context, conn *pgx.Conn, republished bool) (fr
 	case y.kept.phase == copying && same && y.kept.lsn == is.confirmed:
 		return "an earlier copy is being continued", nil
 	case y.kept.phase != following || !same:
-		fresh = "the cluster has not followed it from this slot"
+		fresh = "the cluster has not received changes from this slot before"
 	case is.confirmed > y.kept.lsn:
 		fresh = "another program has read from the slot"
 	default:

@@ -243,7 +243,7 @@ func (s *Source) DropSync(ctx context.Context, slot, publication string) (slotDr
 		_, err = conn.Exec(ctx, "DROP PUBLICATION "+pgx.Identifier{publication}.Sanitize())
 	}
 	if err != nil {
-		return slotDropped, false, errors.Join(fmt.Errorf("the publication %s is left", publication), s.explain(ctx, err))
+		return slotDropped, false, errors.Join(fmt.Errorf("the publication %s could not be dropped", publication), s.explain(ctx, err))
 	}
 	return slotDropped, exists, nil
 }

@@ -114,23 +114,23 @@ func TestAuditBreaks(t *testing.T) {
 			tx.AppendAudit(e)
 		}
 	})
-	f("a beginning that is gone", 1, "no checkpoint says that the entries before were removed", func(tx *Tx) {
+	f("a beginning that is gone", 1, "no checkpoint records that earlier entries were removed", func(tx *Tx) {
 		c, _ := tx.Checkpoint(3)
 		tx.TrimAudit(3)
 		tx.PutCheckpoint(c) // it is about a head, and no licence to remove
 	})
-	f("another beginning than was signed", 4, "one of the two was replaced", func(tx *Tx) {
+	f("another beginning than was signed", 4, "one of the two entries was replaced", func(tx *Tx) {
 		c, _ := tx.Checkpoint(3)
 		tx.TrimAudit(3)
 		c.Removed, c.Hash[0] = true, c.Hash[0]+1
 		tx.PutCheckpoint(c)
 	})
-	f("a removal that did not happen", 1, "stands where", func(tx *Tx) {
+	f("a removal that did not happen", 1, "appears where", func(tx *Tx) {
 		c, _ := tx.Checkpoint(3)
 		c.Removed = true
 		tx.PutCheckpoint(c)
 	})
-	f("a tail that is gone", 3, "a checkpoint is about entry 3", func(tx *Tx) {
+	f("a tail that is gone", 3, "a checkpoint refers to entry 3", func(tx *Tx) {
 		e, _ := tx.AuditEntry(2)
 		for sequence := uint64(3); sequence <= 5; sequence++ {
 			audit.remove(tx, sequenceKey(sequence))
@@ -138,7 +138,7 @@ func TestAuditBreaks(t *testing.T) {
 		tx.Meta.AuditSequence, tx.Meta.AuditHash = 2, e.Hash
 	})
 	f("a head that is another", 5, "the stored hash of the last entry is", func(tx *Tx) { tx.Meta.AuditHash[5]++ })
-	f("a head that is ahead", 6, "should go on to entry 7", func(tx *Tx) { tx.Meta.AuditSequence += 2 })
+	f("a head that is ahead", 6, "should continue up to entry 7", func(tx *Tx) { tx.Meta.AuditSequence += 2 })
 	f("a head that is behind", 5, "should end at entry 4", func(tx *Tx) { tx.Meta.AuditSequence-- })
 }
 

@@ -123,7 +123,7 @@ func (r *Reader) sumTable(t anyTable, hash *stateHash, decode bool) (tableSum, e
 		}
 		hash.toggleRow(t, key, data, row)
 		if !bytes.Equal(t.keyOf(row), key) {
-			return fmt.Errorf("%s: row %x is stored under a key that is not its own", t.name(), key)
+			return fmt.Errorf("%s: row %x is stored under the wrong key", t.name(), key)
 		}
 		for i := range sum.indexes {
 			values := t.indexed(i, row)

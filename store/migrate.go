@@ -21,7 +21,7 @@ func openMigratedCopy(old *Store) (*Store, error) {
 		err = errors.Join(err, file.Close())
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s is from an earlier Keystone, and reading it needs room for a copy in its folder, or in TMPDIR if that is read-only: %w", old.Path(), err)
+		return nil, fmt.Errorf("%s is from an earlier Keystone and must be copied before it can be read. The copy needs free space in the same folder, or in TMPDIR if that folder is read-only: %w", old.Path(), err)
 	}
 	migrated, err := Open(file.Name())
 	if err == nil {

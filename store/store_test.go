@@ -185,7 +185,7 @@ func TestAdvice(t *testing.T) {
 	for err, want := range map[error]string{
 		&fs.PathError{Op: "open", Path: "state.db", Err: syscall.EACCES}: "chown -R",
 		&fs.PathError{Op: "open", Path: "state.db", Err: syscall.EROFS}:  "how it is mounted",
-		errors.New("invalid database"):                                   "put the data folder back",
+		errors.New("invalid database"):                                   "restore the data folder",
 	} {
 		if got := Advice(err); !strings.Contains(got, want) {
 			t.Errorf("%v: %q, want %q", err, got, want)

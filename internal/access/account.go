@@ -16,11 +16,11 @@ func CheckSetupLink(m Moment, u iam.User) error {
 	case u.ExpiredAt(m.Now):
 		return iam.Errorf(iam.Conflict, "The account has expired: extend it first.")
 	case u.Blocked:
-		return iam.Errorf(iam.Conflict, "The person is blocked at this site: lift the block first.")
+		return iam.Errorf(iam.Conflict, "The person is blocked at this site: unblock them first.")
 	case OwnerOf(m.State, u).IsDirectory():
-		return iam.Errorf(iam.Conflict, "A directory has the password of this account: reset it there, or set the owner of the account to local.")
+		return iam.Errorf(iam.Conflict, "An LDAP directory checks the password of this account. Reset the password in the directory, or set the owner of the account to local.")
 	case secondFactorIsAtProvider(m.State, u.ID) && (iam.Unusable(u.PasswordHash) || NeedsSecondFactor(m.State, u)):
-		return iam.Errorf(iam.Conflict, "The second factor of this account is at an identity provider, and a link would get around it: set a temporary password instead.")
+		return iam.Errorf(iam.Conflict, "This account's second factor is checked by an identity provider, and a reset link would bypass that check. Set a temporary password instead.")
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ func DescribePasswords(m Moment, u iam.User, client *iam.Client) string {
 	case !byPassword(false):
 		return "They need a device password: the application doesn't accept their account password."
 	case client.Protocol == iam.ProtocolRADIUS && !byPassword(true):
-		return "They can use a device password, or their account password except for Wi-Fi (EAP)."
+		return "They can use a device password. They can also use their account password, except for Wi-Fi (EAP)."
 	}
 	return "They can use a device password or their account password."
 }

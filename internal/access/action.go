@@ -138,7 +138,7 @@ func init() {
 		{CreateClient, newRow, iam.ScopeWriteClients, "create %s", []check{givenToClient}},
 		{UpdateClient, aClient, iam.ScopeWriteClients, "change %s", []check{clientNotAbove, givenToClient}},
 		{AdministerClient, aClient, clients, "change the rules of %s", []check{clientNotAbove}},
-		{OpenClient, aClient, clients, "change who may use %s, or what it is told about them", []check{clientNotAbove, decidesForPeople}},
+		{OpenClient, aClient, clients, "change who may use %s, or which information it gets about its users", []check{clientNotAbove, decidesForPeople}},
 		{EnableClient, aClient, clients, "enable %s", []check{clientNotAbove, givenByEnabling}},
 		{DeleteClient, aClient, clients, "delete %s", []check{holdsAllOfClient, couldDropItsRules}},
 		{LockDownClient, aClient, clients, "lock down %s", []check{clientNotAbove}},

@@ -111,9 +111,9 @@ func AdmitAPIKey(m Moment, k iam.APIKey) error {
 	case NotAssigned:
 		return iam.Invalid("application", "does not allow this user")
 	case SecondFactorRequired, SecondFactorUnset:
-		return iam.Errorf(iam.Forbidden, "This needs a second factor: the person must sign in with it, and make the key on the account page.")
+		return iam.Errorf(iam.Forbidden, "Creating this API key needs a second factor. The user must sign in with their second factor, and create the key on their account page.")
 	}
-	return iam.Errorf(iam.Conflict, "The account is disabled or expired, or its directory or identity provider is.")
+	return iam.Errorf(iam.Conflict, "The account is disabled or expired, or its directory or identity provider is disabled.")
 }
 
 // takesAPIKeys refuses a client whose rules a bearer secret would get around.
@@ -122,13 +122,13 @@ func takesAPIKeys(c *iam.Client, service bool) error {
 	case c == nil:
 		return nil
 	case !service && (!c.Active || c.ThirdParty || c.SAML != nil || c.Protocol != ""):
-		return iam.Invalid("application", "must be the client_id of an enabled first-party application that takes tokens")
+		return iam.Invalid("application", "must be the client_id of an enabled first-party application that accepts tokens")
 	case !c.Active:
 		return iam.Errorf(iam.Conflict, "The client is disabled.")
 	case service && (c.Type != iam.Confidential || !c.AllowsGrant(iam.GrantClientCredentials)):
 		return iam.Errorf(iam.Conflict, "Only a confidential client with the grant client_credentials can have API keys.")
 	case c.BoundTokens || c.CertBound:
-		return iam.Errorf(iam.Conflict, "The client's tokens must be bound to a key or a certificate, which an API key cannot be.")
+		return iam.Errorf(iam.Conflict, "This client can't have API keys. Its tokens must be bound to a key or a certificate, and API keys do not support that binding.")
 	}
 	return nil
 }

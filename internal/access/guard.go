@@ -248,5 +248,5 @@ func (o *obstacle) refusal(target string) error {
 }
 
 func holdsEverything(a *Actor, _ Target) *obstacle {
-	return a.lacksAny("that can give access as anybody")
+	return a.lacksAny("this action could be used to get any user's access")
 }

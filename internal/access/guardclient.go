@@ -42,7 +42,7 @@ func (a *Actor) lacksClientsOrUsers(because string) *obstacle {
 }
 
 func decidesForPeople(a *Actor, _ Target) *obstacle {
-	return a.lacksClientsOrUsers("that decides what people may do at the application")
+	return a.lacksClientsOrUsers("this change decides what people may do at the application")
 }
 
 // couldDropItsRules refuses an actor who could get around OpenClient by deleting a client and creating it again.
@@ -66,10 +66,10 @@ var clientEffects = []struct {
 	{"the radius settings and allowed_ips decide which networks and devices people reach, and what they may do there", func(old, next *iam.Client) bool {
 		return !reflect.DeepEqual(old.RADIUS, next.RADIUS) || (next.Protocol == iam.ProtocolRADIUS && len(iam.Without(next.AllowedIPs, old.AllowedIPs)) > 0)
 	}},
-	{"the members of sudo_group become root on the client's Linux hosts, and are protected from the help desk", func(old, next *iam.Client) bool {
+	{"the members of sudo_group become root on the client's Linux hosts, and the help desk can't manage their accounts", func(old, next *iam.Client) bool {
 		return next.SudoGroup != old.SudoGroup
 	}},
-	{"open_paths admit everybody without a sign-in", func(old, next *iam.Client) bool { return len(iam.Without(next.OpenPaths, old.OpenPaths)) > 0 }},
+	{"anybody can reach the paths in open_paths without signing in", func(old, next *iam.Client) bool { return len(iam.Without(next.OpenPaths, old.OpenPaths)) > 0 }},
 	{"turning second_factor off would admit people with a password alone", func(old, next *iam.Client) bool { return old.SecondFactor && !next.SecondFactor }},
 	{"claims decide what people may do at the application", func(old, next *iam.Client) bool {
 		return len(old.Claims)+len(next.Claims) > 0 && !reflect.DeepEqual(old.Claims, next.Claims)
@@ -77,7 +77,7 @@ var clientEffects = []struct {
 	{"keycloak_tokens, service_roles and role_names decide what people and the client may do at applications", func(old, next *iam.Client) bool {
 		return old.KeycloakTokens != next.KeycloakTokens || !slices.Equal(old.ServiceRoles, next.ServiceRoles) || !slices.Equal(old.RoleNames, next.RoleNames)
 	}},
-	{"changing limit_roles or token_roles would tell the application of more roles", namesMoreRoles},
+	{"changing limit_roles or token_roles would reveal more of the users' roles to the application", namesMoreRoles},
 	{"saml.attributes decide what people may do at the application", func(old, next *iam.Client) bool {
 		mine, theirs := samlAttributesOf(old), samlAttributesOf(next)
 		return len(iam.Without(mine, theirs))+len(iam.Without(theirs, mine)) > 0
@@ -136,11 +136,11 @@ func givenToClient(a *Actor, t Target) *obstacle {
 	}
 	how := "that gives"
 	if next.Trusted {
-		how = "that, or being trusted, gives it"
+		how = "this change, or being a trusted client, gives the client"
 	}
 	o := cmp.Or(a.cannotGive(how, gets), a.cannotOpenFirstParty(before, next), a.cannotAssociate(before, next), a.cannotLeaseCache(old, next))
 	if next.WaivesSecondFactor() && (reopened || !old.WaivesSecondFactor()) {
-		o = cmp.Or(o, a.lacksAny("with passwords set to alone, everybody can sign in without their second factor, administrators too"))
+		o = cmp.Or(o, a.lacksAny("with passwords set to alone, all users, including administrators, can sign in without their second factor"))
 	}
 	if reopened || changesKeys(old, next) {
 		o = cmp.Or(o, a.cannotGetServiceRoles(next))
@@ -190,7 +190,7 @@ func (a *Actor) cannotOpenFirstParty(old, next iam.Client) *obstacle {
 		return o
 	}
 	if next.Trusted && (opened || !old.Trusted) {
-		return a.lacksAny("a trusted application that signs people in passes on the permissions of the administrators who use it")
+		return a.lacksAny("a trusted application gets the permissions of the administrators who sign in to it")
 	}
 	return nil
 }
@@ -227,7 +227,7 @@ func (a *Actor) cannotReach(old, next iam.Client) *obstacle {
 		}
 	}
 	if len(services) > 0 && (len(tokenSources(next)) > 0 || takesPasswords) {
-		if o := a.lacksClientsOrUsers("the services in its audiences accept its tokens as those of the people who use it"); o != nil {
+		if o := a.lacksClientsOrUsers("the services in the client's audiences accept its tokens on behalf of its users"); o != nil {
 			if len(tokenSources(next)) == 0 {
 				o.remedy += " For a service, leave password out of grant_types."
 			}
@@ -239,5 +239,5 @@ func (a *Actor) cannotReach(old, next iam.Client) *obstacle {
 		o.code = iam.InsufficientScope
 		return o
 	}
-	return a.cannotGive("it could ask people for", asks)
+	return a.cannotGive("the client could ask users for", asks)
 }

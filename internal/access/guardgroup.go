@@ -105,7 +105,7 @@ func groupNotAbove(a *Actor, t Target) *obstacle {
 }
 
 func decidesForMembers(a *Actor, _ Target) *obstacle {
-	return a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, "that affects every member")
+	return a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, "this change affects every member of the group")
 }
 
 func couldRemoveMembers(a *Actor, t Target) *obstacle {
@@ -127,10 +127,10 @@ func givenToGroup(a *Actor, t Target) *obstacle {
 	}
 	o := cmp.Or(a.cannotGiveRoles("that gives", roles), a.cannotGiveGroups("that puts it inside", parents))
 	if o == nil && handedOver {
-		o = a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, "a provider would decide who its members are")
+		o = a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, "an identity provider would decide who the group's members are")
 	}
 	if o == nil && newManagers {
-		o = cmp.Or(a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, "its managers would decide who its members are"), a.cannotGiveManagement("that hands over", next))
+		o = cmp.Or(a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, "the group's managers would decide who its members are"), a.cannotGiveManagement("that hands over", next))
 	}
 	return o
 }

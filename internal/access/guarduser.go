@@ -70,7 +70,7 @@ func holdsAllOfDirectory(a *Actor, t Target) *obstacle {
 		return nil
 	}
 	if t.directory.SyncGroups {
-		return a.lacksAny("the directory " + t.directory.Name + " fills groups, which may hold any role")
+		return a.lacksAny("the directory " + t.directory.Name + " can add users to groups, and those groups may have any role")
 	}
 	var roles []iam.ID
 	for _, g := range d.Groups {
@@ -137,7 +137,7 @@ func newUserFields(a *Actor, t Target) *obstacle {
 	if a.holds.Grants(iam.ScopeAdminUsers) || (!u.Verified && !u.PhoneVerified && len(u.Attributes) == 0) {
 		return nil
 	}
-	o := forbidden(iam.ScopeAdminUsers, "is_verified, phone_verified and attributes vouch for the person")
+	o := forbidden(iam.ScopeAdminUsers, "applications trust is_verified, phone_verified and attributes as confirmed facts about the user")
 	o.code = iam.InsufficientScope
 	return o
 }
@@ -182,7 +182,7 @@ func removedFromUser(a *Actor, t Target) *obstacle {
 // provider gives it back at the next sign-in, so the actor could remove it, reset the password, and wait.
 func (a *Actor) cannotRemoveProvided(u iam.User, roles, groups []iam.ID) *obstacle {
 	isLocal := func(id iam.ID) bool { return !u.IsMember(id) || TermsOf(a.at.State, u, id).Provider.IsZero() }
-	const how = "their identity provider would give back"
+	const how = "at their next sign-in, their identity provider would restore"
 	return cmp.Or(
 		a.cannotGiveRoles(how, slices.DeleteFunc(slices.Clone(roles), isLocal)),
 		a.cannotGiveGroups(how, slices.DeleteFunc(slices.Clone(groups), isLocal)),
@@ -208,7 +208,7 @@ func (a *Actor) lacksAttributesOf(u iam.User) *obstacle {
 	}
 	for _, m := range a.mappedAttributes() {
 		if value := u.Attributes[m.name]; value != "" && value != a.self.Attributes[m.name] {
-			return forbidden(setsAttributes, "the application %s grants access based on this person's attribute %s, and yours is different", m.client, m.name)
+			return forbidden(setsAttributes, "the application %s grants access based on this person's attribute %s, and your own value of that attribute is different", m.client, m.name)
 		}
 	}
 	return nil

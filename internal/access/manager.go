@@ -68,11 +68,11 @@ func managerDoesNotOutstay(a *Actor, t Target) *obstacle {
 	}
 	const remedy = "Ask another manager or an administrator."
 	if a.is(t.user) {
-		return &obstacle{code: iam.Forbidden, because: "you manage it only for a limited time and would add yourself", remedy: remedy}
+		return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time, so you may not add yourself to it", remedy: remedy}
 	}
 	for _, m := range a.reachableGroups(t.group.ID) {
 		if slices.Contains(managers, m.ID) {
-			return &obstacle{code: iam.Forbidden, because: "you manage it only for a limited time, and its members would manage it after you", remedy: remedy}
+			return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time, and its members would remain its managers after your time ends", remedy: remedy}
 		}
 	}
 	return nil

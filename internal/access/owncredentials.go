@@ -24,7 +24,7 @@ func ProvedEnough(r *store.Reader, user, id iam.ID) bool {
 
 // WeakLogin is the refusal of a session that has not ProvedEnough.
 func WeakLogin() error {
-	return iam.Errorf(iam.InsufficientLogin, "This needs a login with the account's second factor: log in again.")
+	return iam.Errorf(iam.InsufficientLogin, "This action needs a login with the account's second factor: log in again, and use your second factor.")
 }
 
 // StandsForUser tells whether an access token of a session is worth as much as a credential of its user, which opens every application

@@ -26,13 +26,13 @@ func (d Decision) Refusal(u iam.User) error {
 	case UserLocked:
 		return LockRefusal(u.LockedUntil)
 	case AddressUnconfirmed:
-		refusal := iam.Errorf(iam.AccountDisabled, "The e-mail address of this account is not confirmed yet: follow the link that was sent to it, or ask for another one.")
+		refusal := iam.Errorf(iam.AccountDisabled, "The e-mail address of this account is not confirmed yet: follow the link in the confirmation e-mail, or ask for a new link.")
 		refusal.Cause = ErrUnconfirmed
 		return refusal
 	case SecondFactorRequired:
 		return iam.Errorf(iam.SecondFactorRequired, "A second factor is needed to log in to this account.")
 	case SecondFactorUnset:
-		return iam.Errorf(iam.SecondFactorUnset, "This account needs a second factor and has none yet: log in on the sign-in page to set one up.")
+		return iam.Errorf(iam.SecondFactorUnset, "This account needs a second factor and has none yet: log in on the sign-in page to set up a second factor.")
 	case NotAssigned:
 		return iam.Errorf(iam.AccessDenied, "The user may not use this application: ask an administrator for access.")
 	case ClientDisabled:
@@ -51,19 +51,19 @@ func (d Decision) Reason(client *iam.Client) string {
 		}
 		return "The application allows everybody."
 	case NotAssigned:
-		return "The user has none of the roles and is in none of the groups that the application allows."
+		return "The application allows only certain roles and groups, and the user has none of them."
 	case SecondFactorUnset:
 		return "The user needs a second factor and has none yet."
 	case ClientDisabled:
 		return "The application is disabled."
 	case ThirdPartyWebsite:
-		return "The application is third-party, so its website behind the proxy refuses everybody."
+		return "Nobody can open this website, because its application is third-party. Forward authentication works only for first-party applications."
 	case UserBlocked:
 		return "The person is blocked at this site."
 	case FeedExpired:
-		return "The person comes from the center, and the feed of this site has expired."
+		return "This site's feed has expired, so users from the center can't sign in."
 	case ClockBehindFeed:
-		return "The person comes from the center, and the clock of this site is behind the date of its feed."
+		return "This site's clock shows a time before its feed was created, so users from the center can't sign in."
 	}
 	var refusal *iam.Error
 	if errors.As(d.Refusal(iam.User{}), &refusal) {

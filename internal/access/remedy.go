@@ -18,7 +18,7 @@ var remedies = map[Decision]string{
 	ClientDisabled:     "Enable the application.",
 	ThirdPartyWebsite:  "Make the application first-party: set first_party (--first-party).",
 	UserBlocked:        "Lift the block with keystone site unblock.",
-	FeedExpired:        "Import a new feed, bring back the link to the center, or extend the feed with keystone site extend.",
+	FeedExpired:        "Import a new feed, restore the network link to the center, or extend the feed with keystone site extend.",
 	ClockBehindFeed:    "Set the clock of this site.",
 }
 

@@ -33,8 +33,8 @@ func AdmitByFeed(term iam.FeedTerm, now iam.Time) Decision {
 
 var siteRefusals = map[Decision]string{
 	UserBlocked:     "The account is blocked at this site: ask an administrator here.",
-	FeedExpired:     "This site has not heard from its center for too long, and its feed has expired: ask an administrator to import a new one or to extend it.",
-	ClockBehindFeed: "The clock of this site is behind the date of its feed: ask an administrator to set it.",
+	FeedExpired:     "This site's feed has expired, so its copy of the user accounts is too old to use. Ask an administrator to import a new feed or to extend the current one.",
+	ClockBehindFeed: "This site's clock shows a time before its copy of the user accounts (its feed) was created. Ask an administrator to correct the clock.",
 }
 
 // SiteRefusal is the refusal for a decision that only a site makes, and nil for all others.
@@ -58,7 +58,7 @@ func MayAddPasskey(r *store.Reader, u iam.User) error {
 		return nil
 	}
 	if term, _ := r.FeedTerm(); term.SharesPasskeys {
-		return iam.Errorf(iam.Forbidden, "Passkeys of this account are set up at the center, and come with the next feed.")
+		return iam.Errorf(iam.Forbidden, "Set up passkeys for this account at the center. This site receives them with its next feed.")
 	}
 	return nil
 }

@@ -106,7 +106,7 @@ func (u *Unpacked) SignedBy(secrets ...secret.ClusterSecret) bool {
 func (u *Unpacked) Remove() error { return os.Remove(u.Path) }
 
 // errCut is of an archive that ends before its end.
-var errCut = errors.New("it is cut short: copy it again, or use another backup")
+var errCut = errors.New("the file is cut short: copy it again, or use another backup")
 
 // Unpack reads an archive to its end and writes the state file in it into the folder, under a new name that
 // only this user can read. After an error nothing is left there.

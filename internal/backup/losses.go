@@ -63,7 +63,7 @@ func consequences(s *store.Store, foreign bool) (out Consequences, err error) {
 // credentialRemedies say what to do about the kinds of credentials that a restore does not keep.
 var credentialRemedies = map[iam.CredentialType]string{
 	iam.TypeAPIKey:         "Review them with keystone api-key suspended, because revoked keys may be among them. Then run keystone api-key resume with their IDs, or with --all.",
-	iam.TypeDevicePassword: "They are reviewed and resumed together with the API keys: keystone api-key suspended.",
+	iam.TypeDevicePassword: "Review and resume them together with the API keys. To list them, run keystone api-key suspended.",
 	iam.TypeSSHCertificate: "Users run keystone ssh login again.",
 	iam.TypeSetupLink:      "Create new links with keystone user invite or keystone user reset-link.",
 	iam.TypeOneTimeCode:    "Create new codes with keystone user one-time-code.",
@@ -96,8 +96,9 @@ func issuedLosses(c store.Census) []Loss {
 // hostReviews are what Linux hosts rely on, and what the state has as it was. It can't know what changed later.
 func hostReviews(c store.Census) []Loss {
 	return []Loss{
-		{"ssh_key", "SSH keys", c.SSHKeys, Review, "If the removal of a key was lost, the key works again. Remove it with keystone ssh key remove, or lock its owner down."},
-		{"posix_name", "POSIX names", c.PosixNames, Review, "Names of lost users and groups are free again, although hosts may still refer to them. Give them back with keystone user set-posix and keystone group update."},
+		{"ssh_key", "SSH keys", c.SSHKeys, Review, "SSH keys that were removed after the backup work again. Remove each of them with keystone ssh key remove, or lock its owner down."},
+		{"posix_name", "POSIX names", c.PosixNames, Review, "The POSIX names of users and groups created after the backup are free again, but Linux hosts may still refer to them. Assign " +
+			"these names again with keystone user set-posix and keystone group update."},
 	}
 }
 
@@ -105,7 +106,7 @@ func hostReviews(c store.Census) []Loss {
 func authorityReviews(r *store.Reader) []Loss {
 	_, hasAuthority := r.Authority()
 	_, hasSSHAuthority := r.SSHAuthority()
-	const isBack = "If its replacement was lost, the old key is in use again. Then run "
+	const isBack = "If you replaced this authority after the backup, its old key is in use again. In that case, run "
 	return []Loss{
 		{"authority_key", "certificate authority for LDAP and RADIUS", oneIf(hasAuthority), Review, isBack + "keystone authority replace."},
 		{"ssh_authority_key", "SSH authority", oneIf(hasSSHAuthority), Review, isBack + "keystone ssh authority replace."},
@@ -139,7 +140,7 @@ func sealedLosses(r *store.Reader, c store.Census) []Loss {
 		{"provider_secret", "secrets of identity providers", providers, Lost, "Enter each secret again; keystone provider list shows the providers."},
 		{"workload_bearer_token", "bearer tokens for the keys of workloads", bearerTokens, Lost, "Enter each token again with keystone client update --workload-bearer-token-file."},
 		{"radius_secret", "shared secrets of RADIUS clients", sharedSecrets, Lost, "Set each one again with keystone apply, or run keystone client rotate-secret and enter the new secret on the devices."},
-		{"wifi_password", "device passwords for Wi-Fi with PEAP", c.WiFiPasswords, Lost, "Users create new device passwords. Resumed ones work only with PAP and EAP-TTLS."},
+		{"wifi_password", "device passwords for Wi-Fi with PEAP", c.WiFiPasswords, Lost, "Users create new device passwords. Their old device passwords, if you resume them, work only with PAP and EAP-TTLS."},
 		{"webhook_key", "webhook signing keys", webhooks, Lost, "Run keystone webhook rotate-key for each webhook, and give its receiver the new key."},
 		{"signal_authorization", "authorization headers for shared signals", receivers, Lost, "Each receiver must set the header of its stream again."},
 		{"saml_key", "SAML signing keys", len(r.SAMLKeys()), Lost, "Run keystone saml rotate, and give each SAML application the new certificate."},

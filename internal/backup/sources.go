@@ -61,8 +61,8 @@ func (s Standing) checkComplete(skipMissing bool) error {
 	case s.LastIndex == 0:
 		return fmt.Errorf("the data of this node is %w or empty, and nothing intact was found: recover from another node, or restore a backup; nothing was changed", store.ErrDamaged)
 	case len(s.Missing) > 0 && !skipMissing:
-		return fmt.Errorf("the data of this node is %w, and no intact copy of the log entries %s was found: add the data folder of another node "+
-			"or a backup with --with, or give up those changes with --skip-missing; nothing was changed", store.ErrDamaged, s.MissingText())
+		return fmt.Errorf("the data of this node is %w, and no intact copy of the log entries %s was found. Use --with to add a backup or the data "+
+			"folder of another node, or give up those changes with --skip-missing; nothing was changed", store.ErrDamaged, s.MissingText())
 	}
 	return nil
 }
@@ -74,8 +74,8 @@ func (s Standing) checkSetUp(state *store.Store) error {
 		if _, found := reader.Settings(); found || len(s.Missing) == 0 {
 			return nil
 		}
-		return fmt.Errorf("every state file is %w, and the log cannot be applied without its entries %s: add a backup with --with, "+
-			"even an old one; nothing was changed", store.ErrDamaged, s.MissingText())
+		return fmt.Errorf("every state file is %w, and the state cannot be rebuilt because the log lacks the entries %s: add a backup with --with, even "+
+			"an old one; nothing was changed", store.ErrDamaged, s.MissingText())
 	})
 }
 

@@ -27,7 +27,7 @@ const (
 var criticalAtCenter = []text{
 	{
 		sitesExpired, critical, "Sites that refuse this cluster's users because their feed has expired: %d.",
-		"Bring them a new feed or repair their link. Retire sites that no longer exist.", "keystone site feed NAME", pageSiteFeeds + "#as-files",
+		"Send these sites a new feed, or repair their network link to the center. Retire sites that no longer exist.", "keystone site feed NAME", pageSiteFeeds + "#as-files",
 	},
 	{
 		sitesPaused, critical, "Sites that get no feeds, because this cluster was restored: %d.",
@@ -37,20 +37,20 @@ var criticalAtCenter = []text{
 
 var warningsAtCenter = []text{
 	{
-		sitesEnding, warning, "Sites whose feed has used up more than half of its lifetime: %d.", "Take a new feed to these sites, or repair their link.",
+		sitesEnding, warning, "Sites whose feed has used up more than half of its lifetime: %d.", "Send these sites a new feed, or repair their network link to the center.",
 		"keystone site feed NAME", pageSiteFeeds + "#as-files",
 	},
 	{
 		sitesExposed, warning, "Recently retired sites that received hashes of passwords that are still in use: %d.",
-		"Unless you know that their disks were erased, reset these passwords.", "keystone site exposed NAME --reset", pageSiteRetiring,
+		"Reset these passwords, unless you know that the sites' disks were erased.", "keystone site exposed NAME --reset", pageSiteRetiring,
 	},
 	{
 		siteLogsBroken, warning, "Sites whose audit log arrived with missing entries (a gap) or contradicting entries (a fork) in the last 30 days: %d.",
-		"Ask the sites' administrators why. A restore causes a fork. Entries that expired before they were reported cause a gap.", "keystone site audit NAME", "operator/site-watch.html",
+		"Ask the sites' administrators for the cause. Restoring a site from a backup causes a fork. A gap appears when entries expire before the site has reported them.", "keystone site audit NAME", "operator/site-watch.html",
 	},
 	{
-		clientKeysEnding, warning, "Clients whose keys, certificates or workload identity will stop working at this center for good, because they are sent to a site: %d.",
-		"If one of these applications also signs in at the center, create a second client with different keys for that. Do this before you finish the upgrade or send the next feed.",
+		clientKeysEnding, warning, "Clients that are sent to a site, so that their keys, certificates or workload identity will permanently stop working at this center: %d.",
+		"If one of these applications also signs in at the center, create a second client with different keys for use at the center. Do this before you finish the upgrade or send the next feed.",
 		"keystone client create CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
@@ -60,13 +60,13 @@ var warningsAtCenter = []text{
 	},
 	{
 		inactiveAtCenter, warning, "KEYSTONE_INACTIVE_DAYS counts only sign-ins at this center, so it disables people who sign in only at sites.",
-		"Finish the upgrade, after which sign-ins at sites count too. Until then, turn this setting off, unless everybody signs in here.", "keystone settings unset KEYSTONE_INACTIVE_DAYS", "operator/site-passwords.html",
+		"Finish the upgrade, so that sign-ins at sites count too. Until then, turn this setting off, unless every user also signs in at the center.", "keystone settings unset KEYSTONE_INACTIVE_DAYS", "operator/site-passwords.html",
 	},
 }
 
 var nextAtCenter = []text{{
 	sitesWithoutFactor, next, "Sites that get the password hashes of people who need no second factor: %d.",
-	"Require a second factor for the roles that these sites select, so that a thief can't use a site's password hashes to sign in here. Or stop sending them password hashes.",
+	"Require a second factor for the roles that these sites select, so that a thief can't use a site's password hashes to sign in here. Alternatively, stop sending password hashes to these sites.",
 	"keystone role update ROLE --second-factor", pageSiteRetiring,
 }}
 

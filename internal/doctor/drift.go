@@ -12,7 +12,7 @@ import (
 const appsDrift code = "authenticator_apps_drift"
 
 var appsDriftText = text{
-	appsDrift, warning, "The authenticator apps that were used last are all about %d seconds %s the cluster, so its clock is probably wrong.",
+	appsDrift, warning, "The most recent codes from authenticator apps were all about %d seconds %s the cluster, so the cluster's clock is probably wrong.",
 	"Correct the clocks of the nodes, preferably with NTP.", "", pageTrouble,
 }
 

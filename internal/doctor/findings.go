@@ -106,7 +106,7 @@ var criticalTexts = []text{
 var warningTexts = []text{
 	{backupMissing, warning, "No backup is on record%s.", "Create a backup, and keep it on another machine.", "keystone backup create FILE", "operator/backup.html"},
 	{backupOld, warning, "The last backup is from %s.", "Create a backup now. If backups are scheduled, the leader's log says why they fail.", "keystone backup create FILE", pageBackups},
-	{registrationOpen, warning, "Anybody who reaches Keystone can create an account.", "Close registration, unless it is meant for the public.", closeSignUp, pageHardening},
+	{registrationOpen, warning, "Anybody who reaches Keystone can create an account.", "Close registration, unless you want the public to create accounts.", closeSignUp, pageHardening},
 	{
 		clientRegistrationOpen, warning, "Anybody who reaches Keystone can register an application.", "Require a token for registration, unless applications must be able to register themselves.",
 		"keystone settings set KEYSTONE_CLIENT_REGISTRATION=token", pageSettings,
@@ -123,16 +123,16 @@ var warningTexts = []text{
 	},
 	{
 		peerCertificateEnding, warning, "SAML applications or providers whose certificates all expire within 30 days: %d.",
-		"Get their new metadata, and update them before they change their keys.", "", "guides/saml.html",
+		"Get new metadata from these applications or providers, and update it in Keystone before they change their keys.", "", "guides/saml.html",
 	},
 	{
 		authorityEnding, warning, "Trusted certificate authorities that have expired, or expire within 30 days: %d.",
-		"Add their new certificates, or connections to directories, providers and webhooks will fail. Remove those that are no longer needed.",
+		"Add the new certificates of these authorities. Otherwise, connections to directories, providers and webhooks will fail. Remove authorities that you no longer need.",
 		"keystone settings authorities --file FILE", pageTLS,
 	},
 	{
 		issuerNoURL, warning, "Some tokens name an issuer that is not a URL, so services that find Keystone by its public URL refuse them.",
-		"Make the public URL the issuer, unless services expect the current issuer. That invalidates all access tokens.",
+		"Use the public URL as the issuer, unless services expect the current issuer. Changing the issuer invalidates all access tokens.",
 		"keystone settings unset JWT_ISSUER", "guides/check-tokens-offline.html",
 	},
 	{
@@ -145,14 +145,14 @@ var warningTexts = []text{
 		damagedCopies, warning, "Nodes that found damaged data and set it aside: %d.", "Check their disks. When all nodes are ready, delete the damaged-* folders in their data folders.",
 		showStatus, "operator/recovery.html",
 	},
-	{mixedVersions, warning, "The nodes run different versions.", "Finish the upgrade. New features work once all nodes have them.", showStatus, "operator/upgrade.html"},
+	{mixedVersions, warning, "The nodes run different versions.", "Finish the upgrade. New features work once all nodes run the new version.", showStatus, "operator/upgrade.html"},
 	{
 		upgradeHeld, warning, "Nodes that hold back the upgrade with KEYSTONE_HOLD_COMMAND_VERSION: %d.",
 		"New features and rules don't apply yet. Finish the upgrade, or go back to the previous release.", "keystone upgrade finish", "operator/upgrade.html",
 	},
 	{
 		settingsIgnored, warning, "Nodes configured with settings that differ from the cluster's: %d.",
-		"The cluster's settings apply. Change them, or remove the values from the configuration of the nodes.", "keystone settings show", pageSettings,
+		"The cluster's settings are the ones in effect. Change the cluster's settings, or remove the differing values from the configuration of the nodes.", "keystone settings show", pageSettings,
 	},
 	{
 		emailsUnsent, warning, "Users whose invitation or other email has not been sent: %d.", "Check the mail server, then send new links to the users whose email has failed.",

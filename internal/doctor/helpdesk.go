@@ -10,7 +10,8 @@ const openedByHelpDesk code = "protected_opened_by_help_desk"
 
 var openedByHelpDeskText = text{
 	openedByHelpDesk, warning, "Protected users whose password or passkey was chosen with a link from the help desk: %d.",
-	"These users became protected after the link was created, and somebody at the help desk could have used it. Give each of them a new link yourself, and remove passkeys that they don't recognize.",
+	"These users became protected after the link was created, and somebody at the help desk could have used the link. Give each " +
+		"user a new link yourself, and remove any passkeys that the user doesn't recognize.",
 	"keystone user invite NAME", "guides/help-desk.html",
 }
 

@@ -67,12 +67,12 @@ func (m *move) checkPasskeys(r *store.Reader) {
 		u, _ := r.User(id)
 		holders = append(holders, cmp.Or(u.Username, id.String()))
 	}
-	remedy := "Make sure that they have another way to sign in, then remove their passkeys. They can do that on their account page, or you can do it on their page in the console."
+	remedy := "Make sure that these users have another way to sign in, then remove their passkeys. Users can remove passkeys on their account page, or you can remove them on the user's page in the console."
 	kept := m.next
 	if kept.Domain = domain; kept.CheckDomain() == nil {
 		remedy = "Keep their passkeys by also setting KEYSTONE_PASSKEY_DOMAIN=" + domain + "."
 	}
-	m.addEach("passkeys", iam.ScopeReadUsers, holders, "The change is refused, because passkeys work only for "+domain+". Users who have one", remedy)
+	m.addEach("passkeys", iam.ScopeReadUsers, holders, "The change is refused, because passkeys work only for "+domain+". Users who have a passkey", remedy)
 	m.effects[len(m.effects)-1].Blocks = true
 }
 
@@ -113,13 +113,13 @@ func (m *move) checkApplications(r *store.Reader) {
 	m.addEach("proxied_websites", scope, proxied, "Websites behind a proxy", "Run keystone proxy config again for these websites.")
 	m.addEach("services", scope, services, "Other clients, such as services", "Give them the new URL, unless they use one of KEYSTONE_INTERNAL_URLS.")
 	m.addEach("linux_hosts", scope, hosts, "Groups of Linux hosts",
-		"Run keystone client linux CLIENT_ID --output FOLDER after the move, and install.sh on each host. A host that can't reach the old URL doesn't learn of revoked SSH certificates.")
+		"After the move, run keystone client linux CLIENT_ID --output FOLDER, and then run install.sh on each host. A host that can't reach the old URL is not told about revoked SSH certificates.")
 	if old := hostOf(m.now.Provider()); old != hostOf(m.next.Provider()) {
 		keepName := "Before the move, add " + old + " to KEYSTONE_LISTENER_HOSTS, or to the nodes' own certificate. "
 		m.addEach("ldap_applications", scope, slices.Concat(ldap, hosts), "LDAP applications and groups of Linux hosts that may connect to "+old,
 			keepName+"Otherwise their TLS connections to that name fail as soon as you move.")
 		m.addEach("radius_devices", scope, radius, "RADIUS clients whose devices may connect to "+old,
-			keepName+"RadSec devices check that name. If the nodes get an own certificate for another name, phones must be set up for Wi-Fi again.")
+			keepName+"RadSec devices check that name. If you give the nodes your own certificate for another name, phones must be set up for Wi-Fi again.")
 	}
 }
 
@@ -150,7 +150,7 @@ func (m *move) checkPeers(r *store.Reader) {
 	}
 	const scope = iam.ScopeReadCluster
 	m.addEach("identity_providers", scope, providers, "Identity providers that send people back to the old URL",
-		"Register "+m.next.Provider()+"/login/with/NAME/callback there before the move. For SAML, give them the new metadata afterwards.")
+		"Before the move, register "+m.next.Provider()+"/login/with/NAME/callback at each provider. After the move, give SAML providers the new metadata.")
 	m.addEach("sites", scope, sites, "Sites that may reach this center at the old URL", "On each site, run: keystone site link "+m.next.Provider())
 	m.addEach("signal_receivers", scope, receivers, "Receivers of shared signals", "Give them the new URL as the issuer of the events.")
 }

@@ -19,20 +19,20 @@ const (
 
 var addressTexts = []text{
 	{
-		proxyUntrusted, warning, "Proxies that forward requests but are not trusted: %d. All their visitors share one rate limit, so a few typos lock everybody out.",
+		proxyUntrusted, warning, "Proxies that forward requests but are not trusted: %d. All their visitors share one rate limit, so a few mistyped passwords can lock everybody out.",
 		"If these are your proxies, add them to KEYSTONE_TRUSTED_PROXIES on every node.", "", pageProxy + "#the-visitors-address",
 	},
 	{
-		sharedAddress, warning, "Addresses that many visitors share, as behind a tunnel or CDN: %d. They share one rate limit too, so a few typos lock everybody out.",
-		"If this is a tunnel or CDN, add its networks to KEYSTONE_TRUSTED_PROXIES, and tell your proxy about them.",
+		sharedAddress, warning, "Addresses that many visitors share, for example behind a tunnel or CDN: %d. These visitors share one rate limit, so a few mistyped passwords can lock everybody out.",
+		"If this is a tunnel or CDN, add its networks to KEYSTONE_TRUSTED_PROXIES, and configure your proxy to trust those networks too.",
 		"keystone proxy config PROXY --behind NETWORK", pageProxy + "#the-visitors-address",
 	},
 	{
 		proxyForwarded, warning, "A sign-in was recorded without an address, because its headers Forwarded and X-Forwarded-For named different visitors.",
-		"Configure the proxy to remove whichever of the two headers it does not set itself.", "keystone proxy config PROXY", pageProxy + "#the-visitors-address",
+		"Your proxy sets only one of these two headers. Configure the proxy to remove the other header from requests.", "keystone proxy config PROXY", pageProxy + "#the-visitors-address",
 	},
 	{
-		issuerDiffers, warning, "Some tokens name %s as their issuer, and others the public URL.",
+		issuerDiffers, warning, "Some tokens name %s as their issuer, and other tokens name the public URL.",
 		"If the cluster has moved, reset JWT_ISSUER and give your services the new issuer.", "keystone settings unset JWT_ISSUER --dry-run", pageMove + "#the-issuer",
 	},
 }

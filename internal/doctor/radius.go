@@ -24,8 +24,8 @@ const UnconfirmedDisconnect = "unconfirmed_disconnect"
 
 var (
 	radiusUnconfirmedText = text{
-		radiusUnconfirmed, warning, "RADIUS connections of people whose access has ended, and whose device has not confirmed the disconnect in the last day: %d.",
-		"End these connections on the devices, and turn on dynamic authorization (RFC 5176) there. If a device lacks it, set its client's disconnect port to none.",
+		radiusUnconfirmed, warning, "RADIUS connections that may still be open although the user's access has ended, because the device has not confirmed the disconnect in the last day: %d.",
+		"End these connections on the devices, and turn on dynamic authorization (RFC 5176) there. If a device does not support dynamic authorization, set its client's disconnect port to none.",
 		"keystone client update CLIENT_ID --disconnect-port PORT", pageRADIUS,
 	}
 	radiusUnknownDeviceText = text{
@@ -44,11 +44,11 @@ var (
 	}
 	radiusCertificateText = text{
 		radiusCertificate, warning, "Devices whose RadSec handshake or certificate was refused in the last hour: %d.",
-		"Make these devices trust the server's certificate, and register their own certificates. The command replaces the list, so name all of them.",
+		"Make these devices trust the server's certificate, and register the devices' own certificates. The command replaces the list of certificates, so name all of them.",
 		"keystone client update CLIENT_ID --radsec-certificate FILE", pageRADIUS,
 	}
 	radiusAmbiguousText = text{
-		radiusAmbiguous, warning, "Devices that get no RADIUS answers because two clients have their network: %d.",
+		radiusAmbiguous, warning, "Devices that get no RADIUS answers because their network is listed in two clients: %d.",
 		"Remove the network from one of the clients, by listing only its other networks.", "keystone client update CLIENT_ID --allowed-ip NETWORK", pageRADIUS,
 	}
 	radiusClientUnusableText = text{

@@ -11,7 +11,7 @@ const (
 var warningsOfRepairs = []text{
 	{
 		backupsForeign, warning, "Backups in the backup folder that another cluster made, or that were made before a restore or recovery: %d.",
-		"This cluster neither counts nor deletes them. Give each cluster its own folder, and move or delete the files that you no longer need.",
+		"This cluster ignores these backups, and never deletes them. Give each cluster its own folder, and move or delete the files that you no longer need.",
 		"keystone backup list FOLDER", pageBackups,
 	},
 	{
@@ -19,8 +19,8 @@ var warningsOfRepairs = []text{
 		"Check the clock. If it is right, choose a backup to restore by the highest log index, not by the date.", "keystone backup list FOLDER", pageBackups,
 	},
 	{
-		clockSetBack, warning, "The clock of this node was set back, and the node's time is still %s ahead of it.",
-		"Wait twice that long: the node's time runs at half speed until the clock has caught up. Codes from authenticator apps may be refused until then.",
+		clockSetBack, warning, "The system clock of this node was set back, and the time that Keystone uses is still %s ahead of the system clock.",
+		"Wait for twice that time difference: Keystone's time runs at half speed until the system clock has caught up. Codes from authenticator apps may be refused until then.",
 		"", "operator/recovery.html#a-clock-was-ahead",
 	},
 }

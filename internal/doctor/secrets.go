@@ -10,7 +10,7 @@ const (
 var (
 	previousSecretInUseText = text{
 		previousSecretInUse, warning, "Hosts, LDAP applications and RADIUS devices that still use the secret from before a rotation: %d.",
-		"Give them the new secret before the old one ends. On a Linux host, run install.sh again.", "", "operator/ldap-radius-listeners.html",
+		"Give them the new secret before the old secret expires. On a Linux host, run install.sh again.", "", "operator/ldap-radius-listeners.html",
 	}
 	ldapWrongSecretText = text{
 		ldapWrongSecret, warning, "Hosts and LDAP applications that used a wrong secret in the last hour: %d.",

@@ -37,15 +37,15 @@ var criticalAtSite = []text{
 		"Import a new feed, restore the link, or ask the center for an extension code.", importFeed, "operator/site-deadline.html",
 	},
 	{
-		clockBehindFeed, critical, "The clock is behind the date of the feed, %s, so users from the center can't sign in.",
+		clockBehindFeed, critical, "This site's clock shows a time before its feed was created (%s), so users from the center can't sign in.",
 		"Correct the clock of this site. If it is already correct, ask the center to correct its clock.", showSite, "operator/site-deadline.html#a-wrong-clock",
 	},
 	{
-		siteRetired, critical, "The center has retired this site, so only its own accounts remain.",
+		siteRetired, critical, "The center has retired this site, so only the site's local accounts remain.",
 		"To enroll it again, set it up with an empty data folder.", showSite, pageSiteRetiring,
 	},
 	{
-		siteWithoutAdmin, critical, "This site has no administrator who can sign in, and the feed contains none.", "Create an administrator on a node of this site.",
+		siteWithoutAdmin, critical, "This site has no administrator who can sign in, and the feed from the center contains no administrator either.", "Create an administrator on a node of this site.",
 		"keystone admin create --username NAME --email ADDRESS", pageSiteEnroll,
 	},
 }
@@ -58,11 +58,11 @@ var warningsAtSite = []text{
 	},
 	{
 		siteRestored, warning, "This site was restored from a backup, so people who were removed or blocked after the backup may be able to sign in.",
-		"Import a new feed, which restores the blocks that this site had reported to the center. Then repeat any other blocks and locks.", importFeed, pageSiteRecovery + "#after-a-restore-of-a-site",
+		"Import a new feed, which restores the blocks that this site had reported to the center. Then block or lock again any other users who were blocked or locked after the backup.", importFeed, pageSiteRecovery + "#after-a-restore-of-a-site",
 	},
 	{
-		blocksToReview, warning, "People who are blocked because a restore of the center gave them back access that had been revoked: %d.",
-		"Check each of them with the center, then lift the block or block them yourself.", "keystone site blocks", pageSiteRecovery + "#after-a-restore-of-the-center",
+		blocksToReview, warning, "People whom this site has blocked, because a restore of the center undid the revocation of their access: %d.",
+		"Ask the center whether each person should have access. Then unblock the person, or block them yourself to keep them out.", "keystone site blocks", pageSiteRecovery + "#after-a-restore-of-the-center",
 	},
 	{
 		clientsWithoutSecret, warning, "Applications of the center that have no secret here yet: %d.", "Create a secret for each application, and enter it in the application at this site.",
@@ -74,7 +74,7 @@ var warningsAtSite = []text{
 	},
 	{
 		certificateBeforeEnd, warning, "The TLS certificate expires on %s, before the feed does.",
-		"Install a certificate that is valid for longer than the feed. Without a link, it may not be renewed in time.", "", pageSiteEnroll + "#passkeys",
+		"Install a certificate that is valid for longer than the feed. While the site has no network connection, the certificate may not be renewed in time.", "", pageSiteEnroll + "#passkeys",
 	},
 }
 
@@ -82,7 +82,7 @@ var warningsAtSite = []text{
 var remediesAtSite = map[code]string{
 	noApplication:         "Select applications for this site at the center, or register a local application here.",
 	noPeople:              "Select people for this site at the center, or create local accounts here.",
-	peerCertificateEnding: "Get their new metadata, and update them before they change their keys. If an entry comes from the center, update it at the center.",
+	peerCertificateEnding: "Get new metadata from these applications or providers, and update it in Keystone before they change their keys. If an entry comes from the center, update it at the center.",
 	settingsIgnored:       "The cluster's settings apply, and the password rules come from the center. Remove the values from the configuration of the nodes.",
 }
 

@@ -168,14 +168,14 @@ func (a AccessRules) checkAccessRules() error {
 		}
 		header := Fold(c.Header())
 		if headers[header] {
-			return Invalid("claims", "must have names that differ in more than letter case and punctuation")
+			return Invalid("claims", "must not have two names that differ only in letter case or punctuation")
 		}
 		cases, headers[header] = cases+len(c.When), true
 	}
 	if err := cmp.Or(
-		when(len(a.AllowedRoles) > MaxAllowed, "allowed_roles", "must be at most %d", MaxAllowed),
-		when(len(a.AllowedGroups) > MaxAllowed, "allowed_groups", "must be at most %d", MaxAllowed),
-		when(len(a.Claims) > MaxClaims || cases > maxClaimCases, "claims", "must be at most %d, with %d cases in all", MaxClaims, maxClaimCases),
+		when(len(a.AllowedRoles) > MaxAllowed, "allowed_roles", "must have at most %d entries", MaxAllowed),
+		when(len(a.AllowedGroups) > MaxAllowed, "allowed_groups", "must have at most %d entries", MaxAllowed),
+		when(len(a.Claims) > MaxClaims || cases > maxClaimCases, "claims", "must be at most %d claims, with at most %d cases in total", MaxClaims, maxClaimCases),
 	); err != nil {
 		return err
 	}
@@ -192,7 +192,7 @@ func (c Claim) check() error {
 	case slices.Contains(reservedClaims, Fold(c.Name)):
 		return Invalid(field, "is reserved: choose another name")
 	case c.From == "" && c.Value == "" && len(c.When) == 0:
-		return Invalid(field, "needs from, when or value")
+		return Invalid(field, "must have one of the fields from, when or value")
 	case c.From != "" && !slices.Contains(ClaimSources, c.From) && !c.hasKeycloakSource() && !(isAttribute && attributeForm.MatchString(attribute)):
 		return Invalid(field, `must come from attributes.NAME, client_roles.CLIENT or one of %s; a fixed value is written {"value": "…"}`, strings.Join(ClaimSources, ", "))
 	case !slices.Contains([]string{"", ClaimString, ClaimList, ClaimBoolean, ClaimNumber}, c.Type):
@@ -200,7 +200,7 @@ func (c Claim) check() error {
 	}
 	for _, one := range c.When {
 		if one.Role.IsZero() == one.Group.IsZero() || one.Value == "" {
-			return Invalid(field, "needs a value and either a role or a group in each case")
+			return Invalid(field, "must have a value, and either a role or a group, in each case under when")
 		}
 		if err := c.checkValue(field, one.Value); err != nil {
 			return err
@@ -210,7 +210,7 @@ func (c Claim) check() error {
 }
 
 func (c Claim) checkValue(field, value string) error {
-	return cmp.Or(CheckText(field, value, maxClaimValue), when(value != "" && !c.Takes(value), field, "must have values of its type: true or false, or a whole number"))
+	return cmp.Or(CheckText(field, value, maxClaimValue), when(value != "" && !c.Takes(value), field, "must have values that match the claim's type: true or false for boolean, and a whole number for number"))
 }
 
 // Takes tells whether a text is a value of the claim's type.

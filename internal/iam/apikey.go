@@ -66,20 +66,20 @@ func (k APIKey) Lifetime(days int64) (time.Duration, error) {
 // Check refuses a name or a scope that no key can have.
 func (k APIKey) Check() error {
 	if k.Name == "" || strings.ContainsAny(k.Name, "\n\t") {
-		return Invalid("name", "must be one line that says what it is for")
+		return Invalid("name", "must be one line that says what the key or password is for")
 	}
 	if k.Device && (k.Service || len(k.Scope) > 0 || len(k.NTHash) > 200) {
 		return Errorf(InternalError, "A device password belongs to a person, and has no scopes.")
 	}
 	if len(k.Scope) > MaxAPIKeyScopes {
-		return Invalid("scopes", "must be at most %d", MaxAPIKeyScopes)
+		return Invalid("scopes", "must have at most %d entries", MaxAPIKeyScopes)
 	}
 	for _, scope := range k.Scope {
 		if CheckScopeName(scope) != nil {
 			return Invalid("scopes", "must be names of scopes")
 		}
 		if OpensKeystone(scope) && scope != ScopeSupportUsers { // which may be an application's; see access.HoldsForAPIKey
-			return Invalid("scopes", "cannot be those of Keystone's own API, which takes no API keys")
+			return Invalid("scopes", "must not be scopes of Keystone's own API, which does not accept API keys")
 		}
 	}
 	return CheckName("name", k.Name, 100)

@@ -178,7 +178,7 @@ func (a Associations) CheckAssociations(registrant Registrant) error {
 		case list.count > 0 && registrant != "":
 			return Invalid(list.field, "must be empty for a client that registered itself")
 		case list.count > maxAssociations:
-			return Invalid(list.field, "must be at most %d", maxAssociations)
+			return Invalid(list.field, "must have at most %d entries", maxAssociations)
 		}
 	}
 	var wrong []error

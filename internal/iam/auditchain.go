@@ -51,13 +51,13 @@ func (c *AuditChain) Follow(e AuditEntry) error {
 	}
 	switch {
 	case e.Sequence > want:
-		return &AuditBreak{want, fmt.Sprintf("it is missing, entry %d follows", e.Sequence)}
+		return &AuditBreak{want, fmt.Sprintf("the entry is missing, and the next entry in the log is %d", e.Sequence)}
 	case e.Sequence < want:
-		return &AuditBreak{e.Sequence, fmt.Sprintf("it stands where entry %d belongs", want)}
+		return &AuditBreak{e.Sequence, fmt.Sprintf("this entry appears where entry %d was expected", want)}
 	case e.Sum() != e.Hash:
 		return &AuditBreak{want, fmt.Sprintf("its content has the hash %s, but the hash %s is stored: the entry was changed", e.Sum(), e.Hash)}
 	case e.Previous != c.Head:
-		return &AuditBreak{want, fmt.Sprintf("it follows an entry with the hash %s, and the entry before has %s: one of the two was replaced", e.Previous, c.Head)}
+		return &AuditBreak{want, fmt.Sprintf("it expects the previous entry to have the hash %s, but that entry has the hash %s: one of the two entries was replaced", e.Previous, c.Head)}
 	}
 	c.Last, c.Head = e.Sequence, e.Hash
 	return c.pass()
@@ -75,7 +75,7 @@ func (c *AuditChain) begin(e AuditEntry) error {
 		return nil
 	case !removed:
 		c.First = 1
-		return &AuditBreak{1, fmt.Sprintf("it is missing, entry %d is the first, and no checkpoint says that the entries before were removed", e.Sequence)}
+		return &AuditBreak{1, fmt.Sprintf("the entry is missing: the log begins with entry %d, and no checkpoint records that earlier entries were removed", e.Sequence)}
 	}
 	base := c.Checkpoints[c.passed]
 	if !e.SkipsFrom(base.Sequence) {
@@ -95,7 +95,7 @@ func (c *AuditChain) pass() error {
 	case next.Sequence < c.Last:
 		return &AuditBreak{next.Sequence, "a checkpoint refers to an entry that does not exist"}
 	case next.Removed:
-		return &AuditBreak{next.Sequence, "it is there, and a checkpoint says that it was removed"}
+		return &AuditBreak{next.Sequence, "the entry exists, although a checkpoint says that it was removed"}
 	case next.Hash != c.Head:
 		return &AuditBreak{next.Sequence, fmt.Sprintf("it has the hash %s, but a checkpoint says %s: the log was rewritten", c.Head, next.Hash)}
 	}
@@ -117,13 +117,13 @@ func (c *AuditChain) met(checkpoint AuditCheckpoint) error {
 func (c *AuditChain) End(sequence uint64, head AuditHash) error {
 	switch {
 	case c.Last < sequence:
-		return &AuditBreak{c.Last + 1, fmt.Sprintf("it is missing, and the log should go on to entry %d", sequence)}
+		return &AuditBreak{c.Last + 1, fmt.Sprintf("the entry is missing, although the log should continue up to entry %d", sequence)}
 	case c.Last > sequence:
 		return &AuditBreak{sequence + 1, fmt.Sprintf("the log should end at entry %d", sequence)}
 	case c.Head != head:
 		return &AuditBreak{sequence, fmt.Sprintf("it has the hash %s, but the stored hash of the last entry is %s", c.Head, head)}
 	case c.passed < len(c.Checkpoints):
-		return &AuditBreak{c.Last + 1, fmt.Sprintf("it is missing: a checkpoint is about entry %d", c.Checkpoints[c.passed].Sequence)}
+		return &AuditBreak{c.Last + 1, fmt.Sprintf("the entry is missing, although a checkpoint refers to entry %d", c.Checkpoints[c.passed].Sequence)}
 	}
 	return nil
 }

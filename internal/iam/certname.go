@@ -51,7 +51,7 @@ func checkCertName(text string) error {
 		_, ok = parseSubject(text)
 	}
 	return when(!ok || len(text) > maxURIBytes, "tls_client_auth_name",
-		"must be a name in the certificate, such as DNS:billing.internal, URI:spiffe://example.org/billing, or its subject, such as CN=billing,O=Example")
+		"must be a name in the certificate, such as DNS:billing.internal or URI:spiffe://example.org/billing, or the certificate's subject, such as CN=billing,O=Example")
 }
 
 // attributeTypes are the names that RFC 4514 §3 and OpenSSL give to the parts of a subject, in lower case.

@@ -54,7 +54,7 @@ func CheckText(field, s string, most int) error {
 		return Invalid(field, "must be at most %d characters", most)
 	}
 	if strings.ContainsFunc(s, func(r rune) bool { return r < ' ' && r != '\n' && r != '\t' || r == 0x7f }) {
-		return Invalid(field, "must not hold control characters")
+		return Invalid(field, "must not contain control characters")
 	}
 	return nil
 }
@@ -84,7 +84,7 @@ func misleads(r rune) bool {
 func CheckScopeName(s string) error {
 	refused := func(r rune) bool { return r <= ' ' || r > '~' || r == '"' || r == '\\' }
 	if s == "" || len(s) > 100 || strings.ContainsFunc(s, refused) {
-		return Invalid("scope", "must have no spaces, accents, quotation marks or backslashes, and 1 to 100 characters")
+		return Invalid("scope", "must be 1 to 100 characters, with no spaces, accents, quotation marks or backslashes")
 	}
 	return nil
 }
@@ -92,7 +92,7 @@ func CheckScopeName(s string) error {
 // CheckRoleName says what is wrong with a role's name.
 func CheckRoleName(s string) error {
 	if !roleNameForm.MatchString(s) {
-		return Invalid("role", "must use only letters, digits and . _ : - (1 to 50)")
+		return Invalid("role", "must use only letters, digits and . _ : - (1 to 50 characters)")
 	}
 	return nil
 }
@@ -100,7 +100,7 @@ func CheckRoleName(s string) error {
 // CheckClientID says what is wrong with a client_id.
 func CheckClientID(s string) error {
 	if !clientIDForm.MatchString(s) {
-		return Invalid("client_id", "must use only letters, digits and . _ : / @ - (1 to 255)")
+		return Invalid("client_id", "must use only letters, digits and . _ : / @ - (1 to 255 characters)")
 	}
 	return nil
 }

@@ -158,7 +158,7 @@ func (c Client) Check() error {
 		CheckText("name", c.Name, 100),
 		CheckText("description", c.Description, 10_000),
 		when(c.Type != Confidential && c.Type != Public, "client_type", "must be confidential or public"),
-		when(c.CacheLease && c.Type == Public, "cache_lease", "needs a confidential client, because a public one cannot introspect tokens"),
+		when(c.CacheLease && c.Type == Public, "cache_lease", "needs a confidential client, because a public client cannot introspect tokens"),
 		checkAudiences(c.Audiences),
 		when(c.AccessLifetime != 0 && (c.AccessLifetime < 60 || c.AccessLifetime > longest), "access_token_lifetime", "must be between 60 and %d seconds", longest),
 		when(c.RefreshLifetime < 0 || c.RefreshLifetime > maxRefresh, "refresh_token_lifetime", "must be between 0 and %d seconds", maxRefresh),
@@ -166,7 +166,7 @@ func (c Client) Check() error {
 		when(c.TokenAlgorithm != "" && !slices.Contains(ClientAlgorithms, c.TokenAlgorithm), "token_algorithm", "must be one of %s", strings.Join(ClientAlgorithms, ", ")),
 		when(c.RatePerMinute < 0, "rate_limit_per_minute", "must not be negative"),
 		when(c.RatePerHour < 0, "rate_limit_per_hour", "must not be negative"),
-		when(len(c.AllowedIPs) > 100, "allowed_ips", "must be at most 100"),
+		when(len(c.AllowedIPs) > 100, "allowed_ips", "must have at most 100 entries"),
 		CheckCIDRs(c.AllowedIPs),
 		checkContact(c.ContactEmail),
 		CheckURL("website_url", c.WebsiteURL),
@@ -201,7 +201,7 @@ func when(wrong bool, field, format string, args ...any) error {
 
 func checkAudiences(all []string) error {
 	if len(all) > 100 {
-		return Invalid("audiences", "must be at most 100")
+		return Invalid("audiences", "must have at most 100 entries")
 	}
 	for _, a := range all {
 		if a == "" || CheckText("audiences", a, 255) != nil {

@@ -43,7 +43,7 @@ func (r Role) IsPermanent() bool {
 	return r.Name == RoleAdmin || r.Name == RoleUser || r.Name == RoleService || (r.BuiltIn && IsDelegationRole(r.Name))
 }
 
-var decidesOnHelpDesk = Need{ScopeAdminRoles, "decides whose accounts the help desk can open", InsufficientScope}
+var decidesOnHelpDesk = Need{ScopeAdminRoles, "decides which accounts the help desk can manage", InsufficientScope}
 
 // impliedBySupport is the part of Permissions.Grants that is about the help desk. The help desk can open the account of everybody who is not
 // protected, whatever they hold. So only an administrator who may give any group, role and scope of an application has its scope by

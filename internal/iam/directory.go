@@ -40,7 +40,7 @@ func (p Provider) Addresses() []string {
 func checkDirectoryAddress(field, address string) error {
 	u, err := url.Parse(address)
 	valid := err == nil && (u.Scheme == "ldaps" || u.Scheme == "ldap") && u.Hostname() != "" && u.Path == "" && u.User == nil && u.RawQuery == "" && u.Fragment == ""
-	return when(!valid, field, "must be ldaps://host, or ldap://host for a directory that begins TLS on that port (StartTLS)")
+	return when(!valid, field, "must be ldaps://host, or ldap://host for a directory that supports StartTLS")
 }
 
 // CheckDirectoryAddresses says what is wrong with the addresses of a directory's servers.
@@ -48,7 +48,7 @@ func CheckDirectoryAddresses(all []string) error {
 	for i, address := range all {
 		if err := cmp.Or(
 			checkDirectoryAddress("addresses", address), CheckText("addresses", address, maxDN),
-			when(i >= maxDirectoryServers || slices.Contains(all[:i], address), "addresses", "must be at most %d different ones", maxDirectoryServers),
+			when(i >= maxDirectoryServers || slices.Contains(all[:i], address), "addresses", "must be at most %d addresses, without duplicates", maxDirectoryServers),
 		); err != nil {
 			return err
 		}
@@ -63,9 +63,9 @@ func (d *Directory) check(address string) error {
 	}
 	switch {
 	case d == nil || d.Base == "":
-		return Invalid("base_dn", "must be the DN below which people are, such as dc=example,dc=org")
+		return Invalid("base_dn", "must be the DN under which the directory keeps its users, such as dc=example,dc=org")
 	case len(d.Groups) > maxDirectoryGroups:
-		return Invalid("group_roles", "must be at most %d", maxDirectoryGroups)
+		return Invalid("group_roles", "must have at most %d entries", maxDirectoryGroups)
 	case d.Filter != "" && (d.Filter[0] != '(' || d.Filter[len(d.Filter)-1] != ')'):
 		return Invalid("user_filter", "must be in parentheses, such as (objectClass=person)")
 	}

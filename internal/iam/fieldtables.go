@@ -6,13 +6,13 @@ import (
 
 // RoleFields classifies the fields of a role that exists. Tokens are worth what their roles hold now, so none is revoked.
 var RoleFields = Fields[Role]{
-	{Go: "Name", Name: "name", Needs: Need{Scope: ScopeAdminRoles, Why: "changes what applications go by"}},
+	{Go: "Name", Name: "name", Needs: Need{Scope: ScopeAdminRoles, Why: "changes the name that applications use to recognize the role"}},
 	{Go: "Description", Name: "description"},
 	{
 		Go: "Scopes", Name: "scopes", Needs: Need{ScopeAdminRoles, "takes access away", InsufficientScope}, Audit: "role.scopes_changed",
 		When: func(old, next *Role) bool { return losesAny(old.Scopes, next.Scopes) },
 	},
-	{Go: "SecondFactor", Name: "second_factor", Needs: Need{ScopeAdminRoles, "weakens the sign-in of its holders, or signs them out", InsufficientScope}},
+	{Go: "SecondFactor", Name: "second_factor", Needs: Need{ScopeAdminRoles, "can weaken the sign-in of the users who have the role, or sign them out", InsufficientScope}},
 	{Go: "Protected", Name: "protected", Needs: decidesOnHelpDesk},
 	{Go: "BuiltIn"},
 	{Go: "DirectoryName", Name: "displayName"},
@@ -41,9 +41,9 @@ var ScopeFields = Fields[Scope]{
 var (
 	AffectsSignIn = Need{Scope: ScopeAdminUsers, Why: "affects how people sign in"}
 	// OpensAccounts is for changes that affect administrators too, whose rights the caller could gain.
-	OpensAccounts = Need{Scope: allRights, Why: "can expose or open any account"}
-	HearsAudit    = Need{ScopeReadAudit, "sends the audit log elsewhere", InsufficientScope}
-	DivertsAudit  = Need{ScopeAdminAudit, "can silence or forge the events that a receiver relies on", InsufficientScope}
+	OpensAccounts = Need{Scope: allRights, Why: "can expose the data of any account, or give access to it"}
+	HearsAudit    = Need{ScopeReadAudit, "sends the audit log to another system", InsufficientScope}
+	DivertsAudit  = Need{ScopeAdminAudit, "can suppress or forge the events that a receiver relies on", InsufficientScope}
 )
 
 // ProviderFields classifies the fields of an identity provider, also of a new one. access.WithdrawnByChange says which end sessions.

@@ -53,7 +53,7 @@ func CheckGroupName(name string) error {
 	return cmp.Or(
 		when(name == "" || name != strings.TrimSpace(name), "name", "must not be empty, nor begin or end with a space"),
 		when(strings.ContainsAny(name, "\n\t\u0085\u009b\u2028\u2029"), "name", "must be one line without control characters"),
-		when(strings.HasPrefix(Fold(name), GroupMark), "name", "must not begin with %s, which marks groups that are named like a role", GroupMark),
+		when(strings.HasPrefix(Fold(name), GroupMark), "name", "must not begin with %s, a prefix that Keystone reserves for groups with the same name as a role", GroupMark),
 		CheckName("name", name, MaxGroupName),
 	)
 }
@@ -72,18 +72,18 @@ func (g Group) Check() error {
 		CheckGroupName(g.Name),
 		CheckText("description", g.Description, 10_000),
 		CheckText("external_id", g.ExternalID, MaxGroupKey),
-		when(len(g.Roles) > MaxGroupRoles, "roles", "must be at most %d", MaxGroupRoles),
-		when(len(g.Parents) > MaxGroupParents, "parents", "must be at most %d", MaxGroupParents),
-		when(len(g.ManagedBy) > MaxGroupManagers, "managed_by", "must be at most %d", MaxGroupManagers),
-		when(!g.Provider.IsZero() && g.ExternalID == "", "external_id", "must say what the provider calls the group"),
+		when(len(g.Roles) > MaxGroupRoles, "roles", "must have at most %d entries", MaxGroupRoles),
+		when(len(g.Parents) > MaxGroupParents, "parents", "must have at most %d entries", MaxGroupParents),
+		when(len(g.ManagedBy) > MaxGroupManagers, "managed_by", "must have at most %d entries", MaxGroupManagers),
+		when(!g.Provider.IsZero() && g.ExternalID == "", "external_id", "must be the name or ID that the identity provider uses for the group"),
 	)
 }
 
-var changesMembers = Need{ScopeAdminRoles, "changes what the members hold", InsufficientScope}
+var changesMembers = Need{ScopeAdminRoles, "changes the permissions of the group's members", InsufficientScope}
 
 // GroupFields classifies the fields of a group that exists. What a change gives or takes is checked by package resource.
 var GroupFields = Fields[Group]{
-	{Go: "Name", Name: "name", Needs: Need{ScopeAdminRoles, "changes what applications go by", InsufficientScope}},
+	{Go: "Name", Name: "name", Needs: Need{ScopeAdminRoles, "changes the name that applications use to recognize the role", InsufficientScope}},
 	{Go: "Description", Name: "description"},
 	{Go: "Roles", Name: "roles", Needs: changesMembers, Audit: "group.roles_changed"},
 	{Go: "Parents", Name: "parents", Needs: changesMembers, Audit: "group.parents_changed"},
@@ -91,7 +91,7 @@ var GroupFields = Fields[Group]{
 	{Go: "ExternalID", Name: "external_id", Needs: changesMembers, When: func(_, next *Group) bool { return !next.Provider.IsZero() }},
 	{Go: "Protected", Name: "protected", Needs: decidesOnHelpDesk},
 	{Go: "ManagedBy", Name: "managed_by", Needs: Need{ScopeAdminRoles, "decides who can add members", InsufficientScope}},
-	{Go: "AllowRequests", Name: "allow_requests", Needs: Need{ScopeAdminRoles, "lets everybody ask for a membership", InsufficientScope}},
+	{Go: "AllowRequests", Name: "allow_requests", Needs: Need{ScopeAdminRoles, "lets every user ask to join the group", InsufficientScope}},
 	{Go: "ID"},
 	{Go: "Provisioned"},
 	{Go: "Fed"},

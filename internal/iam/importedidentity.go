@@ -55,9 +55,9 @@ func (p Provider) ImportedSubject(theirs string) (subject, problem string) {
 	case theirs == "" || len(theirs) > MaxSubject:
 		return "", "must be 1 to 255 bytes"
 	case p.Kind == ProviderLDAP:
-		return "", "is not needed: people of a directory log in with their password there"
+		return "", "is not needed, because users of an LDAP directory sign in with their directory password"
 	case p.Kind != ProviderOIDC && p.Kind != ProviderSAML && strings.Contains(theirs, "@"):
-		return "", "is an e-mail address, which may belong to somebody else some day"
+		return "", "is an e-mail address, which can't identify the user because it may be given to somebody else later"
 	case p.Kind != ProviderMicrosoft:
 		return theirs, ""
 	}
@@ -69,12 +69,12 @@ func (p Provider) ImportedSubject(theirs string) (subject, problem string) {
 			tenant, shared = p.Organizations[0], false
 		}
 		if shared {
-			return "", "names no tenant of Microsoft: write the tenant ID, a space and the object ID"
+			return "", "does not name a Microsoft tenant: write the tenant ID, a space and the object ID"
 		}
 	}
 	// A client's own ID of a person (sub) is of no use to other clients.
 	if _, err := ParseID(object); err != nil {
-		return "", "is not an object ID (oid) of Microsoft"
+		return "", "is not a Microsoft object ID (oid)"
 	}
 	return strings.ToLower(tenant + " " + object), ""
 }

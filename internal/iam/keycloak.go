@@ -79,13 +79,13 @@ func (a AccessRules) checkNesting() error {
 		field, path := "claims."+c.Name, c.Path()
 		switch {
 		case len(path) > maxClaimDepth || slices.Contains(path, ""):
-			return Invalid(field, "is nested, so it must be at most %d names with a dot between each two", maxClaimDepth)
+			return Invalid(field, "is a nested claim name, so it must consist of at most %d parts separated by dots", maxClaimDepth)
 		case slices.Contains(reservedClaims, Fold(path[0])):
 			return Invalid(field, "is inside a reserved claim: choose another name")
 		}
 		for j, other := range a.Claims {
 			if outer := other.Path(); i != j && len(outer) <= len(path) && slices.Equal(outer, path[:len(outer)]) {
-				return Invalid(field, "is inside another claim, which has a value of its own: remove one of them")
+				return Invalid(field, "is nested inside another claim that already has a value: remove one of the two claims")
 			}
 		}
 	}
@@ -130,9 +130,9 @@ func (c Client) checkKeycloakOptions() error {
 		when(len(c.WebOrigins) > maxURIs || slices.ContainsFunc(c.WebOrigins, isWrongOrigin), "web_origins",
 			"must be at most %d origins such as https://shop.example, in lower case and without a path, a wildcard or the default port", maxURIs),
 		when(len(Without(c.DefaultScopes, DefaultableScopes)) > 0, "default_scopes", "must be some of %s", strings.Join(DefaultableScopes, ", ")),
-		when(len(c.TokenRoles) > MaxListedRoles, "token_roles", "must be at most %d", MaxListedRoles),
-		when(len(c.ServiceRoles) > MaxListedRoles, "service_roles", "must be at most %d", MaxListedRoles),
-		when(len(c.RoleNames) > MaxListedRoles, "role_names", "must be at most %d", MaxListedRoles),
+		when(len(c.TokenRoles) > MaxListedRoles, "token_roles", "must have at most %d entries", MaxListedRoles),
+		when(len(c.ServiceRoles) > MaxListedRoles, "service_roles", "must have at most %d entries", MaxListedRoles),
+		when(len(c.RoleNames) > MaxListedRoles, "role_names", "must have at most %d entries", MaxListedRoles),
 		when(slices.ContainsFunc(c.RoleNames, isWrongName), "role_names", "must each have a name of 1 to %d characters", maxClaimValue),
 	)
 }

@@ -12,14 +12,14 @@ var openPathForm = regexp.MustCompile(`^(/[A-Za-z0-9._~@:+,=-]+)+/?$`)
 
 func (c Client) checkOpenPaths() error {
 	if len(c.OpenPaths) > MaxOpenPaths {
-		return Invalid("open_paths", "must be at most %d", MaxOpenPaths)
+		return Invalid("open_paths", "must have at most %d entries", MaxOpenPaths)
 	}
 	for _, path := range c.OpenPaths {
 		switch {
 		case path == "/":
 			return Invalid("open_paths", "must not contain /, which would open the whole website")
 		case len(path) > 255 || !openPathForm.MatchString(path):
-			return Invalid("open_paths", "must be paths such as /health, or /api/ for everything below it, without wildcards and with at most 255 letters, digits and . _ ~ @ : + , = -")
+			return Invalid("open_paths", "must be paths such as /health, or /api/ to include everything below /api/. A path has no wildcards, and at most 255 letters, digits and . _ ~ @ : + , = -")
 		case strings.Contains(path+"/", "/./"), strings.Contains(path+"/", "/../"), strings.Contains(path+"/", "/.keystone/"):
 			return Invalid("open_paths", "must not have . or .. or .keystone between slashes")
 		}

@@ -94,7 +94,7 @@ func (l Look) Check() error {
 		return Invalid("logo", "must be a PNG or SVG image of at most 64 KiB")
 	}
 	if l.Client.IsZero() && l.Colour != "" {
-		return Invalid("color", "of the organisation is the setting KEYSTONE_BRAND_COLOR")
+		return Invalid("color", "can't be set here for the whole organization: use the setting KEYSTONE_BRAND_COLOR")
 	}
 	return CheckColour(l.Colour)
 }

@@ -89,7 +89,7 @@ func (p Permissions) Outranking(scopes []string) string {
 // could lock the administrators out.
 func (p Permissions) MayAlter(scopes []string) error {
 	if scope := p.Outranking(scopes); scope != "" {
-		return Errorf(Forbidden, "You can't make this change, because it affects people with the administrative scope %s, which you do not have. Ask an administrator who has it.", scope)
+		return Errorf(Forbidden, "You can't make this change, because it affects people with the administrative scope %s, which you do not have. Ask an administrator who has that scope.", scope)
 	}
 	return nil
 }

@@ -133,7 +133,7 @@ func (p *Profile) CheckExtension() (wrong []error) {
 
 func checkAttributes(all map[string]string) error {
 	if len(all) > MaxAttributes {
-		return Invalid("attributes", "must be at most %d", MaxAttributes)
+		return Invalid("attributes", "must have at most %d entries", MaxAttributes)
 	}
 	size := 0
 	for _, name := range slices.Sorted(maps.Keys(all)) {
@@ -165,7 +165,7 @@ func (p *Profile) tidyExtension(note func(field, reason string)) {
 		case "attributes":
 			p.Attributes = nil
 		}
-		note(field, "cannot be kept, and was left out")
+		note(field, "is not valid in Keystone, and was left out")
 	}
 }
 

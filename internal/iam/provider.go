@@ -128,7 +128,7 @@ func (p Provider) Check() error {
 		problem = redirectProblem(p.Issuer)
 	}
 	if problem == "" && (issuer.RawQuery != "" || issuer.Host == "") {
-		problem = "must be an address without a question mark"
+		problem = "must be a URL with a host and without a query string"
 	}
 	ldap := p.Kind == ProviderLDAP
 	if ldap {
@@ -150,19 +150,19 @@ func (p Provider) Check() error {
 		when(p.Title == "", "title", "must not be empty"),
 		CheckText("title", p.Title, 50),
 		CheckText("groups_claim", p.GroupsClaim, 255),
-		when(p.SyncGroups && (apple || p.Kind == ProviderGoogle || p.Kind == ProviderGitHub), "sync_groups", "is not possible with Apple, Google and GitHub, whose sign-ins name no groups"),
+		when(p.SyncGroups && (apple || p.Kind == ProviderGoogle || p.Kind == ProviderGitHub), "sync_groups", "is not possible with Apple, Google and GitHub, because these providers send no groups at sign-in"),
 		when(!known, "kind", "must be oidc, google, microsoft, apple, github, gitlab, ldap or saml"),
 		when(problem != "", "issuer", "%s", problem),
 		when(!ldap && p.CachePasswords, "cache_passwords", "is only for providers of the kind ldap, because Keystone never sees the passwords of other providers"),
-		when(!ldap && p.Directory != nil, "base_dn", "is for directories of the kind ldap alone"),
-		when(p.Kind != ProviderSAML && p.SAML != nil, "saml_metadata", "is for providers of the kind saml alone"),
-		when(p.ClientID == "", "client_id", "must be the one that the provider gave you"),
+		when(!ldap && p.Directory != nil, "base_dn", "is only for providers of the kind ldap"),
+		when(p.Kind != ProviderSAML && p.SAML != nil, "saml_metadata", "is only for providers of the kind saml"),
+		when(p.ClientID == "", "client_id", "must be the client ID that the identity provider gave you"),
 		CheckText("client_id", p.ClientID, 255),
 		when(apple && (p.AppleTeam == "" || p.AppleKey == ""), "apple_team_id", "and apple_key_id must be set: Apple's developer site shows both"),
-		when(!apple && p.AppleTeam+p.AppleKey != "", "apple_team_id", "is for Apple alone"),
+		when(!apple && p.AppleTeam+p.AppleKey != "", "apple_team_id", "is only for providers of the kind apple"),
 		CheckText("apple_team_id", p.AppleTeam, 50),
 		CheckText("apple_key_id", p.AppleKey, 50),
-		when(p.TrustEmail && shared, "trust_email", "must be false where people of any Microsoft tenant log in: each tenant can give its people any address"),
+		when(p.TrustEmail && shared, "trust_email", "must be false if users of any Microsoft tenant can sign in, because a tenant can give its users any email address"),
 		when(len(p.Organizations) > 0 && p.Kind != ProviderGoogle && p.Kind != ProviderMicrosoft, "organizations", "can only be set for Google and Microsoft"),
 		when(len(p.Organizations) > 100 || slices.ContainsFunc(p.Organizations, func(o string) bool { return !organizationForm.MatchString(o) }),
 			"organizations", "must be at most 100 domains or tenant ids, in lower case"),

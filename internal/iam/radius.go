@@ -127,7 +127,7 @@ func (c Client) checkRADIUS() error {
 		when(len(c.Claims) > 0, "claims", "must be empty for a RADIUS client: use radius.attributes"),
 		when(len(o.Attributes) > maxRADIUSAttributes || size > maxRADIUSReplyBytes, "radius.attributes", "must have at most %d entries, with at most %d bytes in total", maxRADIUSAttributes, maxRADIUSReplyBytes),
 		when(o.DisconnectPort < 0 || o.DisconnectPort > 65535, "radius.disconnect_port", "must be between 1 and 65535"),
-		when(len(o.Certificates) > maxRadSecCertificates, "radius.certificates", "must be at most %d", maxRadSecCertificates),
+		when(len(o.Certificates) > maxRadSecCertificates, "radius.certificates", "must have at most %d entries", maxRadSecCertificates),
 		when(slices.ContainsFunc(o.Certificates, func(f string) bool { return !fingerprintForm.MatchString(f) }), "radius.certificates", "must be SHA-256 fingerprints of 64 hexadecimal digits"),
 	)
 }
@@ -145,7 +145,7 @@ func (a RADIUSAttribute) check() error {
 	return cmp.Or(
 		when(a.VLAN != 0, field, "must each have a vlan or an attribute, but not both"),
 		when(!radiusAttributeForm.MatchString(a.Attribute) || kind > 255 || vendor >= 1<<24, field, "must name attributes by number, as TYPE or VENDOR.TYPE, such as 11 or 9.1"),
-		when((vendor == 0 && slices.Contains(ownRADIUSAttributes, kind)) || isSessionKey, field, "must not set attribute %d, which Keystone writes itself", kind),
+		when((vendor == 0 && slices.Contains(ownRADIUSAttributes, kind)) || isSessionKey, field, "must not set attribute %d, because Keystone sets that attribute itself", kind),
 		when((a.Text == "") == (a.Integer == nil), field, "must have either a text or an integer for each attribute"),
 		when(a.Integer != nil && (*a.Integer < 0 || *a.Integer >= 1<<32), field, "must have integers between 0 and 4294967295"),
 		when(len(a.Text) > maxRADIUSText, field, "must have texts of at most %d bytes", maxRADIUSText),

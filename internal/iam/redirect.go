@@ -37,7 +37,7 @@ func (c Client) HasRelaxedRedirects() bool {
 
 func (rules redirectRules) check(field string, uris []string) error {
 	if len(uris) > maxURIs {
-		return Invalid(field, "must be at most %d", maxURIs)
+		return Invalid(field, "must have at most %d entries", maxURIs)
 	}
 	for i, uri := range uris {
 		problem := rules.problem(uri)
@@ -79,11 +79,11 @@ func (rules redirectRules) problem(uri string) string {
 	case strings.Contains(u.Scheme, "."):
 		return ""
 	case !rules.vouched: // this keeps out javascript: and data: as well
-		return "must begin with https://, or with a scheme of the application's own that has a dot, such as com.example.app:/callback (RFC 8252 §7.1)"
+		return "must begin with https://, or with a custom scheme that contains a dot, such as com.example.app:/callback (RFC 8252 §7.1)"
 	case strings.HasPrefix(uri, "urn:ietf:wg:oauth:2.0:oob"):
-		return "must be an address: codes are not shown for copying. Use http://127.0.0.1 or the grant type device_code"
+		return "must not be the out-of-band URI, because Keystone does not show authorization codes for copying. Use http://127.0.0.1 or the grant type device_code"
 	case u.Opaque != "" || slices.Contains(foreignSchemes, u.Scheme): // nas:3000/cb lacks its scheme
-		return "must begin with https://, or with a scheme of the application's own, such as myapp://callback"
+		return "must begin with https://, or with the application's custom scheme, such as myapp://callback"
 	}
 	return ""
 }

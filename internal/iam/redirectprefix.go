@@ -30,7 +30,7 @@ func (rules redirectRules) wildcardProblem(uri string) string {
 	case problem != "":
 		return problem
 	case u.Scheme != "https" && u.Scheme != "http", strings.Contains(prefix, "?"), !isUnambiguousPath(u.EscapedPath()):
-		return "must be a website and a plain path before the wildcard, as in https://app.example/shop/*"
+		return "must have a host and a plain path before the wildcard, as in https://app.example/shop/*"
 	case u.Scheme == "http":
 		return rules.httpProblem(u.Hostname())
 	}

@@ -96,7 +96,7 @@ func (l SAMLLogin) Check() error {
 	}
 	for _, text := range []string{l.Subject.NameID, l.Subject.Format, l.Subject.NameQualifier, l.Subject.SPNameQualifier, l.Session} {
 		if len(text) > MaxSubject {
-			return Errorf(InternalError, "The names of a login at a SAML identity provider may have %d bytes.", MaxSubject)
+			return Errorf(InternalError, "The name ID, its qualifiers and the session index of a SAML sign-in must each be at most %d bytes.", MaxSubject)
 		}
 	}
 	return nil
@@ -132,7 +132,7 @@ func (c Client) checkSAML() error {
 	}
 	switch {
 	case len(c.RedirectURIs) == 0:
-		return Invalid("redirect_uris", "must have the application's assertion consumer service, to which people are sent back")
+		return Invalid("redirect_uris", "must include the URL of the application's assertion consumer service, where users return after signing in")
 	case !all(c.RedirectURIs, web):
 		return Invalid("redirect_uris", "must be web addresses for an application that uses SAML")
 	case problem(c.SAML.LogoutURI) != "":
@@ -140,13 +140,13 @@ func (c Client) checkSAML() error {
 	case problem(c.SAML.LogoutResponseURI) != "":
 		return Invalid("saml.logout_response_uri", "%s", problem(c.SAML.LogoutResponseURI))
 	case len(c.SAML.Certificates) > maxSAMLCertificates || slices.ContainsFunc(c.SAML.Certificates, func(der []byte) bool { return len(der) > maxCertificate }):
-		return Invalid("saml.certificates", "must be at most %d, of at most %d bytes each", maxSAMLCertificates, maxCertificate)
+		return Invalid("saml.certificates", "must be at most %d certificates, of at most %d bytes each", maxSAMLCertificates, maxCertificate)
 	case c.SAML.SignedRequests && len(c.SAML.Certificates) == 0:
 		return Invalid("saml.certificates", "must have the application's certificate if requests have to be signed")
 	case c.SAML.NameID != "" && !slices.Contains(NameIDs, c.SAML.NameID):
 		return Invalid("saml.name_id", "must be one of %s", strings.Join(NameIDs, ", "))
 	case len(c.SAML.Attributes) > maxSAMLAttributes || !all(c.SAML.Attributes, SAMLAttribute.complete):
-		return Invalid("saml.attributes", "must be at most %d, with names of 1 to 255 characters and the claims that they stand for", maxSAMLAttributes)
+		return Invalid("saml.attributes", "must be at most %d attributes, each with a name of 1 to 255 characters and the claim that supplies its value", maxSAMLAttributes)
 	case len(c.SAML.Indexes) > maxSAMLIndexes || !all(c.SAML.Indexes, SAMLIndex.valid):
 		return Invalid("saml.acs_indexes", "must be at most %d numbers from 0 to 65535, each with the address of an assertion consumer service", maxSAMLIndexes)
 	case len(c.SAML.Required) > maxSAMLAttributes || !all(c.SAML.Required, func(name string) bool { return CheckText("", name, 255) == nil }):
@@ -203,7 +203,7 @@ var SAMLSourceClaims = []string{"sub", "email", "preferred_username", "given_nam
 // check says what is wrong with the entity ID of a provider and with what is said of it.
 func (s *SAMLSource) check(entityID string) error {
 	if s == nil || entityID == "" {
-		return Invalid("saml_metadata", "must be the metadata of the identity provider, or their address")
+		return Invalid("saml_metadata", "must be the identity provider's SAML metadata, or the URL of that metadata")
 	}
 	for _, address := range []string{s.MetadataURI, s.SignOn, s.Logout, s.LogoutResponse} {
 		if u, err := url.Parse(address); address != "" && (err != nil || redirectProblem(address) != "" || u.Host == "") {
@@ -215,7 +215,7 @@ func (s *SAMLSource) check(entityID string) error {
 		slices.ContainsFunc(s.Certificates, func(der []byte) bool { return len(der) > maxCertificate }):
 		return Invalid("saml_metadata", "must have the address of the single sign-on service and 1 to %d certificates", maxSAMLCertificates)
 	case len(s.Attributes) > maxSAMLAttributes || !all(s.Attributes, func(a SAMLAttribute) bool { return a.complete() && slices.Contains(SAMLSourceClaims, a.Claim) }):
-		return Invalid("saml_attributes", "must each be the name of an attribute, an equals sign and one of %s", strings.Join(SAMLSourceClaims, ", "))
+		return Invalid("saml_attributes", "must each have the form ATTRIBUTE=FIELD, where FIELD is one of %s", strings.Join(SAMLSourceClaims, ", "))
 	}
 	return CheckText("saml_metadata", entityID, 1000)
 }

@@ -93,13 +93,13 @@ func (c Client) checkGrants() error {
 	case slices.ContainsFunc(c.Grants, func(grant string) bool { return !slices.Contains(GrantTypes, grant) }):
 		return Invalid(field, "must be some of %s", strings.Join(GrantTypes, ", "))
 	case !slices.IsSorted(c.Grants) || len(slices.Compact(slices.Clone(c.Grants))) < len(c.Grants):
-		return Invalid(field, "must be sorted, each once")
+		return Invalid(field, "must be sorted, without duplicates")
 	case c.Type == Public && has(GrantClientCredentials):
 		return Invalid(field, "must not have client_credentials for a public client, which has no secret (RFC 6749 §4.4)")
 	case c.ThirdParty && has(GrantPassword):
 		return Invalid(field, "must not have password for a third-party client, which would learn people's passwords")
 	case has(GrantTokenExchange) && (c.Type == Public || c.ThirdParty):
-		return Invalid(field, "must have %s for the operator's own confidential clients alone", GrantTokenExchange)
+		return Invalid(field, "may include %s only for confidential first-party clients", GrantTokenExchange)
 	case has(GrantAuthorizationCode) && len(c.RedirectURIs) == 0:
 		return Invalid("redirect_uris", "must have at least one URI for the grant type authorization_code")
 	}
@@ -132,7 +132,7 @@ func (c Client) checkCerts() error {
 	const field = "tls_client_auth_thumbprints"
 	switch {
 	case len(c.CertThumbprints) > maxCerts:
-		return Invalid(field, "must be at most %d", maxCerts)
+		return Invalid(field, "must have at most %d entries", maxCerts)
 	case len(c.CertThumbprints) > 0 && c.CertName != "":
 		return Invalid(field, "must be empty if there is tls_client_auth_name")
 	case (len(c.CertThumbprints) > 0 || c.CertName != "") && c.Type == Public:
@@ -152,14 +152,14 @@ var thumbprintForm = regexp.MustCompile(`^[A-Za-z0-9_-]{43}$`)
 func checkAsks(asks []string) error {
 	const field = "requestable_scopes"
 	if len(asks) > maxAsks {
-		return Invalid(field, "must be at most %d", maxAsks)
+		return Invalid(field, "must have at most %d entries", maxAsks)
 	}
 	for _, scope := range asks {
 		if CheckScopeName(scope) != nil {
 			return Invalid(field, "must be names of scopes")
 		}
 		if OpensKeystone(scope) && scope != ScopeSupportUsers { // which may be an application's; Client.Passes withholds the help desk's
-			return Invalid(field, "must not have scopes of Keystone's own API: a third-party application learns about people by the scopes openid, profile and email")
+			return Invalid(field, "must not have scopes of Keystone's own API: a third-party application gets information about users through the scopes openid, profile and email")
 		}
 	}
 	return nil

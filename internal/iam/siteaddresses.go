@@ -93,7 +93,7 @@ func (c Client) AtSite(s Site) (expanded Client, problem string) {
 	expanded.RedirectURIs, expanded.LogoutURIs = withoutRepeats(expanded.RedirectURIs), withoutRepeats(expanded.LogoutURIs)
 	expanded.WebOrigins = sorted(expanded.WebOrigins)
 	if problem == "" && expanded.Check() != nil {
-		problem = "the site's variables make one of its addresses invalid"
+		problem = "one of the application's addresses is invalid after the site's variables are filled in"
 	}
 	if problem != "" {
 		expanded.Active = false

@@ -53,7 +53,7 @@ func (p SiteProfile) Check() error {
 
 func checkSiteName(name string) error {
 	_, notID := ParseID(name)
-	return when(!siteNameForm.MatchString(name) || notID == nil, "name", "must be 1 to 50 lower-case letters, digits and . _ -, and no UUID")
+	return when(!siteNameForm.MatchString(name) || notID == nil, "name", "must be 1 to 50 lower-case letters, digits and . _ -, and must not be a UUID")
 }
 
 func (d SiteDefinition) check() error {
@@ -61,10 +61,10 @@ func (d SiteDefinition) check() error {
 		return seconds == 0 || (seconds >= int64(time.Hour/time.Second) && seconds <= int64(MaxFeedExtension/time.Second))
 	}
 	return cmp.Or(
-		when(len(d.Roles) > MaxSiteSelected, "roles", "must be at most %d", MaxSiteSelected),
-		when(len(d.Groups) > MaxSiteSelected, "groups", "must be at most %d", MaxSiteSelected),
-		when(len(d.Clients) > MaxSiteSelected, "clients", "must be at most %d", MaxSiteSelected),
-		when(len(d.AdminGroups) > MaxSiteSelected, "admin_groups", "must be at most %d", MaxSiteSelected),
+		when(len(d.Roles) > MaxSiteSelected, "roles", "must have at most %d entries", MaxSiteSelected),
+		when(len(d.Groups) > MaxSiteSelected, "groups", "must have at most %d entries", MaxSiteSelected),
+		when(len(d.Clients) > MaxSiteSelected, "clients", "must have at most %d entries", MaxSiteSelected),
+		when(len(d.AdminGroups) > MaxSiteSelected, "admin_groups", "must have at most %d entries", MaxSiteSelected),
 		when(d.MaxAgeSeconds < int64(MinFeedAge/time.Second) || d.MaxAgeSeconds > int64(MaxFeedAge/time.Second), "max_age", "must be between one hour and 365 days"),
 		when(!isExtension(d.MaxExtensionSeconds), "max_extension", "must be 0, or between one hour and 90 days"),
 		when(!isExtension(d.EmergencyExtensionSeconds), "emergency_extension", "must be 0, or between one hour and 90 days"),

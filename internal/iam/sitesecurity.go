@@ -152,7 +152,7 @@ func (v SecuritySettings) PasswordsOnly() SecuritySettings {
 func (v SecuritySettings) check() error {
 	for _, name := range v.Names() {
 		if !slices.ContainsFunc(securitySettings, func(row securitySetting) bool { return row.name == name }) {
-			return Invalid("settings", "must name only security settings that travel to sites")
+			return Invalid("settings", "must name only security settings that the center sends to sites")
 		}
 	}
 	return nil

@@ -34,12 +34,12 @@ func (s Site) VariableNames() []string { return slices.Sorted(maps.Keys(s.Variab
 
 func (s Site) checkVariables() error {
 	if len(s.Variables) > MaxSiteVariables {
-		return Invalid("variables", "must be at most %d", MaxSiteVariables)
+		return Invalid("variables", "must have at most %d entries", MaxSiteVariables)
 	}
 	for _, name := range s.VariableNames() {
 		switch {
 		case name == "name" || name == "host":
-			return Invalid("variables", "must not set %s, which every site has already", name)
+			return Invalid("variables", "must not set %s, because Keystone defines that variable for every site", name)
 		case !variableNameForm.MatchString(name):
 			return Invalid("variables", "must have names of up to 30 lower-case letters, digits and underscores that begin with a letter")
 		case !variableValueForm.MatchString(s.Variables[name]):

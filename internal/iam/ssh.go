@@ -65,7 +65,7 @@ func (k SSHKey) Storable() bool {
 // CheckSSHKeyName refuses a name that no key can have.
 func CheckSSHKeyName(name string) error {
 	if strings.TrimSpace(name) == "" || strings.ContainsAny(name, "\r\n\t") {
-		return Invalid("name", "must be one line that says where the key is, such as Work laptop")
+		return Invalid("name", "must be one line that says where the key is stored, such as Work laptop")
 	}
 	return CheckName("name", name, MaxSSHKeyName)
 }

@@ -108,10 +108,10 @@ func (s Stream) Check() error {
 		when(problem != "", "url", "%s", problem),
 		when(len(s.URL) > 2000, "url", "must have at most 2000 characters"),
 		when(len(s.Events) > maxStreamEvents, "events", "must be at most %d types", maxStreamEvents),
-		when(slices.ContainsFunc(s.Events, func(e string) bool { return !known(e) }), "events", "must be types such as user.created, or the beginning of types before a star, such as user.*"),
+		when(slices.ContainsFunc(s.Events, func(e string) bool { return !known(e) }), "events", "must be event types such as user.created, or prefixes that end with *, such as user.*"),
 		when(!slices.Contains([]StreamState{StreamOn, StreamPaused, StreamOff, StreamBehind}, s.State), "state", "is not known"),
-		when(signals == (s.Client == ""), "client", "must be set for receivers of shared signals alone"),
-		when(len(s.Excluded) > MaxExcluded, "subject", "must be one of at most %d that are excluded", MaxExcluded),
+		when(signals == (s.Client == ""), "client", "must be set for a Shared Signals receiver, and must be empty for any other stream"),
+		when(len(s.Excluded) > MaxExcluded, "subject", "can't be excluded, because a stream can exclude at most %d subjects", MaxExcluded),
 	} {
 		if err != nil {
 			return err

@@ -186,7 +186,7 @@ func TidyClient(c *Client, now Time) (notes []FieldError) {
 	case len(good) == len(c.AllowedIPs) && len(good) <= 100:
 	case len(good) == 0 || len(good) > 100:
 		c.Active, c.AllowedIPs = false, nil
-		note("allowed_ips", "cannot be read, so the client is disabled until its addresses are set")
+		note("allowed_ips", "cannot be read, so the client is disabled until you set its allowed addresses")
 	default:
 		c.AllowedIPs = good
 		note("allowed_ips", "contains entries that are not addresses, which were left out")

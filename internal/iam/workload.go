@@ -56,7 +56,7 @@ func (w *Workload) Identity() (parts []string) {
 }
 
 // DefaultAccountWarning is shown for a Workload that UsesDefaultAccount.
-const DefaultAccountWarning = "Every pod in that namespace that names no service account runs as default, and can act as this client. Give the pod its own service account."
+const DefaultAccountWarning = "Every pod in that namespace that does not name a service account runs as the service account default, and so can act as this client. Give your pod its own service account."
 
 // UsesDefaultAccount tells whether the subject is the service account that Kubernetes gives to all pods of a namespace.
 func (w *Workload) UsesDefaultAccount() bool {
@@ -128,7 +128,7 @@ func (c Client) checkWorkload() error {
 func (w *Workload) checkConditions() error {
 	const field = "workload.claims"
 	if len(w.Conditions) > maxConditions {
-		return Invalid(field, "must be at most %d", maxConditions)
+		return Invalid(field, "must have at most %d entries", maxConditions)
 	}
 	for _, c := range w.Conditions {
 		if c.Claim == "" || c.Value == "" || CheckText(field, c.Claim, 200) != nil || CheckText(field, c.Value, maxURIBytes) != nil {
@@ -141,7 +141,7 @@ func (w *Workload) checkConditions() error {
 func (w *Workload) checkKeySource() error {
 	if len(w.Keys) > 0 {
 		return cmp.Or(
-			when(w.KeysURI != "" || w.Authority != "", "workload.jwks", "must be empty if there is jwks_uri or ca: keys are either pasted or fetched"),
+			when(w.KeysURI != "" || w.Authority != "", "workload.jwks", "must be empty if jwks_uri or ca is set: either give the keys directly, or let Keystone fetch them"),
 			when(len(w.Keys) > maxKeys, "workload.jwks", "must have at most %d bytes", maxKeys),
 		)
 	}

@@ -32,13 +32,13 @@ func (f *File) parseAuthelia(text io.Reader, emit func(*row) error) error {
 	for pair := range slices.Chunk(top.Content, 2) {
 		if top.Kind == yaml.MappingNode && pair[0].Value == "users" {
 			if users != nil {
-				return &Error{Line: pair[0].Line, Reason: "the file has users twice: join the two lists"}
+				return &Error{Line: pair[0].Line, Reason: "the file has the key users twice: merge the two lists"}
 			}
 			users = pair[1]
 		}
 	}
 	if users == nil || (users.Kind != yaml.MappingNode && len(users.Content) > 0) {
-		return &Error{Reason: "the file is YAML, but not a user file of Authelia, in which users maps each username to its account"}
+		return &Error{Reason: "the file is YAML, but not an Authelia user file, which has a key users that maps each username to an account"}
 	}
 	for pair := range slices.Chunk(users.Content, 2) {
 		r := &row{line: pair[0].Line, kind: kindUser}
@@ -102,7 +102,7 @@ func (r *row) readAutheliaUser(name string, account *yaml.Node, chosen map[strin
 		key, value := pair[0].Value, resolveAlias(pair[1])
 		switch {
 		case key == "<<":
-			r.refuse("", "takes fields from another account with <<: write the fields out in full")
+			r.refuse("", "copies fields from another account with the YAML merge key <<: write the fields out in full")
 		case value.Tag == "!!null":
 		case key == "groups" && value.Kind == yaml.SequenceNode && len(value.Content) <= maxNamesOfRow:
 			for _, group := range value.Content {

@@ -214,7 +214,7 @@ func mapColumns(headers []string, chosen map[string]string) ([]column, error) {
 		case certainty[i] < surest[c.field]:
 			c.field = ""
 		case taken:
-			reason := fmt.Sprintf("the columns %q and %q could both be %s: rename one, or say which column is which", printable(other), printable(c.header), printable(c.field))
+			reason := fmt.Sprintf("the columns %q and %q could both be %s: rename one of them, or say which column is which", printable(other), printable(c.header), printable(c.field))
 			return nil, &Error{Reason: reason, Option: "columns"}
 		default:
 			holder[c.field] = c.header

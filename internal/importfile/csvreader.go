@@ -72,7 +72,7 @@ func (c csvReader) record() (cells []string, line int, err error) {
 				return nil, line, err
 			}
 			if after, rest, more = strings.Cut(rest, c.separator); strings.TrimSpace(after) != "" {
-				return nil, line, &Error{Line: line, Reason: `a cell continues after its closing quotation mark: add the one that is missing, or write "" for one inside a cell`}
+				return nil, line, &Error{Line: line, Reason: `a cell continues after its closing quotation mark: add the missing quotation mark, or write "" for a quotation mark inside a cell`}
 			}
 		}
 		if size += 1 + len(cell); size > maxLine {

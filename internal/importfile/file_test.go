@@ -122,7 +122,7 @@ group Sales, North
 user ada email=ada@example.com name=Ada/Lovelace/Ada Lovelace hash groups=[developers unix]
 user jmueller name=Jürgen Müller disabled groups=[unix] note=password_hash
 user grace name=Grace Hopper must-change groups=[Sales, North]
-refused in 41, changetype: describes a change, and only whole entries are imported`,
+refused in 41, changetype: describes a change to an entry, but Keystone imports only whole entries`,
 		"shop-realm.json": `role customer
 role app-admin note=name
 role deployer
@@ -136,7 +136,7 @@ user left disabled
 refused in 8, enabled: has a value of the wrong type
 client shop grants=[authorization_code refresh_token] redirects=[https://shop.example/callback https://shop.example/*]
 client billing grants=[client_credentials refresh_token]
-refused in 19, protocol: is SAML: register the application with its metadata`,
+refused in 19, protocol: is SAML, which is not imported: register the application with its metadata`,
 		"authelia.yml": `group admins
 group dev
 user ada email=ada@example.com name=Ada Lovelace hash groups=[admins dev]
@@ -206,7 +206,7 @@ func TestRows(t *testing.T) {
 			`{"realm":"a","users":[{"username":"ada","enabled":true,"realmRoles":["x"]}]}{"realm":"a","roles":{"realm":[{"name":"x","composites":{"realm":["y"]}}]}}`,
 			"role x\nrole y\nuser ada roles=[x y]",
 		},
-		{"dn: uid=ada\nuid: ada\n\nsearch: 2\nresult: 4 Size limit exceeded\n", "error: line 4: the search that wrote this file failed"},
+		{"dn: uid=ada\nuid: ada\n\nsearch: 2\nresult: 4 Size limit exceeded\n", "error: line 4: the LDAP search that wrote this file failed"},
 		{"dn: uid=ada\nuid: ada\ndn: uid=bob\nuid: bob\n", "refused in 1, : line 3 begins another entry"},
 		{"dn: uid=ada\nuid: ada\nuserAccountControl: 514\nshadowExpire: 22280\n", "user ada disabled expires=2031-01-01"},
 		{"dn: uid=ada\nuid: ada\nmemberOf: cn=dev,ou=a\nmemberOf: cn=dev,ou=b\n", "group cn=dev,ou=a\ngroup cn=dev,ou=b\nuser ada"},

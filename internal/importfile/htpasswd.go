@@ -49,7 +49,7 @@ func parseHtpasswd(text io.Reader, emit func(*row) error) error {
 				r.leave("fields after the hash")
 			}
 		} else {
-			r.refuse("", "is not a name, a colon and a hash")
+			r.refuse("", "does not have the form NAME:HASH")
 		}
 		if err := emit(r); err != nil {
 			return err

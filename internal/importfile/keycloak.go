@@ -51,7 +51,7 @@ func (f *File) openKeycloak() error {
 		return j.members(func(member string) error {
 			if slices.Contains([]string{"users", "clients", "roles", "groups"}, member) {
 				if seen[member] {
-					return &Error{Line: j.lineAt(j.InputOffset()), Reason: "the realm has " + member + " twice, and Keycloak reads only the last: remove one"}
+					return &Error{Line: j.lineAt(j.InputOffset()), Reason: "the realm has the field " + member + " twice, and Keycloak reads only the last one: remove one of them"}
 				}
 				seen[member] = true
 			}
@@ -119,7 +119,7 @@ func (k *realm) learn(member string, v jsontext.Value, line int) error {
 		return errTooManyNamed(line)
 	}
 	if r.refused() {
-		return &Error{Line: line, Reason: "the " + member + " are not as Keycloak exports them"}
+		return &Error{Line: line, Reason: "the " + member + " are not in the format that Keycloak exports"}
 	}
 	return nil
 }
@@ -209,7 +209,7 @@ func (k *realm) expand(r *row, granted []string) {
 		}
 		if len(seen) > maxNamesOfRow || (r.kind == kindGroup && len(r.roles) > iam.MaxGroupRoles) {
 			r.roles = nil
-			r.refuse(fieldRoles, fmt.Sprintf("are too many with those that they include: a user can have %d, and a group %d", maxNamesOfRow, iam.MaxGroupRoles))
+			r.refuse(fieldRoles, fmt.Sprintf("are too many, counting the roles that composite roles include: a user can have at most %d, and a group at most %d", maxNamesOfRow, iam.MaxGroupRoles))
 			return
 		}
 	}
@@ -226,7 +226,7 @@ var keycloakLeftBehind = map[string]string{
 // keycloakRules are settings of a realm that keep people out when they are false, and are not imported.
 var keycloakRules = map[string]string{ //nolint:gosec // sentences about passwords
 	"registrationAllowed":  "closed registration: in Keystone, anybody can register until you run keystone settings set KEYSTONE_REGISTRATION=off",
-	"resetPasswordAllowed": "the ban on resetting passwords: in Keystone, people can reset their password by email if a mail server is set",
+	"resetPasswordAllowed": "the setting that forbids password resets: in Keystone, people can reset their password by email if a mail server is set",
 }
 
 func (k *realm) parse(text io.Reader, emit func(*row) error) error {
@@ -256,7 +256,7 @@ func (k *realm) parse(text io.Reader, emit func(*row) error) error {
 					r.leave(keycloakRules[member])
 				}
 				if r.kind != "" && !v.IsValid() {
-					r.note("json", "has a key twice, and the last value counts, as in Keycloak")
+					r.note("json", "has the same key twice, so the last value is used, as in Keycloak")
 				}
 				return emit(r)
 			})

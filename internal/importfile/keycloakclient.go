@@ -52,7 +52,7 @@ func (k *realm) readClient(r *row, v jsontext.Value) {
 	}
 	r.kind, r.name, r.key = kindClient, from.ClientID, from.ClientID
 	if from.Protocol == "saml" {
-		r.refuse("protocol", "is SAML: register the application with its metadata")
+		r.refuse("protocol", "is SAML, which is not imported: register the application with its metadata")
 		return
 	}
 	c := &r.client

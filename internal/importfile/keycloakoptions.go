@@ -239,7 +239,7 @@ func (r *row) readWebOrigins(from keycloakClient) {
 				c.WebOrigins = append(c.WebOrigins, iam.OriginOf(uri))
 			}
 			if origin == "*" {
-				r.note("web_origins", "has the origins of the redirect URIs instead of *")
+				r.note("web_origins", "was *, which was replaced by the origins of the client's redirect URIs")
 			}
 		case iam.IsWebOrigin(exact):
 			c.WebOrigins = append(c.WebOrigins, exact)

@@ -86,7 +86,7 @@ func (k *realm) readUser(r *row, v jsontext.Value) {
 	u.Active, u.Verified, u.CreatedAt = from.Enabled && !k.disabled, from.EmailVerified, fromMillis(from.Created)
 	u.MustConfirm = k.verifyEmail && !u.Verified && u.Email != ""
 	if from.Enabled && k.disabled {
-		r.note(fieldActive, "is disabled, because the whole realm is")
+		r.note(fieldActive, "is disabled, because the whole realm is disabled")
 	}
 	k.expand(r, from.names())
 	for _, path := range from.Groups {

@@ -200,13 +200,13 @@ func (d *directory) parse(text io.Reader, emit func(*row) error) error {
 			r.kind, r.user.Username = kindUser, e.first("dn")
 			r.refuse("", e.problem)
 		case e.values["dn"] == nil && result != "" && !strings.HasPrefix(result, "0 "):
-			return &Error{Line: e.line, Reason: "the search that wrote this file failed or hit a limit: export again, or delete this record to import the part before it"}
+			return &Error{Line: e.line, Reason: "the LDAP search that wrote this file failed or hit a limit: export again, or delete this record to import only the entries before it"}
 		case e.values["dn"] == nil: // the summary of ldapsearch, or a referral
 		case e.isChange():
 			r.kind, r.user.Username = kindUser, e.first("dn")
-			r.refuse("changetype", "describes a change, and only whole entries are imported")
+			r.refuse("changetype", "describes a change to an entry, but Keystone imports only whole entries")
 		case e.isCompatCopy():
-			r.leave("copies below cn=compat, which lack FreeIPA's locks: the real entries are below cn=accounts")
+			r.leave("the copies of entries below cn=compat, because they don't show whether FreeIPA has locked an account: the real entries are below cn=accounts")
 		case e.mayBePerson():
 			d.readPerson(r, e)
 		case e.hasClass(accountstate.IsGroupClass):
@@ -247,7 +247,7 @@ func (d *directory) readPerson(r *row, e *entry) {
 		r.told = append(r.told, fieldGroups)
 	}
 	if primary != "" && d.memberOf[primary] == nil {
-		r.leave("primary groups that are not in the file with their objectSid")
+		r.leave("primary groups whose entry, with its objectSid, is not in the file")
 	}
 	if len(e.values["mail"]) > 1 {
 		r.leave("further email addresses")

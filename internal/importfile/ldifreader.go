@@ -50,7 +50,7 @@ func (e *entry) add(text string, line int) {
 	var err error
 	switch {
 	case !found || !attributeForm.MatchString(attribute):
-		e.fail(line, "is not an attribute, a colon and a value")
+		e.fail(line, "does not have the form ATTRIBUTE: VALUE")
 		return
 	case attribute == "version" && e.line == 0:
 		return

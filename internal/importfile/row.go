@@ -115,7 +115,7 @@ func (r *row) setAttribute(name, value string) {
 	all[name] = value
 	if len((&iam.Profile{Attributes: all}).CheckExtension()) > 0 {
 		delete(all, name)
-		r.note("attributes", "one was left out: its name has characters other than letters, digits and . : _ - or its value is too long")
+		r.note("attributes", "an attribute was left out: its value is too long, or its name has characters other than letters, digits and . : _ -")
 	}
 }
 
@@ -164,7 +164,7 @@ func (r *row) nameUser() {
 	r.name = u.Username
 	switch {
 	case u.Username == "":
-		r.refuse("username", "is missing, and so is the email address")
+		r.refuse("username", "is missing, and the email address is missing too")
 	case iam.CheckNewName("", u.Username, len(u.Username)) != nil || strings.ContainsRune(u.Username, '\ufffd'):
 		r.refuse("username", "contains line breaks, or invisible or unreadable characters")
 	}

@@ -118,7 +118,7 @@ func (r *run) begin(ctx context.Context) (err error) {
 		return err
 	}
 	if !strings.HasPrefix(r.cursor, cursorPrefix) {
-		return &Error{Reason: "the name of the import belongs to a source that is not a file: choose another one", Option: "name"}
+		return &Error{Reason: "this import name is already used for a source that is not a file: choose another name", Option: "name"}
 	}
 	if r.o.DryRun {
 		return nil

@@ -197,7 +197,7 @@ var statusFields = []string{fieldActive, fieldDisabled, fieldLocked, fieldExpire
 
 func errUnknownStatus(r *row) error {
 	return &Error{Line: r.line, Option: OptionIgnoreUnknownStatus, Reason: fmt.Sprintf(
-		"%q may say that an account is disabled, locked or expired, and Keystone does not know it: say whether it means %s, or ignore it",
+		"%q may say that an account is disabled, locked or expired, but Keystone does not recognize it: say which of %s it means, or choose to ignore it",
 		printable(r.unknownStatus), strings.Join(statusFields[:len(statusFields)-1], ", "))}
 }
 
@@ -205,7 +205,7 @@ func errUnknownStatus(r *row) error {
 func checkChosenStatus(format string, chosen map[string]string) error {
 	for _, field := range chosen {
 		if !slices.Contains(statusFields, field) {
-			return &Error{Option: "columns", Reason: fmt.Sprintf("the file is %s, not a table: a field of it can only be ignored, or be given the meaning %s",
+			return &Error{Option: "columns", Reason: fmt.Sprintf("the file is %s, not a table, so you can only ignore one of its fields, or map the field to one of %s",
 				format, strings.Join(statusFields[:len(statusFields)-1], ", "))}
 		}
 	}

@@ -173,7 +173,7 @@ func (f *File) roleName(text string) (name, reason string) {
 		return AppAdmin, "would give administrative rights in Keystone, so it was renamed to " + AppAdmin + ": appoint administrators after the import"
 	case isShared && (f.format == api.FormatKeycloak || f.format == api.FormatAuth0):
 		name = "app-" + strings.ToLower(name)
-		return name, "is a built-in role of Keystone, which other people have too, so the imported role is called " + name
+		return name, "is also the name of a built-in Keystone role that other users have, so the imported role is called " + name
 	}
 	return name, reason
 }

@@ -92,7 +92,7 @@ func (p *partialBatch) keepsGroup(theirs api.ImportGroup, defined bool) bool {
 	}
 	p.unchanged++
 	if theirs.GIDNumber != 0 {
-		p.notes = append(p.notes, api.ImportNote{Kind: "group", ID: theirs.ID, Outcome: api.ImportKept, Field: "gid_number", Reason: "was left out, because the group exists here"})
+		p.notes = append(p.notes, api.ImportNote{Kind: "group", ID: theirs.ID, Outcome: api.ImportKept, Field: "gid_number", Reason: "was left out, because the group already exists in Keystone"})
 	}
 	if len(theirs.Roles)+len(theirs.Parents) > 0 {
 		p.notes = append(p.notes, api.ImportNote{Kind: "group", ID: theirs.ID, Outcome: api.ImportKept, Field: "name", Reason: "already exists in Keystone, and keeps its roles and parents"})
@@ -117,7 +117,7 @@ func (p *partialBatch) isForeign(kind iam.ImportKind, text string) bool {
 	}
 	p.refused++
 	p.notes = append(p.notes, api.ImportNote{
-		Kind: kind.String(), ID: text, Outcome: api.ImportRefused, Field: "id", Reason: "the id belongs to another " + kind.String() + ", who was not created by this import",
+		Kind: kind.String(), ID: text, Outcome: api.ImportRefused, Field: "id", Reason: "the id belongs to another " + kind.String() + " that was not created by this import",
 	})
 	return true
 }
@@ -129,10 +129,10 @@ func (p *partialBatch) refusesUsername(u api.ImportUser) bool {
 	}
 	id, _ := iam.ParseID(u.ID)
 	lookAlike, unusual := accounts.ReviewImportedUsername(p.Reader, u.Username, id)
-	note := api.ImportNote{Kind: "user", ID: u.ID, Outcome: api.ImportKept, Field: "username", Reason: "breaks the rules for new usernames, and stays as it is"}
+	note := api.ImportNote{Kind: "user", ID: u.ID, Outcome: api.ImportKept, Field: "username", Reason: "does not meet the rules for new usernames, but is imported unchanged"}
 	if lookAlike {
 		p.refused++
-		note.Outcome, note.Reason = api.ImportRefused, "looks like one that belongs to another user"
+		note.Outcome, note.Reason = api.ImportRefused, "looks like a username that belongs to another user"
 	}
 	if lookAlike || unusual {
 		p.notes = append(p.notes, note)
@@ -157,7 +157,7 @@ func (p *partialBatch) completeUser(u *api.ImportUser) {
 	u.Roles = slices.Compact(u.Roles)
 	if p.administers(p.holderOf(u)) && !p.administers(stored) {
 		p.notes = append(p.notes, api.ImportNote{
-			Kind: "user", ID: u.ID, Outcome: api.ImportKept, Field: "roles", Reason: "becomes an administrator of Keystone, through a role or group that exists here",
+			Kind: "user", ID: u.ID, Outcome: api.ImportKept, Field: "roles", Reason: "make this user an administrator of Keystone, through a role or group that already exists in Keystone",
 		})
 	}
 }

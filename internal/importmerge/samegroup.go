@@ -20,12 +20,12 @@ func (s Service) checkGroupIdentities(ctx context.Context, in *importIn) error {
 			if !sharesOnlyName(r, row) {
 				return false
 			}
-			const reason = "belongs to a group that an identity provider or SCIM fills here"
+			const reason = "is also the name of a Keystone group whose members come from an identity provider or SCIM"
 			if len(row.Roles)+len(row.Parents) == 0 {
-				in.tidied(iam.ImportGroup, row.Group.ID, []iam.FieldError{{Field: "name", Message: reason + ": check its members before an application admits it"}})
+				in.tidied(iam.ImportGroup, row.Group.ID, []iam.FieldError{{Field: "name", Message: reason + ". The two groups are merged, so check the members before you give the group access to an application"}})
 				return false
 			}
-			in.refuse("group", row.Group.ID.String(), "name", reason+", whose members would gain its roles: rename one of the two")
+			in.refuse("group", row.Group.ID.String(), "name", reason+". Those members would gain the imported group's roles, so rename one of the two groups")
 			in.batch.Refused++
 			return true
 		})

@@ -16,11 +16,11 @@ const fieldSSHKeys = "ssh_keys"
 // sshKeys reads the keys of a user. It leaves out, with a note, those that nobody could add here.
 func (in *importIn) sshKeys(user iam.ID, theirs []api.ImportSSHKey) (keys []iam.SSHKey) {
 	leaveOut := func(problem string) {
-		in.tidied(iam.ImportUser, user, []iam.FieldError{{Field: fieldSSHKeys, Message: "a key was left out: it " + problem}})
+		in.tidied(iam.ImportUser, user, []iam.FieldError{{Field: fieldSSHKeys, Message: "an SSH key was left out: it " + problem}})
 	}
 	for _, k := range theirs {
 		if len(keys) == iam.MaxSSHKeys {
-			leaveOut("is one too many")
+			leaveOut("would exceed the limit of SSH keys for one user")
 			break
 		}
 		parsed, err := sshkey.Parse([]byte(k.PublicKey))

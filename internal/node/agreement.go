@@ -90,11 +90,12 @@ func (a *agreement) warn(names []string) {
 	}
 	slices.Sort(change)
 	if len(change) > 0 {
-		a.config.Logger.Warn("the configuration of this node differs from the settings of the cluster, and the cluster's settings apply: run the command to change them on all nodes, or remove the values from this node's configuration",
+		a.config.Logger.Warn("the configuration of this node differs from the settings of the cluster, and the cluster's settings apply. Run the command "+
+			"to change the settings on all nodes, or remove the values from this node's configuration",
 			"command", "keystone settings set "+strings.Join(change, " "))
 	}
 	if slices.Contains(names, sharedKeyName) {
-		a.config.Logger.Warn("the JWT_SECRET_KEY of this node is not the one in use: when all nodes have the new one, run the command to use it, or correct the key on this node",
+		a.config.Logger.Warn("the JWT_SECRET_KEY of this node is not the key that the cluster uses: correct the key on this node, or, once all nodes have the new key, run the command to switch to it",
 			"command", "keystone key rotate")
 	}
 }

@@ -48,7 +48,7 @@ func (n *Node) Heal(ctx context.Context) (*Node, error) {
 	stuck := n.cluster.Close(closing)
 	_ = n.Close(closing) // the state cannot be flushed
 	if stuck != nil {
-		return nil, fmt.Errorf("%w, and the node cannot heal while it runs (%w): start it again", damage, stuck)
+		return nil, fmt.Errorf("%w, and the node cannot repair its data while it runs (%w): restart the node", damage, stuck)
 	}
 	c := n.given
 	c.HTTP = keepPort(c.HTTP, n.HTTP())

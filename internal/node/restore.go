@@ -15,7 +15,7 @@ import (
 // Restore makes a data folder, which must be empty, that of a node whose state is the backup's. After an error
 // the folder is as it was.
 func Restore(c Config, file string, keys backup.Keys, newCluster bool) (out backup.Restored, err error) {
-	undo, err := emptyFolder(c.DataDir, "a backup is restored into")
+	undo, err := emptyFolder(c.DataDir, "restoring a backup")
 	if err != nil {
 		return out, err
 	}
@@ -51,7 +51,7 @@ func Restore(c Config, file string, keys backup.Keys, newCluster bool) (out back
 // Begin makes a data folder, which must be empty, that of the first and only node of a new cluster, and returns
 // what makes that undone. After an error the folder is as it was.
 func Begin(path, name, address string) (undo func(), err error) {
-	undo, err = emptyFolder(path, "a new cluster begins in")
+	undo, err = emptyFolder(path, "creating a new cluster")
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +74,7 @@ func Begin(path, name, address string) (undo func(), err error) {
 // emptyFolder refuses a folder in which a node has been. undo brings it back to what it is now.
 func emptyFolder(path, what string) (undo func(), err error) {
 	if hasData(path) {
-		return nil, fmt.Errorf("the data folder %s holds a node's data: %s an empty one, choose another with --data; nothing was changed", path, what)
+		return nil, fmt.Errorf("the data folder %s holds a node's data, but %s needs an empty folder: choose another folder with --data; nothing was changed", path, what)
 	}
 	before := map[string]bool{}
 	entries, err := os.ReadDir(path)

@@ -46,7 +46,7 @@ func (f *folder) openSocket() (l net.Listener, warning string) {
 			_ = l.Close()
 		}
 	}
-	return nil, fmt.Sprintf("there is no socket for the operator, so commands on this machine need --url and a token: %v; and elsewhere: %v", err, tempErr)
+	return nil, fmt.Sprintf("there is no socket for the operator, so commands on this machine need --url and a token. Creating the socket in the data folder failed: %v. Creating it in a temporary folder failed too: %v", err, tempErr)
 }
 
 // listenPrivately opens the socket in a folder. One that a crash left behind is in the way and answers nobody: it may

@@ -73,7 +73,7 @@ func (c *Center) makeFeedFile(ctx context.Context, o fsm.Origin, site iam.Site, 
 		size += len(body.Chunks[i])
 	}
 	if size > api.MaxSiteFileBytes-api.MaxSiteFileBytes/100 {
-		return api.SiteFile{}, iam.Errorf(iam.Conflict, "The feed is larger than the limit of %d MiB for a file: select fewer people, and add the others once the site has a link.", api.MaxSiteFileBytes>>20)
+		return api.SiteFile{}, iam.Errorf(iam.Conflict, "The feed is larger than the limit of %d MiB for a file: select fewer people, and add the others once the site has a network link to the center.", api.MaxSiteFileBytes>>20)
 	}
 	head, content, err := c.issueFeed(ctx, o, s, iam.FeedMark{AsOf: asOf}, body)
 	return api.SiteFile{
@@ -150,7 +150,7 @@ func (c *Center) RotateKey(ctx context.Context, by iam.Permissions, o fsm.Origin
 	}
 	source, exists, err := c.feedSource(ctx)
 	if err == nil && !exists {
-		err = iam.Errorf(iam.Conflict, "This cluster has no sites, and so no feed key.")
+		err = iam.Errorf(iam.Conflict, "This cluster has no sites, so it has no key for signing feeds.")
 	}
 	if err == nil {
 		source, err = c.replaceFeedKey(ctx, o, source)

@@ -68,10 +68,10 @@ func (l lossFinder) of(old, s iam.Site) (texts []string) {
 	for _, name := range removed.AdminGroups {
 		say(true, "The members of %s are no longer administrators", name)
 	}
-	say(old.AllRoles && !s.AllRoles, "People lose the roles and groups that are not used by the site's selection or its applications")
+	say(old.AllRoles && !s.AllRoles, "People keep only the roles and groups that the site's selection or its applications use")
 	say(s.NoPasswords && !old.NoPasswords, "Passwords from the center stop working")
 	say(s.MaxAgeSeconds < old.MaxAgeSeconds, "Feeds expire sooner")
-	say(s.MaxExtensionSeconds < old.MaxExtensionSeconds, "Extension codes can only extend a feed by a shorter time")
+	say(s.MaxExtensionSeconds < old.MaxExtensionSeconds, "The maximum time by which an extension code can extend a feed is shortened")
 	say(s.EmergencyExtensionSeconds < old.EmergencyExtensionSeconds, "The emergency extension is shortened or turned off")
 	stricter := requiredSecurity(l.after.r, s.Definition()).StricterThan(requiredSecurity(l.before.r, old.Definition()))
 	for _, name := range stricter.Names() {
@@ -101,7 +101,7 @@ func (l lossFinder) keysEndingAtCenter(old, s iam.Site) (texts []string) {
 		digests := token.CredentialDigests(&is)
 		sameKeys := wasSelected && slices.EqualFunc(digests, token.CredentialDigests(&was), bytes.Equal)
 		if len(digests) > 0 && !sameKeys && !slices.ContainsFunc(digests, l.after.r.IsLeakedSecret) {
-			texts = append(texts, fmt.Sprintf("The keys, certificates or workload identity of %s stop working at the center for good, because a site gets them", is.ClientID))
+			texts = append(texts, fmt.Sprintf("The keys, certificates or workload identity of %s permanently stop working at the center, because they are sent to a site", is.ClientID))
 		}
 	}
 	return texts

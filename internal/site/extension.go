@@ -98,7 +98,7 @@ func allowanceOf(s iam.Site, center keyPair) (a iam.FeedAllowance, err error) {
 // NewExtensionCode makes a code that moves a site's deadline by so many seconds, or with 0 by its maximum.
 func (c *Center) NewExtensionCode(ctx context.Context, by iam.Permissions, o fsm.Origin, ref string, seconds int64) (out api.ExtensionCode, err error) {
 	if !by.Grants(iam.ScopeReadUsers) {
-		return out, iam.Errorf(iam.InsufficientScope, "An extension code comes with the names of the people to block, so it also needs the scope %s.", iam.ScopeReadUsers)
+		return out, iam.Errorf(iam.InsufficientScope, "Creating an extension code also needs the scope %s, because the answer lists the people whom the site must block.", iam.ScopeReadUsers)
 	}
 	var site iam.Site
 	var source iam.FeedSource

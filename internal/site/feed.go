@@ -43,7 +43,7 @@ func openFeed(data []byte, site iam.ID, identity age.Identity) (f openedFeed, er
 	case err != nil:
 		return f, err
 	case outer.kind == frameReport:
-		return f, refuseFile("The file is a report: import it at the center.")
+		return f, refuseFile("The file is a site's report, not a feed: import it at the center.")
 	case outer.kind != frameFeed:
 		return f, errDamaged()
 	case outer.site != site:

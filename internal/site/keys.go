@@ -31,7 +31,9 @@ type sealedKeys struct {
 const keysLabel = "site keys"
 
 // errKeysLost says that the keys were sealed under a cluster secret that is gone.
-var errKeysLost = iam.Errorf(iam.Conflict, "The keys of this cluster are lost, because it was restored under another secret. At a site, run keystone site request and enroll again. At a center, run keystone site rotate-key, and have each site join again.")
+var errKeysLost = iam.Errorf(iam.Conflict, "The keys that this cluster uses for feeds and reports are lost, because the cluster was restored with a different cluster "+
+	"secret. At a site, run keystone site request and enroll again. At a center, run keystone site rotate-key, and have each site "+
+	"join again.")
 
 func newKeyPair() (keyPair, error) {
 	_, signer, err := ed25519.GenerateKey(nil)

@@ -36,7 +36,7 @@ func (c *Center) Save(ctx context.Context, e resource.Edit, ref string, spec api
 		return site, err
 	}
 	if preview.NeedsConfirmation && !spec.DropPeople {
-		return site, iam.Errorf(iam.Conflict, "This selection removes %d people from the site. Confirm that with drop_people.", preview.Dropped.Count)
+		return site, iam.Errorf(iam.Conflict, "This selection removes %d people from the site. To confirm their removal, set drop_people.", preview.Dropped.Count)
 	}
 	if ref == "" {
 		err = c.keepFeedKey(ctx, e.Origin)

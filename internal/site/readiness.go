@@ -85,18 +85,18 @@ func (e readiness) whyNoPassword(u iam.User) string {
 
 // advice says for each reason what an administrator can do about it.
 var advice = map[string]string{
-	api.NotReadyAdministrator:        "Has administrative rights in Keystone, so the account is not sent to any site. Give them a second account without these rights.",
+	api.NotReadyAdministrator:        "This person has administrative rights in Keystone, so the account is not sent to any site. Give them a second account without these rights.",
 	api.NotReadyDisabled:             "The account is disabled.",
 	api.NotReadyLocked:               "The account is locked until an administrator unlocks it.",
-	api.NotReadyLeftDirectory:        "The directory no longer admits this person.",
+	api.NotReadyLeftDirectory:        "The LDAP directory no longer lets this person sign in.",
 	api.NotReadyProviderDisabled:     "The identity provider of this account is disabled, deleted or no longer linked.",
 	api.NotReadyUnconfirmed:          "This person has not confirmed their email address.",
-	api.NotReadyExpired:              "The account, or the membership that selects it, has ended.",
+	api.NotReadyExpired:              "The account has expired, or the membership through which the site gets this account has ended.",
 	api.NotReadyBlocked:              "The site has blocked this person.",
 	api.NotReadyNeedsDirectorySignIn: "This person must sign in at the center once with their current directory password.",
 	api.NotReadyPasswordNotCached:    "The directory's passwords are not cached. Turn on cache_passwords for the provider, or create a reset link at the site.",
 	api.NotReadyNeedsChosenPassword:  "This person must choose a password for sites on their account page at the center.",
-	api.NotReadyWeakHash:             "The imported password hash is too weak to send. This person must sign in at the center once.",
+	api.NotReadyWeakHash:             "The imported password hash is too weak to send to a site. This person must sign in at the center once, so that Keystone can store a stronger hash.",
 	api.NotReadyNoPassword:           "This person has no password or passkey that works at the site. Create a reset link at the site.",
 	api.NotReadyNeedsSetupCode:       "This person needs a second factor at the site. Create a setup code there.",
 	api.NotReadyNeedsFeed:            "The site does not have this account or its current password yet. Send it a new feed.",

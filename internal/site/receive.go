@@ -64,7 +64,7 @@ func (f openedFeed) isFrom(center iam.Center) bool {
 func mayTake(by iam.Permissions, feed openedFeed, center iam.Center, named string) error {
 	switch {
 	case named != "" && !leadsFrom(feed.Keys, func(key []byte) bool { return SameFingerprint(fingerprint(key), named) }):
-		return refuseFile("The feed is not signed by the key with that fingerprint: ask the center's administrator again, and if the fingerprint is correct, do not trust the file.")
+		return refuseFile("The feed is not signed by the key with the fingerprint that you gave. Check the fingerprint with the center's administrator. If the fingerprint is correct, do not trust the file.")
 	case feed.isFrom(center):
 		return nil
 	case named != "":
@@ -76,7 +76,8 @@ func mayTake(by iam.Permissions, feed openedFeed, center iam.Center, named strin
 }
 
 func errForeignKey() error {
-	return refuseFile("The feed is not signed by the current key of this site's center: it is from another center, or older than a change of the key. If the center was set up again, run keystone site join with a new feed.")
+	return refuseFile("The feed is not signed by the current key of this site's center. It comes from another center, or was made before the center " +
+		"replaced its key. If the center was set up again, run keystone site join with a new feed.")
 }
 
 // missingError says which chunks a feed still needs.

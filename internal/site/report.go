@@ -92,7 +92,7 @@ func (c *Center) ImportReport(ctx context.Context, o fsm.Origin, data []byte) (i
 	case err != nil:
 		return iam.Site{}, err
 	case f.kind == frameFeed:
-		return iam.Site{}, refuseFile("The file is a feed: import it at its site.")
+		return iam.Site{}, refuseFile("The file is a feed, not a report: import it at the site that it was made for.")
 	case f.kind != frameReport:
 		return iam.Site{}, errDamaged()
 	}
@@ -152,7 +152,9 @@ func (c *Center) openReport(ctx context.Context, encrypted []byte) (reportBody, 
 	return parseReport(packed)
 }
 
-func errFalseReport() error { return refuseFile("The report contains data that no site would write.") }
+func errFalseReport() error {
+	return refuseFile("The report contains invalid data, which a Keystone site would never write.")
+}
 
 // lastDate is the latest time that JSON can hold.
 var lastDate = iam.TimeOf(time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC))

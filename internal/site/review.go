@@ -43,7 +43,7 @@ func (c *Center) EndReview(ctx context.Context, by iam.Permissions, o fsm.Origin
 	if r.Everybody == (len(r.Users) > 0) {
 		return iam.Invalid("users", "or the field everybody must be set, but not both")
 	}
-	if err := cmp.Or(iam.OpensAccounts.Check(by, "Lifting the blocks of a review"), c.needsNewCommands()); err != nil {
+	if err := cmp.Or(iam.OpensAccounts.Check(by, "Unblocking the people whom sites blocked for a review"), c.needsNewCommands()); err != nil {
 		return err
 	}
 	cmd := new(fsm.EndSiteReview)

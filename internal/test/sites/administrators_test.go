@@ -90,7 +90,7 @@ func TestFedAdministratorsAfterTheDeadline(t *testing.T) {
 		second(master.User(ctx, "pia")), second(master.CreateSetupCode(ctx, "pia")), second(master.UnblockUser(ctx, "pia")),
 		second(master.CreateGroup(ctx, api.GroupSpec{Name: api.To("mine")})), second(master.SetSiteLink(ctx, "")), second(master.SiteReport(ctx)),
 	} {
-		refused(t, err, "you can only extend the feed")
+		refused(t, err, "can therefore only extend the feed")
 	}
 	for range 3 { // the short path begins with a later request
 		r := must(http.NewRequestWithContext(ctx, http.MethodGet, "http://"+s.node().Config().HTTP+"/api/v1/auth/verify", nil))(t)
@@ -232,7 +232,7 @@ func TestLocalAdditions(t *testing.T) {
 	must(s.admin().CreateGroup(ctx, api.GroupSpec{Name: api.To("root"), Roles: list("admin")}))(t)
 	must(s.admin().CreateGroup(ctx, api.GroupSpec{Name: api.To("galley"), ManagedBy: list("crew")}))(t)
 	must(s.admin().CreateGroup(ctx, api.GroupSpec{Name: api.To("watch")}))(t)
-	refused(t, add("bridge", "mira", nil), "with an end time")
+	refused(t, add("bridge", "mira", nil), "that has an end time")
 	refused(t, add("crew", "mira", tomorrow), "comes from the center")
 	refused(t, add("root", "mira", tomorrow), "--admin-group")
 	for _, err := range []error{add("bridge", "mira", tomorrow), add("bridge", "pilot", nil), add("galley", "noor", nil), add("watch", "noor", tomorrow)} {

@@ -101,7 +101,7 @@ func TestEmergencyExtension(t *testing.T) {
 		t.Errorf("the center promises %s for a feed that ends on %s and can be extended by 21 days", latest, first)
 	}
 	request := func(name string) (api.SiteStatus, error) { return s.as(name).ExtendFeedInEmergency(ctx) }
-	refused(t, second(request("mate")), "only after that")
+	refused(t, second(request("mate")), "only after the feed has expired")
 
 	s.restartAt(15 * day)
 	s.CreateUser("puppet", "admin")

@@ -44,7 +44,7 @@ func TestEnrollment(t *testing.T) {
 	f.add(s)
 	file := f.feed(s)
 	refused(t, second(s.take(file.Content)), "keystone site join")
-	refused(t, second(s.admin().ImportFeed(ctx, api.FeedRequest{Content: file.Content, Fingerprint: s.status().Fingerprint})), "not signed by the key with that fingerprint")
+	refused(t, second(s.admin().ImportFeed(ctx, api.FeedRequest{Content: file.Content, Fingerprint: s.status().Fingerprint})), "not signed by the key with the fingerprint that you gave")
 	typed := strings.ToUpper(strings.ReplaceAll(file.Fingerprint, "-", " "))
 	must(s.admin().ImportFeed(ctx, api.FeedRequest{Content: file.Content, Fingerprint: typed, Offline: true}))(t)
 
@@ -77,17 +77,17 @@ func TestWrongFilesChangeNothing(t *testing.T) {
 	flipped[len(flipped)-40] ^= 1
 	before := must(s.node().Running().Store().Meta())(t)
 	for words, content := range map[string][]byte{
-		"is empty":            {},
-		"neither a feed":      []byte("PK\x03\x04"),
-		"is truncated: it":    good[:len(good)-1],
-		"is truncated: copy":  good[:20],
-		"is damaged":          flipped,
-		"as text":             bytes.ReplaceAll(good, []byte("\n"), []byte("\r\n")),
-		"upgrade this":        bytes.Replace(good, []byte("feed 1"), []byte("feed 2"), 1),
-		"older than the one":  older,
-		"for another site":    f.feed(other).Content,
-		"from another center": stranger.feed(s).Content,
-		"is a report":         must(s.admin().SiteReport(t.Context()))(t).Content,
+		"is empty":                           {},
+		"neither a feed":                     []byte("PK\x03\x04"),
+		"is truncated: it":                   good[:len(good)-1],
+		"is truncated: copy":                 good[:20],
+		"is damaged":                         flipped,
+		"as text":                            bytes.ReplaceAll(good, []byte("\n"), []byte("\r\n")),
+		"upgrade this":                       bytes.Replace(good, []byte("feed 1"), []byte("feed 2"), 1),
+		"older than the site's current feed": older,
+		"for another site":                   f.feed(other).Content,
+		"from another center":                stranger.feed(s).Content,
+		"is a site's report":                 must(s.admin().SiteReport(t.Context()))(t).Content,
 	} {
 		refused(t, second(s.take(content)), words)
 	}

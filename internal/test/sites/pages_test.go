@@ -92,7 +92,7 @@ func TestPagesAtASite(t *testing.T) {
 	b.Shows("This setup code is wrong")
 	enter(" " + strings.ToUpper(must(s.admin().CreateSetupCode(ctx, "noor"))(t).Code))
 	b.Shows(`id="recovery-codes"`)
-	refused(t, second(s.admin().CreateSetupCode(ctx, "noor")), "has a second factor here")
+	refused(t, second(s.admin().CreateSetupCode(ctx, "noor")), "has a second factor at this site")
 
 	b = s.signInOnPage("pia").Follow("nav-account").Shows("managed centrally")
 	b.Open(shipURL + "/account/profile").Shows("cannot be changed at this site")

@@ -223,7 +223,7 @@ func TestRestores(t *testing.T) {
 	must(f.admin().ResumeSite(ctx, "ship7"))(t)
 	f.hire("newcomer")
 	file := f.feed(s)
-	refused(t, second(s.take(file.Content)), "older than a change of the key")
+	refused(t, second(s.take(file.Content)), "made before the center replaced its key")
 	must(s.admin().ImportFeed(ctx, api.FeedRequest{Content: file.Content, Fingerprint: file.Fingerprint, Offline: true}))(t)
 	refused(t, second(s.signIn("mira")), "blocked")
 	refused(t, second(s.signIn("noor")), "blocked")

@@ -84,7 +84,7 @@ func TestRulesOfProfiles(t *testing.T) {
 	refused(t, second(admin.UpdateSite(ctx, "ship7", api.SiteSpec{MaxExtension: api.To[int64](0)})), "comes from the site's profile ships")
 	refused(t, second(admin.UpdateSite(ctx, "ship7", api.SiteSpec{Profile: api.To("boats")})), "does not exist")
 	refused(t, second(admin.UpdateSite(ctx, "ship7", api.SiteSpec{Variables: api.To(map[string]string{"domain": "a/b"})})), "must give domain a value")
-	refused(t, second(admin.CreateSiteProfile(ctx, api.SiteProfileSpec{Name: api.To("Ships")})), "with this name exists")
+	refused(t, second(admin.CreateSiteProfile(ctx, api.SiteProfileSpec{Name: api.To("Ships")})), "with this name already exists")
 	refused(t, second(admin.UpdateSiteProfile(ctx, "ships", api.SiteProfileSpec{Groups: list()})), "drop_people")
 	refused(t, second(admin.UpdateSiteProfile(ctx, "ships", api.SiteProfileSpec{Settings: api.To(map[string]string{"JWT_ISSUER": "x"})})), "security settings that are sent to sites")
 	refused(t, second(ship.admin().CreateSiteProfile(ctx, api.SiteProfileSpec{Name: api.To("boats")})), "is a site itself")
@@ -133,8 +133,8 @@ func TestSecuritySettingsTravel(t *testing.T) {
 	}
 	follows("4", "4")
 	follows("8", "8")
-	refused(t, ship.set(attempts, "9"), "stricter, but not looser")
-	refused(t, ship.set(attempts, "0"), "stricter, but not looser")
+	refused(t, ship.set(attempts, "9"), "can only make the setting stricter")
+	refused(t, ship.set(attempts, "0"), "can only make the setting stricter")
 	must(0, ship.set(attempts, "3"))(t)
 	must(0, ship.set("PASSWORD_MIN_LENGTH", "16"))(t)
 	follows("6", "3")
@@ -151,7 +151,7 @@ func TestSecuritySettingsTravel(t *testing.T) {
 	if _, err := ship.signIn("mira"); err == nil {
 		t.Error("the site still allows the password grant")
 	}
-	refused(t, ship.set("KEYSTONE_PASSWORD_GRANT", "true"), "stricter, but not looser")
+	refused(t, ship.set("KEYSTONE_PASSWORD_GRANT", "true"), "can only make the setting stricter")
 }
 
 // TestEveryLossIsShownAndPending makes each change on a preview and then for real, and has the site confirm it.

@@ -65,7 +65,7 @@ func TestClientKeysOfASiteNeverWorkAtTheCenter(t *testing.T) {
 	setKey(key)
 	before := must(f.tokenBy("sync", key))(t)
 	stolen, other := f.startSite("ship7", 1), f.startSite("ship8", 1)
-	const warning = "of sync stop working at the center for good"
+	const warning = "of sync permanently stop working at the center"
 	sending := api.SiteSpec{Clients: list("log", "sync")}
 	if p := must(f.admin().PreviewSite(ctx, api.SitePreviewRequest{Site: "ship7", SiteSpec: sending}))(t); !strings.Contains(strings.Join(p.Losses, "\n"), warning) {
 		t.Errorf("the preview of the change has only %q", p.Losses)
@@ -123,8 +123,8 @@ func TestSiteWithTheCentersSecretCannotEnroll(t *testing.T) {
 	f, ctx := startFleet(t, "mira"), t.Context()
 	s := startPlace(t, "ship7", shipURL, 1, func(c *node.Config) { c.Secret = f.node().Config().Secret })
 	spec := api.SiteSpec{Name: api.To("ship7"), Request: must(s.admin().RequestEnrollment(ctx))(t).Request, Groups: list("crew")}
-	refused(t, second(f.admin().PreviewSite(ctx, api.SitePreviewRequest{SiteSpec: spec})), "cluster secret of this center")
-	refused(t, second(f.admin().AddSite(ctx, spec)), "cluster secret of this center")
+	refused(t, second(f.admin().PreviewSite(ctx, api.SitePreviewRequest{SiteSpec: spec})), "same cluster secret as this center")
+	refused(t, second(f.admin().AddSite(ctx, spec)), "same cluster secret as this center")
 }
 
 func TestRetiringKeepsTheKeysThatOtherSitesPublishThemselves(t *testing.T) {

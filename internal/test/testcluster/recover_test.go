@@ -94,7 +94,7 @@ func TestRecover(t *testing.T) {
 		n.Start()
 	}
 	for _, n := range lost {
-		given.wait(t, n.Name, "the cluster of this node was recovered without it")
+		given.wait(t, n.Name, "this node was left out when its cluster was recovered")
 		n.Stop()
 	}
 	for _, n := range lost {

@@ -171,7 +171,7 @@ func TestRestoreUnderAnotherSecret(t *testing.T) {
 	if err != nil || out.NewClusterID == meta.ClusterID || out.Signature != backup.SignatureForeign {
 		t.Fatalf("%+v, %v", out, err)
 	}
-	if _, err := node.Restore(config, file, backup.Keys{}, true); err == nil || !strings.Contains(err.Error(), "into an empty one") {
+	if _, err := node.Restore(config, file, backup.Keys{}, true); err == nil || !strings.Contains(err.Error(), "restoring a backup needs an empty folder") {
 		t.Errorf("a second restore into the same folder: %v", err)
 	}
 	c.Start()

@@ -182,7 +182,7 @@ const steps = {
 		await page.getByRole("searchbox").fill(request);
 		await page.getByRole("link", { name: /bruno\.okafor could not sign in to wiki ?\. The application allows none/ }).click();
 		await page.getByRole("link", { name: "Explain their access" }).click();
-		await card("Explain access").getByText("bruno.okafor can't use wiki. The user has none of the roles").waitFor();
+		await card("Explain access").getByText("bruno.okafor can't use wiki. The application allows only certain roles and groups, and the user has none").waitFor();
 		await card("People with access").getByRole("link", { name: "Ada Okafor" }).click();
 		await card("Explain access").getByText("開発部 Backend → Engineering").waitFor();
 		await page.getByRole("figure", { name: "Access token" }).getByText("readwrite").waitFor();
