@@ -264,3 +264,16 @@ func TestHistoryOfARightPasswordAtADisabledClient(t *testing.T) {
 		t.Errorf("%v, recorded as %v", err, causes)
 	}
 }
+
+func TestHistoryOfAnAccountPasswordDespiteASecondFactor(t *testing.T) {
+	for client, want := range map[string]iam.Cause{"default": iam.CauseDevicePasswordRequired, "with-code": iam.CauseSecondFactorRequired} {
+		w := withDevices(t)
+		w.enrol()
+		var causes []iam.Cause
+		w.Refused = func(e iam.AuditEntry) { causes = append(causes, e.Notes.Cause) }
+		w.refused(w.atDevice(login.Attempt{Client: client, Password: alice.Password}), iam.SecondFactorRequired)
+		if len(causes) != 1 || causes[0] != want {
+			t.Errorf("%s: recorded as %v, want %s", client, causes, want)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package login
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"github.com/keystone-auth/keystone/fsm"
@@ -39,10 +40,20 @@ func (s *Service) authenticateWithoutSession(ctx context.Context, a Attempt) (ac
 		subject, err = s.authenticateThrottled(ctx, a)
 	}
 	if err != nil && !d.Recorded && (!a.CanAskForCode || ChallengeOf(err, client) == "") { // see demandCode
-		code := iam.CodeOf(err)
-		s.refused(a.Origin, cmp.Or(d.User, s.Whose(s.MeantName(a.Name))), code, cmp.Or(iam.CauseOf(err), causesOfAdmission[code], iam.Cause(code)))
+		s.refused(a.Origin, cmp.Or(d.User, s.Whose(s.MeantName(a.Name))), iam.CodeOf(err), causeWithoutSession(err, client))
 	}
 	return subject, err
+}
+
+// causeWithoutSession says why a sign-in was refused. A client that accepts device passwords never asks for a second factor, so a user
+// who has a second factor needs a device password there.
+func causeWithoutSession(err error, client *iam.Client) iam.Cause {
+	code := iam.CodeOf(err)
+	var needed *SecondFactorNeeded
+	if code == iam.SecondFactorRequired && errors.As(err, &needed) && client.TakesDevicePasswords() {
+		return iam.CauseDevicePasswordRequired
+	}
+	return cmp.Or(iam.CauseOf(err), causesOfAdmission[code], iam.Cause(code))
 }
 
 // checkApplication refuses an application that does not exist, or an address that it does not allow, before a password is hashed.
