@@ -6,11 +6,12 @@ import "time"
 type APIKeyRequest struct { //nolint:revive // a Key signs tokens
 	// Name says what the key is for.
 	Name string `json:"name"`
-	// The scopes that the key grants. Its owner must have them, and none can be for Keystone's own API.
+	// The scopes that the key grants. The key's owner must have these scopes. Scopes for Keystone's own API are not allowed.
 	Scopes []string `json:"scopes,omitzero"`
 	// ExpiresInDays is from 1 to 730. The default is 90.
 	ExpiresInDays int64 `json:"expires_in_days,omitzero"`
-	// The client_id of the application that a person's key is for. The key gets that application's audiences, access rules and claims.
+	// For a user's API key, the client_id of the application in which the key is used. The key gets that application's audiences, access
+	// rules and claims.
 	Application string `json:"application,omitzero"`
 }
 
@@ -20,7 +21,7 @@ type APIKey struct { //nolint:revive // a Key signs tokens
 	Name        string     `json:"name"`
 	Key         string     `json:"key,omitzero"` // The secret. It is shown only when the key is created.
 	Scopes      []string   `json:"scopes"`
-	Application string     `json:"application,omitzero"` // The client_id of the application that a person's key is for.
+	Application string     `json:"application,omitzero"` // For a user's API key, the client_id of the application in which the key is used.
 	CreatedAt   time.Time  `json:"created_at"`
 	ExpiresAt   time.Time  `json:"expires_at"`
 	LastUsedAt  *time.Time `json:"last_used_at"` // When the key was last used, to within a few minutes. Null if it was never used.

@@ -12,8 +12,8 @@ type AuditEvent struct {
 	PreviousHash string    `json:"previous_hash"` // The hash of the previous event. All zeroes for the first event.
 	Time         time.Time `json:"time"`
 	Type         string    `json:"type"` // The type of the event, such as user.created.
-	// Who caused the event: a user ID, a client_id, "operator" or "system". A client_id that could be mistaken for one of the others has the
-	// prefix "client:". Empty if the caller was not authenticated.
+	// Who caused the event: a user ID, a client_id, "operator" or "system". A client_id gets the prefix "client:" if it looks like a user ID
+	// or one of those two words. Empty if the caller was not authenticated.
 	Actor      string `json:"actor"`
 	ActorName  string `json:"actor_name,omitzero"`  // The name of the user or client, if it still exists.
 	Target     string `json:"target"`               // The user or resource that the event is about.
@@ -25,15 +25,16 @@ type AuditEvent struct {
 	UserAgent string `json:"user_agent"`
 	RequestID string `json:"request_id"`
 	SessionID string `json:"session_id,omitzero"` // The session that was started, refreshed or ended.
-	// How many identical refusals this event stands for. Absent if only one.
+	// How many identical refused requests are combined in this one event. Absent if there was only one.
 	Count uint64 `json:"count,omitzero"`
 
-	ClientID    string `json:"client_id,omitzero"`   // the application of a sign-in, a session or a refusal
-	UserID      string `json:"user_id,omitzero"`     // The ID of the user in a sign-in, a session or a refusal, if known.
-	Username    string `json:"username,omitzero"`    // The username of that person, if the account still exists.
-	Cause       string `json:"cause,omitzero"`       // the true reason of a refusal, which the caller may not have been told, such as wrong_password
-	Explanation string `json:"explanation,omitzero"` // the cause as a sentence
-	// The request IDs of up to 20 further refusals that the event stands for, separated by spaces.
+	ClientID    string `json:"client_id,omitzero"` // The application at which the user signed in, had the session, or was refused.
+	UserID      string `json:"user_id,omitzero"` // The ID of the user who signed in, had the session, or was refused. Absent if the user is not known.
+	Username    string `json:"username,omitzero"` // The username that belongs to user_id, if the account still exists.
+	// The actual reason why the request was refused, such as wrong_password. The caller may have been given a less specific error.
+	Cause       string `json:"cause,omitzero"`
+	Explanation string `json:"explanation,omitzero"` // A sentence that explains the field cause.
+	// If the event combines several refused requests, the IDs of up to 20 more of these requests, separated by spaces.
 	OtherRequestIDs string `json:"other_request_ids,omitzero"`
 	// Whether the event only continues or repeats another event, such as a token refresh or the exchange of an authorization code.
 	Routine bool `json:"routine,omitzero"`
@@ -47,9 +48,9 @@ type AuditEvent struct {
 
 // LiveEvent is one message of a stream of events.
 type LiveEvent struct {
-	Sequence uint64      `json:"sequence"`       // The position of the stream. When you reconnect, start after it.
+	Sequence uint64      `json:"sequence"` // The current position in the stream. When you reconnect, send it in the parameter `after`.
 	Event    *AuditEvent `json:"event,omitzero"` // The event. Absent in messages that only keep the stream alive.
-	// Whether more events were missed than the stream can replay. Read the rest from the audit log.
+	// Whether the client has missed more events than the stream can send again. Read the missing events from the audit log.
 	Partial bool `json:"partial,omitzero"`
 }
 
@@ -79,5 +80,5 @@ type AuditCheckpoints struct {
 	Sequence    uint64            `json:"sequence"` // The sequence number of the last event, or 0 if there is none.
 	Hash        string            `json:"hash"`     // The hash of the last event.
 	Checkpoints []AuditCheckpoint `json:"checkpoints"`
-	Next        uint64            `json:"next,omitzero"` // Send this value as after to get the remaining checkpoints.
+	Next        uint64            `json:"next,omitzero"` // To get the remaining checkpoints, send this value in the parameter `after`.
 }

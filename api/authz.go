@@ -1,6 +1,6 @@
 package api
 
-// AuthzCheck asks whether somebody may do something.
+// AuthzCheck asks whether a user or client has a permission.
 type AuthzCheck struct {
 	Subject string `json:"subject"` // The ID of a user, or a client_id, as in the sub claim of tokens.
 	Scope   string `json:"scope"`
@@ -14,12 +14,12 @@ type AuthzVerdict struct {
 	Roles  []string `json:"roles"` // The names of the roles that grant the permission.
 }
 
-// AuthzBulkRequest has up to 1000 permission checks.
+// AuthzBulkRequest asks for up to 1000 permission checks at once.
 type AuthzBulkRequest struct {
 	Checks []AuthzCheck `json:"checks,omitzero"`
 }
 
-// AuthzBulkResponse holds the answers in the order of the questions.
+// AuthzBulkResponse has the results of the permission checks, in the same order as in the request.
 type AuthzBulkResponse struct {
 	Results []AuthzVerdict `json:"results"`
 }

@@ -3,20 +3,24 @@ package api
 // HeaderCacheStream names a caller's stream in a batch introspection. The answer then says how its results may be cached.
 const HeaderCacheStream = "Keystone-Cache-Stream"
 
-// CacheLeaseRequest opens a stream of notices, polls it, or releases it.
+// CacheLeaseRequest opens, polls or closes the stream of revocation notices for a service that caches introspection results.
 type CacheLeaseRequest struct {
 	// The name of the calling process: 1 to 100 letters, digits, dots, underscores, colons and hyphens. Send it to open a stream.
 	Caller string `json:"caller,omitzero"`
 	Stream string `json:"stream,omitzero"` // the stream to poll or release
-	Ack    uint64 `json:"ack,omitzero"`    // the index of the last answer whose notices the caller has applied
+	// The index from the last response that the caller has applied to its cache. Sending it acknowledges the revocation notices in that
+	// response.
+	Ack    uint64 `json:"ack,omitzero"`
 	// Set to true when the caller has stopped using its cache, so that revocations no longer wait for the caller.
 	Release bool `json:"release,omitzero"`
 }
 
-// CacheLease contains the notices since the last one that the caller acknowledged, and may renew the caller's lease.
+// CacheLease is the response to a service that caches introspection results. It lists the revocation notices that the service has not
+// acknowledged yet, and may renew the service's permission (lease) to use its cache.
 type CacheLease struct {
 	Stream string `json:"stream"`
-	Index  uint64 `json:"index"` // The index of the last notice. It counts notices on this node, not log entries.
+	// The sequence number of the last revocation notice. Each node numbers its own notices, so this is not a Raft log index.
+	Index  uint64 `json:"index"`
 	// How many milliseconds the caller may answer from its cache, counted from when it sent the request. The caller must apply the notices
 	// first. 0 means that the lease is not renewed.
 	LeaseMs int64    `json:"lease_ms"`
@@ -27,7 +31,8 @@ type CacheLease struct {
 // CacheTerms says how the results of a batch introspection may be cached.
 type CacheTerms struct {
 	Stream string `json:"stream"`
-	// The index of the last notice that the results include. Do not cache them if you have seen a later notice.
+	// The index of the last revocation notice that these results reflect. Do not cache the results if you have already received a later
+	// notice.
 	Index   uint64       `json:"index"`
 	Entries []CacheEntry `json:"entries"` // One cache entry for each result.
 }
@@ -39,11 +44,11 @@ type CacheEntry struct {
 	TTLMs int64 `json:"ttl_ms"`
 }
 
-// SlowCaller is a caller with a cache lease that has acknowledged a notice late during the last ten minutes.
+// SlowCaller is a service with a cache lease that was late in acknowledging a revocation notice during the last ten minutes.
 type SlowCaller struct {
 	ClientID string `json:"client_id"`
-	Caller   string `json:"caller"`  // the name that the process gave itself
+	Caller   string `json:"caller"` // The name that the service sent when it opened its stream of revocation notices.
 	Address  string `json:"address"` // its IP address
-	Late     int    `json:"late"`    // How many notices the caller acknowledged late.
-	Paused   bool   `json:"paused"`  // Whether the caller is currently refused a lease.
+	Late     int    `json:"late"` // How many revocation notices the service acknowledged late.
+	Paused   bool   `json:"paused"` // Whether the node currently refuses to give this service a cache lease.
 }

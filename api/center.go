@@ -31,11 +31,11 @@ type SiteStatus struct {
 	AsOf       *time.Time `json:"as_of"` // the date of the feed
 	ValidUntil *time.Time `json:"valid_until"`
 	People     int        `json:"people"` // The number of people in the feed.
-	// LocalPeople counts the accounts that the site has made itself.
+	// The number of accounts that were created at the site.
 	LocalPeople int `json:"local_people"`
 	// SharesPasskeys says that passkeys of the center work here.
 	SharesPasskeys bool `json:"shares_passkeys"`
-	// Restored says that the site was restored from a backup, and has had no feed since.
+	// Whether the site was restored from a backup and has not imported a feed since.
 	Restored bool `json:"restored"`
 	// The applications from the center that have no secret at this site yet.
 	ClientsWithoutSecret []string `json:"clients_without_secret"`
@@ -44,7 +44,7 @@ type SiteStatus struct {
 	Extensions FeedExtensions `json:"extensions"`
 }
 
-// SiteEnrollment is the request that a cluster gives to a center to become its site. It contains no secret.
+// SiteEnrollment is the request with which a cluster asks a center to add it as a site. It contains no secret.
 type SiteEnrollment struct {
 	Request     string `json:"request"`
 	Fingerprint string `json:"fingerprint"` // The fingerprint of the request, which the center shows too.
@@ -61,9 +61,9 @@ type FeedRequest struct {
 	Content []byte `json:"content"` // the file
 	// The center's fingerprint, which you get from its administrator. If it is set, the cluster joins that center.
 	Fingerprint string `json:"fingerprint,omitzero"`
-	// Whether the joining site has no link to the center.
+	// Whether the site that is joining imports its feeds as files, without a network connection to the center.
 	Offline bool `json:"offline,omitzero"`
-	// Whether to only verify the file, regardless of who signed it.
+	// Whether to only check the file without importing it. The check accepts a signature from any center.
 	DryRun bool `json:"dry_run,omitzero"`
 }
 
@@ -96,7 +96,7 @@ type BlockRequest struct {
 	Reason string `json:"reason,omitzero"` // The reason for the block, at most 200 bytes. It is reported to the center.
 }
 
-// SetupCode lets a user from the center set up a first second factor at a site, together with their password.
+// SetupCode lets a user from the center who has no second factor set one up at a site. The user needs both the code and their password.
 type SetupCode struct {
 	Username  string    `json:"username"`
 	Code      string    `json:"code"` // shown only once

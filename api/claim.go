@@ -5,13 +5,15 @@ import (
 	"encoding/json"
 )
 
-// Claim says how one claim of an application gets its value. A string is short for an object with only from.
+// Claim defines the value of a custom claim for an application. As a shorthand, you can write a string instead of an object: the string
+// is then the field `from`.
 type Claim struct {
 	// Where the value comes from: attributes.NAME, id, roles, groups, realm_roles, client_roles.CLIENT, direct_groups, direct_group_names, or a standard claim such as email or preferred_username.
 	From string `json:"from,omitzero"`
-	// Values for people with a role or in a group. They override the field from. The first match wins, unless the type is list.
+	// Values for people with a certain role or in a certain group. They override the field `from`. Only the first matching entry is used,
+	// unless the claim's type is list.
 	When []ClaimCase `json:"when,omitzero"`
-	// The value to use if the fields from and when give no value. Without those fields, the claim always has this value.
+	// The default value, used if the fields `from` and `when` give no value. If both fields are absent, the claim always has this value.
 	Value string `json:"value,omitzero"`
 	// The JSON type of the claim: string, list, boolean or number. The default is list for roles and groups, otherwise string.
 	Type string `json:"type,omitzero"`

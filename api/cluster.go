@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// Health says whether the node that was asked can answer correctly.
+// Health says whether the answering node is able to serve requests correctly.
 type Health struct {
 	Status       string `json:"status"` // "healthy" or "unhealthy"
 	Version      string `json:"version"`
@@ -16,8 +16,8 @@ type Health struct {
 
 // Cluster is the status of all nodes, as seen by the node that answers.
 type Cluster struct {
-	// Whether the answering node cannot reach a leader with a majority. The response may then be out of date. The access token was only
-	// checked by its signature and expiry, so a very recent revocation may have been missed.
+	// True if the answering node cannot reach a leader that has a majority. The response may then be out of date. In that case the node
+	// checks only the signature and expiry of your access token, so it may miss a very recent revocation.
 	Stale     bool   `json:"stale"`
 	ReadOnly  bool   `json:"read_only"` // Whether the cluster refuses all changes because its disks are full.
 	ClusterID string `json:"cluster_id"`
@@ -26,11 +26,13 @@ type Cluster struct {
 	// The command version that the cluster uses. Nodes that support only an earlier version cannot join.
 	Commands uint64 `json:"commands"`
 	Mixed    bool   `json:"mixed"` // Whether the nodes that answer run different versions, as during an upgrade.
-	// Whether a node is holding back a newer command version, so that the cluster can still return to the previous release.
+	// Whether a node's configuration delays the switch to a newer command version, so that the cluster can still return to the previous
+	// release.
 	Held  bool   `json:"held,omitempty"`
 	Nodes []Node `json:"nodes"`
-	Epoch *Epoch `json:"epoch,omitzero"` // The current epoch. Absent until all tokens are revoked for the first time, for example by a restore.
-	// Whether all data is encrypted with the cluster secret that the answering node uses, so that no older secret is needed.
+	// The current epoch: the period since all tokens were last revoked, for example by a restore. Absent if that has never happened.
+	Epoch *Epoch `json:"epoch,omitzero"`
+	// Whether all data is encrypted with the answering node's current cluster secret. If so, older cluster secrets are no longer needed.
 	SecretSettled bool `json:"secret_settled"`
 }
 
@@ -90,14 +92,16 @@ type Node struct {
 	// StateHash is the hash of the node's state at StateHashIndex, in hexadecimal digits.
 	StateHash      string `json:"state_hash"`
 	StateHashIndex uint64 `json:"state_hash_index"`
-	// Whether the node's state hash matches that of the answering node. Null if they have no common log index to compare at.
+	// Whether this node's data matches the answering node's data, compared by state hash. Null if the two nodes have no hash for the same log
+	// index.
 	Agrees *bool `json:"agrees"`
 	// Fingerprints of the cluster secrets that the node accepts, starting with the secret that it uses. A fingerprint reveals nothing about
 	// its secret.
 	Secrets []string `json:"secrets,omitzero"`
 	// The names of settings whose value in the node's configuration differs from the cluster's. The cluster's values apply.
 	OtherSettings []string `json:"other_settings,omitzero"`
-	// Whether the node has a lease, and so may answer from its own state. Without one, it refuses requests that depend on revocations.
+	// Whether the node has a lease from the leader, which allows it to answer from its own copy of the data. Without a lease, the node
+	// refuses requests that a revocation could affect.
 	HasLease  bool       `json:"has_lease"`
 	DiskFree  uint64     `json:"disk_free_bytes"` // Free space on the disk with the node's data. 0 if it is not known.
 	StartedAt *time.Time `json:"started_at"`      // When the node was started. Null if that is not known.

@@ -2,8 +2,9 @@ package api
 
 import "time"
 
-// Configuration describes how a cluster is set up. Each entry describes a whole resource: fields that it leaves out get their default,
-// except for secrets, is_active, enabled and the keys of directories. Resources are not touched if their list is absent.
+// Configuration describes how a cluster is set up. Each entry describes a whole resource, so a field that you leave out is reset to its
+// default. The exceptions are secrets, is_active, enabled and the keys of directories, which keep their values. If a whole list is
+// absent, resources of that kind are not changed.
 type Configuration struct {
 	// The cluster's settings, by name. A setting that is left out stays as it is, and null restores the default.
 	Settings map[string]*string `json:"settings,omitzero"`
@@ -21,7 +22,8 @@ type Configuration struct {
 	Clients []ClientSpec `json:"clients,omitzero"`
 	// Site profiles, identified by their name.
 	SiteProfiles []SiteProfileSpec `json:"site_profiles,omitzero"`
-	// The sites, identified by their name. An entry with a request adds a site. Pruning never retires a site.
+	// The sites, identified by their name. To add a site, give its entry the field `request`. A site that is missing from this list is never
+	// retired, even with `prune`.
 	Sites []SiteSpec `json:"sites,omitzero"`
 	// The webhooks, identified by their url.
 	Webhooks []WebhookSpec `json:"webhooks,omitzero"`
@@ -49,8 +51,8 @@ type ApplyRequest struct {
 	Configuration Configuration `json:"configuration"`
 	// Whether to only check the configuration, and report what would change.
 	DryRun bool `json:"dry_run,omitzero"`
-	// Whether to delete resources that the configuration's lists leave out. Built-in resources, and those managed by directories or imports,
-	// stay.
+	// Whether to delete resources that are missing from the configuration's lists. Built-in resources are never deleted, nor are resources
+	// that a directory or an import manages.
 	Prune bool `json:"prune,omitzero"`
 }
 
@@ -61,7 +63,7 @@ const (
 	ActionDelete = "delete"
 )
 
-// Applied lists the changes that a configuration has made, or would make. It contains no secrets.
+// Applied lists the changes made by applying a configuration, or the changes that a dry run would make. It contains no secrets.
 type Applied struct {
 	// Whether this was a dry run, which changes nothing.
 	DryRun bool `json:"dry_run"`
@@ -98,9 +100,10 @@ type ChangedMember struct {
 
 // AccessLoss counts the enabled accounts that would lose access through a change.
 type AccessLoss struct {
-	// How many people lose an application, a role, a scope, a group, an identity provider, a site, an API key or their sign-in.
+	// How many people lose any kind of access: an application, a role, a scope, a group, an identity provider, a site, an API key or the
+	// ability to sign in.
 	People int `json:"people"`
-	// How many people each application no longer admits, by client_id.
+	// For each application, by client_id, how many people can no longer use it.
 	Applications map[string]int `json:"applications"`
 	// How many people lose a role, a scope or a group.
 	Rights int `json:"rights"`
@@ -108,9 +111,9 @@ type AccessLoss struct {
 	Providers map[string]int `json:"providers"`
 	// For each site by name, how many people are removed from it.
 	Sites map[string]int `json:"sites,omitempty"`
-	// For each site by name, how many people stay but lose roles, scopes or groups.
+	// For each site, by name, how many people keep their account there but lose roles, scopes or groups.
 	SiteRights map[string]int `json:"site_rights,omitempty"`
-	// The sites' losses other than people, such as an application.
+	// Applications and other items, apart from people, that the change removes from sites.
 	SiteLosses []SiteLoss `json:"site_losses,omitzero"`
 	// How many people can no longer sign in at all.
 	SignIn int `json:"sign_in,omitzero"`
@@ -118,15 +121,15 @@ type AccessLoss struct {
 	APIKeys int `json:"api_keys,omitzero"`
 	// How many device passwords stop working.
 	DevicePasswords int `json:"device_passwords,omitzero"`
-	// How many people have no second factor and would have to set one up. This alone does not add them to the field people.
+	// How many people have no second factor and would have to set one up. They count in the field people only if they also lose access.
 	SecondFactor int `json:"second_factor,omitzero"`
-	// How many people are signed out of at least one browser or application. This alone does not add them to the field people.
+	// How many people are signed out of at least one browser or application. They count in the field people only if they also lose access.
 	SignedOut int `json:"signed_out,omitzero"`
 	// The usernames of up to 20 people who are affected in any of these ways. Only for callers who may read users.
 	Usernames []string `json:"usernames,omitzero"`
 	// Whether the caller is among the affected people.
 	AffectsCaller bool `json:"affects_caller,omitzero"`
-	// How many of the names in the request could not be changed. They are left out of the other numbers.
+	// How many of the resources named in the request could not be changed. The other numbers in the response leave them out.
 	Refused int `json:"refused,omitzero"`
 	// The access that people lose later, if the change sets or shortens a grace period for second factors.
 	AfterGracePeriod *GracePeriodLoss `json:"after_grace_period,omitzero"`
@@ -134,8 +137,8 @@ type AccessLoss struct {
 	Partial bool `json:"partial"`
 }
 
-// GracePeriodLoss counts the people who lose access when a grace period ends, unless they set up a second factor and sign in with it
-// first.
+// GracePeriodLoss counts the people who will lose access when the grace period for second factors ends. They keep their access if they
+// set up a second factor and sign in with it before then.
 type GracePeriodLoss struct {
 	// When the grace period ends.
 	At time.Time `json:"at"`

@@ -12,7 +12,7 @@ type Credential struct {
 	Name  string `json:"name,omitzero"` // The name of the key, the factor or the provider.
 	// The user or client that the credential belongs to.
 	Owner CredentialParty `json:"owner"`
-	// Who created the credential. Absent unless the creator is known and is not the owner.
+	// The user or client that created the credential. Absent if the owner created it, or if the creator is not known.
 	MadeBy *CredentialParty `json:"made_by,omitzero"`
 	// Whether the credential is revoked when the user or client that created it is locked down.
 	EndsWithMaker bool       `json:"ends_with_maker"`
@@ -22,7 +22,7 @@ type Credential struct {
 	LastUsedAt    *time.Time `json:"last_used_at"`       // When the credential was last used. Null if no use is recorded.
 }
 
-// CredentialParty is the owner or the maker of a credential.
+// CredentialParty is the user or client that owns or created a credential.
 type CredentialParty struct {
 	Kind string `json:"kind"`          // One of user, client, group, operator or deleted.
 	ID   string `json:"id,omitzero"`   // the user's id or the client_id; absent if you may not read users or clients
@@ -32,19 +32,20 @@ type CredentialParty struct {
 // Credentials lists the credentials of a user or a client, and the credentials that they have created for others.
 type Credentials struct {
 	Credentials []Credential `json:"credentials"`
-	// Up to 1,000 credentials that were created for others. The credentials that would survive a lock-down come first.
+	// Up to 1,000 credentials that this user or client created for others. Credentials that would keep working after a lock-down of their
+	// creator are listed first.
 	MadeForOthers []Credential `json:"made_for_others"`
-	Truncated     bool         `json:"truncated,omitzero"` // Whether more credentials were created for others than are listed.
+	Truncated     bool         `json:"truncated,omitzero"` // Whether the list of credentials created for others is incomplete, because there are more than 1,000.
 }
 
-// MadeCredentials lists the credentials that a locked-down user or client had created for others. If ends_with_maker is set, the
-// credential is revoked. The others still work, and need a review.
+// MadeCredentials lists the credentials that a locked-down user or client had created for others. Credentials with ends_with_maker set to
+// true have been revoked. The others still work, so review them.
 type MadeCredentials struct {
 	Credentials []Credential `json:"credentials"`        // Up to 1,000 credentials. The credentials that still work come first.
 	Truncated   bool         `json:"truncated,omitzero"` // Whether there were more credentials than are listed.
 }
 
-// SuspendedAPIKeys are the keys that wait for a decision after a restore or a recovery.
+// SuspendedAPIKeys are the keys that a restore or a recovery has suspended. An administrator must resume or revoke each key.
 type SuspendedAPIKeys struct {
 	APIKeys []Credential `json:"api_keys"`         // oldest first
 	Warning string       `json:"warning,omitzero"` // A warning to show before anybody resumes keys.

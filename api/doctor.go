@@ -9,11 +9,11 @@ const (
 	SeverityNext     = "next"     // a step in setting the cluster up
 )
 
-// Checkup lists the problems and next steps that the doctor has found.
+// Checkup lists the problems and next steps that `keystone doctor` reports.
 type Checkup struct {
 	// The findings, the most urgent first. Empty: there is nothing to do.
 	Findings []Finding `json:"findings"`
-	// The node that answered. Findings about TLS and mail apply to its configuration.
+	// The node that answered. Findings about TLS and mail describe the configuration of this node.
 	Node string `json:"node"`
 	// When the checks ran.
 	CheckedAt time.Time `json:"checked_at"`
@@ -21,7 +21,7 @@ type Checkup struct {
 
 // Finding is a warning, or something to do next.
 type Finding struct {
-	// The code of the finding, such as `backup_missing`. A code never changes its meaning, and occurs only once in a checkup.
+	// The code of the finding, such as `backup_missing`. A code never changes its meaning, and occurs at most once in a response.
 	Code string `json:"code"`
 	// `critical`: something is broken, or is about to break. `warning`: a risk. `next`: a step in setting the cluster up.
 	Severity string `json:"severity"`
@@ -33,6 +33,6 @@ type Finding struct {
 	Command string `json:"command,omitzero"`
 	// Up to 20 names of the users, clients, nodes or webhooks concerned, if the caller may read them.
 	Subjects []string `json:"subjects,omitzero"`
-	// The path of the page in the manual that every node serves.
+	// The path of the manual page about this finding. Every node serves the manual.
 	Manual string `json:"manual"`
 }

@@ -8,9 +8,10 @@ type AccessExplanation struct {
 	Username string `json:"username"`
 	ClientID string `json:"client_id"`
 	Allowed  bool   `json:"allowed"`
-	// Either admitted, or the cause of the refusal, such as not_assigned, user_disabled or client_disabled.
+	// The value "admitted" if the person has access. Otherwise the cause of the refusal, such as not_assigned, user_disabled or
+	// client_disabled.
 	Decision string `json:"decision"`
-	// The decision as a sentence.
+	// A sentence that explains the decision.
 	Reason string `json:"reason"`
 	// A change that would give the person access. Absent if they have access.
 	Remedy string `json:"remedy,omitzero"`
@@ -30,11 +31,12 @@ type AccessExplanation struct {
 	Claims map[string]map[string]any `json:"claims"`
 }
 
-// AccessPath leads from a person to a role or a group that an application allows.
+// AccessPath shows how a person gets one of the roles or groups that give access to an application.
 type AccessPath struct {
 	// The chain of groups, from the person's own group to the outermost parent. Empty if the person has the role directly.
 	Groups []string `json:"groups"`
-	// The allowed role, which the last of the groups holds. Absent if that group itself is allowed.
+	// The role that gives access. The last group in the field groups has this role. Absent if membership in that group gives access by
+	// itself.
 	Role string `json:"role,omitzero"`
 }
 
@@ -53,9 +55,10 @@ type AccessReport struct {
 	// Whether the application is limited to some roles and groups.
 	Restricted bool         `json:"restricted"`
 	Users      []AccessUser `json:"users"`
-	// The local accounts of sites, and users from the center to whom a site has given access locally. Only on the last page.
+	// People who were given access locally by a site: the site's local accounts, and users from the center. They are listed only on the last
+	// page.
 	SiteUsers []SiteAccessUser `json:"site_users,omitzero"`
-	// The cursor for the next page, or null on the last page. Earlier pages can be short or empty.
+	// The cursor for the next page, or null on the last page. A page can be short or empty even if more pages follow.
 	NextCursor *string `json:"next_cursor"`
 }
 

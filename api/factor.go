@@ -35,7 +35,7 @@ type ConfirmTOTPRequest struct {
 // FactorAdded is a factor that was set up.
 type FactorAdded struct {
 	Factor Factor `json:"factor"`
-	// RecoveryCodes come with the first factor, and are never shown again.
+	// Recovery codes, included only when the user sets up a second factor for the first time. They are never shown again.
 	RecoveryCodes []string `json:"recovery_codes,omitzero"`
 }
 

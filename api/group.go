@@ -2,22 +2,22 @@ package api
 
 import "time"
 
-// Group is a set of people. Its members hold its roles, and count as members of its parents too.
+// Group is a set of users. Its members get the group's roles, and also count as members of its parent groups.
 type Group struct {
 	ID          string   `json:"id"`
 	Name        string   `json:"name"`
 	Description string   `json:"description"`
 	Roles       []string `json:"roles"`   // names
-	Parents     []string `json:"parents"` // names of the groups that this one is inside
+	Parents     []string `json:"parents"` // The names of this group's parent groups.
 	// The identity provider that manages the group's members. Empty if administrators or SCIM manage them.
 	Provider string `json:"provider"`
-	// The key of the group at its provider, or in the directory that provisions it by SCIM.
+	// The group's identifier at its identity provider, or in the directory that provisions it by SCIM.
 	ExternalID string `json:"external_id"`
 	// Whether the group is protected: the help desk can't change the accounts of its members and managers.
 	Protected bool `json:"protected"`
 	// Names of the groups whose members may add and remove the members of this one.
 	ManagedBy []string `json:"managed_by"`
-	// Whether people can ask the managers to add them to this group when an application refuses them.
+	// Whether people who are refused by an application can ask this group's managers to add them to the group.
 	AllowRequests bool `json:"allow_requests"`
 	// The number of direct members. Counting stops at 10000.
 	MemberCount int       `json:"member_count"`
@@ -43,21 +43,21 @@ type GroupSpec struct {
 	Name        Patch[string]   `json:"name,omitzero"`
 	Description Patch[string]   `json:"description,omitzero"`
 	Roles       Patch[[]string] `json:"roles,omitzero"`   // names
-	Parents     Patch[[]string] `json:"parents,omitzero"` // names of the groups that this one is inside
+	Parents     Patch[[]string] `json:"parents,omitzero"` // The names of this group's parent groups.
 	// The identity provider that manages the group's members.
 	Provider Patch[string] `json:"provider,omitzero"`
-	// The key of the group at its provider, such as a value of the groups claim or a DN.
+	// The group's identifier at its identity provider, such as a value of the groups claim or a DN.
 	ExternalID Patch[string] `json:"external_id,omitzero"`
 	// Whether the group is protected: the help desk can't change the accounts of its members and managers.
 	Protected Patch[bool] `json:"protected,omitzero"`
 	// Names of the groups whose members may add and remove the members of this one.
 	ManagedBy Patch[[]string] `json:"managed_by,omitzero"`
-	// Whether people can ask the managers to add them to this group when an application refuses them.
+	// Whether people who are refused by an application can ask this group's managers to add them to the group.
 	AllowRequests Patch[bool] `json:"allow_requests,omitzero"`
 	// The name of the group on Linux hosts. It must never have belonged to another group. Setting it needs all administrative scopes.
 	PosixName Patch[string] `json:"posix_name,omitzero"`
-	// The group's number on Linux hosts, from 1000 to 59999 or from 65536 to 2147352574. The rules of posix_name apply here too. Null leaves
-	// either field as it is.
+	// The group's number (GID) on Linux hosts, from 1000 to 59999 or from 65536 to 2147352574. It must never have belonged to another group.
+	// Setting it needs all administrative scopes. Null leaves the number unchanged, as it does for posix_name.
 	GIDNumber Patch[*int64] `json:"gid_number,omitzero"`
 }
 
@@ -68,7 +68,8 @@ const MaxMemberChanges = 1000
 type MembersRequest struct {
 	Add    []string `json:"add,omitzero"`
 	Remove []string `json:"remove,omitzero"`
-	// When the memberships of the people in add end, including those who are already members. If it is absent, they have no end.
+	// When the memberships end for the people listed in `add`, including people who are already members. If the field is absent, the
+	// memberships do not end.
 	Until *time.Time `json:"until,omitzero"`
 }
 
@@ -104,12 +105,12 @@ type ImportGroup struct {
 	Roles       []string `json:"roles,omitempty"`       // names
 	Parents     []string `json:"parents,omitempty"`     // names
 	Provider    string   `json:"provider,omitempty"`    // name of the identity provider that decides who is a member
-	ExternalID  string   `json:"external_id,omitempty"` // The group's key in the other system, or in the directory that provisions it.
+	ExternalID  string   `json:"external_id,omitempty"` // The group's identifier in the other system, or in the directory that provisions it.
 	Protected   bool     `json:"protected,omitempty"`   // Whether the group is protected: the help desk can't change the accounts of its members and managers.
-	// The IDs of the groups in managed_by, as the source has them. IDs are used instead of names, because these groups can come later in the
-	// import.
+	// The IDs, in the source system, of the groups that manage this group. IDs are used instead of names, because these groups can come later
+	// in the import.
 	ManagerIDs []string `json:"manager_ids,omitempty"`
-	// Whether people can ask the managers to add them to this group when an application refuses them.
+	// Whether people who are refused by an application can ask this group's managers to add them to the group.
 	AllowRequests bool      `json:"allow_requests,omitempty"`
 	Provisioned   bool      `json:"provisioned,omitempty"` // Whether a directory created the group through SCIM.
 	CreatedAt     time.Time `json:"created_at,omitzero"`

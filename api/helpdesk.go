@@ -2,12 +2,12 @@ package api
 
 import "time"
 
-// OneTimeCodeRequest asks for a code that stands in for a second factor at one sign-in.
+// OneTimeCodeRequest asks for a code that replaces the second factor for one sign-in.
 type OneTimeCodeRequest struct {
 	ExpiresIn int64 `json:"expires_in,omitzero"` // For how many seconds the code works, from one minute to 24 hours. The default is one hour.
 }
 
-// OneTimeCode stands in for a second factor at one sign-in, together with the person's password.
+// OneTimeCode is a code that replaces the second factor for one sign-in. The person still needs their password.
 type OneTimeCode struct {
 	Username  string    `json:"username"`
 	Code      string    `json:"code"` // shown only once
@@ -20,8 +20,8 @@ type UsableApplication struct {
 	Name     string `json:"name"`
 	// The roles and groups that give access to the application. Empty if the application allows everybody.
 	Paths []AccessPath `json:"paths"`
-	// Whether signing out of Keystone also ends access to the application, because Keystone notifies the application or checks each request.
-	// If false, the application may keep its own session.
+	// Whether signing out of Keystone also ends access to the application. This is true if Keystone notifies the application of sign-outs, or
+	// checks each of its requests. If false, the application may keep its own session.
 	FollowsSignOut bool `json:"follows_sign_out"`
 }
 
@@ -46,12 +46,12 @@ type Offboarding struct {
 	Groups       []string            `json:"groups"`   // names of the groups that the person leaves
 	Roles        []string            `json:"roles"`    // names of the roles that the person loses; the default role stays
 	Sessions     int                 `json:"sessions"` // How many sessions end, in applications and in browsers.
-	Consents     int                 `json:"consents"` // how many applications lose the access that the person gave them
+	Consents     int                 `json:"consents"` // How many applications lose the consent that the person had given them.
 	// The password, second factors, API keys, links and codes that are removed.
 	Credentials []Credential `json:"credentials"`
-	// The connected accounts. They stay, so that the person cannot sign up again through an identity provider.
+	// The person's connected accounts at identity providers. They stay connected, so that the person cannot use them to sign up again.
 	Kept []Credential `json:"kept"`
-	// The credentials that the person has made for others and may still know, up to 1,000. Review them.
+	// Up to 1,000 credentials that the person created for others. The person may still know their secrets, so review them.
 	MadeForOthers []Credential `json:"made_for_others"`
 	// The RADIUS devices that may still have the person connected. Absent if there are none, and in a preview.
 	UnconfirmedDevices *[]UnconfirmedDevice `json:"unconfirmed_devices,omitempty"`

@@ -22,7 +22,7 @@ type ImportRequest struct {
 	DryRun bool `json:"dry_run,omitempty"`
 	// Whether to keep the existing rate limits of clients, and give new clients none.
 	IgnoreRateLimits bool `json:"ignore_rate_limits,omitempty"`
-	// Partial is for a source such as a file, which knows only some people and only some of their fields.
+	// Set this field if the source, such as a file, contains only some of the users or only some of their fields.
 	Partial *ImportPartial `json:"partial,omitempty"`
 
 	Scopes   []ImportScope   `json:"scopes,omitempty"`
@@ -62,9 +62,9 @@ type ImportRole struct {
 // ImportUser is a user of another system.
 type ImportUser struct {
 	ID           string `json:"id"`
-	ExternalID   string `json:"external_id,omitempty"` // The user's key in the other system, if it is not a UUID.
+	ExternalID   string `json:"external_id,omitempty"` // The user's identifier in the other system. Only needed if that identifier is not a UUID.
 	Username     string `json:"username"`
-	Email        string `json:"email"`         // empty if the user has none
+	Email        string `json:"email"` // The user's email address. Empty if the user has none.
 	PasswordHash string `json:"password_hash"` // The password hash from the other system. If its format is unknown, the password must be reset.
 	ProfileChange
 	Active            bool      `json:"is_active"`
@@ -88,8 +88,8 @@ type ImportUser struct {
 	// The names of the groups that the user is a direct member of. The user's groups in Keystone stay as they are until the source changes
 	// this list.
 	Groups []string `json:"groups,omitzero"`
-	// Who gave the user's roles and groups, and when they end. For a role or group that is not listed, the source is the import, or the
-	// group's provider.
+	// Who assigned each of the user's roles and groups, and when each assignment ends. A role or group that is not listed counts as assigned
+	// by the import, or by the group's identity provider if it has one.
 	Memberships []ImportMembership `json:"memberships,omitzero"`
 	// The user's SSH public keys at the source. Keys that were added in Keystone stay.
 	SSHKeys []ImportSSHKey `json:"ssh_keys,omitempty"`
@@ -110,7 +110,8 @@ type ImportIdentity struct {
 type ImportApp struct {
 	Secret    string `json:"secret"`
 	Encoding  string `json:"encoding,omitempty"`  // The encoding of the secret: base32 (the default), hex, or text as in Keycloak.
-	Type      string `json:"type,omitempty"`      // Must be totp (the default). An app of the type hotp is refused with a note.
+	// The type of the app, which must be totp (the default). An app of the type hotp is not imported, and the result has a note about it.
+	Type      string `json:"type,omitempty"`
 	Algorithm string `json:"algorithm,omitempty"` // SHA1 (the default), SHA256 or SHA512
 	Digits    int64  `json:"digits,omitempty"`    // The number of digits in a code: 6 (the default) to 8.
 	Period    int64  `json:"period,omitempty"`    // How many seconds each code is shown: 15 to 120. The default is 30.
@@ -152,8 +153,8 @@ type ImportClient struct {
 	ClientDetails
 }
 
-// ImportSession is a refresh token of the old system that is still valid. If the cluster accepts that system's tokens, the first refresh
-// turns it into a Keystone session.
+// ImportSession is a still valid refresh token from the system that you are migrating from. If the cluster is set to accept that system's
+// tokens, the first use of the refresh token creates a Keystone session.
 type ImportSession struct {
 	ID        string    `json:"id"`
 	UserID    string    `json:"user_id"`
@@ -196,7 +197,8 @@ type ImportResponse struct {
 type ImportNote struct {
 	Kind    string `json:"kind"` // scope, role, group, user, client or session
 	ID      string `json:"id"`
-	Outcome string `json:"outcome"` // One of created, updated, unchanged, deleted, refused, or kept if the row was imported with changes.
+	// The result for the row: created, updated, unchanged, deleted, refused or kept. "kept" means that the row was imported with changes.
+	Outcome string `json:"outcome"`
 	Field   string `json:"field,omitempty"`
 	Reason  string `json:"reason"`
 }
@@ -219,8 +221,8 @@ type Imports struct {
 	Imports []ImportState `json:"imports"`
 }
 
-// ImportedRows lists the IDs of imported rows that the source is allowed to delete.
+// ImportedRows lists the IDs of imported rows. A later batch from the same source is allowed to delete these rows.
 type ImportedRows struct {
 	IDs  []string `json:"ids"`
-	Next string   `json:"next,omitempty"` // Send this value as after to get more links. Absent at the end.
+	Next string   `json:"next,omitempty"` // To get more links, send this value in the field `after`. Absent if there are no more.
 }

@@ -2,16 +2,16 @@ package api
 
 import "time"
 
-// RoleDetails holds the fields of a role that a Keystone export adds to the documented tables.
+// RoleDetails holds the extra fields of a role in a Keystone export, beyond the documented import format.
 type RoleDetails struct {
 	SecondFactor  bool   `json:"second_factor,omitempty"`  // Whether people with this role need a second factor.
 	DirectoryName string `json:"directory_name,omitempty"` // The name of the group in the directory that provisions the role.
-	ExternalID    string `json:"external_id,omitempty"`    // The key of the directory group that provisions the role.
+	ExternalID    string `json:"external_id,omitempty"` // The identifier of the directory group that provisions the role.
 	Protected     bool   `json:"protected,omitempty"`      // Whether the role is protected: the help desk can't change the accounts of people who have it.
 	BuiltIn       bool   `json:"built_in,omitempty"`       // Whether this is one of Keystone's built-in roles, support or audit-reader.
 }
 
-// UserDetails holds the fields of a user that a Keystone export adds to the documented tables.
+// UserDetails holds the extra fields of a user in a Keystone export, beyond the documented import format.
 type UserDetails struct {
 	PreviousHashes []string `json:"previous_hashes,omitempty"` // The hashes of up to 24 earlier passwords, latest first.
 	MustConfirm    bool     `json:"must_confirm,omitempty"`    // the user cannot sign in until the email address is confirmed
@@ -19,14 +19,15 @@ type UserDetails struct {
 	ConfirmedApart  time.Time `json:"confirmed_apart,omitzero"`
 	DirectoryName   string    `json:"directory_name,omitempty"`   // The userName in the directory that provisions the user.
 	OwningDirectory string    `json:"owning_directory,omitempty"` // name of the LDAP provider that owns the account
-	// Set to disabled or locked_down if an administrator disabled or locked down the client. SCIM and imports cannot undo this.
+	// The value is "disabled" or "locked_down" if an administrator disabled or locked down the client. SCIM and imports then cannot enable
+	// the client again.
 	Hold string `json:"hold,omitempty"`
 
 	MustChangePassword bool      `json:"must_change_password,omitempty"` // the person has to choose another password on the sign-in page
 	ExpiresAt          time.Time `json:"expires_at,omitzero"`            // when the account stops working
 }
 
-// ClientDetails holds the fields of a client that a Keystone export adds to the documented tables.
+// ClientDetails holds the extra fields of a client in a Keystone export, beyond the documented import format.
 type ClientDetails struct {
 	Audiences           []string  `json:"audiences,omitempty"`
 	TokenFormat         string    `json:"token_format,omitempty"`
@@ -38,11 +39,14 @@ type ClientDetails struct {
 	Registrant         string      `json:"registrant,omitempty"`
 	RegistrationDigest []byte      `json:"registration_token_digest,omitempty"` // The SHA-256 digest of the client's registration access token.
 	SAML               *ImportSAML `json:"saml,omitempty"`
-	// Set to disabled or locked_down if an administrator disabled or locked down the client. SCIM and imports cannot undo this.
+	// The value is "disabled" or "locked_down" if an administrator disabled or locked down the client. SCIM and imports then cannot enable
+	// the client again.
 	Hold string `json:"hold,omitempty"`
 
-	AllowedRoles  []string         `json:"allowed_roles,omitempty"`  // The names of the allowed roles. The client is refused if one does not exist.
-	AllowedGroups []string         `json:"allowed_groups,omitempty"` // The names of the allowed groups. The client is refused if one does not exist.
+	// The names of the roles that may use the application. The client is not imported if one of the roles does not exist.
+	AllowedRoles  []string         `json:"allowed_roles,omitempty"`
+	// The names of the groups that may use the application. The client is not imported if one of the groups does not exist.
+	AllowedGroups []string         `json:"allowed_groups,omitempty"`
 	SecondFactor  bool             `json:"second_factor,omitempty"`  // Whether people need a second factor to use the application.
 	Claims        map[string]Claim `json:"claims,omitempty"`         // Additional claims that the client gets about people, by name.
 
@@ -56,23 +60,25 @@ type ClientDetails struct {
 
 	CacheLease bool `json:"cache_lease,omitempty"` // Whether the client's services may cache introspection answers under a lease.
 
-	Protocol  string `json:"protocol,omitempty"`  // Either ldap or radius, for an application that gets no tokens.
+	// The value is "ldap" or "radius" for an application that uses one of these protocols instead of tokens.
+	Protocol  string `json:"protocol,omitempty"`
 	Passwords string `json:"passwords,omitempty"` // Which passwords an LDAP or RADIUS client accepts.
 
 	Linux bool `json:"linux,omitempty"` // Whether the client is a group of Linux hosts.
-	// The group whose members may use sudo on the hosts. The client is refused if the group does not exist.
+	// The group whose members may use sudo on the Linux hosts. The client is not imported if the group does not exist.
 	SudoGroup string `json:"sudo_group,omitempty"`
 
 	RADIUS *RADIUSOptions `json:"radius,omitempty"` // the settings of a RADIUS client; its shared secret is never exported or imported
 
-	Workload *Workload `json:"workload,omitempty"` // The workload that authenticates as the client. Its bearer token is never exported or imported.
+	// The Kubernetes pod or CI job that authenticates as this client. The bearer token in these settings is never exported or imported.
+	Workload *Workload `json:"workload,omitempty"`
 
 	AllowWildcardRedirects bool                `json:"allow_wildcard_redirects,omitempty"` // Whether the client's redirect and logout URIs may end with /*.
 	WebOrigins             []string            `json:"web_origins,omitempty"`              // Origins of web pages that can call the OAuth endpoints with credentials.
 	DefaultScopes          []string            `json:"default_scopes,omitempty"`           // Scopes that are added to every sign-in request.
 	KeycloakTokens         bool                `json:"keycloak_tokens,omitempty"`          // Whether the client's tokens have Keycloak's claims.
 	LimitRoles             bool                `json:"limit_roles,omitempty"`              // Whether the client gets only the roles in token_roles, even if that list is empty.
-	TokenRoles             []string            `json:"token_roles,omitempty"`              // The names of the only roles that appear in the client's tokens and claims.
+	TokenRoles             []string            `json:"token_roles,omitempty"` // If set, only the roles with these names appear in the client's tokens and claims.
 	ServiceRoles           []string            `json:"service_roles,omitempty"`            // The names of the roles in the client's own service tokens.
 	RoleNames              map[string]RoleName `json:"role_names,omitempty"`               // The names of roles in Keycloak's claims.
 }
@@ -117,7 +123,7 @@ type ImportFactor struct {
 	Model       []byte    `json:"aaguid,omitempty"`          // The AAGUID of a passkey.
 	CodeDigests [][]byte  `json:"code_digests,omitempty"`    // SHA-256 of each unused recovery code
 	Phone       string    `json:"phone,omitempty"`           // The phone number to which codes are sent.
-	Suspended   bool      `json:"suspended,omitempty"`       // Whether email codes are suspended until the user has used another factor.
+	Suspended   bool      `json:"suspended,omitempty"` // Whether codes by email are suspended until the user has signed in with another second factor.
 	CreatedAt   time.Time `json:"created_at,omitzero"`
 	LastUsed    time.Time `json:"last_used,omitzero"`
 }

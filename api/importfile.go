@@ -20,15 +20,16 @@ const (
 	MaxImportFileRows  = 100_000
 )
 
-// ImportPartial stops a batch from removing data that its source does not know about. A user or client that was not created by this
-// import is refused, even under the same ID. An existing role or group stays as it is, regardless of letter case. Users also get the
-// default role.
+// ImportPartial marks a batch whose source has only part of the data, so that the import removes nothing else. The batch cannot change a
+// user or client that this import did not create, even if the ID is the same. An existing role or group with the same name, in any letter
+// case, stays unchanged. Users also get the default role.
 type ImportPartial struct {
 	// The user fields that the source has, such as email or attributes.NAME. Other fields keep their values.
 	Fields []string `json:"fields"`
-	// Whether the source has the roles and parents of its groups. If so, the import updates the groups that it has created.
+	// Whether the source includes each group's roles and parent groups. If so, the import updates the groups that it has created.
 	DefinesGroups bool `json:"defines_groups,omitempty"`
-	// Refused is how many rows of the source were left out of this batch because they could not be read. They count as refused.
+	// The number of source rows that were left out of this batch because they could not be read. They are added to the import's count of
+	// refused rows.
 	Refused int `json:"refused,omitempty"`
 }
 
@@ -46,8 +47,8 @@ type ImportFileRequest struct {
 	// Overrides the detected meaning of CSV columns. It maps a header to one of the fields in the report, to attributes.NAME, or to "" to
 	// ignore the column. In LDIF, JSON and YAML files, it names the fields that say whether an account is enabled.
 	Columns map[string]string `json:"columns,omitempty"`
-	// Whether to import the file even if it has an unknown column or attribute that might mark accounts as disabled, locked or expired. By
-	// default such a file is refused, unless the field columns maps that column.
+	// Whether to import the file even if an unknown column or attribute might mark accounts as disabled, locked or expired. By default such a
+	// file is refused. You can also map the column in the field `columns`.
 	IgnoreUnknownStatus bool `json:"ignore_unknown_status,omitempty"`
 	// VerifyAddresses marks every email address in the file as verified, whatever the file says. Use it if your organization has
 	// assigned these addresses.
@@ -63,8 +64,8 @@ type ImportFileReport struct {
 	// Whether an earlier run had already imported the beginning of this file. Those rows are not counted here.
 	Resumed  bool `json:"resumed"`
 	Finished bool `json:"finished"`
-	// The name of an earlier import, if this file seems to be a copy of that import's file, such as "people (1).csv" for "people.csv". To
-	// update the people of the earlier import, import the file under that name.
+	// The name of an earlier import, if this file seems to be a copy of that import's file. For example, "people (1).csv" looks like a copy
+	// of "people.csv". To update the people of the earlier import, import the file under the earlier import's name.
 	EarlierImport string `json:"earlier_import,omitempty"`
 	// The columns of a CSV file. The possible meanings of a column are listed in `fields`.
 	Columns []ImportColumn `json:"columns,omitempty"`
@@ -114,12 +115,12 @@ type ImportFileNote struct {
 	Line    int    `json:"line"`    // The line on which the row begins.
 	Kind    string `json:"kind"`    // role, group, user or client
 	Name    string `json:"name"`    // The name in the row, if it has one.
-	Outcome string `json:"outcome"` // Either refused, or kept if the row was imported with changes.
+	Outcome string `json:"outcome"` // The value is "refused" if the row was not imported, or "kept" if it was imported with changes.
 	Field   string `json:"field,omitempty"`
 	Reason  string `json:"reason"`
 }
 
-// ImportLeftBehind is something in a file that is not imported.
+// ImportLeftBehind describes data in the file that Keystone does not import.
 type ImportLeftBehind struct {
 	What  string `json:"what"`
 	Count int    `json:"count"`
@@ -134,7 +135,7 @@ type ImportInvitationsRequest struct {
 // ImportInvitations are up to 100 new links. They are shown only once.
 type ImportInvitations struct {
 	Invitations []ImportInvitation `json:"invitations"`
-	Next        string             `json:"next,omitempty"` // Send this value as after to get more links. Absent at the end.
+	Next        string             `json:"next,omitempty"` // To get more links, send this value in the field `after`. Absent if there are no more.
 }
 
 // ImportInvitation is the link with which one person chooses a password or a passkey.

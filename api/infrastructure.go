@@ -32,7 +32,8 @@ type MailServer struct {
 // MailServerRequest sets the mail server.
 type MailServerRequest struct {
 	MailServer
-	// Password can be left out as long as host, port, username and the OAuth client stay the same. It is never returned.
+	// The password for the mail server. It is never returned. You can leave it out to keep the stored password, as long as host, port,
+	// username and the OAuth client stay the same.
 	Password string `json:"password,omitzero"`
 }
 
@@ -51,7 +52,8 @@ type Authority struct {
 	ExpiresAt time.Time `json:"expires_at"` // When the certificate expires.
 }
 
-// InfrastructureChange replaces the parts that it names. Null removes a part.
+// InfrastructureChange changes the mail server, the backup schedule or the trusted certificate authorities. Each field that you send
+// replaces that setting, and null removes it.
 type InfrastructureChange struct {
 	Mail           Patch[*MailServerRequest] `json:"mail,omitzero"`            // the mail server
 	Backups        Patch[*BackupSchedule]    `json:"backups,omitzero"`         // the backup schedule

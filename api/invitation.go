@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// GroupInvitationRequest asks for an invitation with which people create an account, or use their own, and join groups.
+// GroupInvitationRequest creates an invitation to join groups. People can accept it with a new account or an existing one.
 type GroupInvitationRequest struct {
 	Groups []string `json:"groups"`        // names of 1 to 20 groups
 	Note   string   `json:"note,omitzero"` // A note about who or what the invitation is for. Managers see it, but guests do not.
@@ -11,11 +11,12 @@ type GroupInvitationRequest struct {
 	// For how many seconds the invitation can be used, from 60 seconds to 30 days. The default is 7 days. The invitation expires no later
 	// than the time in the field until.
 	ExpiresIn int64 `json:"expires_in,omitzero"`
-	// When the memberships end, and the accounts that were created with the invitation expire. Absent: they have no end.
+	// When the group memberships from this invitation end. Accounts that were created with the invitation expire at the same time. Absent if
+	// there is no end date.
 	Until *time.Time `json:"until,omitzero"`
 }
 
-// GroupInvitation is an invitation to groups that can still be used.
+// GroupInvitation is an invitation to join groups. Only invitations that can still be used are returned.
 type GroupInvitation struct {
 	ID        string    `json:"id"`
 	Groups    []string  `json:"groups"` // names
@@ -25,7 +26,8 @@ type GroupInvitation struct {
 	Uses      int       `json:"uses"` // How many people have used the invitation.
 	CreatedAt time.Time `json:"created_at"`
 	ExpiresAt time.Time `json:"expires_at"`
-	// When the memberships end, and the accounts that were created with the invitation expire. Absent: they have no end.
+	// When the group memberships from this invitation end. Accounts that were created with the invitation expire at the same time. Absent if
+	// there is no end date.
 	Until *time.Time `json:"until,omitzero"`
 
 	URL     string `json:"url,omitzero"`      // the link, shown only when the invitation is created
@@ -41,7 +43,7 @@ type GroupInvitations struct {
 
 // NewAccessRequest asks the managers of a group for a membership. It needs an application, a group or both.
 type NewAccessRequest struct {
-	Application string `json:"application,omitzero"` // the client_id of the application that refuses you
+	Application string `json:"application,omitzero"` // The client_id of the application that you want access to.
 	Group       string `json:"group,omitzero"`       // The group's name. It is needed if several groups give access to the application.
 	Reason      string `json:"reason,omitzero"`      // The reason for the request, at most 300 characters. The managers see it.
 }
@@ -63,7 +65,7 @@ type AccessRequest struct {
 	Reason      string    `json:"reason"`
 	State       string    `json:"state"` // waiting or declined
 	CreatedAt   time.Time `json:"created_at"`
-	// When a waiting request expires, or when the person can ask again after a declined request.
+	// For a pending request, when it expires. For a declined request, when the person can ask again.
 	ExpiresAt time.Time `json:"expires_at"`
 	// MayApprove says that the caller may approve the request. Only in responses of the administration API.
 	MayApprove bool `json:"may_approve,omitzero"`

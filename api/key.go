@@ -10,7 +10,7 @@ type Key struct {
 	SignFrom  time.Time `json:"sign_from"`
 	// When the key is deleted. Null while that is not known.
 	VerifyUntil *time.Time `json:"verify_until"`
-	// One of published (before the key signs), signing, or retired (while it still verifies tokens).
+	// The state of the key: "published" (not used for signing yet), "signing", or "retired" (used only to verify existing tokens).
 	Status string `json:"status"`
 	// PublicKey is the public half in PEM (SubjectPublicKeyInfo). Empty for the shared secret of HS256.
 	PublicKey string `json:"public_key"`
@@ -23,7 +23,7 @@ type Keys struct {
 
 // RotateKeyRequest makes a new signing key.
 type RotateKeyRequest struct {
-	// Use this if a key was stolen. The new key signs at once, and all tokens signed with other keys become invalid.
+	// Set this if a key was stolen. Keystone starts signing with the new key at once, and all tokens signed with other keys become invalid.
 	Immediately bool `json:"immediately,omitzero"`
 }
 
@@ -37,7 +37,7 @@ type Stats struct {
 	Sessions    int `json:"sessions"`
 	Revocations int `json:"revocations"`
 	Keys        int `json:"keys"`
-	// When the counts were taken. A large cluster does not count again for each request.
+	// When the numbers were counted. A large cluster reuses recent counts instead of counting for each request.
 	CountedAt        time.Time `json:"counted_at"`
 	RememberedTokens int       `json:"remembered_tokens"` // The number of verified tokens in this node's memory.
 	StoreBytes       int64     `json:"store_bytes"`       // size of this node's state

@@ -15,7 +15,8 @@ type LDAPSettings struct {
 	// The search filter for signing in. The application replaces %s with the username or email address that the person typed.
 	LoginFilter string `json:"login_filter"`
 	GroupFilter string `json:"group_filter"` // Finds all groups.
-	// The certificate authority that the application must trust, in PEM. Absent: the node doesn't know who issued its certificate.
+	// The certificate authority that the application must trust, in PEM. Absent if the node doesn't know which authority issued its
+	// certificate.
 	CACertificate string            `json:"ca_certificate,omitzero"`
 	Applications  []LDAPApplication `json:"applications"` // The same values, under the names that specific applications use.
 }
@@ -23,7 +24,7 @@ type LDAPSettings struct {
 // LDAPApplication has ready-made settings for one application.
 type LDAPApplication struct {
 	Name     string        `json:"name"`     // The name of the application, such as gitea or nextcloud.
-	Tested   bool          `json:"tested"`   // Whether Keystone's tests sign in to the real application with these settings.
+	Tested   bool          `json:"tested"` // Whether Keystone's own test suite checks these settings against the real application.
 	Note     string        `json:"note"`     // Where to enter the settings in the application.
 	Settings []LDAPSetting `json:"settings"` // The settings, in the order in which to enter them.
 }

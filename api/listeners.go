@@ -8,9 +8,11 @@ type Listeners struct {
 	RadSec string `json:"radsec,omitzero"` // The host and port for RADIUS over TLS. Absent: KEYSTONE_RADSEC is not set.
 	// The name that phones and laptops expect in the certificate of a Wi-Fi network.
 	ServerName string `json:"server_name,omitzero"`
-	// The certificate authority that clients must trust, in PEM. Absent: the node doesn't know who issued its certificate, or needs none.
+	// The certificate authority that clients must trust, in PEM. Absent if the node needs no certificate, or doesn't know which authority
+	// issued its certificate.
 	CACertificate string `json:"ca_certificate,omitzero"`
 	CAFingerprint string `json:"ca_fingerprint,omitzero"` // The SHA-256 fingerprint of the authority's certificate.
-	// Whether the cluster runs its own certificate authority, because the node has no certificate.
+	// Whether the cluster's own certificate authority issues the node's certificate. This is the case if no certificate is configured for the
+	// node.
 	ClusterAuthority bool `json:"cluster_authority"`
 }

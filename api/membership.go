@@ -2,18 +2,18 @@ package api
 
 import "time"
 
-// Membership says who gave a user one of their direct groups or roles, and until when.
+// Membership says who assigned a group or role directly to a user, and when the assignment ends.
 type Membership struct {
 	Group string `json:"group,omitzero"` // The name of the group. Either group or role is set.
 	Role  string `json:"role,omitzero"`  // the name
 	MembershipTerms
 }
 
-// MembershipTerms say who gave a membership, when it ends, and whether it is in effect.
+// MembershipTerms say who assigned a membership, when it ends, and whether it is in effect.
 type MembershipTerms struct {
-	// Who gave the membership: administrator, scim, import or provider. At a site, the value can also be center.
+	// Who assigned the membership: administrator, scim, import or provider. At a site, the value can also be center.
 	Source string `json:"source"`
-	// The identity provider that gave the membership. Absent for other sources, and if the provider was deleted.
+	// The identity provider that assigned the membership. Absent if the membership has another source, or if the provider was deleted.
 	Provider string `json:"provider,omitzero"`
 	// When the membership ends. Absent if it has no end.
 	Until *time.Time `json:"until,omitzero"`
@@ -21,30 +21,31 @@ type MembershipTerms struct {
 	State string `json:"state"`
 }
 
-// ImportMembership says who gave an imported user one of their groups or roles, and until when.
+// ImportMembership says who assigned a group or role to an imported user, and when the assignment ends.
 type ImportMembership struct {
 	Group    string    `json:"group,omitempty"`    // The name of the group. Either group or role is set.
 	Role     string    `json:"role,omitempty"`     // the name
-	Source   string    `json:"source,omitempty"`   // Who gave the membership: administrator, scim, import or provider.
+	Source   string    `json:"source,omitempty"` // Who assigned the group or role: administrator, scim, import or provider.
 	Provider string    `json:"provider,omitempty"` // the name of the identity provider, if the source is provider
 	Until    time.Time `json:"until,omitzero"`     // when the membership ends
 }
 
 // AccessPreviewRequest describes a change to preview without making it.
 type AccessPreviewRequest struct {
-	// One of client, group, members, provider, role, scope, settings, site, site_profile or user. With members, name is a group, and change
-	// has add and remove.
+	// The kind of resource: client, group, members, provider, role, scope, settings, site, site_profile or user. For the kind members, put
+	// the group in the field name, and the lists add and remove in the field change.
 	Kind string `json:"kind"`
 	// The ID or name of the resource, as in its API path. Not needed for the settings.
 	Name string `json:"name,omitzero"`
-	// Up to 1,000 IDs or names instead of name, to preview the same change for each of them.
+	// Up to 1,000 IDs or names, to preview the same change for each of these resources. Send this field instead of the field name.
 	Names []string `json:"names,omitzero"`
-	// For users, instead of change: end_sessions, lock, lock_down, block, set_password or remove_factors.
+	// An action on a user to preview, sent instead of the field change: end_sessions, lock, lock_down, block, set_password or remove_factors.
 	Action string `json:"action,omitzero"`
 	// The body of the PATCH request to preview. For users, it can have is_active, is_superuser, roles, groups, expires_at, add_roles and
 	// remove_roles.
 	Change map[string]any `json:"change,omitzero"`
-	// Whether only sites and device passwords matter. A cluster without sites, LDAP or RADIUS then answers at once, and checks nothing.
+	// Set to true if you need only the effects on sites and device passwords. If the cluster uses no sites, LDAP or RADIUS, it then answers
+	// at once without checking anything.
 	SitesOnly bool `json:"sites_only,omitzero"`
 	// Whether to preview deleting the resource instead of changing it.
 	Delete bool `json:"delete,omitzero"`

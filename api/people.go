@@ -26,9 +26,9 @@ type UpdateUserRequest struct {
 	Owner *string `json:"owner,omitzero"`
 	// When each of the user's roles ends, by role name. Null means never. Roles that are left out keep their end time.
 	RoleEnds *map[string]*time.Time `json:"role_ends,omitzero"`
-	// MustChangePassword says whether the person has to choose another password at the next sign-in with this one.
+	// Whether the person must choose a new password the next time they sign in with the current password.
 	MustChangePassword *bool `json:"must_change_password,omitzero"`
-	// ExpiresAt is when the account stops working, with its sessions and tokens. null: never.
+	// When the account expires. Its sessions and tokens stop working at the same time. Null means never.
 	ExpiresAt Patch[*time.Time] `json:"expires_at,omitzero"`
 }
 

@@ -15,12 +15,13 @@ type PosixRequest struct {
 	PosixName *string `json:"posix_name,omitzero"`
 	// The user's number, from 1000 to 59999 or from 65536 to 2147352574. It must never have belonged to another user.
 	UIDNumber *int64 `json:"uid_number,omitzero"`
-	// The primary group. If it is one of Keystone's groups, it applies only while the user is a member. 1879048192 is the default.
+	// The number (GID) of the user's primary group. If it is the number of a Keystone group, it applies only while the user is a member of
+	// that group. The default is 1879048192.
 	GIDNumber *int64 `json:"gid_number,omitzero"`
 }
 
-// ImportFormerPosix are the POSIX names and numbers that a user or a group no longer has, because they were changed or the owner was
-// deleted. The cluster gives them to nobody else.
+// ImportFormerPosix lists the former POSIX names and numbers of a user or group that was changed or deleted. The cluster never assigns
+// them to anybody else.
 type ImportFormerPosix struct {
 	ID      string `json:"id"`                 // The ID of the user or group, which need not exist.
 	IsGroup bool   `json:"is_group,omitempty"` // Whether the owner is a group.

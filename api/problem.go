@@ -36,10 +36,10 @@ type Message struct {
 	Message string `json:"message"`
 }
 
-// Effective confirms that a revocation is in force. No node uses the earlier state any more: a node that has not confirmed the change
-// must ask the leader before it answers.
+// Effective confirms that a revocation is in force on all nodes. This includes nodes that have not confirmed the change, because such a
+// node must ask the leader before it answers any request.
 type Effective struct {
-	Index    uint64  `json:"index"`     // The log index of the change. Every later response includes it.
+	Index    uint64  `json:"index"` // The position of the change in the Raft log. Every later response reflects the change.
 	Nodes    string  `json:"nodes"`     // How many nodes have confirmed the change, out of all nodes, such as 3/3.
 	WaitedMs float64 `json:"waited_ms"` // Milliseconds from the change until it was in force on all nodes.
 	// How many services cache introspection answers under a lease. None of them accepts the revoked access any more. Absent if there are

@@ -48,8 +48,8 @@ type PatchClientRequest struct {
 	WebhookURL           Patch[string]   `json:"webhook_url,omitzero"`
 
 	RedirectURIs Patch[[]string] `json:"redirect_uris,omitzero"`
-	// Whether the application is your own. Null restores the default: false if there are redirect_uris and none ends with
-	// /.keystone/callback, otherwise true.
+	// Whether the application is your own (first-party). Null restores the default. The default is true if the client has no redirect_uris,
+	// or if one of them ends with /.keystone/callback. Otherwise it is false.
 	FirstParty               Patch[*bool]    `json:"first_party,omitzero"`
 	RequestableScopes        Patch[[]string] `json:"requestable_scopes,omitzero"`
 	GrantTypes               Patch[[]string] `json:"grant_types,omitzero"`  // Null restores the default of a new client.
@@ -116,7 +116,7 @@ type Role struct {
 	// Whether the role is protected: the help desk can't change the accounts of people who have it. Roles with administrative scopes are
 	// always protected.
 	Protected bool `json:"protected"`
-	// Whether Keystone created the role. A built-in role can't be deleted while it has this name.
+	// Whether Keystone created the role. A built-in role can't be deleted unless it is renamed first.
 	BuiltIn bool `json:"built_in,omitzero"`
 	// How many users have the role. Counting stops at 10000.
 	UserCount int `json:"user_count"`

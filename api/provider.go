@@ -25,7 +25,7 @@ type Provider struct {
 	SignUp     bool `json:"sign_up"`
 	TrustMFA   bool `json:"trust_mfa"`
 	TrustEmail bool `json:"trust_email"`
-	// The servers of an LDAP directory, in the order in which they are asked. The first is the issuer.
+	// The servers of an LDAP directory, in the order in which Keystone tries them. The first server is also the value of the field `issuer`.
 	Addresses []string `json:"addresses"`
 	// The base DN of people in an LDAP directory.
 	BaseDN string `json:"base_dn"`
@@ -35,11 +35,11 @@ type Provider struct {
 	UserFilter string `json:"user_filter"`
 	// The roles that members of LDAP groups get.
 	GroupRoles []string `json:"group_roles"`
-	// Whether people's groups at the provider become groups here.
+	// Whether Keystone copies each person's groups from the identity provider.
 	SyncGroups bool `json:"sync_groups"`
-	// Whether hashes of the directory's passwords are kept for sites.
+	// Whether Keystone stores hashes of users' directory passwords, so that the users can sign in at sites.
 	CachePasswords bool `json:"cache_passwords"`
-	// The claim or SAML attribute that lists a person's groups. Empty means groups.
+	// The claim or SAML attribute that lists a person's groups. If it is empty, Keystone reads "groups".
 	GroupsClaim string `json:"groups_claim"`
 	// Where a SAML identity provider finds Keystone's metadata.
 	MetadataURL string `json:"metadata_url"`
@@ -75,13 +75,14 @@ type ProviderSettings struct {
 	Organizations Patch[[]string] `json:"organizations,omitzero"`
 	// Whether an account is created for people who sign in and don't have one yet, even if registration is closed.
 	SignUp Patch[bool] `json:"sign_up,omitzero"`
-	// Whether to accept a second factor that was used at the provider. Otherwise, people with a second factor must also use it here.
+	// Whether a second factor that was used at the provider counts in Keystone. If false, people who have a second factor in Keystone must
+	// use that factor too.
 	TrustMFA Patch[bool] `json:"trust_mfa,omitzero"`
 	// Whether email addresses count as verified even if the provider does not mark them as verified.
 	TrustEmail Patch[bool] `json:"trust_email,omitzero"`
 	Enabled    Patch[bool] `json:"enabled,omitzero"`
-	// Up to five servers of an LDAP directory, with the same entries. If one fails, the next is tried. The first becomes the issuer. Null
-	// means only the issuer.
+	// Up to five servers of an LDAP directory that all have the same data. If one server fails, Keystone tries the next. The first server
+	// becomes the value of `issuer`. If the field is null, Keystone uses only the server in `issuer`.
 	Addresses Patch[[]string] `json:"addresses,omitzero"`
 	// The base DN of people in an LDAP directory.
 	BaseDN Patch[string] `json:"base_dn,omitzero"`
@@ -89,13 +90,15 @@ type ProviderSettings struct {
 	GroupBaseDN Patch[string] `json:"group_base_dn,omitzero"`
 	// An additional LDAP filter that people must match.
 	UserFilter Patch[string] `json:"user_filter,omitzero"`
-	// Roles for the members of groups in an LDAP directory: each is a role, an equals sign and the DN of a group.
+	// Roles for the members of groups in an LDAP directory. Write each entry as ROLE=GROUP_DN.
 	GroupRoles Patch[[]string] `json:"group_roles,omitzero"`
-	// Whether people's groups at the provider become groups here. They are created as needed, and filled at each sign-in.
+	// Whether Keystone copies each person's groups from the identity provider. Missing groups are created, and the person's memberships are
+	// updated at each sign-in.
 	SyncGroups Patch[bool] `json:"sync_groups,omitzero"`
-	// Whether to store a hash of the directory password at each sign-in of somebody who is sent to a site. The hash is used only at sites.
+	// Whether to store a hash of a user's directory password at each sign-in. This applies only to users whose accounts are sent to a site,
+	// and the hash is used only at sites.
 	CachePasswords Patch[bool] `json:"cache_passwords,omitzero"`
-	// The claim or SAML attribute that lists a person's groups. Null means groups.
+	// The claim or SAML attribute that lists a person's groups. If it is null, Keystone reads "groups".
 	GroupsClaim Patch[string] `json:"groups_claim,omitzero"`
 	// The metadata of a SAML identity provider, as a URL or as the XML document.
 	SAMLMetadata Patch[string] `json:"saml_metadata,omitzero"`
@@ -111,7 +114,7 @@ type ProviderSettings struct {
 
 // ProviderRequest adds an identity provider.
 type ProviderRequest struct {
-	// The kind of provider. All kinds except oidc have a default issuer and title.
+	// The kind of provider. For every kind except oidc, the fields `issuer` and `title` have defaults.
 	Kind string `json:"kind"`
 	// The address of the provider. It can't be changed later. For an LDAP directory, change the field addresses instead.
 	Issuer string `json:"issuer,omitempty"`

@@ -2,8 +2,8 @@ package api
 
 // RADIUSOptions are the settings of a client whose protocol is radius.
 type RADIUSOptions struct {
-	// The attributes that are sent to the device in an Access-Accept. A person gets the first VLAN that applies to them. For each other
-	// attribute, they get the values of the first group that applies.
+	// The attributes that are sent to the device in an Access-Accept. A person gets the first VLAN in the list that applies to them. If
+	// another attribute is listed for several of the person's groups, the person gets the values for the first of these groups.
 	Attributes []RADIUSAttribute `json:"attributes,omitempty"`
 	// Whether to accept password requests without a Message-Authenticator, which older versions of pam_radius send. This weakens the
 	// protocol.

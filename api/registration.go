@@ -9,7 +9,8 @@ type ClientMetadata struct {
 	RedirectURIs []string `json:"redirect_uris,omitzero"`
 	// How the client authenticates: none, client_secret_basic (the default), client_secret_post or private_key_jwt.
 	AuthMethod string `json:"token_endpoint_auth_method,omitzero"`
-	// The grant types that the client uses. The default is authorization_code. Grant types that only administrators can allow are left out.
+	// The grant types that the client uses. The default is authorization_code. Keystone ignores grant types that only an administrator can
+	// allow.
 	GrantTypes    []string `json:"grant_types,omitzero"`
 	ResponseTypes []string `json:"response_types,omitzero"`
 	// The scopes that the application may request. The server decides them, and ignores the value that is sent.
@@ -29,7 +30,7 @@ type ClientInformation struct {
 	ClientSecret    string `json:"client_secret,omitzero"` // shown once
 	SecretExpiresAt *int64 `json:"client_secret_expires_at,omitzero"`
 	IssuedAt        int64  `json:"client_id_issued_at"`
-	// With this token, the client reads, changes and deletes its registration at the URI below (RFC 7592).
+	// The token with which the client reads, changes or deletes its registration at registration_client_uri (RFC 7592).
 	AccessToken string `json:"registration_access_token"`
 	URL         string `json:"registration_client_uri"`
 }

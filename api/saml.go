@@ -25,9 +25,11 @@ type SAML struct {
 	RequireSignedRequests bool `json:"require_signed_requests,omitzero"`
 	// Whether a sign-in can begin at Keystone, at /saml/sso?client_id=ENTITY_ID, without a request of the application.
 	IDPInitiated bool `json:"idp_initiated,omitzero"`
-	// The application's assertion consumer services, by the index that its requests use. They count only if they are also in redirect_uris.
+	// The application's assertion consumer service URLs, by the index that its requests use. A URL is used only if it is also listed in
+	// redirect_uris.
 	ACSIndexes map[string]string `json:"acs_indexes,omitzero"`
-	// The attributes that the application's metadata requires. If Keystone does not know one, add it to attributes or claims.
+	// The attributes that the application's metadata marks as required. If Keystone has no value for one of them, define it in the field
+	// `attributes` or in the client's claims.
 	RequiredAttributes []string `json:"required_attributes,omitzero"`
 	// Where the application receives logout responses. The default is logout_uri.
 	LogoutResponseURI string `json:"logout_response_uri,omitzero"`
@@ -49,7 +51,8 @@ type SAMLCertificate struct {
 	Fingerprint string    `json:"fingerprint"` // SHA-256
 	SignFrom    time.Time `json:"sign_from"`
 	ExpiresAt   time.Time `json:"expires_at"`
-	Status      string    `json:"status"` // Either "signing", or "published" if the certificate's key does not sign yet.
+	// The value is "signing" if Keystone signs with the certificate's key, or "published" if it does not use the key yet.
+	Status      string    `json:"status"`
 }
 
 // RotateSAMLRequest announces the next SAML certificate.

@@ -16,7 +16,7 @@ type SetupLinkRequest struct {
 	SendEmail bool `json:"send_email,omitzero"`
 }
 
-// SetupLink is an invitation or a reset. It is shown only once, because only its digest is stored.
+// SetupLink is an invitation link or a password reset link. It is shown only once, because only its hash is stored.
 type SetupLink struct {
 	Purpose   string    `json:"purpose"`          // invitation or reset
 	Username  string    `json:"username"`         // The username with which the person signs in afterwards.

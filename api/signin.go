@@ -10,14 +10,14 @@ type SignIn struct {
 	// The URLs to which people return after signing in. A request must match one exactly, except for the port of http://127.0.0.1 and
 	// http://[::1].
 	RedirectURIs []string `json:"redirect_uris,omitzero"`
-	// Whether the application is your own. Its users are not asked for consent, and it can get every scope that they have. The default is
-	// false if there are redirect_uris and none ends with /.keystone/callback, otherwise true.
+	// Whether the application is your own (first-party). Its users are not asked for consent, and it can get every scope that they have. The
+	// default is true if the client has no redirect_uris, or if one of them ends with /.keystone/callback. Otherwise it is false.
 	FirstParty *bool `json:"first_party,omitzero"`
 	// Scopes that a third-party application can ask people for, beside openid, profile, email, phone, address, groups and
 	// offline_access.
 	RequestableScopes []string `json:"requestable_scopes,omitzero"`
-	// The grant types that the client can use. Absent: authorization_code, refresh_token and client_credentials if there are
-	// redirect_uris, else password, refresh_token and client_credentials.
+	// The grant types that the client can use. For a client with redirect_uris, the default is authorization_code, refresh_token and
+	// client_credentials. For other clients, it is password, refresh_token and client_credentials.
 	GrantTypes []string `json:"grant_types,omitzero"`
 	// Whether authorization requests need a code_challenge (RFC 7636). Absent: true.
 	RequirePKCE *bool `json:"require_pkce,omitzero"`
@@ -36,8 +36,9 @@ type SignIn struct {
 	// SHA-256 thumbprints, in base64url, of the certificates with which the client authenticates (self_signed_tls_client_auth,
 	// RFC 8705). It has no secret then.
 	CertThumbprints []string `json:"tls_client_auth_thumbprints,omitzero"`
-	// A name in the client's certificates, if an authority in KEYSTONE_MTLS_CA issues them (tls_client_auth). Examples: DNS:billing.internal,
-	// URI:spiffe://example.org/billing, IP:10.0.0.7, email:billing@example.org, or a subject such as CN=billing,O=Example.
+	// The name that the client's certificate must contain (tls_client_auth). An authority in KEYSTONE_MTLS_CA must have issued the
+	// certificate. Examples: DNS:billing.internal, URI:spiffe://example.org/billing, IP:10.0.0.7, email:billing@example.org, or a subject
+	// such as CN=billing,O=Example.
 	CertName string `json:"tls_client_auth_name,omitzero"`
 	// Whether the client gets only access tokens that are bound to its certificate (RFC 8705).
 	CertBoundAccessTokens bool `json:"tls_client_certificate_bound_access_tokens,omitzero"`

@@ -10,19 +10,21 @@ type SiteSpec struct {
 	Request string `json:"request,omitzero"`
 	// The URL at which people sign in at the site. The default is the URL in the site's request.
 	URL Patch[string] `json:"url,omitzero"`
-	// Users with one of these roles are sent to the site, unless they administer Keystone.
+	// Users with one of these roles are sent to the site. Keystone administrators are never sent.
 	Roles Patch[[]string] `json:"roles,omitzero"`
-	// Members of these groups are sent to the site, unless they administer Keystone.
+	// The members of these groups are sent to the site. Keystone administrators are never sent.
 	Groups  Patch[[]string] `json:"groups,omitzero"`
 	Clients Patch[[]string] `json:"clients,omitzero"` // The client_id of each application that is sent to the site.
-	// Whether to send all of each person's roles and groups. By default, only the roles and groups that the selection or the clients use are
-	// sent.
+	// Whether to send all of each person's roles and groups. By default, a role or group is sent only if it selects people for the site, or
+	// if one of the site's clients uses it.
 	AllRoles Patch[bool] `json:"all_roles,omitzero"`
-	// NoPasswords sends no password hashes. People sign in with a passkey, or with a password that only the site has.
+	// Set to true to send no password hashes to the site. People then sign in with a passkey, or with a password that is stored only at the
+	// site.
 	NoPasswords Patch[bool] `json:"no_passwords,omitzero"`
 	// How many seconds a feed is valid: one hour to 365 days. The default is 14 days.
 	MaxAge Patch[int64] `json:"max_age,omitzero"`
-	// The groups whose members administer the site, if they are sent there. Being in one of these groups is not enough to be sent.
+	// The groups whose members become administrators of the site. This field does not send anybody to the site: the members must also be
+	// selected by the field `roles` or `groups`.
 	AdminGroups Patch[[]string] `json:"admin_groups,omitzero"`
 	// The maximum number of seconds by which an extension code can extend a feed: 0, or one hour to 90 days. A new site has 14 days, and null
 	// means 0.
@@ -31,13 +33,13 @@ type SiteSpec struct {
 	EmergencyExtension Patch[int64] `json:"emergency_extension,omitzero"`
 	// Security settings, by name, that the site gets instead of the center's values.
 	Settings Patch[map[string]string] `json:"settings,omitzero"`
-	// The profile that defines the site. The site's roles, groups, clients and admin_groups are added to the profile's lists. All other
-	// limits come from the profile. A site that leaves its profile keeps its current definition.
+	// The profile that the site uses. The site's own roles, groups, clients and admin_groups are added to the profile's lists. All other
+	// limits come from the profile. If you remove the profile from a site, the site keeps its current definition.
 	Profile Patch[string] `json:"profile,omitzero"`
 	// Values that replace {site.NAME} in the addresses of clients. Every site also has the variables name and host. A change replaces all
 	// variables.
 	Variables Patch[map[string]string] `json:"variables,omitzero"`
-	// DropPeople confirms a selection that removes 20 or more people from the site, or more than half of them.
+	// Set to true to confirm a change that removes many people from the site: 20 or more, or more than half of its people.
 	DropPeople bool `json:"drop_people,omitzero"`
 }
 
@@ -51,15 +53,16 @@ type SitePreviewRequest struct {
 type SitePreview struct {
 	URL         string `json:"url"`
 	Fingerprint string `json:"fingerprint"` // The fingerprint of the site's keys. Compare it with the one that the site shows.
-	// All people who are sent.
+	// All people whose accounts are sent to the site.
 	People SomePeople `json:"people"`
 	// The people for whom neither a password hash nor a passkey is sent. They need a reset link at the site.
 	WithoutCredentials SomePeople `json:"without_credentials"`
-	// The people who need a second factor and have no passkey that works at the site. They need a setup code there.
+	// The people who need a second factor but have no passkey that works at the site. To sign in there, they need a setup code from a site
+	// administrator.
 	NeedSetupCode SomePeople `json:"need_setup_code"`
-	// The selected people who are not sent, because they administer Keystone.
+	// The people who match the selection but are not sent to the site, because they are Keystone administrators.
 	Administrators SomePeople `json:"administrators"`
-	// The people who are sent now, and would be removed from the site.
+	// The people whom the site has now, and who would be removed from it by the change.
 	Dropped SomePeople `json:"dropped"`
 	// Whether the change must be confirmed with drop_people.
 	NeedsConfirmation bool `json:"needs_confirmation"`
@@ -70,13 +73,13 @@ type SitePreview struct {
 	Groups         []string `json:"groups"`
 	Clients        []string `json:"clients"`
 	Scopes         []string `json:"scopes"`
-	// The site's losses other than people, such as an application.
+	// Applications and other items, apart from people, that the change removes from the site.
 	Losses []string `json:"losses"`
 	// Problems that the site would have, such as an application that needs a variable which is not set.
 	Warnings []string `json:"warnings"`
 }
 
-// SomePeople counts people, and names the first hundred.
+// SomePeople is a number of people, with the names of the first 100.
 type SomePeople struct {
 	Count     int      `json:"count"`
 	Usernames []string `json:"usernames"`
@@ -112,14 +115,14 @@ type Site struct {
 	Settings           map[string]string `json:"settings"`            // Security settings that the site gets instead of the center's values.
 	Variables          map[string]string `json:"variables"`           // The site's variables, without the built-in name and host.
 	Profile            string            `json:"profile"`             // The name of the site's profile. Empty if it has none.
-	// The selection that the site adds to its profile. The fields roles, groups, clients and admin_groups include the profile's entries.
-	// Absent if the site has no profile.
+	// The roles, groups and clients that are selected for this site in addition to those of its profile. The site's top-level fields roles,
+	// groups, clients and admin_groups list both together. Absent if the site has no profile.
 	Added *SiteSelection `json:"added,omitzero"`
 
 	// Why the site needs attention, the most urgent reason first: paused, expired, unconfirmed, audit_fork, ending, no_feed,
 	// disabled_applications, missing_secrets, audit_gap and older_release.
 	Attention []string `json:"attention"`
-	// The parts of the site's definition that do not work at the site.
+	// Warnings about settings in the site's definition that do not work at the site.
 	Warnings []string `json:"warnings"`
 	// The newest feed format that the site supports: 1 for release 0.3.0, and 2 since 0.4.0.
 	Format uint64 `json:"format"`
@@ -128,20 +131,20 @@ type Site struct {
 	MissingSecrets   int                     `json:"missing_secrets"` // How many applications have no secret at the site yet, as of the site's last report.
 
 	People int `json:"people"` // The number of people in the newest feed.
-	// When all feeds issued so far will have expired. By then, every revocation made so far is in force at the site.
+	// When the last of the feeds issued so far expires. By then, every revocation made so far is in force at the site.
 	Deadline *time.Time `json:"deadline"`
-	// How many people, clients, roles and groups have lost access that the site has not confirmed yet.
+	// The number of people, clients, roles and groups whose access was revoked at the center without a confirmation from the site yet.
 	PendingRevocations int `json:"pending_revocations"`
 
 	// When the site's last report arrived over the link, or was written to a file. Null if there is no report yet.
 	LastContact *time.Time `json:"last_contact"`
-	// FeedAsOf is the date of the feed that the site has confirmed.
+	// The date of the latest feed that the site has confirmed importing.
 	FeedAsOf *time.Time `json:"feed_as_of"`
-	// When the feed that the site has confirmed expires.
+	// The expiry time of the latest feed that the site has confirmed importing.
 	FeedValidUntil *time.Time `json:"feed_valid_until"`
 	Version        string     `json:"version"`     // The version of Keystone at the site.
 	BlockCount     int        `json:"block_count"` // how many people the site has blocked
-	// The first 500 blocks. They are left out in lists of sites.
+	// The first 500 users whom the site has blocked. Only included when you get a single site.
 	Blocks []SiteBlock `json:"blocks,omitzero"`
 	// The number of places where the center is missing entries of the site's audit log.
 	AuditGaps uint64 `json:"audit_gaps"`
@@ -166,13 +169,14 @@ type SiteBlock struct {
 	Username  string    `json:"username"` // The username. Empty if this cluster has no such account.
 	BlockedAt time.Time `json:"blocked_at"`
 	Reason    string    `json:"reason"`
-	// Whether the block was set automatically, because a restore of the center gave the person back access that had been revoked.
+	// Whether the site blocked the person automatically. This happens if restoring the center from a backup gave the person back access that
+	// had been revoked.
 	Review bool `json:"review"`
 	// Whether the caller may lift this block. Only in responses of the site that has the block.
 	MayLift bool `json:"may_lift,omitzero"`
 }
 
-// SiteFile is a feed or a report, encrypted for the cluster that is to import it.
+// SiteFile is a feed or a report. It is encrypted so that only the receiving cluster can read it.
 type SiteFile struct {
 	FileName string    `json:"file_name"`
 	Content  []byte    `json:"content"`
@@ -212,7 +216,7 @@ type ExposedPerson struct {
 	ID       string `json:"id"`
 	Username string `json:"username"`
 	Email    string `json:"email"`
-	// Whether the user's current password may still be a password that the site has seen.
+	// Whether the user may still have the same password as when its hash was sent to the site.
 	NeedsReset bool `json:"needs_reset"`
 	// Whether the person has a second factor, so that the password alone is not enough to sign in here.
 	HasSecondFactor bool `json:"has_second_factor"`
@@ -220,21 +224,21 @@ type ExposedPerson struct {
 	Directory string `json:"directory,omitzero"`
 	// The link with which the person chooses a new password. It is shown only in the response to the request that reset the old password.
 	ResetURL string `json:"reset_url,omitzero"`
-	// Why the reset request did not reset this password, or created no link.
+	// The reason why this password was not reset, or why no reset link was created.
 	Problem string `json:"problem,omitzero"`
 }
 
 // ExposedPeople is one page of the existing users whose password hashes were ever sent to a site.
 type ExposedPeople struct {
 	People []ExposedPerson `json:"people"`
-	// When this center was last restored, if the site existed by then. People who were first sent to the site after that backup are missing
-	// from the list.
+	// When this center was last restored from a backup, if the site already existed then. The list lacks people who were first sent to the
+	// site after that backup was made.
 	RestoredAt time.Time `json:"restored_at,omitzero"`
 	// The cursor for the next page, or null on the last page.
 	NextCursor *string `json:"next_cursor"`
 }
 
-// ResetExposedRequest resets the passwords of the next hundred people who were sent to a retired site.
+// ResetExposedRequest resets the passwords of the next 100 people whose password hashes were sent to a site that is now retired.
 type ResetExposedRequest struct {
 	Cursor string `json:"cursor,omitzero"` // The next_cursor of the previous response.
 }
@@ -249,7 +253,7 @@ type PendingSites struct {
 	Count int `json:"count"`
 	// The latest time by which the revocation is in force at all of these sites.
 	Deadline time.Time `json:"deadline"`
-	// The 20 sites with the latest deadlines.
+	// Up to 20 of these sites, starting with the site whose feed expires last.
 	First []PendingSite `json:"first"`
 }
 

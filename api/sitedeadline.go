@@ -21,14 +21,14 @@ type ExtensionCode struct {
 
 // PendingRevocation is access that was revoked at the center, and may still work at a site.
 type PendingRevocation struct {
-	// One of user, local_account, client, group, role or other. A change of the site's definition has the kind other.
+	// The kind of resource: user, local_account, client, group, role or other. "other" stands for a change to the site's own definition.
 	Kind string `json:"kind"`
 	ID   string `json:"id"`
-	// The name of the user, client, group or role. Empty for a deleted group or role. For other kinds, it becomes empty 120 days after the
-	// deletion.
+	// The name of the user, client, group or role. The name of a deleted group or role is empty. For other kinds, the name becomes empty 120
+	// days after the deletion.
 	Name string `json:"name"`
-	// One of disabled, removed (from the site's selection), deleted or reduced. Reduced means that a password, session, membership or
-	// permission was taken away.
+	// What happened at the center: disabled, removed, deleted or reduced. "removed" means no longer selected for the site. "reduced" means
+	// that a password, session, membership or permission was taken away.
 	Change string `json:"change"`
 }
 
@@ -39,11 +39,12 @@ type ExtendFeedRequest struct {
 
 // FeedExtensions says how a site's current feed can still be extended.
 type FeedExtensions struct {
-	// MaxExtension is the most seconds that an extension code adds. 0 if the feed allows no code.
+	// The maximum number of seconds by which an extension code can extend the feed. 0 if the feed allows no extension code.
 	MaxExtension int64 `json:"max_extension"`
 	// CodeUsed says that a code has extended this feed.
 	CodeUsed bool `json:"code_used"`
-	// EmergencyExtension is how many seconds two administrators can add after the deadline. 0 if the feed does not allow that.
+	// The number of seconds by which two site administrators together can extend the feed after it has expired. 0 if the feed allows no
+	// emergency extension.
 	EmergencyExtension int64 `json:"emergency_extension"`
 	// Whether two administrators have used the emergency extension.
 	EmergencyUsed bool `json:"emergency_used"`
@@ -53,19 +54,20 @@ type FeedExtensions struct {
 
 // SiteAccounts are the people to whom a site has given access locally, as of its last report.
 type SiteAccounts struct {
-	// The local accounts, and users from the center with local additions. Administrators come first.
+	// The site's local accounts, and users from the center to whom the site has given extra roles or groups. Administrators come first.
 	Accounts []SiteAccount `json:"accounts"`
-	// The total number of such accounts at the site. A report can list several hundred.
+	// The total number of these accounts at the site. The list may be shorter, because a report has room for only several hundred accounts.
 	Total int `json:"total"`
 	// ReportedAt is the date of the report. Null if no report has listed accounts, as with a site on Keystone 0.3.0.
 	ReportedAt *time.Time `json:"reported_at"`
 }
 
-// SiteAccount is a local account of a site, or a user from the center with local additions. The center cannot verify this data.
+// SiteAccount is a local account of a site, or a user from the center to whom the site has given extra roles or groups. The center cannot
+// verify this data.
 type SiteAccount struct {
 	ID       string `json:"id"`
 	Username string `json:"username"` // The username. Empty if the center has disabled the account and the site no longer reports it.
-	// Whether this is a local account. For a user from the center, only the site's additions are listed.
+	// Whether the account was created at the site. For a user from the center, only the roles and groups that the site has added are listed.
 	Local bool `json:"local"`
 	// Active says that the account is not disabled, expired or blocked at the site.
 	Active bool `json:"active"`
@@ -76,7 +78,7 @@ type SiteAccount struct {
 	Roles []string `json:"roles"`
 	// Memberships are the roles and groups that the site has given directly.
 	Memberships []SiteMembership `json:"memberships"`
-	// Whether the center's feeds disable the account. It stays active until the site has applied such a feed.
+	// Whether the center has ordered the site to disable the account. The account stays active until the site imports a feed with that order.
 	DisabledByCenter bool `json:"disabled_by_center"`
 }
 
@@ -95,7 +97,7 @@ func (m SiteMembership) String() string {
 	return m.Kind + " " + m.Name + " until " + m.Until.UTC().Format("2006-01-02 15:04 UTC")
 }
 
-// SiteAccessUser is somebody who can use an application at a site through access that the site has given locally.
+// SiteAccessUser is a person who can use an application at a site because the site's own administrators gave them access.
 type SiteAccessUser struct {
 	Site string `json:"site"`
 	SiteAccount

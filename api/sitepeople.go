@@ -43,20 +43,21 @@ type UnreadyPerson struct {
 
 // PersonSites says at which sites a person could sign in now.
 type PersonSites struct {
-	Sites []PersonSite `json:"sites"` // All sites that the person is sent to.
+	Sites []PersonSite `json:"sites"` // All sites that receive the person's account.
 	// MayChoosePassword says that the person signs in through OpenID Connect or SAML, and can choose a password for sites.
 	MayChoosePassword bool `json:"may_choose_password"`
-	// PasswordSetAt is when the password for sites was chosen, or cached from the directory. Null if the center keeps none.
+	// When the person chose their password for sites, or when it was cached from the LDAP directory. Null if the center stores no such
+	// password.
 	PasswordSetAt *time.Time `json:"password_set_at"`
 }
 
-// PersonSite is one site that a person is sent to.
+// PersonSite is a site that receives a person's account from the center.
 type PersonSite struct {
 	Name   string `json:"name"`            // The name of the site.
 	URL    string `json:"url"`             // The URL at which people sign in at the site.
 	Ready  bool   `json:"ready"`           // Whether the person could sign in at the site now.
 	Reason string `json:"reason,omitzero"` // Why the person could not sign in, as a code such as needs_setup_code.
-	Advice string `json:"advice,omitzero"` // A sentence that gives the reason and tells an administrator how to fix it.
+	Advice string `json:"advice,omitzero"` // A sentence that explains why the person could not sign in, and how an administrator can fix that.
 	// LastSignIn is the person's latest sign-in that the site has reported.
 	LastSignIn *time.Time `json:"last_sign_in"`
 }
@@ -66,27 +67,30 @@ type PasswordForSitesRequest struct {
 	NewPassword string `json:"new_password"`
 }
 
-// SiteReview lists the people whom sites have blocked because a restore of the center gave them back revoked access.
+// SiteReview lists the people whom sites have blocked after the center was restored from a backup. The restore gave these people back
+// access that had been revoked.
 type SiteReview struct {
 	People []ReviewedPerson `json:"people"` // The people, sorted by username.
 }
 
-// ReviewedPerson is somebody whom sites have blocked for a review.
+// ReviewedPerson is a user whom sites have blocked after the center was restored from a backup, until an administrator reviews the user's
+// access.
 type ReviewedPerson struct {
 	ID       string   `json:"id"`
 	Username string   `json:"username"` // The username. Empty if the account was deleted.
 	Sites    []string `json:"sites"`    // The sites whose last report lists the block.
-	// Whether the center has lifted the block. The listed sites have not confirmed this yet.
+	// Whether the center has lifted the block. If so, the sites that are still listed have not confirmed the change yet.
 	Lifted bool `json:"lifted"`
 }
 
-// EndSiteReviewRequest lifts the blocks of a review at all sites.
+// EndSiteReviewRequest unblocks people whom sites have blocked after the center was restored from a backup.
 type EndSiteReviewRequest struct {
 	Users     []string `json:"users,omitzero"`     // up to 500 usernames or ids
 	Everybody bool     `json:"everybody,omitzero"` // Whether to lift the blocks of everybody, instead of listing users.
 }
 
-// SiteHoldings are the clients that were sent to a site, with the keys and addresses that retiring the site removes.
+// SiteHoldings lists the clients that were sent to a site. For each client, it shows the keys and addresses that are removed when the
+// site is retired.
 type SiteHoldings struct {
 	Clients []HeldClient `json:"clients"` // The clients, sorted by client_id.
 }
@@ -94,7 +98,8 @@ type SiteHoldings struct {
 // HeldClient is a client that was sent to a site.
 type HeldClient struct {
 	ClientID string `json:"client_id"`
-	// Whether the client still has keys or certificates that the site held. Retiring the site removes them from the client, for all sites.
+	// Whether the client still uses keys or certificates that were sent to the site. Retiring the site removes them from the client, which
+	// affects all sites.
 	Keys bool `json:"keys"`
 	// The client's redirect URIs, logout URIs and web origins at the site's host or below it. Retiring the site removes them.
 	Addresses []string `json:"addresses"`

@@ -7,15 +7,16 @@ type SiteProfileSpec struct {
 	// Name has 1 to 50 lower-case letters, digits, dots, hyphens and underscores.
 	Name        Patch[string] `json:"name,omitzero"`
 	Description Patch[string] `json:"description,omitzero"`
-	// Users with one of these roles are sent to every site of the profile, unless they administer Keystone.
+	// Users with one of these roles are sent to every site that uses the profile. Keystone administrators are never sent.
 	Roles Patch[[]string] `json:"roles,omitzero"`
-	// Members of these groups are sent to every site of the profile, unless they administer Keystone.
+	// The members of these groups are sent to every site that uses the profile. Keystone administrators are never sent.
 	Groups  Patch[[]string] `json:"groups,omitzero"`
-	Clients Patch[[]string] `json:"clients,omitzero"` // the client_id of each application that is sent
-	// Members of these groups administer the sites that they are sent to. Being in one of these groups is not enough to be sent.
+	Clients Patch[[]string] `json:"clients,omitzero"` // The client_id of each application that is sent to the sites.
+	// The groups whose members become administrators of a site. This field does not send anybody to a site: the members must also be selected
+	// by the field `roles` or `groups`.
 	AdminGroups Patch[[]string] `json:"admin_groups,omitzero"`
-	// Whether to send all of each person's roles and groups. By default, only the roles and groups that the selection or the clients use are
-	// sent.
+	// Whether to send all of each person's roles and groups. By default, a role or group is sent only if it selects people for the site, or
+	// if one of the site's clients uses it.
 	AllRoles Patch[bool] `json:"all_roles,omitzero"`
 	// NoPasswords sends no password hashes.
 	NoPasswords Patch[bool] `json:"no_passwords,omitzero"`
@@ -27,7 +28,8 @@ type SiteProfileSpec struct {
 	EmergencyExtension Patch[int64] `json:"emergency_extension,omitzero"`
 	// Security settings, by name, that the sites get instead of the center's values.
 	Settings Patch[map[string]string] `json:"settings,omitzero"`
-	// DropPeople confirms a selection that removes 20 or more people from the sites, or more than half of the people of one site.
+	// Set to true to confirm a change that removes many people: 20 or more from all sites together, or more than half of the people at one
+	// site.
 	DropPeople bool `json:"drop_people,omitzero"`
 }
 
@@ -39,7 +41,7 @@ type SiteSelection struct {
 	AdminGroups []string `json:"admin_groups"`
 }
 
-// SiteProfile is one definition for many sites.
+// SiteProfile is a shared definition of the users and applications that the center sends to several sites.
 type SiteProfile struct {
 	ID          string `json:"id"`
 	Name        string `json:"name"`
@@ -96,7 +98,7 @@ type SiteSettingDifference struct {
 	AtSite   string `json:"at_site"`  // the value in the site's last report
 }
 
-// SiteLoss is something other than people that a change removes from sites.
+// SiteLoss is an application or another item, apart from people, that a change removes from sites.
 type SiteLoss struct {
 	Text  string   `json:"text"`  // A sentence that describes the loss, such as "The application wiki is removed."
 	Count int      `json:"count"` // The number of affected sites.

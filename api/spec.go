@@ -8,20 +8,21 @@ type ClientSpec struct {
 	PatchClientRequest
 }
 
-// ClientOptions are the fields of a client that all requests and responses share, each as a Patch. A PUT keeps the fields that it leaves
-// out.
+// ClientOptions are the optional fields of a client, shared by all requests and responses. If a PUT request leaves out one of these
+// fields, the field keeps its value.
 type ClientOptions struct {
 	// Only people with one of these roles, or in one of the allowed_groups, can use the application. If both lists are empty, everybody can.
 	AllowedRoles Patch[[]string] `json:"allowed_roles,omitzero"`
-	// Only members of these groups or of groups inside them, and people with one of the allowed_roles, can use the application.
+	// The groups whose members can use the application, including members of nested groups. People with one of the allowed_roles can use it
+	// too.
 	AllowedGroups Patch[[]string] `json:"allowed_groups,omitzero"`
 	// Whether people need a second factor to use the application.
 	SecondFactor Patch[bool] `json:"second_factor,omitzero"`
 	// Additional claims that the application gets about people, by name. A change replaces all of them.
 	Claims Patch[map[string]Claim] `json:"claims,omitzero"`
-	// Android apps that can use everybody's passkeys, at most 5. Adding one needs all administrative rights.
+	// Up to 5 Android apps in which users can sign in with their Keystone passkeys. Adding an app needs all administrative rights.
 	AndroidApps Patch[[]AndroidApp] `json:"android_apps,omitzero"`
-	// Apps for iOS and macOS that can use everybody's passkeys, at most 5. Adding one needs all administrative rights.
+	// Up to 5 apps for iOS and macOS in which users can sign in with their Keystone passkeys. Adding an app needs all administrative rights.
 	AppleApps Patch[[]AppleApp] `json:"apple_apps,omitzero"`
 	// Websites outside the passkey domain that can add passkeys, at most 5. Adding one needs all administrative rights.
 	PasskeyOrigins Patch[[]string] `json:"passkey_origins,omitzero"`
@@ -42,18 +43,20 @@ type ClientOptions struct {
 	KeycloakTokens Patch[bool] `json:"keycloak_tokens,omitzero"`
 	// Whether the client gets only the roles in token_roles, even if that list is empty.
 	LimitRoles Patch[bool] `json:"limit_roles,omitzero"`
-	// The only roles that appear in the client's tokens and claims. Empty means all of a person's roles, unless limit_roles is set.
+	// If this list is not empty, only these roles appear in the client's tokens and claims. An empty list means all of the person's roles, or
+	// no roles if limit_roles is set.
 	TokenRoles Patch[[]string] `json:"token_roles,omitzero"`
-	// Roles to put into the client's own service tokens, with keycloak_tokens. They give the client no scopes.
+	// Roles to put into the client's own service tokens if keycloak_tokens is on. These roles give the client no scopes.
 	ServiceRoles Patch[[]string] `json:"service_roles,omitzero"`
-	// The names of roles in realm_access and resource_access. A role that is not listed, such as shop:refund, appears as the role refund of
-	// the client shop.
+	// The names under which roles appear in the claims realm_access and resource_access. For roles that are not listed, a name such as
+	// shop:refund appears as the role "refund" of the client "shop".
 	RoleNames Patch[map[string]RoleName] `json:"role_names,omitzero"`
 	// Whether the client's services may cache introspection answers. Revocations then wait until these caches are updated. Turning it on
 	// needs admin:cluster.
 	CacheLease Patch[bool] `json:"cache_lease,omitzero"`
 
-	// `ldap` or `radius` for an application that sends people's passwords to Keystone, and gets no tokens. It can't be changed.
+	// Set to `ldap` or `radius` for an application that sends users' passwords to Keystone instead of getting tokens. The protocol can't be
+	// changed later.
 	Protocol Patch[string] `json:"protocol,omitzero"`
 	// Which passwords an LDAP or RADIUS client accepts: `default`, `device`, `with-code` or `alone`. `alone` needs all administrative scopes.
 	Passwords Patch[string] `json:"passwords,omitzero"`
@@ -61,10 +64,12 @@ type ClientOptions struct {
 	RADIUS Patch[*RADIUSOptions] `json:"radius,omitzero"`
 	// Whether the client is a group of Linux hosts. Its protocol is then `ldap`. It can't be changed.
 	Linux Patch[bool] `json:"linux,omitzero"`
-	// The group whose members may use sudo on these Linux hosts, if they may sign in there. Empty: nobody.
+	// The group whose members may use sudo on these Linux hosts. The members also need permission to sign in to the hosts. If the field is
+	// empty, nobody may use sudo.
 	SudoGroup Patch[string] `json:"sudo_group,omitzero"`
 
-	// The pod or CI job whose platform token replaces the client's secret. A change replaces the whole object. Null: there is none.
+	// The Kubernetes pod or CI job that authenticates with a token from its own platform instead of a client secret. A change replaces the
+	// whole object. Null means that the client has no workload.
 	Workload Patch[*Workload] `json:"workload,omitzero"`
 }
 
@@ -79,5 +84,5 @@ type RoleName struct {
 type RoleSpec struct {
 	PatchRoleRequest
 	DirectoryName Patch[string] `json:"directory_name,omitzero"` // The name of the group in the directory that provisions the role.
-	ExternalID    Patch[string] `json:"external_id,omitzero"`    // The key of the directory group that provisions the role.
+	ExternalID    Patch[string] `json:"external_id,omitzero"` // The identifier of the directory group that provisions the role.
 }

@@ -15,11 +15,12 @@ type SSHKey struct {
 	ID          string    `json:"id"`
 	Name        string    `json:"name"`        // A name that says where the key is kept, such as Work laptop.
 	PublicKey   string    `json:"public_key"`  // The public key, in the format of an authorized_keys file.
-	Fingerprint string    `json:"fingerprint"` // as ssh-keygen -l shows it
+	Fingerprint string    `json:"fingerprint"` // The fingerprint of the key, as shown by ssh-keygen -l.
 	CreatedAt   time.Time `json:"created_at"`
 	// Whether the key was added after a sign-in with a second factor. Hosts that require a second factor accept only such keys.
 	SecondFactor bool `json:"second_factor"`
-	// Whether the key is suspended. This happens if the person now needs a second factor, but added the key without one.
+	// Whether the key is suspended. This happens if the person now needs a second factor, but was signed in without a second factor when they
+	// added the key.
 	Suspended bool `json:"suspended,omitzero"`
 	// Whether the key comes from the center of this site.
 	Fed bool `json:"fed,omitzero"`

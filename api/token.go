@@ -13,7 +13,7 @@ type TokenRequest struct {
 
 	// A code from an authenticator app, an email or an SMS, or a recovery code. Only for people with a second factor.
 	OTP string `json:"otp,omitzero"`
-	// Replaces username and password in the second request of a sign-in. It comes from the second_factor_required error.
+	// The token from a second_factor_required error. Send it instead of username and password in the second request of a sign-in.
 	MFAToken string `json:"mfa_token,omitzero"`
 }
 
@@ -21,7 +21,7 @@ type TokenRequest struct {
 type RefreshRequest struct {
 	GrantType    string `json:"grant_type,omitzero"` // "refresh_token", or absent
 	RefreshToken string `json:"refresh_token"`
-	Scope        string `json:"scope,omitzero"` // Scopes, separated by spaces. They can only narrow the scopes of the session.
+	Scope        string `json:"scope,omitzero"` // Scopes, separated by spaces. You can request only scopes that the session already has.
 	ClientID     string `json:"client_id,omitzero"`
 	ClientSecret string `json:"client_secret,omitzero"`
 }
@@ -54,7 +54,7 @@ type GrantRequest struct {
 	SubjectToken       string     `json:"subject_token,omitzero"`        // the access token that is exchanged (RFC 8693)
 	SubjectTokenType   string     `json:"subject_token_type,omitzero"`   // Must be urn:ietf:params:oauth:token-type:access_token.
 	RequestedTokenType string     `json:"requested_token_type,omitzero"` // The same value as subject_token_type, or absent.
-	ActorToken         string     `json:"actor_token,omitzero"`          // not supported: the client itself is the actor
+	ActorToken         string     `json:"actor_token,omitzero"` // This parameter is not supported. In a token exchange, the actor is always the client itself.
 }
 
 // PushedRequest is an authorization request that the application sends itself (RFC 9126 §2.1). It can have all parameters of the
@@ -81,7 +81,7 @@ type PushedResponse struct {
 // TokenResponse is the answer of every grant (RFC 6749 §5.1).
 type TokenResponse struct {
 	AccessToken  string `json:"access_token"`
-	RefreshToken string `json:"refresh_token,omitzero"` // The refresh token. Services get none.
+	RefreshToken string `json:"refresh_token,omitzero"` // The refresh token. Service tokens come without a refresh token.
 	IDToken      string `json:"id_token,omitzero"`      // The ID token, for clients that requested the scope openid.
 	TokenType    string `json:"token_type"`             // "Bearer", or "DPoP" for a token that is bound to a key
 	ExpiresIn    int64  `json:"expires_in"`             // seconds
@@ -153,7 +153,7 @@ type Introspection struct {
 	// the field x5t#S256 if the token is bound to a certificate: the SHA-256 thumbprint of the client's TLS certificate (RFC 8705 §3.2).
 	Confirmation map[string]string `json:"cnf,omitzero"`
 
-	// Act has the field sub if the token came from a token exchange. It names the client that acts for the person (RFC 8693 §4.1).
+	// Present if the token came from a token exchange. Its field `sub` names the client that acts for the person (RFC 8693 §4.1).
 	Actor map[string]string `json:"act,omitzero"`
 
 	// Claims are the mapped claims of the token's client, which are further members of the answer. Package client fills them in, as
@@ -172,11 +172,12 @@ type IntrospectBatchRequest struct {
 // IntrospectBatchResponse has an answer for each token, in the order of the request.
 type IntrospectBatchResponse struct {
 	Results []Introspection `json:"results"`
-	// Cache is present if the request named a stream of this node in the header Keystone-Cache-Stream.
+	// How the results may be cached. Present only if the request's header Keystone-Cache-Stream names a cache stream that is open on this
+	// node.
 	Cache *CacheTerms `json:"cache,omitzero"`
 }
 
-// LogoutRequest ends the session of the bearer's token, or all sessions of its user.
+// LogoutRequest ends the session that the request's access token belongs to, or all sessions of that token's user.
 type LogoutRequest struct {
 	AllSessions bool `json:"all_sessions,omitzero"`
 }
@@ -224,7 +225,8 @@ type ServerMetadata struct {
 	UILocalesSupported                []string `json:"ui_locales_supported"`
 	ClaimsParameterSupported          bool     `json:"claims_parameter_supported"`
 	RequestParameterSupported         bool     `json:"request_parameter_supported"`
-	// Whether the request_uri parameter is supported. It is always sent, because the standard's default is true.
+	// Whether the request_uri parameter is supported. This field is always included, because clients would otherwise assume the standard's
+	// default, which is true.
 	RequestURIParameterSupported bool `json:"request_uri_parameter_supported"`
 	IssuerParameterSupported     bool `json:"authorization_response_iss_parameter_supported"`
 	BackchannelLogoutSupported   bool `json:"backchannel_logout_supported"`
@@ -279,7 +281,7 @@ func (l *StringList) UnmarshalJSON(text []byte) error {
 // X-Auth-Username, X-Auth-Scope and X-Auth-Roles.
 type Verified struct {
 	Subject  string   `json:"sub"`
-	Type     string   `json:"type"` // Either access for a person's token, or service for a client's own token.
+	Type     string   `json:"type"` // The value is "access" for a person's token, or "service" for a client's own token.
 	ClientID string   `json:"client_id,omitzero"`
 	Username string   `json:"username,omitzero"`
 	Scope    string   `json:"scope"` // space-separated

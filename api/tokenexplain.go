@@ -3,7 +3,7 @@ package api
 // TokenQuestion asks whether a token is active, and if not, why.
 type TokenQuestion struct {
 	Token string `json:"token"` // an access token or an API key
-	// The client that received the token. The default is a client that may introspect every token.
+	// The client that would introspect the token. By default, the answer is the one for a client that may introspect every token.
 	ClientID string `json:"client_id,omitzero"`
 }
 
@@ -12,7 +12,7 @@ type TokenExplanation struct {
 	Active bool `json:"active"`
 	// `active`, or the reason as a code, such as `expired`, `revoked` or `wrong_audience`.
 	Reason      string   `json:"reason"`
-	Explanation string   `json:"explanation"`     // the reason as a sentence
+	Explanation string   `json:"explanation"` // A sentence that explains the reason.
 	Remedy      string   `json:"remedy,omitzero"` // what to do about it
 	Notes       []string `json:"notes"`           // why a service may refuse the token although it is active
 	Genuine     bool     `json:"genuine"`         // whether this cluster issued the token

@@ -19,7 +19,7 @@ type CreateUserRequest struct {
 	Roles      []string `json:"roles,omitzero"`       // The names of the user's roles. The default is the role for new registrations.
 	Groups     []string `json:"groups,omitzero"`      // names
 	IsVerified bool     `json:"is_verified,omitzero"` // Whether the email address is already verified.
-	// WithoutPassword creates an account that nobody can sign in to yet. Invite its person with a setup link.
+	// Whether to create the account without a password, so that nobody can sign in to it yet. Invite the user afterward with a setup link.
 	WithoutPassword bool `json:"without_password,omitzero"`
 	// MustChangePassword makes the password temporary: the person has to choose another one on the sign-in page.
 	MustChangePassword bool `json:"must_change_password,omitzero"`
@@ -27,7 +27,7 @@ type CreateUserRequest struct {
 	ExpiresAt *time.Time `json:"expires_at,omitzero"`
 }
 
-// User is a person. It never holds a password or its hash.
+// User is a person's account. It never includes a password or a password hash.
 type User struct {
 	ID       string `json:"id"`
 	Username string `json:"username"`
@@ -44,17 +44,19 @@ type User struct {
 	LastLogin   *time.Time `json:"last_login"` // When the person last signed in. Null if they never did.
 	CreatedAt   time.Time  `json:"created_at"`
 	UpdatedAt   time.Time  `json:"updated_at"`
-	ExternalID  string     `json:"external_id,omitempty"` // The user's key in the system that they were imported from, if it is not a UUID.
+	// The user's identifier in the system that they were imported from. Only set if that identifier is not a UUID.
+	ExternalID  string     `json:"external_id,omitempty"`
 	LockedUntil *time.Time `json:"locked_until,omitzero"` // When the lock ends. Only set while the account is locked.
 	Owner       string     `json:"owner,omitempty"`       // Where the password is kept: local, or ldap:NAME for an LDAP provider.
-	// Set to disabled or locked_down if an administrator disabled or locked down the account, or to help_desk if the help desk disabled it.
-	// SCIM and imports cannot undo this.
+	// The value is "disabled" or "locked_down" if an administrator disabled or locked down the account, and "help_desk" if the help desk
+	// disabled it. SCIM and imports then cannot enable the account again.
 	Hold string `json:"hold,omitempty"`
 
 	Groups          []string `json:"groups"`           // The names of the groups that the person is a direct member of.
 	EffectiveGroups []string `json:"effective_groups"` // The person's direct groups, and all groups that contain them.
 	EffectiveRoles  []string `json:"effective_roles"`  // The person's direct roles, and the roles that they have through groups.
-	// Who gave each direct role and group, and until when. Unlike roles and groups, it also lists memberships that are not in effect.
+	// Who assigned each direct role and group, and when the assignment ends. Unlike the fields `roles` and `groups`, this field also lists
+	// memberships that are not in effect.
 	Memberships []Membership `json:"memberships,omitzero"`
 
 	Posix // only in responses of the administration API
@@ -63,15 +65,17 @@ type User struct {
 	MustChangePassword bool       `json:"must_change_password,omitzero"`  // the person has to choose another password on the sign-in page
 	ExpiresAt          *time.Time `json:"expires_at,omitzero"`            // when the account stops working; absent: never
 	SetupLinkExpiresAt *time.Time `json:"setup_link_expires_at,omitzero"` // When the invitation or reset link expires. Only set while the link is unused.
-	SetupLinkDelivery  string     `json:"setup_link_delivery,omitzero"`   // Either queued or failed, if the email with the invitation or reset link has not been sent.
+	SetupLinkDelivery  string     `json:"setup_link_delivery,omitzero"` // The value is "queued" or "failed" if the email with the invitation or reset link has not been sent.
 
 	HasSecondFactor bool `json:"has_second_factor,omitzero"` // the person has set up a passkey, an authenticator app, or codes by email or SMS
 	IsInvited       bool `json:"is_invited,omitzero"`        // the person has never signed in, has no password, and has an invitation that still works
-	SelfRegistered  bool `json:"self_registered,omitzero"`   // the person registered with this email address, and nobody has verified it
+	SelfRegistered  bool `json:"self_registered,omitzero"` // Whether the email address was entered at self-registration and has not been verified yet.
 
-	// Who locked the account: administrator or failed_sign_ins. Only set while the lock has no end; locked_until is then in the year 9998.
+	// Why the account is locked: administrator or failed_sign_ins. Only set if the lock has no end. In that case, locked_until has a
+	// placeholder date in the year 9998.
 	LockedBy string `json:"locked_by,omitzero"`
-	// Why the help desk can't act for the person, such as "is in the protected group Finance". Only in responses of the administration API.
+	// The reason why the help desk can't change this account, such as "is in the protected group Finance". Only in responses of the
+	// administration API.
 	ProtectedBecause string `json:"protected_because,omitzero"`
 
 	Fed          bool `json:"fed,omitzero"`           // Whether the account comes from the center of this site, and can only be changed there.
@@ -115,7 +119,7 @@ type UserSession struct {
 // UserSessions is one page of the sessions of all users, newest first.
 type UserSessions struct {
 	Sessions []UserSession `json:"sessions"`
-	Next     string        `json:"next,omitzero"` // Send this value as after to get more sessions. Absent if there are no more.
+	Next     string        `json:"next,omitzero"` // To get more sessions, send this value in the parameter `after`. Absent if there are no more.
 }
 
 // Page says which page of a list a response contains.

@@ -10,8 +10,9 @@ type Webhook struct {
 	URL   string `json:"url"`
 	// The types of events that are sent. A * at the end is a wildcard, as in `user.*`. Empty means all events.
 	Events []string `json:"events"`
-	// One of `active`, `paused` or `behind`. An administrator or a 410 response pauses a webhook. Behind means that events were removed from
-	// the audit log after a week without delivery. Enable the webhook again to continue with the oldest remaining event.
+	// One of `active`, `paused` or `behind`. A webhook is paused by an administrator, or when the receiver answers 410. The state `behind`
+	// means that delivery failed for a week, and undelivered events have since been removed from the audit log. Enable the webhook again to
+	// continue with the oldest remaining event.
 	State string `json:"state"`
 	// When the receiver stopped accepting events. Keystone keeps sending them until it succeeds. Absent if delivery works.
 	FailingSince time.Time `json:"failing_since,omitzero"`
@@ -36,8 +37,8 @@ type Receiver struct {
 	// `push`: Keystone sends events to the URL. `poll`: the service asks for them.
 	Delivery string `json:"delivery"`
 	URL      string `json:"url,omitzero"`
-	// The state that the service has chosen (`active`, `paused` or `off`), or `behind`. Behind means that events were removed from the audit
-	// log after a week without delivery.
+	// The state that the service has chosen (`active`, `paused` or `off`), or `behind`. The state `behind` means that delivery failed for a
+	// week, and undelivered events have since been removed from the audit log.
 	State string `json:"state"`
 	// When the service stopped accepting events. Keystone keeps sending them until it succeeds. Absent if delivery works.
 	FailingSince time.Time `json:"failing_since,omitzero"`

@@ -83,7 +83,7 @@ func (i *Introspector) keepLease(ctx context.Context) {
 		case refused:
 			if pause = pauseAfterRefusal; warned != err.Error() {
 				warned = err.Error()
-				slog.WarnContext(ctx, "Keystone grants this service no cache lease, so every token is introspected", "error", err)
+				slog.WarnContext(ctx, "Keystone does not give this service a cache lease, so nothing is cached and every token is introspected", "error", err)
 			}
 		default:
 			i.mu.Lock()

@@ -18,7 +18,7 @@ var (
 	ErrInvalid = errors.New("the access token is not valid")
 	// ErrBound means that the token is bound to a key (DPoP, RFC 9449) or to a certificate (RFC 8705), and the caller has not proven
 	// to have it. See [Config.Bound] and [Verifier.VerifyTLS]. Answer 401.
-	ErrBound = errors.New("the access token is bound to a key or certificate that the caller has not proven to have")
+	ErrBound = errors.New("the access token is bound to a key or certificate, and the caller has not proven that it has that key or certificate")
 	// ErrStale means that nobody can say which tokens were revoked, because Keystone has not been reached for too long. Answer 503.
 	ErrStale = errors.New("the list of revoked tokens is too old: Keystone cannot be reached")
 )

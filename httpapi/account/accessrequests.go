@@ -17,7 +17,7 @@ func (a *API) accessRequestRoutes() []engine.Route {
 	return []engine.Route{
 		{
 			Method: "GET", Path: "/access-requests", Handle: engine.Handle(a.accessRequests), Permission: iam.ScopeReadProfile,
-			Doc: engine.Doc{Tag: "Account", Summary: "List your access requests", ID: "listOwnAccessRequests", Success: "Your requests that are waiting or were declined."},
+			Doc: engine.Doc{Tag: "Account", Summary: "List your access requests", ID: "listOwnAccessRequests", Success: "Your access requests that are waiting for an answer or were declined."},
 		},
 		{
 			Method: "POST", Path: "/access-requests", Handle: engine.Handle(a.requestAccess), Permission: iam.ScopeWriteProfile, Body: engine.BodyJSON, Created: true,

@@ -10,8 +10,8 @@ import (
 )
 
 func (a *API) codeRoutes() []engine.Route {
-	const sent = "A six-digit code is on its way. It is valid for ten minutes."
-	const added = "The first factor comes with ten recovery codes, which are shown only once. " + freshLogin
+	const sent = "A six-digit code is being sent. It is valid for ten minutes."
+	const added = "If you had no second factor before, the response includes ten recovery codes, which are shown only once. " + freshLogin
 	fails := []iam.Code{iam.InsufficientLogin, iam.Forbidden, iam.Conflict}
 	return []engine.Route{
 		{
@@ -36,7 +36,7 @@ func (a *API) codeRoutes() []engine.Route {
 			Method: "POST", Path: "/factors/sms/confirm", Handle: engine.Handle(a.confirmSMSCodes), Permission: iam.ScopeWriteProfile, Body: engine.BodyJSON,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Turn on codes by SMS", ID: "confirmSMSCodes", Success: "Codes by SMS are set up as a second factor.",
-				Text: "The number replaces the previous one. " + added, Fails: fails,
+				Text: "The new phone number replaces any number that was set up before. " + added, Fails: fails,
 			},
 		},
 	}

@@ -26,7 +26,7 @@ func (a *API) emailRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/users/email-verification/request", Handle: engine.Handle(a.requestVerification), Limit: engine.LimitMail, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: "Account", Summary: "Send a link to confirm an email address", ID: "requestEmailVerification", Success: "The response is always the same.",
+				Tag: "Account", Summary: "Send a link to confirm an email address", ID: "requestEmailVerification", Success: "The response is the same whether or not an account has this email address.",
 			},
 		},
 		{

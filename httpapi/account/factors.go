@@ -10,8 +10,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-const freshLogin = "The user must have signed in within the last ten minutes, with their second factor if they have one. The token must belong " +
-	"to a trusted client, or come from a password grant and have all of the user's scopes."
+const freshLogin = "The user must have signed in within the last ten minutes, with their second factor if they have one. Two kinds of token are " +
+	"accepted: a token of a trusted client, or a token from the password grant that has all of the user's scopes."
 
 func (a *API) factorRoutes() []engine.Route {
 	return []engine.Route{
@@ -30,7 +30,7 @@ func (a *API) factorRoutes() []engine.Route {
 			Method: "POST", Path: "/factors/totp/{id}/confirm", Handle: engine.Handle(a.confirmTOTP), Permission: iam.ScopeWriteProfile, Body: engine.BodyJSON,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Confirm an authenticator app", ID: "confirmTOTP", Success: "The authenticator app is set up, and is required from the next login.", InPath: "The `id` of the app.",
-				Text: "`code` is the code that the app shows. The first factor comes with ten recovery codes, which are shown only once. " + freshLogin, Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},
+				Text: "`code` is the code that the app shows. If you had no second factor before, the response includes ten recovery codes, which are shown only once. " + freshLogin, Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},
 			},
 		},
 		{

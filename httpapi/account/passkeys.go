@@ -21,7 +21,7 @@ func (a *API) passkeyRoutes() []engine.Route {
 			Method: "POST", Path: "/factors/passkeys/options", Handle: engine.Handle(a.passkeyOptions), Permission: iam.ScopeWriteProfile,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Start adding a passkey", ID: "passkeyOptions", Success: "The options for creating the passkey in the browser.",
-				Text:  "For web pages at the domain of the passkeys (`KEYSTONE_PASSKEY_DOMAIN`) or its subdomains, and for the `android_apps`, `apple_apps` and `passkey_origins` of clients. The options are valid for 30 minutes. " + freshLogin,
+				Text:  "Web pages at the passkey domain (`KEYSTONE_PASSKEY_DOMAIN`) or its subdomains can use these options. So can the apps and websites that clients list in `android_apps`, `apple_apps` and `passkey_origins`. The options are valid for 30 minutes. " + freshLogin,
 				Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},
 			},
 		},
@@ -29,7 +29,7 @@ func (a *API) passkeyRoutes() []engine.Route {
 			Method: "POST", Path: "/factors/passkeys", Handle: engine.Handle(a.addPasskey), Permission: iam.ScopeWriteProfile, Body: engine.BodyJSON, Created: true,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Add a passkey", ID: "addPasskey", Success: "The new passkey.",
-				Text: "The first factor comes with ten recovery codes, which are shown only once. " + freshLogin, Fails: []iam.Code{iam.InsufficientLogin, iam.InvalidGrant, iam.Conflict},
+				Text: "If you had no second factor before, the response includes ten recovery codes, which are shown only once. " + freshLogin, Fails: []iam.Code{iam.InsufficientLogin, iam.InvalidGrant, iam.Conflict},
 			},
 		},
 	}
@@ -50,7 +50,7 @@ func (a *API) addPasskey(ctx context.Context, x *engine.Exchange, r api.NewPassk
 	}
 	added, err := a.Accounts.AddPasskey(ctx, a.owner(x), accounts.NewPasskey{Name: r.Name, JSON: string(credential), Bound: passkeysBound})
 	if iam.CodeOf(err) == iam.InvalidGrant { // which would say that the access token is not good
-		err = iam.Invalid("credential", "must be a new passkey, created with options from the last 30 minutes, at the passkey domain or in the android_apps or passkey_origins of a client")
+		err = iam.Invalid("credential", "must be a new passkey that was created with options from the last 30 minutes. It must come from the passkey domain, or from an app or website in a client's android_apps or passkey_origins")
 	}
 	x.Reflects(added.Index)
 	return api.FactorAdded{Factor: render.Factor(added.Factor), RecoveryCodes: added.Codes}, err

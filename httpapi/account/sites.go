@@ -20,7 +20,7 @@ func (a *API) siteRoutes() []engine.Route {
 			Method: "PUT", Path: "/sites/password", Handle: engine.Handle(a.choosePasswordForSites), Permission: iam.ScopeWriteProfile, Body: engine.BodyJSON,
 			Revokes: true, Timeout: engine.HashTimeout,
 			Doc: engine.Doc{
-				Tag: "Account", Summary: "Choose your password for sites", ID: "choosePasswordForSites", Success: "The password works at each site once that site has its next feed.",
+				Tag: "Account", Summary: "Choose your password for sites", ID: "choosePasswordForSites", Success: "The password is set. It works at each site after that site has imported its next feed.",
 				Text: "This password is for people who sign in here through OpenID Connect or SAML. It works only at sites, never at the center. " + freshLogin, Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},
 			},
 		},

@@ -34,7 +34,7 @@ func (a *API) accessRequestRoutes() []engine.Route {
 			Method: "POST", Path: "/access-requests/{id}/decline", Handle: engine.Handle(a.declineAccessRequest), Action: access.ChangeMembers, Managers: true,
 			Doc: engine.Doc{
 				Tag: "Groups", Summary: "Decline an access request", ID: "declineAccessRequest", Success: "The request is declined.", InPath: inPath,
-				Text: "The person can ask for this group again after three days.", Fails: []iam.Code{iam.Forbidden, iam.Conflict},
+				Text: "The request is declined. The person can ask to join this group again after three days.", Fails: []iam.Code{iam.Forbidden, iam.Conflict},
 			},
 		},
 	}

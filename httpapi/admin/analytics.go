@@ -27,7 +27,7 @@ func (a *API) analyticsRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Count logins, tokens and active users over time", ID: "analytics", Success: "One point for each hour or day, oldest first.",
 				Text: "The counts are for the whole cluster and are kept for three years. Hours and days are in UTC. " +
-					"Failed logins are counted a few seconds later, and during an attack only those that the audit log records are counted.",
+					"Failed logins appear in the counts after a few seconds. During an attack, the counts include only the failed logins that the audit log records.",
 				Query: []engine.Parameter{
 					{Name: "step", Text: "Count by `hour` or by `day`.", Schema: engine.Object{{"type", "string"}, {"enum", []string{"hour", "day"}}, {"default", "hour"}}},
 					{Name: "from", Text: "Start of the period. Default: 24 hours or 30 days before `to`.", Schema: moment},
@@ -67,7 +67,7 @@ func (a *API) analytics(_ context.Context, x *engine.Exchange, _ engine.Nothing)
 	from = from.Truncate(step.span)
 	n := int(last.Sub(from)/step.span) + 1
 	if from < 0 || from > last || n > maxPoints {
-		return out, iam.Invalid("from", "must be earlier than to, by at most %d hours or days", maxPoints)
+		return out, iam.Invalid("from", "must be earlier than the parameter to, by at most %d intervals (hours or days)", maxPoints)
 	}
 	out.Points = make([]api.ActivityPoint, n)
 	for i := range out.Points {

@@ -123,7 +123,7 @@ func (a *API) copyLog(x *engine.Exchange) error {
 		return nil
 	}
 	if a.CopyLog == nil {
-		return iam.Errorf(iam.NotFound, "This node has no log.")
+		return iam.Errorf(iam.NotFound, "This node has no Raft log to export.")
 	}
 	if err := a.recordBackup(x, "cluster.log_read"); err != nil {
 		return err

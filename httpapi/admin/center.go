@@ -20,7 +20,7 @@ func (a *API) centerRoutes() []engine.Route {
 	return []engine.Route{
 		{
 			Method: "GET", Path: "/center", Handle: engine.Handle(a.siteStatus), Permission: iam.ScopeReadCluster, AfterDeadline: true,
-			Doc: engine.Doc{Tag: tag, Summary: "Get the status of this site", ID: "siteStatus", Success: "The status. Its state is `none` if this cluster is not a site."},
+			Doc: engine.Doc{Tag: tag, Summary: "Get the status of this site", ID: "siteStatus", Success: "The status of the site. The field `state` is `none` if this cluster is not a site."},
 		},
 		{
 			Method: "PUT", Path: "/center/link", Handle: engine.Handle(a.setSiteLink), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
@@ -57,8 +57,9 @@ func (a *API) centerRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/users/{id}/setup-code", Handle: engine.Handle(a.createSetupCode), Action: access.CreateSetupCode, Created: true,
 			Doc: engine.Doc{
-				Tag: tag, Summary: "Create a code for a first second factor", ID: "createSetupCode", Success: "The code, which is shown only once.", InPath: person, Fails: conflict,
-				Text: "A user from the center who needs a second factor enters the code after the password, to set up an authenticator app for this site. It works once, within seven days.",
+				Tag: tag, Summary: "Create a code with which a user sets up a second factor at this site", ID: "createSetupCode", Success: "The code, which is shown only once.", InPath: person, Fails: conflict,
+				Text: "The code is for a user from the center who needs a second factor. The user enters the code after their password, and then " +
+					"sets up an authenticator app for this site. The code works once, within seven days.",
 			},
 		},
 	}

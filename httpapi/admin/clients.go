@@ -20,7 +20,7 @@ func (a *API) clientRoutes() []engine.Route {
 			Method: "POST", Path: "/clients", Handle: engine.Handle(a.createClient), Action: access.CreateClient, Body: engine.BodyJSON, Created: true, Idempotent: true,
 			Doc: engine.Doc{
 				Tag: "Clients", Summary: "Create a client", ID: "createClient", Success: "The new client, with its secret.", Versioned: true, Answers: clientWithSecret,
-				Text: "The secret is shown only once. You can only give Keystone scopes that you have yourself.", Fails: []iam.Code{iam.Forbidden},
+				Text: "The secret is shown only once. You can give the client one of Keystone's own scopes only if you have that scope yourself.", Fails: []iam.Code{iam.Forbidden},
 			},
 		},
 		{

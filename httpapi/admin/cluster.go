@@ -15,7 +15,7 @@ func (a *API) clusterRoutes() []engine.Route {
 			Method: "GET", Path: "/cluster", Handle: engine.Handle(a.cluster), Permission: iam.ScopeReadCluster, BeforeReady: true, Alone: true,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Get the status of the nodes", ID: "cluster", Success: "The status of all nodes, as seen by the node that answers.",
-				Text: "Works without a leader too. `agrees` compares the state hashes of two nodes at the same log index.",
+				Text: "This call also works when the cluster has no leader. The field `agrees` says whether a node has the same data as the answering node, by comparing their state hashes at the same log index.",
 			},
 		},
 		{
@@ -29,20 +29,21 @@ func (a *API) clusterRoutes() []engine.Route {
 			Method: "DELETE", Path: "/cluster/nodes/{id}", Handle: engine.Handle(a.removeNode), Permission: iam.ScopeAdminCluster,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Remove a node from the cluster", ID: "removeNode", Success: "The node is removed. The other nodes reject it at once, and it stops.", InPath: inPathNode, Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
-				Text: "Refused if the other nodes would have no majority. Anybody with the cluster secret can join again, so replace the secret if somebody else may control the node.",
+				Text: "The request is refused if the remaining nodes would have no majority. Anybody with the cluster secret can join the cluster " +
+					"again, so replace that secret if somebody else may control the removed node.",
 			},
 		},
 		{
 			Method: "POST", Path: "/cluster/nodes/{id}/promote", Handle: engine.Handle(a.promoteNode), Permission: iam.ScopeAdminCluster,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Promote a node", ID: "promoteNode", Success: "The node is a voter, and can become the leader.", InPath: inPathNode, Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
-				Text: "Only needed after a demotion: new nodes get their vote automatically. Refused if the node is down or too far behind.",
+				Text: "You need this call only for a node that was demoted, because new nodes become voters automatically. The request is refused if the node is down or too far behind the leader.",
 			},
 		},
 		{
 			Method: "POST", Path: "/cluster/nodes/{id}/demote", Handle: engine.Handle(a.demoteNode), Permission: iam.ScopeAdminCluster,
 			Doc: engine.Doc{
-				Tag: "Cluster", Summary: "Demote a node", ID: "demoteNode", Success: "The node is a non-voter: it answers requests, but does not vote or lead until you promote it. It still holds every secret.", InPath: inPathNode, Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
+				Tag: "Cluster", Summary: "Demote a node", ID: "demoteNode", Success: "The node is a non-voter: it answers requests, but does not vote or lead until you promote it. The node still stores all of the cluster's secrets.", InPath: inPathNode, Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
 				Text: "Refused if the other nodes would have no majority, or if the node does not answer.",
 			},
 		},
@@ -56,7 +57,8 @@ func (a *API) clusterRoutes() []engine.Route {
 			Method: "POST", Path: "/cluster/finish-upgrade", Handle: engine.Handle(a.finishUpgrade), Permission: iam.ScopeAdminCluster,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Finish an upgrade", ID: "finishUpgrade", Success: "The cluster uses the newest command version.", Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
-				Text: "Switches to the command version that `KEYSTONE_HOLD_COMMAND_VERSION` holds back. After that, the previous release cannot open the data. Refused unless every node answers and runs the new release.",
+				Text: "Switches the cluster to the newest command version, which `KEYSTONE_HOLD_COMMAND_VERSION` has delayed until now. After that, " +
+					"the previous release cannot open the data. The request is refused unless every node answers and runs the new release.",
 			},
 		},
 	}

@@ -65,7 +65,7 @@ func inTurn[In, Out any](running chan struct{}, handle func(context.Context, *en
 			defer func() { <-running }()
 			return handle(ctx, x, r)
 		default:
-			return none, iam.Unavailable(time.Second, "This node is busy with other configurations. Nothing was changed: try again.")
+			return none, iam.Unavailable(time.Second, "This node is busy applying other configurations. Nothing was changed. Try again in a moment.")
 		}
 	}
 }
@@ -73,7 +73,7 @@ func inTurn[In, Out any](running chan struct{}, handle func(context.Context, *en
 func (a *API) previewAccess(ctx context.Context, x *engine.Exchange, r api.AccessPreviewRequest) (api.AccessLoss, error) {
 	changes := []string{iam.ScopeWriteUsers, iam.ScopeSupportUsers, iam.ScopeWriteClients, iam.ScopeWriteRoles, iam.ScopeWriteScopes, iam.ScopeAdminCluster}
 	if !slices.ContainsFunc(changes, x.Caller.Permissions().Grants) { // before the state is copied for a change that must be refused
-		return api.AccessLoss{}, iam.Errorf(iam.Forbidden, "A preview needs the scopes of the change itself, and your token can only read.")
+		return api.AccessLoss{}, iam.Errorf(iam.Forbidden, "To preview a change, you need the same scopes as to make the change. Your token has only read scopes.")
 	}
 	return apply.Preview(ctx, a.Resources, a.Accounts, apply.Caller{Origin: x.Origin(), By: x.Caller.Permissions()}, r)
 }

@@ -15,7 +15,7 @@ import (
 // maxMadeListed bounds the credentials that one answer lists as made for others.
 const maxMadeListed = 1000
 
-const suspendedKeysWarning = "Keys that were revoked after the backup was made, or by a change that a recovery lost, are in this list too. " +
+const suspendedKeysWarning = "This list also includes keys that were revoked after the backup was made, and keys whose revocation was lost in a recovery. " +
 	"Resuming such a key makes it work again. Resume only keys that you know are still needed."
 
 func (a *API) credentialRoutes() []engine.Route {
@@ -40,7 +40,7 @@ func (a *API) credentialRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/api-keys/suspended/resume", Handle: engine.Handle(a.resumeAPIKeys), Action: access.SettleSuspendedKeys, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: "Cluster", Summary: "Resume suspended API keys", ID: "resumeAPIKeys", Success: "The keys that work again.", Fails: forbidden,
+				Tag: "Cluster", Summary: "Resume suspended API keys", ID: "resumeAPIKeys", Success: "The keys that were resumed and now work again.", Fails: forbidden,
 				Text: "Review the suspended keys first, because they include keys that were revoked after the backup was made. " + fullAdmin,
 			},
 		},

@@ -25,7 +25,7 @@ func (a *API) explainRoutes() []engine.Route {
 			Method: "GET", Path: "/clients/{id}/access", Handle: engine.Handle(a.accessReport), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
 				Tag: "Clients", Summary: "List who can use a client", ID: "accessReport", Success: "One page of people.", InPath: inPathClient,
-				Text:  "At a site, the list leaves out blocked people, and uses the last feed even if it has expired. At a center, the last page adds the people to whom sites have given access.",
+				Text:  "At a site, the list leaves out blocked people, and uses the last feed even if it has expired. At a center, the last page also lists the people who were given access locally by a site.",
 				Query: partQuery, Fails: []iam.Code{iam.ValidationError},
 			},
 		},

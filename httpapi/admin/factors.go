@@ -21,14 +21,14 @@ func (a *API) factorRoutes() []engine.Route {
 			Method: "DELETE", Path: "/users/{id}/factors", Handle: engine.Handle(a.resetUserFactors), Action: access.RemoveFactors, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Remove all second factors of a user", ID: "resetUserFactors", Success: "All second factors of the user are removed, and all sessions have ended.", InPath: "The user's id.",
-				Text: "For people who lost their phone and their recovery codes. They are notified by email. Connected accounts at identity providers are removed too, unless the person has no password. First make sure that the request really comes from them.",
+				Text: "Use this for a user who has lost their phone and their recovery codes. The user is notified by email. Connected accounts at identity providers are removed too, unless the person has no password. First make sure that the request really comes from that user.",
 			},
 		},
 		{
 			Method: "DELETE", Path: "/users/{id}/factors/{factor_id}", Handle: engine.Handle(a.removeUserFactor), Action: access.RemoveFactors, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Remove one second factor of a user", ID: "removeUserFactor", Success: "The factor is removed, and the sessions that were started with it have ended.", InPath: "The id of the user, or of the factor.",
-				Text: "The response is 409 for the last factor of somebody who needs one, and for a passkey that is their only way to sign in.", Fails: []iam.Code{iam.Conflict},
+				Text: "The response is 409 if the user must have a second factor and this is their last one. It is also 409 if the factor is a passkey and the user has no other way to sign in.", Fails: []iam.Code{iam.Conflict},
 			},
 		},
 	}

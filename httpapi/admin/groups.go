@@ -207,7 +207,7 @@ func (a *API) groupMembers(ctx context.Context, x *engine.Exchange, _ engine.Not
 
 func (a *API) changeGroupMembers(ctx context.Context, x *engine.Exchange, r api.MembersRequest) (out api.MembersChanged, err error) {
 	if len(r.Add)+len(r.Remove) > api.MaxMemberChanges {
-		return out, iam.Invalid("add", "must be at most %d people together with remove", api.MaxMemberChanges)
+		return out, iam.Invalid("add", "must list at most %d people, counting those in the field remove", api.MaxMemberChanges)
 	}
 	g, err := a.groupOfMembers(ctx, x)
 	if err != nil {
@@ -217,13 +217,13 @@ func (a *API) changeGroupMembers(ctx context.Context, x *engine.Exchange, r api.
 	remove, badRemove := a.Accounts.People(ctx, "remove", r.Remove)
 	until, badUntil := membershipEnd("until", r.Until, x.Now)
 	if r.Until != nil && len(r.Add) == 0 {
-		badUntil = iam.Invalid("until", "applies only to the people in add")
+		badUntil = iam.Invalid("until", "applies only to the people listed in the field add")
 	}
 	if err := cmp.Or(badAdd, badRemove, badUntil); err != nil {
 		return out, err
 	}
 	if len(iam.Without(add, remove)) < len(add) {
-		return out, iam.Invalid("remove", "must not name somebody who is in add")
+		return out, iam.Invalid("remove", "must not list somebody who is also listed in the field add")
 	}
 	done, index, err := a.Accounts.ChangeMembers(ctx, accounts.MemberChange{Group: g.ID, Add: add, Remove: remove, Until: until, By: by(x), Origin: x.Origin()})
 	x.Reflects(index)

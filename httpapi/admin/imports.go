@@ -19,10 +19,11 @@ func (a *API) importRoutes() []engine.Route {
 			Method: "POST", Path: "/import", Handle: engine.Handle(a.importBatch), Timeout: engine.ImportTimeout, BodyLimit: engine.MaxImportBody, Action: access.Import, Body: engine.BodyJSON, Idempotent: true, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Import", Summary: "Import a batch of rows", ID: "importBatch", Success: "The result for each row. Rows and cursor are saved together, on a majority of the nodes.",
-				Text: "`after` must be the current cursor of the import. Otherwise the response is 409 and contains the cursor. Values that have " +
-					"not changed in the source since the last import keep their current value in Keystone. A batch can have at most 2000 rows, " +
-					"and 256 KiB once encoded; 250 KiB of JSON always fit. Needs all administrative scopes. Only superusers and the operator can " +
-					"import superusers. A dry run checks this batch only, so it does not see rows that other batches would import.",
+				Text: "`after` must be the current cursor of the import. Otherwise the response is 409 and contains the cursor. If a field has not " +
+					"changed in the source since the last import, Keystone keeps its own current value. A batch can have at most 2000 rows, and " +
+					"at most 256 KiB in Keystone's internal encoding. A batch of up to 250 KiB of JSON is always small enough. Needs all " +
+					"administrative scopes. Only superusers and the operator can import superusers. A dry run checks this batch only, so it does " +
+					"not see rows that other batches would import.",
 				Fails: []iam.Code{iam.Conflict, iam.Forbidden},
 			},
 		},

@@ -27,13 +27,13 @@ func (a *API) infrastructureRoutes() []engine.Route {
 	return []engine.Route{
 		{
 			Method: "GET", Path: path, Handle: engine.Handle(a.infrastructure), Permission: iam.ScopeReadCluster,
-			Doc: engine.Doc{Tag: tag, Summary: "Get mail server, backup schedule and authorities", ID: "readInfrastructure", Success: "The cluster's current values, without the password."},
+			Doc: engine.Doc{Tag: tag, Summary: "Get the mail server, the backup schedule and the trusted certificate authorities", ID: "readInfrastructure", Success: "The cluster's current values, without the mail server's password."},
 		},
 		{
 			Method: "PATCH", Path: path, Handle: engine.Handle(a.changeInfrastructure), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: tag, Summary: "Set mail server, backup schedule or authorities", ID: "changeInfrastructure", Success: "The cluster's new values.",
-				Text:   "Needs all administrative rights, because each of these settings can expose accounts. No node has to restart. A node whose own configuration has a mail server or a schedule keeps using it.",
+				Tag: tag, Summary: "Set the mail server, the backup schedule or the trusted certificate authorities", ID: "changeInfrastructure", Success: "The cluster's new values.",
+				Text:   "Needs all administrative rights, because each of these settings can expose accounts. No node has to restart. If a node's own configuration sets a mail server or a backup schedule, that node keeps using its own setting.",
 				Fails:  []iam.Code{iam.Forbidden, iam.Conflict},
 				Bodies: []engine.Sample{{Name: "mail", Summary: "A mail server", Value: engine.Object{{"mail", engine.Object{{"host", "smtp.example.com"}, {"from", "auth@example.com"}}}}}},
 			},
@@ -106,7 +106,7 @@ func (a *API) testMail(ctx context.Context, x *engine.Exchange, r api.MailTestRe
 func (a *API) testBackups(ctx context.Context, _ *engine.Exchange, _ engine.Nothing) (api.InfrastructureTest, error) {
 	return a.runInfrastructureTest(ctx, func(context.Context) error {
 		if a.ProbeBackups == nil {
-			return errors.New("this node makes no scheduled backups")
+			return errors.New("this node has no backup schedule")
 		}
 		return a.ProbeBackups()
 	})

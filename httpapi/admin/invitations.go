@@ -30,8 +30,8 @@ func (a *API) invitationRoutes() []engine.Route {
 			Method: "POST", Path: "/invitations", Handle: engine.Handle(a.createGroupInvitation), Action: access.InviteMembers, Managers: true, Body: engine.BodyJSON, Created: true,
 			Doc: engine.Doc{
 				Tag: "Groups", Summary: "Invite people to groups", ID: "createGroupInvitation", Success: "The invitation. Its link and its code are shown only once.",
-				Text: "Whoever has the link or the code can create an account, or use their own, and join the groups. " +
-					"The invitation ends if you lose the permission to create it. An invitation can't include a group that gives administrative or support rights.",
+				Text: "Anybody who has the link or the code can join the groups, with a new account or an existing one. " +
+					"The invitation stops working if you lose the permission to create it. An invitation can't include a group that gives administrative or support rights.",
 				Fails: []iam.Code{iam.Forbidden, iam.Conflict},
 			},
 		},

@@ -34,7 +34,7 @@ func (a *API) lookRoutes() []engine.Route {
 			Method: "PUT", Path: "/look", Handle: engine.Handle(a.setLook), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Change the logo of Keystone's pages", ID: "setLook", Success: "The pages have the new logo.",
-				Text: "Applications can have their own logo. Texts and colors are settings.",
+				Text: "Applications can have their own logo. To change the texts and colors of the pages, change the cluster's settings.",
 			},
 		},
 	}

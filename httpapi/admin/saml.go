@@ -24,7 +24,7 @@ func (a *API) samlRoutes() []engine.Route {
 			Method: "POST", Path: "/saml/rotate", Handle: engine.Handle(a.rotateSAML), Permission: iam.ScopeAdminKeys, Body: engine.BodyJSON,
 			Doc: engine.Doc{
 				Tag: "Keys", Summary: "Schedule the next SAML certificate", ID: "rotateSAML", Success: "The current addresses and certificates.",
-				Text:  "The next certificate is published at once, and its key signs from the given date. Every application needs the certificate before then.",
+				Text:  "The next certificate is published at once, and Keystone starts signing with its key on the given date. Install the certificate in every SAML application before that date.",
 				Fails: []iam.Code{iam.Conflict},
 			},
 		},

@@ -33,9 +33,9 @@ func (a *API) settingRoutes() []engine.Route {
 			Method: "PATCH", Path: "/settings", Handle: engine.Handle(a.changeSettings), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Change settings of the cluster", ID: "changeSettings", Success: "The updated settings. They apply to all nodes at once.",
-				Text:   "Settings have the same names as the environment variables. Settings that you leave out do not change, and null restores the default. The configuration of a node is only used to create a new cluster.",
+				Text:   "Settings have the same names as the environment variables. Settings that you leave out do not change, and null restores the default. Values in a node's own configuration are used only when a new cluster is created.",
 				Fails:  []iam.Code{iam.Conflict, iam.ValidationError},
-				Bodies: []engine.Sample{{Name: "shorter", Summary: "Shorter tokens, and the default for logins", Value: engine.Object{{"settings", engine.Object{{"ACCESS_TOKEN_EXPIRE_MINUTES", "10"}, {"RATE_LIMIT_LOGIN", nil}}}}}},
+				Bodies: []engine.Sample{{Name: "shorter", Summary: "Shorten the lifetime of tokens, and restore the default login limit", Value: engine.Object{{"settings", engine.Object{{"ACCESS_TOKEN_EXPIRE_MINUTES", "10"}, {"RATE_LIMIT_LOGIN", nil}}}}}},
 			},
 		},
 	}

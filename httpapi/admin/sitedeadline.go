@@ -18,7 +18,7 @@ func (a *API) extensionRoutes() []engine.Route {
 			Method: "POST", Path: "/sites/{id}/extension-code", Handle: engine.Handle(a.createExtensionCode), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Created: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Create an extension code", ID: "createExtensionCode", InPath: siteRef, Fails: conflict,
-				Success: "The code, and the revocations that the site has not confirmed.",
+				Success: "The extension code, and the revocations that the site has not confirmed yet.",
 				Text:    "The code extends the site's current feed once. This call also needs `read:users`.",
 			},
 		},
@@ -49,7 +49,7 @@ func (a *API) siteAccountRoutes() []engine.Route {
 			Method: "POST", Path: "/sites/{id}/accounts/disable", Handle: engine.Handle(a.disableSiteAccount), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Disable a local account of a site", ID: "disableSiteAccount", Success: "The accounts.", InPath: siteRef, Fails: fails,
-				Text: "The next feed disables the account, unless it is the last local administrator. This call needs all administrative rights.",
+				Text: "The site disables the account when it imports its next feed, unless the account is the site's last local administrator. This call needs all administrative rights.",
 			},
 		},
 		{

@@ -31,18 +31,18 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		{
 			Method: "DELETE", Path: "/users/{id}/site-credentials", Handle: engine.Handle(a.endSiteCredentials), Action: access.RemoveFactors, Revokes: true,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "End a user's credentials at all sites", ID: "endSiteCredentials", Success: "Each site revokes the credentials when it gets its next feed.", InPath: person, Fails: conflict,
+				Tag: sitesTag, Summary: "Revoke a user's credentials at all sites", ID: "endSiteCredentials", Success: "Each site revokes the credentials when it gets its next feed.", InPath: person, Fails: conflict,
 				Text: "Revokes the password that the user has chosen for sites. Also revokes the passwords, second factors, sessions, API keys, device passwords and links that were created at sites. Nothing changes at the center.",
 			},
 		},
 		{
 			Method: "GET", Path: "/site-review", Handle: engine.Handle(a.siteReview), Permission: iam.ScopeReadUsers,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "List the people whom sites have blocked after a restore", ID: "siteReview", Success: "The people, as the sites have last reported them."},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "List the people whom sites have blocked because the center was restored from a backup", ID: "siteReview", Success: "The people, as the sites have last reported them."},
 		},
 		{
 			Method: "POST", Path: "/site-review/lift", Handle: engine.Handle(a.endSiteReview), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "Lift the blocks that sites set after a restore", ID: "endSiteReview", Success: "The review. Each site lifts the blocks with its next feed.", Fails: conflict,
+				Tag: sitesTag, Summary: "Lift the blocks that sites set after a restore", ID: "endSiteReview", Success: "The list of blocked people. Each site lifts the blocks when it imports its next feed.", Fails: conflict,
 				Text: "This does not lift blocks that were set by a site's own administrators. " + allRights,
 			},
 		},
@@ -86,7 +86,7 @@ func (a *API) userSites(ctx context.Context, x *engine.Exchange, _ engine.Nothin
 
 func (a *API) endSiteCredentials(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.Message, error) {
 	err := a.Accounts.EndSiteCredentials(ctx, accounts.Target{Ref: x.Key("id"), By: by(x), Origin: x.Origin()})
-	return api.Message{Message: "The credentials end at each site with its next feed."}, err
+	return api.Message{Message: "Each site revokes the credentials when it imports its next feed."}, err
 }
 
 func (a *API) siteReview(_ context.Context, _ *engine.Exchange, _ engine.Nothing) (out api.SiteReview, err error) {

@@ -21,7 +21,7 @@ const (
 var siteFilters = []engine.Parameter{
 	{Name: "profile", Text: "Only the sites that have this profile, without the retired ones.", Schema: engine.Object{{"type", "string"}}},
 	{
-		Name: "attention", Text: "Only the sites that need attention for this reason, or for `any`.",
+		Name: "attention", Text: "Only the sites that need attention for this reason. Use `any` for all sites that need attention.",
 		Schema: engine.Object{{"type", "string"}, {"enum", append([]string{anyAttention}, site.AttentionReasons...)}},
 	},
 }

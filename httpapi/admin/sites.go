@@ -41,11 +41,11 @@ func (a *API) siteRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/sites", Handle: engine.Handle(a.addSite), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Created: true, Revokes: true, Timeout: feedTimeout,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Add a site", ID: "addSite", Success: "The new site, which joins with its first feed.", Text: allRights, Versioned: true, Fails: conflict},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Add a site", ID: "addSite", Success: "The new site. It joins this center when it imports its first feed.", Text: allRights, Versioned: true, Fails: conflict},
 		},
 		{
 			Method: "GET", Path: "/sites/{id}", Handle: engine.Handle(a.readSite), Permission: iam.ScopeReadCluster,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Get a site", ID: "readSite", Success: "The site. Its blocks are included if you have `read:users`.", InPath: siteRef, Versioned: true},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Get a site", ID: "readSite", Success: "The site. If you have `read:users`, the response also lists the users whom the site has blocked.", InPath: siteRef, Versioned: true},
 		},
 		{
 			Method: "PATCH", Path: "/sites/{id}", Handle: engine.Handle(a.patchSite), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true, Timeout: feedTimeout,
@@ -57,7 +57,7 @@ func (a *API) siteRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/site-reports", Handle: engine.Handle(a.importReport), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, BodyLimit: engine.MaxImportBody, Timeout: feedTimeout,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Import a report file", ID: "importReport", Success: "The site that has made the report.", Text: "Importing a report does not change any account.", Versioned: true, Fails: conflict},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Import a report file", ID: "importReport", Success: "The site that sent the report.", Text: "Importing a report does not change any account.", Versioned: true, Fails: conflict},
 		},
 		{
 			Method: "GET", Path: "/sites/{id}/audit", Handle: engine.Handle(a.siteEvents), Permission: iam.ScopeReadAudit,
@@ -71,7 +71,7 @@ func (a *API) siteRoutes() []engine.Route {
 			Method: "POST", Path: "/sites/{id}/retire", Handle: engine.Handle(a.retireSite), Permission: iam.ScopeAdminCluster, Revokes: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Retire a site", ID: "retireSite", Success: "The retired site.", InPath: siteRef, Versioned: true,
-				Text: "This cannot be undone. A site that still has its link deletes all data that it got from the center.",
+				Text: "This cannot be undone. If the site is still connected to the center, it deletes all data that it got from the center.",
 			},
 		},
 		{
@@ -82,7 +82,7 @@ func (a *API) siteRoutes() []engine.Route {
 			Method: "POST", Path: "/sites/{id}/exposed/reset", Handle: engine.Handle(a.resetExposed), Action: access.SetPassword, Body: engine.BodyJSON, Revokes: true, Timeout: feedTimeout,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Reset the passwords that were sent to a retired site", ID: "resetExposed", Success: "Up to 100 people, with a reset link for each person whose password was reset.", InPath: siteRef, Fails: conflict,
-				Text: "Their sessions end too. Repeat the call with `next_cursor`. It needs the same permissions as setting each password.",
+				Text: "The sessions of these people end too. To reset the next passwords, repeat the call with `next_cursor`. You need the same permissions as for setting each person's password.",
 			},
 		},
 		{
@@ -250,7 +250,7 @@ func (a *API) resetExposed(ctx context.Context, x *engine.Exchange, r api.ResetE
 		return out, err
 	}
 	if !retired {
-		return out, iam.Errorf(iam.Conflict, "Retire the site first, or it would be sent the new passwords too.")
+		return out, iam.Errorf(iam.Conflict, "Retire the site before you reset these passwords. Otherwise the site would receive the new passwords too.")
 	}
 	for i := range out.People {
 		if p := &out.People[i]; p.NeedsReset {

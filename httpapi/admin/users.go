@@ -28,7 +28,7 @@ func (a *API) userRoutes() []engine.Route {
 					{Name: "is_active", Text: "Only results for which this field has the given value, true or false.", Schema: isTrue},
 					{Name: "is_verified", Text: "Only users whose email address is confirmed, or not confirmed.", Schema: isTrue},
 					{Name: "is_locked", Text: "Only users that are locked, or not locked.", Schema: isTrue},
-					{Name: "is_invited", Text: "Only users who have, or don't have, an open invitation: one that still works, for somebody who has not signed in yet.", Schema: isTrue},
+					{Name: "is_invited", Text: "Only users who have, or don't have, an open invitation. An invitation is open if it still works and the user has not signed in yet.", Schema: isTrue},
 					{Name: "has_password", Text: "Only users who have, or don't have, a password in Keystone.", Schema: isTrue},
 					{Name: "has_second_factor", Text: "Only users who have, or don't have, a second factor.", Schema: isTrue},
 				},
@@ -66,7 +66,7 @@ func (a *API) userRoutes() []engine.Route {
 		{
 			Method: "PUT", Path: "/users/{id}/roles", Handle: engine.Handle(a.setRoles), Action: access.AdministerUser, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
-				Tag: "Users", Summary: "Replace the roles of a user", ID: "setUserRoles", Success: "The updated user.", InPath: "The user's id.", Versioned: true, Text: "The change appears in the next token. " + lastAdmin, Fails: []iam.Code{iam.Conflict},
+				Tag: "Users", Summary: "Replace the roles of a user", ID: "setUserRoles", Success: "The updated user.", InPath: "The user's id.", Versioned: true, Text: "The new roles appear in the next token that the user gets. " + lastAdmin, Fails: []iam.Code{iam.Conflict},
 			},
 		},
 		{

@@ -76,7 +76,8 @@ func (x *Exchange) consistency() (lease.Consistency, error) {
 		return c, iam.Errorf(iam.InvalidRequest, "The Keystone-Consistency header must be strict, local, or \"bounded; ms=N\", where N is a whole number up to 3600000.")
 	}
 	if c.Level != lease.Strict && (!x.Route.AllowStale || isBearer(x.HTTP.Request.Header.Peek(fasthttp.HeaderAuthorization))) {
-		return c, iam.Errorf(iam.InvalidRequest, "Stale answers are only available to callers with client credentials, and not about their own rights: leave out Keystone-Consistency, or set it to strict.")
+		return c, iam.Errorf(iam.InvalidRequest, "Responses that may be out of date are available only to callers with client credentials, and never for the caller's own "+
+			"permissions. Leave out the Keystone-Consistency header, or set it to strict.")
 	}
 	return c, nil
 }

@@ -78,7 +78,7 @@ func (s *Server) preflight(methods []string, anyOrigin bool) fasthttp.RequestHan
 		return nil
 	})
 	no := s.serve(&preflighted, func(*Exchange) error {
-		return iam.Errorf(iam.Forbidden, "Web pages of this origin cannot call this server: add it to ALLOWED_ORIGINS.")
+		return iam.Errorf(iam.Forbidden, "Web pages of this origin are not allowed to call this server. Add the origin to the setting ALLOWED_ORIGINS.")
 	})
 	other := s.serve(&wrongMethod, refuseMethod(methods))
 	return func(ctx *fasthttp.RequestCtx) {

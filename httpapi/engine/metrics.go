@@ -36,7 +36,7 @@ func newMetrics(c Config) *metrics {
 			Buckets: []float64{.0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5},
 		}, []string{"method", "endpoint"}),
 		attempts: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "auth_attempts_total", Help: "Token requests of all grants and attempts on the sign-in pages, by result. Polls of waiting devices do not count.",
+			Name: "auth_attempts_total", Help: "Token requests (all grant types) and attempts on the sign-in pages, by result. Polling requests in the device flow are not counted.",
 		}, []string{"result"}),
 		tokens: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "tokens_generated_total", Help: "Tokens issued.",
@@ -53,7 +53,7 @@ func newMetrics(c Config) *metrics {
 	c.Registry.MustRegister(m.requests, m.duration, m.attempts, m.tokens, m.refusedConnections)
 	c.Registry.MustRegister(
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "keystone_http_requests_in_flight", Help: "Requests in progress."}, func() float64 { return float64(m.inFlight.Load()) }),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "keystone_http_requests_held", Help: "Requests of sites that wait for a feed. They count neither as in progress nor in the durations."}, func() float64 { return float64(m.held.Load()) }),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "keystone_http_requests_held", Help: "Requests from sites that are waiting for a new feed. They are left out of the metrics for requests in progress and for request durations."}, func() float64 { return float64(m.held.Load()) }),
 	)
 	return m
 }

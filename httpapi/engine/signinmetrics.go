@@ -28,10 +28,10 @@ func newSignInMetrics(registry *prometheus.Registry) signInMetrics {
 	m := signInMetrics{
 		signIns: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "keystone_sign_ins_total",
-			Help: "Sign-ins of people, on the pages or by the password grant. One with a second factor counts once. Single sign-on, refreshes and service tokens do not count.",
+			Help: "Sign-ins of people, on the sign-in page or by the password grant. A sign-in with a second factor counts once. Single sign-on, refreshes and service tokens are not counted.",
 		}, []string{"result"}),
 		tokenRequests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "keystone_token_requests_total", Help: "Token requests. The result pending means that a device polls, or that a second factor is needed.",
+			Name: "keystone_token_requests_total", Help: "Token requests. The result \"pending\" means that a device is still waiting for the user's approval, or that a second factor is needed.",
 		}, []string{"grant", "result"}),
 	}
 	for _, result := range attemptResults {

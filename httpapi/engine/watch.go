@@ -30,7 +30,7 @@ func (x *Exchange) Watch() (*Watch, error) {
 func (w *Watch) Caller() (oauth.Caller, error) {
 	s := w.server
 	if s.leaving.Load() || !s.Cluster.HasLease() {
-		return oauth.Caller{}, iam.Unavailable(time.Second, "This node cannot continue the response: ask another node.")
+		return oauth.Caller{}, iam.Unavailable(time.Second, "This node cannot continue sending the response. Send the request to another node.")
 	}
 	if w.operator {
 		return oauth.Caller{Operator: true}, nil
@@ -48,5 +48,5 @@ func (x *Exchange) CheckOrigin() error {
 	if u, err := url.Parse(origin); err == nil && u.Host != "" && strings.EqualFold(u.Host, string(x.HTTP.Host())) {
 		return nil
 	}
-	return iam.Errorf(iam.Forbidden, "Web pages of this origin cannot call this server: add it to ALLOWED_ORIGINS.")
+	return iam.Errorf(iam.Forbidden, "Web pages of this origin are not allowed to call this server. Add the origin to the setting ALLOWED_ORIGINS.")
 }

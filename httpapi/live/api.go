@@ -33,7 +33,7 @@ func (a *API) Routes() []engine.Route {
 				Headers: []string{"X-Accel-Buffering"},
 				Query: []engine.Parameter{
 					{Name: "after", Text: "Start after this sequence number: the `sequence` of the last message that you received. Without it, the stream starts now. The header `Last-Event-ID` does the same.", Schema: engine.Object{{"type", "integer"}, {"minimum", 0}}},
-					{Name: "own", Text: "Only your own events, even if you can read all.", Schema: engine.Object{{"type", "boolean"}}},
+					{Name: "own", Text: "Send only events about your own account, even if you have permission to read all events.", Schema: engine.Object{{"type", "boolean"}}},
 				},
 				Media: contentEvents, Response: typeOfEvent, Fails: []iam.Code{iam.ValidationError, iam.InsufficientScope, iam.Forbidden, iam.TemporarilyUnavailable},
 			},
@@ -77,7 +77,7 @@ func (a *API) begin(x *engine.Exchange) (*stream, error) {
 	if own == "true" || !x.Caller.Grants(iam.ScopeReadAudit) {
 		user, isPerson := x.Caller.User()
 		if !isPerson || !x.Caller.Grants(iam.ScopeReadProfile) {
-			return nil, iam.Errorf(iam.InsufficientScope, "The token does not have the scope %s, nor %s for your own events.", iam.ScopeReadAudit, iam.ScopeReadProfile)
+			return nil, iam.Errorf(iam.InsufficientScope, "The token needs the scope %s to read all events, or %s to read your own events.", iam.ScopeReadAudit, iam.ScopeReadProfile)
 		}
 		s.person, s.needs = user.String(), iam.ScopeReadProfile
 	}

@@ -60,7 +60,7 @@ func (s *stream) run(gone <-chan struct{}, send func(api.LiveEvent) error) error
 		select {
 		case e, ok := <-s.follower.Entries:
 			if !ok {
-				return iam.Unavailable(time.Second, "The stream ended because its reader was too slow or because the node stops: connect again.")
+				return iam.Unavailable(time.Second, "The stream ended because the client read it too slowly, or because the node is shutting down. Connect again.")
 			}
 			err = s.tell(e, send)
 		case <-check.C:

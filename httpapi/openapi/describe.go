@@ -108,7 +108,7 @@ var sharedParameters = map[string]engine.Object{
 		{"name", engine.HeaderConsistency},
 		{"in", "header"},
 		{"description", "How current the response must be. `strict`: it includes every change that was confirmed before the call. `bounded; ms=N`: it " +
-			"may be up to N milliseconds out of date. `local`: it may be out of date by any time. Without this header, it includes every " +
+			"may be up to N milliseconds out of date. `local`: it may be out of date, without a limit. Without this header, it includes every " +
 			"revocation made before the call. Only callers with client credentials get outdated responses, which have the header " +
 			"`Keystone-Staleness-Ms`."},
 		{"schema", engine.Object{{"type", "string"}, {"pattern", `^\s*([Ss]trict|[Ll]ocal|[Bb]ounded\s*;\s*ms=[0-9]{1,7})\s*$`}}},
@@ -147,7 +147,7 @@ var sharedHeaders = map[string]engine.Object{
 	"X-RateLimit-Reset":       {{"description", "When the next request is allowed, in seconds since 1970."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", engine.SampleTime.Unix()}},
 	"X-Accel-Buffering":       {{"description", "Always `no`, which tells nginx to pass events on without buffering."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "no"}},
 	"X-Auth-Subject":          {{"description", "The `sub` of the token."}, {"schema", engine.Object{{"type", "string"}}}, {"example", engine.SampleID}},
-	"X-Auth-Type":             {{"description", "`access`: a person's token, `service`: a client's own."}, {"schema", engine.Object{{"type", "string"}, {"enum", []string{"access", "service"}}}}, {"example", "access"}},
+	"X-Auth-Type":             {{"description", "`access` for a person's token, or `service` for a client's own token."}, {"schema", engine.Object{{"type", "string"}, {"enum", []string{"access", "service"}}}}, {"example", "access"}},
 	"X-Auth-Client-Id":        {{"description", "The client that the token was issued to, or empty."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "billing"}},
 	"X-Auth-Username-Encoded": {{"description", "The username, percent-encoded like the claims."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "zo%C3%AB"}},
 	"X-Auth-Username":         {{"description", "The person's username, or empty."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "alice"}},

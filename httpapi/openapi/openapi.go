@@ -36,7 +36,7 @@ func Document(version string, routes []engine.Route) []byte {
 			{"contact", engine.Object{{"name", "Keystone"}, {"url", "https://github.com/keystone-auth/keystone"}}},
 			{"license", engine.Object{{"name", "MIT"}, {"identifier", "MIT"}}},
 		}},
-		{"servers", []any{engine.Object{{"url", "/"}, {"description", "The node that served this document. Every node answers all requests."}}}},
+		{"servers", []any{engine.Object{{"url", "/"}, {"description", "The node that served this document. You can send any request to any node."}}}},
 		{"tags", d.usedTags()},
 		{"paths", paths},
 		{"components", d.components()},

@@ -33,7 +33,7 @@ var refusalNames = map[int]struct{ name, text string }{
 	423: {"Locked", "The account is locked after too many failures: `locked_until` says how long."},
 	429: {"TooManyRequests", "The caller made too many requests: `Retry-After` says when to try again."},
 	500: {"InternalError", "An unexpected error occurred on the server."},
-	503: {"Unavailable", "This node cannot answer now, or there is no majority for a change: try again, or ask another node."},
+	503: {"Unavailable", "This node cannot answer at the moment, or too few nodes are available to confirm a change. Try again, or ask another node."},
 }
 
 // refusalsOf are the codes that a caller of the route must reckon with.

@@ -30,7 +30,7 @@ func (a *API) healthRoutes() []engine.Route {
 			Method: "GET", Path: "/health/live", Handle: engine.Handle(a.live), NoStore: true, LogDebug: true, BeforeReady: true,
 			Doc: engine.Doc{
 				Tag: "Platform", Summary: "Check that the process is alive", ID: "live", Success: "The process is alive.",
-				Text: "Does not check the cluster, because a restart would not fix problems there.",
+				Text: "This call does not check the cluster, because restarting the process would not fix a problem of the cluster.",
 			},
 		},
 	}
@@ -64,9 +64,9 @@ func (a *API) health(x *engine.Exchange) error {
 	case !x.Current():
 		refusal = iam.Unavailable(time.Second, "This node is starting and has not caught up with the cluster yet.")
 	case a.Hasher != nil && a.Hasher.Trouble() != nil:
-		refusal = iam.Unavailable(time.Second, "This node cannot check passwords: the processes that compute their hashes fail.")
+		refusal = iam.Unavailable(time.Second, "This node cannot check passwords, because its processes for hashing passwords are failing.")
 	case !fresh && !unleased:
-		refusal = iam.Unavailable(time.Second, "This node holds no lease from the leader, so it cannot know whether tokens were revoked in the meantime.")
+		refusal = iam.Unavailable(time.Second, "This node has no current lease from the leader, so it may have missed token revocations. Ask another node.")
 	default:
 		x.Encode(health)
 		return nil

@@ -192,7 +192,7 @@ type status struct {
 func statusOf(s iam.Stream) status {
 	out := status{StreamID: s.ID.String(), Status: states[s.State]}
 	if s.State == iam.StreamBehind {
-		out.Reason = "Events that were not delivered for a week are lost. Enable the stream to resume."
+		out.Reason = "Events could not be delivered for a week, and the oldest have been deleted. Enable the stream to receive the remaining events."
 	}
 	return out
 }

@@ -28,7 +28,7 @@ func (a *API) Routes() []engine.Route {
 		{
 			Method: "POST", Path: "/ssh/login", Handle: engine.Handle(a.startLogin), Limit: engine.LimitAPI, Body: engine.BodyForm, Standard: true,
 			Doc: engine.Doc{
-				Tag: "SSH", Summary: "Begin a sign-in for an SSH certificate", ID: "startSSHLogin", Success: "The code for the person, and the code with which to poll `/ssh/certificate`.",
+				Tag: "SSH", Summary: "Begin a sign-in for an SSH certificate", ID: "startSSHLogin", Success: "The user code to show to the person, and the device code with which to poll `/ssh/certificate`.",
 				Text:  "It works like the device authorization endpoint of RFC 8628. `keystone ssh login` calls it.",
 				Fails: []iam.Code{iam.InvalidClient, iam.NotFound},
 			},
@@ -36,8 +36,8 @@ func (a *API) Routes() []engine.Route {
 		{
 			Method: "POST", Path: "/ssh/certificate", Handle: engine.Handle(a.issueCertificate), Limit: engine.LimitAPI, Body: engine.BodyForm, Standard: true,
 			Doc: engine.Doc{
-				Tag: "SSH", Summary: "Get the certificate of a sign-in", ID: "issueSSHCertificate", Success: "The certificate. A device code gives only one.",
-				Text:  "Poll it as RFC 8628 describes, until the person has answered in their browser. It accepts no access token.",
+				Tag: "SSH", Summary: "Get the SSH certificate after the sign-in", ID: "issueSSHCertificate", Success: "The SSH certificate. Each device code can be exchanged for only one certificate.",
+				Text:  "Poll this endpoint as RFC 8628 describes, until the person has allowed or denied the request in their browser. The endpoint does not accept an access token.",
 				Fails: []iam.Code{iam.AuthorizationPending, iam.SlowDown, iam.ExpiredToken, iam.AccessDenied, iam.InvalidGrant},
 			},
 		},
@@ -52,7 +52,7 @@ func (a *API) Routes() []engine.Route {
 			Method: "GET", Path: sshca.PathRevocationList, Handle: engine.Raw(a.revocationList), Limit: engine.LimitPage, LogDebug: true,
 			Doc: engine.Doc{
 				Tag: "SSH", Summary: "Get the SSH revocation list", ID: "sshRevocationList", Success: "The file for `RevokedKeys`, in OpenSSH's KRL format.",
-				Text:  "It has serial numbers and no names. Replace a host's file atomically, because sshd refuses all keys while it can't read the file.",
+				Text:  "The list contains serial numbers of certificates, but no usernames. Replace the file on a host atomically, because sshd refuses all keys while it can't read the file.",
 				Media: binaryFile, Schema: engine.Object{{"type", "string"}, {"format", "binary"}}, Fails: []iam.Code{iam.NotFound},
 			},
 		},

@@ -31,10 +31,12 @@ func (a *API) cacheLeaseRoutes() []engine.Route {
 		Method: "POST", Path: engine.BasePath + "/auth/cache-lease", Handle: engine.Raw(a.cacheLease), Auth: engine.ClientOrBearer, AnyAudience: true, Body: engine.BodyJSON,
 		NoStore: true, NoLease: true, Held: true, LogDebug: true,
 		Doc: engine.Doc{
-			Tag: "Authentication", Summary: "Hold a lease for cached introspection answers", ID: "cacheLease", Success: "The notices since `ack`, and the lease.",
-			Text: "For SDKs. The client needs the option `cache_lease`, and authenticates with HTTP Basic or its own service token. Open a stream with `caller`, then poll it without a pause. " +
-				"The node holds each poll until it has notices or the lease is due. To get answers that can be cached, call batch introspection with the header `Keystone-Cache-Stream`. " +
-				"The manual's design page on caller leases has the rules that a caller must follow.",
+			Tag: "Authentication", Summary: "Get or renew a lease for caching introspection results", ID: "cacheLease", Success: "The revocation notices that are newer than `ack`, and the renewed lease.",
+			Text: "Keystone's SDKs use this endpoint to keep a cache of introspection results up to date. The client needs the option " +
+				"`cache_lease`, and authenticates with HTTP Basic or its own service token. Send the field `caller` to open a stream, and " +
+				"then poll the stream continuously. The node answers each poll when it has revocation notices, or when the lease must be " +
+				"renewed. To get answers that can be cached, call batch introspection with the header `Keystone-Cache-Stream`. The manual's " +
+				"design page on caller leases has the rules that a caller must follow.",
 			Request: reflect.TypeFor[api.CacheLeaseRequest](), Response: reflect.TypeFor[api.CacheLease](),
 			Bodies:  []engine.Sample{{Name: "open", Summary: "Open a stream", Value: engine.Object{{"caller", "web-1:4711"}}}},
 			Answers: []engine.Sample{{Name: "renewed", Summary: "One notice", Value: engine.Object{{"stream", "N4XW2ZLQ7BHKD5RT"}, {"index", 18}, {"lease_ms", 812}, {"tags", []string{"q1Zr8mXw0aLk"}}}}},
@@ -90,7 +92,7 @@ func (a *API) serveCacheLease(x *engine.Exchange, client *iam.Client, r api.Cach
 	case refusal != nil:
 		return out, refusal
 	case !callerName.MatchString(r.Caller):
-		return out, iam.Invalid("caller", "must be 1 to 100 letters, digits and . _ : - that name the process")
+		return out, iam.Invalid("caller", "must be the name of the calling process: 1 to 100 letters, digits and . _ : -")
 	}
 	if err := a.State.RequireLease(x.Context()); err != nil { // so that the caller turns to a node that can grant leases
 		return out, err
@@ -104,7 +106,7 @@ func cacheLeaseRefusal(client *iam.Client, now iam.Time) error {
 	case !client.CacheLease:
 		return iam.Errorf(iam.Forbidden, "This client does not have the option cache_lease. An administrator can turn it on with keystone client update --cache-lease.")
 	case !client.MayLeaseCache(now):
-		return iam.Errorf(iam.Forbidden, "The option cache_lease of this client is suspended until %s, because its services delayed revocations. keystone cluster status names them.",
+		return iam.Errorf(iam.Forbidden, "The option cache_lease of this client is suspended until %s, because its services delayed revocations. To see which services, run keystone cluster status.",
 			client.CacheLeaseSuspendedUntil.Std().Format(time.RFC3339))
 	}
 	return nil

@@ -59,7 +59,7 @@ const clientCredentials = "The caller authenticates with an access token, or wit
 // aboutUserinfo describes the endpoint of both methods.
 func aboutUserinfo(id string) engine.Doc {
 	return engine.Doc{
-		Tag: "OAuth 2.0", Summary: "Get the claims of a user", ID: id, Success: "The claims that the scope of the access token releases (OpenID Connect Core §5.3).",
+		Tag: "OAuth 2.0", Summary: "Get the claims of a user", ID: id, Success: "The user's claims, limited to those that the access token's scopes allow (OpenID Connect Core §5.3).",
 		Text:   "For applications that people sign in to. The access token must have the scope `openid`.",
 		Fails:  []iam.Code{iam.InsufficientScope},
 		Schema: userinfoSchema(),

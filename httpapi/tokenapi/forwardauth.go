@@ -31,10 +31,10 @@ func (a *API) verifyRoutes() []engine.Route {
 				Query: []engine.Parameter{
 					{Name: "scope", Text: "Scopes that the token needs, separated by spaces. `admin:x` implies `read:x` and `write:x`.", Schema: engine.Object{{"type", "string"}}},
 					{Name: "audience", Text: "Required audience of the token. Without this parameter, tokens of third-party applications are refused.", Schema: engine.Object{{"type", "string"}}},
-					{Name: "application", Text: "The `client_id` of the application behind the proxy; you can also send it in the header `X-Required-Application`. That application's access rules, second-factor requirement and claims then apply, whichever client the token was issued to. Default: the audience if that is a client, else the token's client.", Schema: engine.Object{{"type", "string"}}},
+					{Name: "application", Text: "The `client_id` of the application behind the proxy; you can also send it in the header `X-Required-Application`. That application's access rules, second-factor requirement and claims then apply, whichever client the token was issued to. If the parameter is absent and the required audience is a `client_id`, that client is used. Otherwise the token's own client is used.", Schema: engine.Object{{"type", "string"}}},
 					{Name: "mode", Text: "Set this only if the proxy overwrites `X-Forwarded-Host` and `X-Forwarded-Uri`. Open paths and a shared sign-in for several " +
-						"hosts require it. `forward`: the proxy passes refusals and redirects on to the browser. `check`: the proxy understands only " +
-						"allow and deny. `explain`: the proxy asks again after a denial, and passes that response on. `keystone proxy config` sets " +
+						"hosts require it. Use `forward` if the proxy passes refusals and redirects on to the browser. Use `check` if the proxy understands only " +
+						"allow and deny. Use `explain` for a second request after a denial, whose response the proxy passes on to the browser. `keystone proxy config` sets " +
 						"this parameter.", Schema: engine.Object{{"type", "string"}}},
 				},
 				Headers: []string{"X-Auth-Subject", "X-Auth-Type", "X-Auth-Client-Id", "X-Auth-Username", "X-Auth-Username-Encoded", "X-Auth-Scope", "X-Auth-Roles"},

@@ -24,7 +24,7 @@ func (a *API) preflight(x *engine.Exchange) error {
 	ask, answer := &x.HTTP.Request.Header, &x.HTTP.Response.Header
 	app, known := a.View.Client(string(ask.Peek("X-Required-Application")))
 	if !known || !app.Active || !shareWithOwnPages(x, app) {
-		return iam.Errorf(iam.Forbidden, "The page that sent this preflight is not at the origin of one of the application's redirect URIs.")
+		return iam.Errorf(iam.Forbidden, "This CORS preflight request was refused, because its origin does not match any of the application's redirect URIs.")
 	}
 	answer.SetBytesV(fasthttp.HeaderAccessControlAllowMethods, ask.Peek(fasthttp.HeaderAccessControlRequestMethod))
 	answer.SetBytesV(fasthttp.HeaderAccessControlAllowHeaders, ask.Peek(fasthttp.HeaderAccessControlRequestHeaders))

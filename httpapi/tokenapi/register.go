@@ -22,7 +22,7 @@ func (a *API) registrationRoutes() []engine.Route {
 			Method: "POST", Path: pathRegister, Handle: engine.Handle(a.register), Limit: engine.LimitRegister, Body: engine.BodyOpenJSON, Created: true, NoStore: true, Standard: true, AnyOrigin: true,
 			Doc: engine.Doc{
 				Tag: "OAuth 2.0", Summary: "Register an application", ID: "oauthRegister", Success: "The new client, with its credentials.",
-				Text:   "The registration endpoint of RFC 7591, if `KEYSTONE_CLIENT_REGISTRATION` is `token` or `open`. With `token`, send an access token with `write:clients`. The new client is third-party: people are asked for consent. It is deleted if nobody uses it.",
+				Text:   "The registration endpoint of RFC 7591. It is available if `KEYSTONE_CLIENT_REGISTRATION` is `token` or `open`. With `token`, send an access token with `write:clients`. The new client is third-party: people are asked for consent. Keystone deletes the client if it stays unused.",
 				Bodies: bodies, Answers: answers, Fails: append(fails, iam.InvalidToken, iam.InsufficientScope),
 			},
 		},

@@ -28,7 +28,9 @@ func (a *API) tokenRoutes() []engine.Route {
 			Method: "POST", Path: engine.BasePath + "/auth/refresh", Handle: engine.Handle(a.refresh), Limit: engine.LimitByGrant, Body: engine.BodyOAuth, NoStore: true, Idempotent: true,
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Exchange a refresh token for new tokens", Success: "New tokens for the same session.",
-				Text:   "A refresh token works once. If it is used again within ten seconds, the response is the same, in case the first one was lost. If it is used later, its session ends. With HS256, refresh tokens that were imported from the old system work once too, and start a new session.",
+				Text: "A refresh token works once. If it is used again within ten seconds, you get the same response again, so that a client can " +
+					"retry after a lost response. If it is used again later, its session ends. If tokens are signed with HS256, a refresh token " +
+					"that was imported from your previous system also works once, and starts a new session.",
 				Fails:  []iam.Code{iam.AccountDisabled, iam.AccountLocked, iam.PasswordExpired},
 				Bodies: []engine.Sample{{Name: "refresh", Summary: "Only the token", Value: engine.Object{{"refresh_token", "ksr_0Zr3Nq8u"}}}}, Answers: []engine.Sample{tokenAnswer},
 			},
@@ -46,7 +48,7 @@ func (a *API) tokenRoutes() []engine.Route {
 			Method: "POST", Path: engine.BasePath + "/auth/revoke", Handle: engine.Handle(a.revoke), Auth: engine.ClientOrBearer, AnyAudience: true, Limit: engine.LimitAPI, Body: engine.BodyOAuth, NoStore: true, Idempotent: true, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Revoke a token", Success: "The token is revoked, or was not valid.",
-				Text:   clientCredentials + " The response is the same if the value is not a token. Tokens of others are revoked only if the caller has `admin:tokens`. Revoking a refresh token also ends its session.",
+				Text:   clientCredentials + " The response is the same if the value is not a token. Tokens of other users or clients are revoked only if the caller has `admin:tokens`. Revoking a refresh token also ends its session.",
 				Bodies: aboutToken, Answers: []engine.Sample{{Name: "answer", Summary: "Always the same", Value: engine.Object{{"message", "Token revoked successfully"}}}},
 			},
 		},
@@ -70,7 +72,7 @@ func (a *API) tokenRoutes() []engine.Route {
 					{Name: "refresh_token", Summary: "New tokens for a refresh token", Value: engine.Object{{"grant_type", "refresh_token"}, {"refresh_token", "ksr_0Zr3Nq8u"}}},
 					{Name: "authorization_code", Summary: "Tokens for an authorization code", Value: engine.Object{{"grant_type", "authorization_code"}, {"code", "ksa_AQAHm8k"}, {"redirect_uri", "https://shop.example/callback"}, {"code_verifier", "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"}}},
 					{Name: "device_code", Summary: "Device that is waiting for approval", Value: engine.Object{{"grant_type", oauth.GrantDeviceCode}, {"device_code", "ksd_AQAHm8k"}, {"client_id", "tv"}}},
-					{Name: "token_exchange", Summary: "Token with which a service calls another one on behalf of a user", Value: engine.Object{{"grant_type", oauth.GrantTokenExchange}, {"subject_token", "eyJhbGciOiJFUzI1NiJ9.e30.c2ln"}, {"subject_token_type", oauth.TypeAccessToken}, {"audience", "https://stock.example"}, {"client_id", "orders"}, {"client_secret", "ksc_5f0c9a"}}},
+					{Name: "token_exchange", Summary: "Token exchange, for a service that calls another service on behalf of a user", Value: engine.Object{{"grant_type", oauth.GrantTokenExchange}, {"subject_token", "eyJhbGciOiJFUzI1NiJ9.e30.c2ln"}, {"subject_token_type", oauth.TypeAccessToken}, {"audience", "https://stock.example"}, {"client_id", "orders"}, {"client_secret", "ksc_5f0c9a"}}},
 					{Name: "client_credentials", Summary: "Service", Value: engine.Object{{"grant_type", "client_credentials"}, {"client_id", "billing"}, {"client_secret", "ksc_5f0c9a"}}},
 				},
 				Answers: []engine.Sample{tokenAnswer, serviceAnswer},

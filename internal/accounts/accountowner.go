@@ -37,14 +37,14 @@ func (s *Service) planTransfer(ctx context.Context, u iam.User, named *string, b
 	if name == "" && was.IsDirectory() { // which has given the username
 		name = u.Username
 	} else if !u.Verified {
-		return nil, iam.Invalid("owner", "can be a directory only if the email address is verified, because Keystone finds the person in the directory by that address")
+		return nil, iam.Invalid("owner", "can be an LDAP directory only if the user's email address is verified, because Keystone finds the user in the directory by that address")
 	}
 	entry, found, err := s.Login.Federation.FindPerson(ctx, p, name)
 	switch {
 	case err != nil:
 		return nil, iam.Unavailable(time.Second, "The directory cannot be reached: run keystone provider test to find out why.")
 	case !found:
-		return nil, iam.Invalid("owner", "must be a directory in which exactly one person has the account's email address, or its username if the account has no email address")
+		return nil, iam.Invalid("owner", "must be a directory with exactly one entry that matches the account. Keystone searches by email address, or by username if the account has no email address")
 	}
 	return &fsm.NewOwner{Link: &iam.Link{User: u.ID, Provider: p.ID, Subject: entry.Subject, Account: entry.Account()}}, nil
 }

@@ -66,7 +66,7 @@ func (s *Service) importPart(ctx context.Context, origin fsm.Origin, batch *fsm.
 // crash between two of them the batch comes again, and what is there already is the same.
 func (s *Service) importParts(ctx context.Context, origin fsm.Origin, batch *fsm.ImportBatch, dryRun bool) (out fsm.ImportOutcome, index uint64, err error) {
 	if batch.OnConflict == iam.ConflictFail {
-		return out, 0, iam.Errorf(iam.PayloadTooLarge, "A batch with on_conflict set to fail can have at most %d rows and 250 KiB, because it is imported completely or not at all: split it.", iam.MaxImportRows)
+		return out, 0, iam.Errorf(iam.PayloadTooLarge, "A batch with on_conflict set to fail can have at most %d rows and 250 KiB, because it is imported in one step. Split the batch into smaller batches.", iam.MaxImportRows)
 	}
 	parts := batch.Split()
 	for i, part := range parts {
@@ -135,7 +135,7 @@ func (s *Service) SealApps(ctx context.Context, row *fsm.ImportedUser, apps []ia
 	row.TellsApps, row.Apps = true, nil
 	for i, app := range apps {
 		if i == iam.MaxImportedApps {
-			left = append(left, iam.FieldError{Field: "authenticator_apps", Message: fmt.Sprintf("there are more than %d, and the others were left out", iam.MaxImportedApps)})
+			left = append(left, iam.FieldError{Field: "authenticator_apps", Message: fmt.Sprintf("there are more than %d authenticator apps, so the remaining apps were not imported", iam.MaxImportedApps)})
 			break
 		}
 		f, err := s.Login.Codes.Import(ctx, row.User.ID, app)
@@ -174,7 +174,7 @@ func (s *Service) LinkImported(rows []fsm.ImportedUser, identities map[iam.ID][]
 		for _, one := range theirs {
 			l, problem := importedLink(providers, row.User.ID, one)
 			if problem == "" && len(row.Links) == iam.MaxImportedIdentities {
-				problem = fmt.Sprintf("there are more than %d, and the others were left out", iam.MaxImportedIdentities)
+				problem = fmt.Sprintf("there are more than %d authenticator apps, so the remaining apps were not imported", iam.MaxImportedIdentities)
 			}
 			if problem != "" {
 				left[row.User.ID] = append(left[row.User.ID], iam.FieldError{Field: "linked_identities", Message: problem})
@@ -190,7 +190,7 @@ func importedLink(providers []iam.Provider, user iam.ID, one iam.ImportedIdentit
 	p, known := iam.ProviderCalled(providers, one.Provider)
 	if !known || one.Verbatim && p.Name != one.Provider {
 		name, _ := iam.TidyText(one.Provider, 50)
-		return l, "there is no provider " + name + " here: add it, and run the import again"
+		return l, "the identity provider " + name + " does not exist in Keystone: add it, and run the import again"
 	}
 	subject, problem := p.ImportedSubject(one.Subject)
 	if one.Verbatim {

@@ -131,7 +131,7 @@ func (s *Service) holderOf(n NewUser, by iam.Permissions) iam.Holder {
 func (s *Service) check(n NewUser) []error {
 	wrong := []error{login.CheckNewUsername(n.Username), login.CheckNewEmail(n.Email)}
 	if n.Self && n.Email == "" && s.Login.Settings().Registration == iam.RegistrationVerified {
-		wrong = append(wrong, iam.Invalid("email", "is needed, because new accounts must confirm their address here").Breaks(iam.RuleEmail))
+		wrong = append(wrong, iam.Invalid("email", "is needed, because this server requires new accounts to confirm their email address").Breaks(iam.RuleEmail))
 	}
 	switch {
 	case !n.WithoutPassword:

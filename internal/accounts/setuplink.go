@@ -53,7 +53,7 @@ func (s *Service) CreateSetupLink(ctx context.Context, t Target, seconds int64, 
 	t.Origin.RequestID = iam.ID{} // a stored outcome would belong to another token
 	res, err := s.on(ctx, t, access.CreateSetupLink, func(u iam.User) (fsm.Command, error) {
 		if mail && u.Email == "" {
-			return nil, iam.Invalid("send_email", "needs an email address, and the user has none: leave this out, and give the user the link yourself")
+			return nil, iam.Invalid("send_email", "needs an email address, and the user has none: leave this field out, and give the user the link yourself")
 		}
 		link.User, link.Invitation = u, isNewcomer(u)
 		usual := iam.ResetLinkLifetime

@@ -157,7 +157,7 @@ webhooks:
   - url: https://crm.invalid
     secret: {env: GOOGLE}
 `, plain,
-		"file:3: scopes[has space].name ", "file:4: scopes[READ:orders] cannot be applied: A scope with this name already exists", "file:5: scopes[read:orders].name is the same as",
+		"file:3: scopes[has space].name ", "file:4: scopes[READ:orders] cannot be applied: A scope with this name already exists", "file:5: scopes[read:orders].name has the same value as",
 		"file:10: roles[typo].scopes names a scope that does not exist", "file:12: settings.ACCESS_TOKEN_EXPIRE_MINUTES must be a whole number",
 		"file:14: clients[0].client_id is missing", "file:16: clients[weak].client_secret must be a client secret from keystone secret generate client (ksc_", "file:18: clients[shop].redirect_uris ",
 		"file:21: webhooks[0].secret must be whsec_")
@@ -212,7 +212,7 @@ func TestPruneSparesWhatOthersOwn(t *testing.T) {
 		"delete client wiki; delete client robot; delete client billing; delete provider office; delete provider google; delete role auditor; delete scope write:orders")
 	want := []string{
 		"Not pruned: clients that are locked down (1).", "Not pruned: clients that made this request (1).", "Not pruned: clients that registered themselves (1).",
-		"Not pruned: roles that SCIM provisions (1).", "Not pruned: scopes that came from an import (1).",
+		"Not pruned: roles that are managed by SCIM (1).", "Not pruned: scopes that came from an import (1).",
 	}
 	if !slices.Equal(done.Notes, want) {
 		t.Errorf("the notes are %q", done.Notes)

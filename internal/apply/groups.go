@@ -23,9 +23,9 @@ func groups(s *resource.Service) section {
 		spared: func(r *store.Reader, _ Caller, g iam.Group) string {
 			switch _, filled := r.Provider(g.Provider); {
 			case g.Provisioned:
-				return "SCIM provisions"
+				return "are managed by SCIM"
 			case filled:
-				return "a provider fills"
+				return "are managed by an identity provider"
 			}
 			return imported(r, iam.ImportGroup, g.ID)
 		},

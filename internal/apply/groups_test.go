@@ -15,10 +15,10 @@ func TestGroupsInAnyOrder(t *testing.T) {
 	s.expect("groups: [{name: a, parents: [B]}, {name: B, parents: [C]}, {name: C}]", plain, "update group C parents; update group B parents; update group a name parents")
 	s.refused("groups:\n  - {name: X, parents: [Y]}\n  - {name: Y, parents: [X]}", plain, "file:2: groups[X].parents names a group that does not exist: Y")
 	s.refused("groups:\n  - {name: C, parents: [a]}", plain, "file:2: groups[C].parents ")
-	s.refused("groups:\n  - {name: Sales}\n  - {name: ' SALES'}", plain, "file:3: groups[1].name is the same as")
+	s.refused("groups:\n  - {name: Sales}\n  - {name: ' SALES'}", plain, "file:3: groups[1].name has the same value as")
 	s.apply("providers: [{kind: github, client_id: x}]\ngroups: [{name: upstream, provider: github, external_id: team}]")
 	done := s.expect("groups: []", prune, "delete group a; delete group B; delete group C")
-	if fmt.Sprint(done.Notes) != "[Not pruned: groups that a provider fills (1).]" {
+	if fmt.Sprint(done.Notes) != "[Not pruned: groups that are managed by an identity provider (1).]" {
 		t.Errorf("the notes are %q", done.Notes)
 	}
 	s.expect("groups: [{name: upstream}]", plain, "")
@@ -66,7 +66,7 @@ func TestNameOfGroupIsNoIdentity(t *testing.T) {
 providers: [{kind: github, client_id: x}]
 groups: [{name: Admins, provider: github, external_id: squatted}, {name: Staff}]
 roles: [{name: ops, directory_name: ops, external_id: key}]`)
-	const group, role = "file:1: groups[Admins].name belongs to a group that the provider github manages", "file:1: roles[ops].name belongs to a role that a SCIM directory manages"
+	const group, role = "file:1: groups[Admins].name is already used by a group that the identity provider github manages", "file:1: roles[ops].name is already used by a role that a SCIM directory manages"
 	for _, entry := range []string{
 		"roles: [admin]", "parents: [Staff]", "roles: [admin], provider: github", "roles: [admin], external_id: squatted",
 		"roles: [admin], provider: github, external_id: real", "roles: [admin], provider: '', external_id: ''",

@@ -84,7 +84,7 @@ func roles(s *resource.Service) section {
 			case role.BuiltIn, slices.Contains([]string{iam.RoleAdmin, iam.RoleUser, iam.RoleService, settings.DefaultRole}, role.Name):
 				return builtIn
 			case role.Provisioned():
-				return "SCIM provisions"
+				return "are managed by SCIM"
 			}
 			return imported(r, iam.ImportRole, role.ID)
 		},
@@ -139,7 +139,7 @@ func omitEnabled(enabled *api.Patch[bool]) {
 // staysOff explains why a resource that somebody has switched off is not switched on by an entry that is silent about it.
 func staysOff(off, said bool, member string) string {
 	if off && !said {
-		return "is disabled, and stays so unless its entry says " + member + ": true."
+		return "is disabled. To enable it, add " + member + ": true to its entry."
 	}
 	return ""
 }
@@ -177,7 +177,7 @@ func clients(s *resource.Service) section {
 				return "will be open to everybody, because its entry has neither allowed_roles nor allowed_groups."
 			}
 			if next.Workload.UsesDefaultAccount() {
-				return "trusts the service account default. " + iam.DefaultAccountWarning
+				return "trusts the Kubernetes service account named \"default\". " + iam.DefaultAccountWarning
 			}
 			return ""
 		},
@@ -198,7 +198,7 @@ func remarkOnClient(old iam.Client, spec api.ClientSpec) (note string, skip bool
 	case !old.ID.IsZero():
 		return staysOff(!old.Active, spec.IsActive.Sent, "is_active"), false
 	case spec.ClientSecret == "" && !hasKeys && spec.SAML.Value == nil && spec.ClientType.Value != string(iam.Public):
-		return "has a secret that nobody knows: give it a client_secret, or run keystone client rotate-secret.", false
+		return "has a generated secret that is never shown. To get a usable secret, add client_secret to its entry, or run keystone client rotate-secret.", false
 	}
 	return "", false
 }
@@ -236,7 +236,7 @@ func webhooks(s *resource.Service) section {
 		shorten: func(spec *api.WebhookSpec) { omitEnabled(&spec.Enabled) },
 		remark: func(old iam.Stream, spec api.WebhookSpec) (string, bool) {
 			if old.ID.IsZero() && spec.Secret == "" && !strings.HasPrefix(spec.URL.Value, "syslog") {
-				return "has a secret that nobody knows: give it a secret, or run keystone webhook rotate-key.", false
+				return "has a generated secret that is never shown. To get a usable secret, add the field secret to its entry, or run keystone webhook rotate-key.", false
 			}
 			return staysOff(old.State != iam.StreamOn, spec.Enabled.Sent, "enabled"), false
 		},

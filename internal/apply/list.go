@@ -157,7 +157,7 @@ func (l list[R, S]) put(ctx context.Context, x *run) error {
 		case key == "":
 			err = iam.Invalid(l.keyMember, "is missing")
 		case seen[key] && !l.repeats:
-			err = iam.Invalid(l.keyMember, "is the same as that of an earlier entry")
+			err = iam.Invalid(l.keyMember, "has the same value as in an earlier entry, but must be unique")
 		default:
 			var again bool
 			if again, err = l.putFirst(ctx, x, matched[i], spec); again && err == nil {
@@ -254,7 +254,7 @@ func (l list[R, S]) putFed(ctx context.Context, x *run, old stored[R, S], spec S
 	}
 	local := l.localPart(spec)
 	if len(membersOf(local)) < len(membersOf(spec)) {
-		x.note("The %s %s comes from the center, so only the secret in its entry counts.", l.noun, l.labelOf(spec))
+		x.note("The %s %s comes from the center, so everything in its entry except the secret is ignored.", l.noun, l.labelOf(spec))
 	}
 	return l.patch(ctx, x, old, local)
 }

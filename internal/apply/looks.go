@@ -38,7 +38,7 @@ func allLooks(r *store.Reader) (all []dressed) {
 func (looksSection) put(ctx context.Context, x *run) error {
 	seen := map[string]bool{}
 	for i, spec := range x.request.Configuration.Looks {
-		var err error = iam.Invalid("client_id", "is the same as that of an earlier entry")
+		var err error = iam.Invalid("client_id", "has the same value as in an earlier entry, but must be unique")
 		if !seen[spec.ClientID] {
 			err = putLook(ctx, x, spec)
 		}

@@ -62,7 +62,7 @@ func updateFromJSON[R state.Row, S any](kind resource.Kind[R, S]) func(context.C
 	return func(ctx context.Context, e resource.Edit, key string, change []byte) error {
 		var spec S
 		if json.Unmarshal(change, &spec, json.RejectUnknownMembers(true)) != nil {
-			return iam.Invalid("change", "must be a valid body of the PATCH request for this kind")
+			return iam.Invalid("change", "must be a valid body of a PATCH request for this kind of resource")
 		}
 		_, err := kind.Update(ctx, e, key, spec)
 		return err
@@ -124,15 +124,15 @@ func checkPreview(s *resource.Service, r api.AccessPreviewRequest) error {
 	case !slices.Contains(kinds, r.Kind):
 		return iam.Invalid("kind", "must be one of %s", strings.Join(kinds, ", "))
 	case len(r.Names) > maxPreviewNames || (len(r.Names) > 0 && r.Name != ""):
-		return iam.Invalid("names", "must be at most %d, and can't be combined with name", maxPreviewNames)
+		return iam.Invalid("names", "must have at most %d entries, and can't be combined with the field name", maxPreviewNames)
 	case len(r.Names) > 1 && (r.Kind == kindMembers || r.Kind == "settings"):
-		return iam.Invalid("names", "must be at most one for this kind")
+		return iam.Invalid("names", "can have only one entry if the kind is members or settings")
 	case r.Action != "" && (r.Kind != kindUser || r.Delete || r.Change != nil):
-		return iam.Invalid("action", "is only for users, in place of change and delete")
+		return iam.Invalid("action", "can be used only if the kind is user, and can't be combined with the field change or delete")
 	case r.Action == "" && r.Delete == (r.Change != nil):
 		return iam.Invalid("change", "is required if delete is false, and must be left out if delete is true")
 	case r.Delete && (r.Kind == kindMembers || r.Kind == "settings" || r.Kind == "site"):
-		return iam.Invalid("delete", "is not possible for the settings, members or a site")
+		return iam.Invalid("delete", "can't be used if the kind is settings, members or site")
 	}
 	return nil
 }

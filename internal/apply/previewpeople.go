@@ -78,7 +78,7 @@ func (p *peopleRehearsal) act(ctx context.Context, t accounts.Target, r api.Acce
 		_, _, err = p.accounts.ResetFactors(ctx, t)
 	case "set_password":
 		if len(r.Names) > 1 { // each one costs a password hash
-			return iam.Invalid("names", "must be one user for set_password")
+			return iam.Invalid("names", "can name only one user if the action is set_password")
 		}
 		_, _, _, err = p.accounts.SetPassword(ctx, t, "", false)
 	case "block":

@@ -60,10 +60,10 @@ func (d *decoder) enter(n *yaml.Node, path string, depth int) *yaml.Node {
 	cost := nodeCost + len(n.Value)
 	switch {
 	case cost > d.budget || depth > maxDepth:
-		d.fail(at, "", "is nested too deeply, or its aliases repeat too much")
+		d.fail(at, "", "is nested too deeply, or its YAML aliases expand to too much data")
 		d.budget = -1
 	case !slices.Contains(plainTags, n.ShortTag()):
-		d.fail(at, path, "has a tag, which is not supported: put a string that begins with ! in quotes")
+		d.fail(at, path, "has a YAML tag, which is not supported: if a string begins with !, put it in quotes")
 	default:
 		d.budget -= cost
 		return n

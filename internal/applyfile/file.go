@@ -141,7 +141,7 @@ func parseYAML(text []byte) (root *yaml.Node, _ *Problem) {
 			return nil, syntaxProblem(text, err)
 		case len(doc.Content) == 0 || isNull(doc.Content[0]):
 		case root != nil:
-			return nil, &Problem{doc.Line, "begins a second document: put everything into one document"}
+			return nil, &Problem{doc.Line, "begins a second YAML document: put everything into one document"}
 		default:
 			root = doc.Content[0]
 		}
@@ -172,7 +172,7 @@ func syntaxProblem(text []byte, err error) *Problem {
 		return &Problem{Message: "is not valid YAML"}
 	}
 	if anchor := unknownAnchor.FindStringSubmatch(parts[2]); anchor != nil {
-		return &Problem{lineAt(bytes.Index(text, []byte("*"+anchor[1]))), "refers to an anchor that does not exist: put a string that begins with * in quotes"}
+		return &Problem{lineAt(bytes.Index(text, []byte("*"+anchor[1]))), "refers to a YAML anchor that does not exist: if a string begins with *, put it in quotes"}
 	}
 	line, _ := strconv.Atoi(parts[1])
 	line = max(line, 1) // the library does not name the first

@@ -104,7 +104,7 @@ func (f *File) load(o Options) (sealed bool, err error) {
 		return false, err
 	}
 	if uint64(info.Size())/m.pageSize < m.pages {
-		return false, fmt.Errorf("it is cut short, with %d of %d bytes", info.Size(), m.pages*m.pageSize)
+		return false, fmt.Errorf("the file is truncated: it has only %d of %d bytes", info.Size(), m.pages*m.pageSize)
 	}
 	var ahead sync.WaitGroup
 	defer ahead.Wait()

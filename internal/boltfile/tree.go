@@ -78,7 +78,7 @@ func (f *File) advance(old *tree, want seal) error {
 		return err
 	}
 	if old.sum+added-removed != want.sum {
-		return errors.New("what was read back differs from what was written")
+		return errors.New("the data that was read back differs from the data that was written")
 	}
 	f.tree.Store(next)
 	return nil

@@ -48,7 +48,7 @@ func (f *File) commit(tx *bolt.Tx, s seal) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if recover() != nil { // bbolt's message may quote keys
-			err = f.markDamaged(errors.New("a write met inconsistent pages"))
+			err = f.markDamaged(errors.New("inconsistent pages were found during a write"))
 		}
 	}()
 	if err := s.write(tx); err != nil {

@@ -18,7 +18,7 @@ import (
 // ErrPassword says that a key is encrypted, and that the password is missing or wrong.
 var ErrPassword = errors.New("the key is encrypted, and its password is missing or wrong")
 
-var errNoKey = errors.New("the file of the key holds no private key as PEM, DER or PKCS #12")
+var errNoKey = errors.New("the key file contains no private key in PEM, DER or PKCS #12 format")
 
 // Pair puts a key together with its certificate, and the chain in the order that TLS wants. Both may be the content of the same file.
 func Pair(certificates, key []byte, password string) (*tls.Certificate, error) {
@@ -36,7 +36,7 @@ func Pair(certificates, key []byte, password string) (*tls.Certificate, error) {
 	})
 	switch {
 	case i < 0 && err != nil:
-		return nil, fmt.Errorf("the file of the certificate holds %w", err)
+		return nil, fmt.Errorf("the certificate file contains %w", err)
 	case i < 0:
 		return nil, errors.New("the key belongs to another certificate")
 	}
@@ -80,7 +80,7 @@ func openKey(block *pem.Block, password string) (any, error) {
 		case errors.Is(err, pkcs12.ErrIncorrectPassword):
 			return nil, ErrPassword
 		case err != nil:
-			return nil, fmt.Errorf("the file of the key holds %w", err)
+			return nil, fmt.Errorf("the key file contains %w", err)
 		}
 		return key, nil
 	}

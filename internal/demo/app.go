@@ -113,14 +113,14 @@ func (a *App) askUserinfo(ctx context.Context, s session) (*session, error) {
 		return nil, err
 	}
 	if info.Subject != s.idToken.Subject { // OpenID Connect Core §5.3.2
-		return nil, errors.New("the answer is about somebody else")
+		return nil, errors.New("the userinfo response is about a different user than the ID token")
 	}
 	var claims map[string]any
 	if err := info.Claims(&claims); err != nil {
 		return nil, err
 	}
 	text, err := json.MarshalIndent(claims, "", "  ")
-	s.done, s.userinfo = "Keystone answered the access token with this:", string(text)
+	s.done, s.userinfo = "Keystone returned this user information for the access token:", string(text)
 	return &s, err
 }
 

@@ -62,20 +62,20 @@ type claim struct{ name, value, meaning string }
 
 // meanings explains the claims, in the order in which they are shown.
 var meanings = []claim{
-	{name: "sub", meaning: "Your ID. It never changes, so store this."},
+	{name: "sub", meaning: "Your user ID. It never changes, so applications should store this value."},
 	{name: "preferred_username", meaning: "Your username. It can change."},
 	{name: "name", meaning: "Your name."},
 	{name: "email", meaning: "Your email address."},
 	{name: "email_verified", meaning: "Whether you have confirmed that address."},
 	{name: "iss", meaning: "The server that issued the token."},
-	{name: "aud", meaning: "The only application that may accept it."},
+	{name: "aud", meaning: "The only application that may accept this token."},
 	{name: "iat", meaning: "When it was issued."},
 	{name: "exp", meaning: "When it expires."},
 	{name: "auth_time", meaning: "When you signed in."},
 	{name: "amr", meaning: "How you signed in. pwd is a password."},
 	{name: "acr", meaning: "How strong that sign-in was."},
 	{name: "sid", meaning: "Your session's ID. Keystone sends it to the application when the session ends."},
-	{name: "at_hash", meaning: "Ties the access token to this token."},
+	{name: "at_hash", meaning: "A hash of the access token, which ties it to this ID token."},
 	{name: "updated_at", meaning: "When your account was last changed."},
 }
 
@@ -137,6 +137,6 @@ func (s *session) tokens() []raw {
 	return []raw{
 		{"access-token", "Access token", "Proves to APIs who is calling. Expires at " + clock(s.token.Expiry) + ".", s.token.AccessToken},
 		{"refresh-token", "Refresh token", "Can be used once to get new tokens. Stops working when you sign out.", s.token.RefreshToken},
-		{"id-token", "ID token", "What you see above, with Keystone's signature.", idToken},
+		{"id-token", "ID token", "The claims that you see above, signed by Keystone.", idToken},
 	}
 }

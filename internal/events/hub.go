@@ -46,7 +46,7 @@ func (h *Hub) Follow(key, person string) (*Follower, error) {
 	defer h.mu.Unlock()
 	switch {
 	case h.closed, len(h.followers) >= maxFollowers:
-		return nil, iam.Unavailable(5*time.Second, "This node has no room for another event stream: ask another one.")
+		return nil, iam.Unavailable(5*time.Second, "This node has reached its limit of event streams. Connect to another node.")
 	case h.byKey[key] >= maxOfOne:
 		refusal := iam.Errorf(iam.RateLimitExceeded, "You have %d event streams open: close one first.", maxOfOne)
 		refusal.RetryAfter = 5 * time.Second

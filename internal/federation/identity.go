@@ -206,7 +206,7 @@ func explainToken(err error) error {
 }
 
 // ErrOutsider is the error for people of other organizations than those that may log in.
-var ErrOutsider = errors.New("the person does not belong to an organization that may log in")
+var ErrOutsider = errors.New("sign-in is limited to certain organizations, and the person does not belong to any of them")
 
 func belongs(p iam.Provider, c claims) error {
 	organization := c.Domain

@@ -30,7 +30,7 @@ func (s *Site) ConsoleBrowser(ctx context.Context, q *Request) (*iam.Browser, er
 	}
 	b, err := s.browser(ctx, q)
 	if b == nil && err == nil {
-		err = iam.Errorf(iam.Unauthorized, "Nobody is signed in in this browser: sign in first.")
+		err = iam.Errorf(iam.Unauthorized, "Nobody is signed in with this browser. Sign in first.")
 	}
 	return b, err
 }

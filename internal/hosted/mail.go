@@ -11,7 +11,7 @@ import (
 // Forgot sends a link for a new password. The answer is the same whether or not there is an account.
 func (s *Site) Forgot(_ context.Context, q *Request) (*Reply, error) {
 	if !s.Login.Mailer.Configured() {
-		return nil, iam.Errorf(iam.NotFound, "Nobody can reset a password here, because this server cannot send mail. An administrator can make a reset link, or connect a mail server in the console or with keystone settings mail.")
+		return nil, iam.Errorf(iam.NotFound, "Passwords can't be reset by email, because this server cannot send mail. An administrator can create a reset link for you, or connect a mail server in the console or with keystone settings mail.")
 	}
 	_, _, _ = s.travelling(q) // for its language and the way back: a new password can be chosen long after the login was begun
 	signIn := q.onward(PathLogin)

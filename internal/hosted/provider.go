@@ -197,7 +197,7 @@ func (s *Site) logInByProvider(ctx context.Context, q *Request, p iam.Provider, 
 	if err == nil && !known {
 		user, err = s.signUp(ctx, q, p, i)
 		if iam.CodeOf(err) == iam.Conflict || iam.CodeOf(err) == iam.ValidationError {
-			_ = q.From.Diagnosis.Fail(iam.Errorf(iam.InvalidGrant, "No account is linked to this identity.").Because(iam.CauseNoAccount))
+			_ = q.From.Diagnosis.Fail(iam.Errorf(iam.InvalidGrant, "No Keystone account is linked to this account at the identity provider.").Because(iam.CauseNoAccount))
 			return redirect(addressOf(q.form(PathLogin), fieldOther, "1", fieldFound, s.SignIn.SealFound(p, i, visit))), nil
 		}
 	}

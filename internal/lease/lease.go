@@ -42,7 +42,7 @@ func (c Config) Check() error {
 		return fmt.Errorf("a lease of %s is not usable: give one from %s to %s", c.Length, Shortest, Longest)
 	}
 	if c.Margin < LeastMargin || c.Margin > MaxMargin {
-		return errors.New("the margin of leases must be from 1 to 50 percent: clocks never run at exactly the same speed")
+		return errors.New("the safety margin of leases must be from 1 to 50 percent, because clocks never run at exactly the same speed")
 	}
 	return nil
 }

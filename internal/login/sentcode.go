@@ -30,7 +30,7 @@ func (s *Service) SendCode(ctx context.Context, o fsm.Origin, user iam.User, met
 	}
 	i := slices.IndexFunc(all, func(f iam.Factor) bool { return f.Kind.SentCode() != 0 && methodNames[f.Kind] == method })
 	if i < 0 {
-		return SentCode{}, iam.Invalid("method", "must be email or sms, and one of the methods that the refused sign-in listed")
+		return SentCode{}, iam.Invalid("method", "must be email or sms, and must be listed under methods in the second_factor_required error")
 	}
 	return s.SendCodeTo(ctx, o, user, all[i])
 }
@@ -101,7 +101,7 @@ func (s *Service) canSend(kind iam.FactorKind, to string) error {
 		return iam.Errorf(iam.Forbidden, "This server cannot send text messages: an administrator can set KEYSTONE_SMS_URL.")
 	}
 	if _, allowed := s.Settings().SMS.Prefix(to); !allowed {
-		return iam.Invalid("phone", "is in a country to which no codes are sent").Breaks(iam.RuleCountry)
+		return iam.Invalid("phone", "is in a country to which this server does not send codes").Breaks(iam.RuleCountry)
 	}
 	return nil
 }

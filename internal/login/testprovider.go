@@ -62,7 +62,7 @@ func (s *Service) testAccount(r *store.Reader, p iam.Provider, person federation
 	case p.Disabled:
 		return "", errors.New("the provider is disabled")
 	case !local.ID.IsZero() && local.ID != user.ID:
-		return "", fmt.Errorf("the account %s has this name or email address, and is not linked to the entry: rename the account, or make the directory its owner", local.Username)
+		return "", fmt.Errorf("the account %s has this name or email address, but is not linked to this directory entry: rename the account, or set its owner to this directory", local.Username)
 	case !linked && !p.SignUp:
 		return "", errors.New("the person has no account and gets none, because sign-up is off")
 	case !linked:

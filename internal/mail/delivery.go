@@ -63,7 +63,7 @@ func (t *tracker) enqueue(letter pages.Letter, values []string) {
 	m := t.writer.letters.Mailer
 	if !m.enqueue(func(ctx context.Context) { t.send(ctx, letter, values) }) {
 		m.Soon(func(ctx context.Context) {
-			m.giveUp(ctx, parcel{report: t.report}, iam.MailQueueFull, errors.New("too many are waiting: check the mail server"))
+			m.giveUp(ctx, parcel{report: t.report}, iam.MailQueueFull, errors.New("too many emails are waiting to be sent: check the mail server"))
 		})
 	}
 }

@@ -92,7 +92,7 @@ func (m *Mailer) Close() {
 	m.end()
 	m.working.Wait()
 	if dropped := len(m.jobs); dropped > 0 {
-		m.log.Warn("dropped emails that were still waiting, because the node stops", "count", dropped)
+		m.log.Warn("discarded emails that were still waiting to be sent, because the node is shutting down", "count", dropped)
 	}
 }
 

@@ -85,7 +85,7 @@ func seedOf(app iam.ImportedApp) (seed []byte, err error) {
 // countingOf reads how the app makes codes, of which the defaults are left out.
 func countingOf(app iam.ImportedApp) (by iam.TOTP, err error) {
 	if kind := strings.ToLower(app.Type); kind != "" && kind != "totp" {
-		return by, refusedApp("it counts logins (HOTP) instead of using the time (TOTP)")
+		return by, refusedApp("it uses counter-based codes (HOTP), but only time-based codes (TOTP) are supported")
 	}
 	// Java and Keycloak write HmacSHA256, and others SHA-256.
 	by.Algorithm = strings.TrimPrefix(strings.ReplaceAll(strings.ToUpper(app.Algorithm), "-", ""), "HMAC")

@@ -35,7 +35,7 @@ type Passkeys struct {
 // The refusals of an answer. They are causes of an iam.Error with the code InvalidGrant.
 var (
 	ErrPasskeyLate    = errors.New("the challenge has expired or was made for another browser")
-	ErrPasskeyInvalid = errors.New("the answer of the passkey cannot be verified")
+	ErrPasskeyInvalid = errors.New("the response of the passkey cannot be verified")
 )
 
 // UnknownPasskey is the refusal of a passkey that nobody has, such as one that was removed. It is the credential id in base64url.

@@ -195,7 +195,7 @@ func tooManyGuesses(a quorum.Admission) error {
 	if a.Allowed {
 		return nil
 	}
-	refusal := iam.Errorf(iam.RateLimitExceeded, "Too many wrong secrets came from this address: wait before the next try.")
+	refusal := iam.Errorf(iam.RateLimitExceeded, "Too many wrong client secrets were sent from this IP address. Wait before you try again.")
 	refusal.RetryAfter = a.RetryAfter
 	return refusal
 }

@@ -69,7 +69,7 @@ func (s *Service) StartDevice(ctx context.Context, d DeviceStart) (Device, error
 // openDevice stores a request, and returns its codes. The device code is good only for that purpose.
 func (s *Service) openDevice(ctx context.Context, origin fsm.Origin, r iam.DeviceRequest, purpose string) (Device, error) {
 	if meta, err := s.State.Store.Meta(); err != nil || meta.Rows["devices"] >= maxWaiting {
-		return Device{}, cmp.Or(err, error(iam.Unavailable(time.Minute, "Too many devices are waiting: try again in a few minutes.")))
+		return Device{}, cmp.Or(err, error(iam.Unavailable(time.Minute, "Too many device sign-ins are waiting for approval. Try again in a few minutes.")))
 	}
 	r.ID, r.IP = iam.NewID(), origin.IP
 	origin.Actor, origin.RequestID = r.ClientID, iam.ID{}

@@ -97,7 +97,7 @@ func (s *Service) followDocument(ctx context.Context, origin fsm.Origin, uri str
 		err = json.Unmarshal(text, &m)
 	}
 	if err != nil {
-		refusal := iam.Errorf(iam.InvalidRequest, "The client_id is a URL from which the application's metadata cannot be read: an administrator can find the reason in the log.")
+		refusal := iam.Errorf(iam.InvalidRequest, "The client_id is a URL, but the application's metadata cannot be read from that URL. An administrator can find the reason in the log.")
 		refusal.Cause = err
 		return refusal
 	}

@@ -75,7 +75,7 @@ func (s *Service) verdictOn(m access.Moment, f view.Finding, reader *iam.Client,
 	case view.StageKey:
 		return verdictOnAPIKey(m, raw)
 	case view.StageEpoch:
-		return tokenVerdict{stage, "All tokens were revoked after this one was issued, by an administrator or by a restore.", remedyReplace}
+		return tokenVerdict{stage, "An administrator or a restore from a backup revoked all tokens after this token was issued.", remedyReplace}
 	case view.StageClient:
 		return verdictOnIssuingClient(m, f.Issued)
 	case view.StageToken:
@@ -98,7 +98,7 @@ func (s *Service) verdictOnFlaw(flaw token.Flaw, claims map[string]any) tokenVer
 	expires, _ := claims["exp"].(float64)
 	settings := s.View.Settings()
 	if epoch, _ := claims["epoch"].(float64); flaw == token.UnknownKey && settings.IsOwnAudience(issuer) && epoch < float64(s.View.Epoch().Number) {
-		return tokenVerdict{string(view.StageEpoch), "The token claims to have been issued before an administrator or a restore revoked all tokens and replaced the keys.", remedyReplace}
+		return tokenVerdict{string(view.StageEpoch), "According to its claims, the token was issued before an administrator or a restore revoked all tokens and replaced the signing keys.", remedyReplace}
 	}
 	words := map[token.Flaw][2]string{
 		token.Malformed:      {"This is neither a JWT nor an API key.", "Check that you copied the whole token. A JWT has three parts with dots between them, and at most 8 KiB."},
@@ -113,7 +113,7 @@ func (s *Service) verdictOnFlaw(flaw token.Flaw, claims map[string]any) tokenVer
 		token.WrongIssuer: {
 			fmt.Sprintf("The token names the issuer %.100q, but this cluster is now %q.", issuer, cmp.Or(settings.Provider(), settings.Issuer)), remedyReplace,
 		},
-		token.NotYetValid: {"The token was issued at a time that is still in the future for this node.", "Compare the clocks of the nodes with: keystone doctor"},
+		token.NotYetValid: {"The token's issue time is in the future, according to this node's clock.", "Compare the clocks of the nodes with: keystone doctor"},
 		token.Expired:     {"The token has expired. Its exp is " + dateOf(int64(expires)) + ", and it is now " + dateOf(s.Now().Unix()) + ".", remedyReplace},
 	}[flaw]
 	return tokenVerdict{string(flaw), words[0], words[1]}
@@ -131,7 +131,7 @@ func verdictOnAPIKey(m access.Moment, raw string) tokenVerdict {
 	case k.ExpiresAt <= m.Now:
 		return tokenVerdict{string(token.Expired), "The API key expired at " + dateOf(k.ExpiresAt.Unix()) + ".", createKey}
 	case access.APIKeyEnded(m, k):
-		return tokenVerdict{string(view.StageToken), "The API key was revoked, because its owner lost access or a rule became stricter.", createKey}
+		return tokenVerdict{string(view.StageToken), "The API key was revoked, because its owner lost access or an access rule became stricter.", createKey}
 	case access.APIKeySuspended(m.State, k):
 		return tokenVerdict{"api_key_suspended", "A restore or a recovery has suspended the API key.", "Review it with: keystone api-key suspended"}
 	}
@@ -246,7 +246,7 @@ func tokenNotes(f view.Finding, reader *iam.Client) []string {
 		return notes
 	}
 	lost := iam.Without(f.Issued.Scope, f.Worth.Scope)
-	note(len(f.Worth.Scope) == 0, "The token has no scopes. A route that requires one answers 403.")
+	note(len(f.Worth.Scope) == 0, "The token has no scopes. Any endpoint that requires a scope answers 403.")
 	note(len(lost) > 0, "The token was issued with scopes that its owner no longer has: "+strings.Join(lost, " ")+".")
 	note(f.Worth.KeyThumbprint != "", "The token is bound to a key. It must be sent as Authorization: DPoP, with a proof.")
 	note(f.Worth.CertThumbprint != "", "The token is bound to a TLS client certificate, and works only on connections with that certificate.")

@@ -16,7 +16,8 @@ func (s *Service) refuseKeysOfSites(c *iam.Client) error {
 	}
 	return s.State.Read(func(r *store.Reader) error {
 		if r.HasSites() && slices.ContainsFunc(token.CredentialDigests(c), r.IsLeakedSecret) {
-			return iam.Errorf(iam.InvalidClient, "A key, certificate or workload identity of this client was sent to a site, so it does not work at the center. Use a client that no site selects, with a key of its own.")
+			return iam.Errorf(iam.InvalidClient, "This client can't authenticate at the center, because its key, certificate or workload identity was sent to a site. At the "+
+				"center, use a separate client that has its own key and is not sent to any site.")
 		}
 		return nil
 	})

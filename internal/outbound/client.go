@@ -225,7 +225,7 @@ func Explain(err error) error {
 	case errors.As(err, &unknown):
 		return fmt.Errorf("the certificate of %s was issued by an unknown authority: add the authority to KEYSTONE_OUTBOUND_CA, or with keystone settings authorities", host)
 	case errors.As(err, &misnamed) && len(misnamed.Certificate.DNSNames)+len(misnamed.Certificate.IPAddresses) == 0:
-		return fmt.Errorf("the certificate of %s has no subject alternative name, and its common name is not accepted instead: have it issued again with one for %s", host, misnamed.Host)
+		return fmt.Errorf("the certificate of %s has no subject alternative name, which is required: get a new certificate with the subject alternative name %s", host, misnamed.Host)
 	case errors.As(err, &timeouts) && timeouts.Timeout():
 		return fmt.Errorf("%s did not answer in time", host)
 	}

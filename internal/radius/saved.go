@@ -77,7 +77,7 @@ func (s *Server) saveSessions() {
 		err = s.saved.write(encoded)
 	}
 	if err != nil {
-		s.log.Warn("can't save the RADIUS connections, so a restart would forget them", "error", err)
+		s.log.Warn("can't save the list of RADIUS connections, so it would be lost in a restart", "error", err)
 		return
 	}
 	s.saved.changes, s.saved.stale = changes, false

@@ -73,7 +73,7 @@ func (s *Service) checkIdentity(old, next iam.Client, spec api.ClientSpec) error
 	case spec.ClientID != "" && next.ClientID != spec.ClientID:
 		return iam.Invalid("client_id", "must be the entityID of the metadata, or absent")
 	case iam.Fold(next.ClientID) == iam.Fold(s.View.Issuer()):
-		return iam.Invalid("client_id", "must not be the same as the issuer, because Keystone uses that as the client_id for sign-ins without a client")
+		return iam.Invalid("client_id", "must not be the same as the issuer, because Keystone uses the issuer as the client_id for sign-ins without a client")
 	}
 	return next.CheckNewID()
 }

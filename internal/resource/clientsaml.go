@@ -67,7 +67,7 @@ func (s *Service) readSAML(ctx context.Context, r *api.SAML) (*saml.Application,
 	for _, name := range slices.Sorted(maps.Keys(r.Attributes)) {
 		claim := r.Attributes[name]
 		if !slices.Contains(known, claim) {
-			return nil, iam.Invalid("saml.attributes", "must map to claims, which are %s", strings.Join(known, ", "))
+			return nil, iam.Invalid("saml.attributes", "must map each attribute to one of these claims: %s", strings.Join(known, ", "))
 		}
 		part.Attributes = append(part.Attributes, iam.SAMLAttribute{Name: name, Claim: claim})
 	}
@@ -85,7 +85,7 @@ func (s *Service) readSAMLExtras(part *iam.SAML, r *api.SAML) error {
 	for text, uri := range r.ACSIndexes {
 		index, err := strconv.Atoi(text)
 		if err != nil || strconv.Itoa(index) != text {
-			return iam.Invalid("saml.acs_indexes", "must have numbers as their names")
+			return iam.Invalid("saml.acs_indexes", "must have whole numbers as its keys")
 		}
 		part.Indexes = append(part.Indexes, iam.SAMLIndex{Index: index, URI: uri})
 	}

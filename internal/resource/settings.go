@@ -87,7 +87,7 @@ func (s *Service) permitSettings(by iam.Permissions, old, next iam.Settings) err
 		return err
 	}
 	if len(wordsWithout(next.ClientRules.Resources, old.ClientRules.Resources)) > 0 && !by.Grants(iam.ScopeAdminUsers) {
-		return iam.Errorf(iam.Forbidden, "Services that are named in KEYSTONE_CLIENT_RESOURCES accept the tokens of applications that register themselves, so this needs %s too.", iam.ScopeAdminUsers)
+		return iam.Errorf(iam.Forbidden, "Adding a service to KEYSTONE_CLIENT_RESOURCES needs %s too, because the services listed there accept tokens of self-registered applications.", iam.ScopeAdminUsers)
 	}
 	if err := by.MayGive(wordsWithout(next.ClientRules.Scopes, old.ClientRules.Scopes)); err != nil {
 		return err

@@ -65,7 +65,7 @@ func (s *Service) mergeWorkload(ctx context.Context, c *iam.Client, spec api.Pat
 	source := c.Workload.KeySource()
 	if spec.Value.BearerToken == nil {
 		if len(old.WorkloadBearer) > 0 && source != "" && source != old.Workload.KeySource() {
-			return "", iam.Invalid(field, "must be given again, or be empty, when issuer, jwks_uri or ca change")
+			return "", iam.Invalid(field, "must be sent again if issuer, jwks_uri or ca changes; send an empty value to remove it")
 		}
 		if source != "" {
 			c.WorkloadBearer = old.WorkloadBearer
@@ -76,7 +76,7 @@ func (s *Service) mergeWorkload(ctx context.Context, c *iam.Client, spec api.Pat
 	case newBearer == "":
 		return "", nil
 	case source == "":
-		return "", iam.Invalid(field, "must be empty if there is jwks: pasted keys are never fetched")
+		return "", iam.Invalid(field, "must be empty if the field jwks is set, because Keystone then fetches no keys")
 	case len(newBearer) > iam.MaxWorkloadBearer || strings.ContainsFunc(newBearer, func(r rune) bool { return r <= ' ' || r > '~' }):
 		return "", iam.Invalid(field, "must be one token of at most %d ASCII characters, without spaces", iam.MaxWorkloadBearer)
 	}

@@ -211,7 +211,7 @@ func (v Service) check(a *etree.Element, p Provider, request string, now iam.Tim
 			}
 		case is(c, nsAssertion, "OneTimeUse"), is(c, nsAssertion, "ProxyRestriction"): // each is good once, and none is passed on
 		default:
-			return refusal("The assertion has a condition that Keystone does not know.")
+			return refusal("The assertion has a condition that Keystone does not support.")
 		}
 	}
 	if !restricted {

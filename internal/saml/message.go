@@ -151,7 +151,7 @@ func (m *Message) signedBy(c *x509.Certificate, algorithm string) error {
 		return err
 	}
 	if root.Tag != m.root.Tag || textOf(child(root, nsAssertion, "Issuer")) != m.Issuer {
-		return errors.New("the signature covers another message")
+		return errors.New("the signature belongs to a different message")
 	}
 	m.root = root
 	return nil

@@ -76,7 +76,7 @@ func checkSignature(e, signature *etree.Element) error {
 	}
 	references := children(info, nsSignature, "Reference")
 	if len(references) != 1 || references[0].SelectAttrValue("URI", "") != "#"+e.SelectAttrValue("ID", "") {
-		return errors.New("the signature covers something else")
+		return errors.New("the signature belongs to a different element")
 	}
 	method, digest := child(info, nsSignature, "SignatureMethod"), child(references[0], nsSignature, "DigestMethod")
 	if method == nil || digest == nil || algorithms[method.SelectAttrValue("Algorithm", "")] == x509.UnknownSignatureAlgorithm ||

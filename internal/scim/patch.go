@@ -143,7 +143,7 @@ func (t *resourceType) target(text string) (c change, err error) {
 	if c.which != nil {
 		terms := 0
 		if !a.multi {
-			return c, refuse(invalidPath, "There is only one %s.", a.name)
+			return c, refuse(invalidPath, "The attribute %s has only one value, so its path can't have a filter.", a.name)
 		}
 		if err := t.check(a.sub, c.which, &terms); err != nil {
 			return c, err

@@ -13,7 +13,7 @@ const (
 	probeEvery = time.Second
 )
 
-var errNoHashes = errors.New("the processes that compute password hashes fail")
+var errNoHashes = errors.New("the processes that compute password hashes are failing")
 
 // health knows whether hashes can be computed.
 type health struct {

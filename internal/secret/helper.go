@@ -46,10 +46,10 @@ func ServeHashes(in io.Reader, out io.Writer) error {
 		}
 		hash, err := parseStored(job.Hash)
 		if err != nil {
-			return fmt.Errorf("the request is not for a hash within the bounds: %w", err)
+			return fmt.Errorf("the requested hash is not valid or exceeds the limits: %w", err)
 		}
 		if err := answers.Encode(hashDone{hash.derive(job.Password)}); err != nil {
-			return fmt.Errorf("the hash cannot be given back: %w", err)
+			return fmt.Errorf("the computed hash cannot be returned: %w", err)
 		}
 		runtime.GC() // nobody waits now, and the next hash shall not take its memory beside that of this one
 	}

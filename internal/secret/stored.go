@@ -14,7 +14,7 @@ import (
 
 // ErrUnusableHash says that a stored hash has a form that is not known here, or asks for more work
 // than is allowed. Nobody can log in with it: whoever gets this error must refuse.
-var ErrUnusableHash = errors.New("the stored password hash has an unknown form or asks for more work than is allowed")
+var ErrUnusableHash = errors.New("the stored password hash has an unknown format, or its cost parameters exceed the limits")
 
 // The bounds of what every form has; those of its cost stand beside the form.
 const (

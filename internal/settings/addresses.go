@@ -20,7 +20,7 @@ const maxInternalURLs = 20
 func internalURLs() Setting {
 	return Setting{
 		Name: "KEYSTONE_INTERNAL_URLS", List: true,
-		Doc:  "additional URLs for servers that cannot reach the cluster at KEYSTONE_PUBLIC_URL. In the discovery document at such a URL, all endpoints use that URL, except the endpoints that browsers open (default: none)",
+		Doc:  "additional URLs for servers that cannot reach the cluster at KEYSTONE_PUBLIC_URL. The discovery document at such a URL lists endpoints under the same URL. Only the endpoints that browsers open keep the public URL (default: none)",
 		Want: "at most 20 URLs such as http://keystone:8000, separated by commas or spaces",
 		set: func(s *iam.Settings, v string) error {
 			urls := strings.Fields(strings.ReplaceAll(v, ",", " "))

@@ -57,9 +57,9 @@ func clientSettings() []Setting {
 		},
 		{
 			Name: "KEYSTONE_OAUTH_ISSUER", Default: "public_url",
-			Doc: "issuer in tokens from the client_credentials and password grants at /oauth2/token, and in " +
-				"/.well-known/oauth-authorization-server: public_url or jwt_issuer. Clusters that were upgraded from 0.1.0 have jwt_issuer. " +
-				"OpenID Connect always uses the public URL",
+			Doc: "which value is used as the OAuth issuer: public_url or jwt_issuer. It applies to tokens from the client_credentials and " +
+				"password grants at /oauth2/token, and to /.well-known/oauth-authorization-server. Clusters that were upgraded from 0.1.0 " +
+				"have jwt_issuer. OpenID Connect always uses the public URL",
 			Want: "public_url or jwt_issuer",
 			set: func(s *iam.Settings, v string) error {
 				s.KeepIssuer = v == "jwt_issuer"
@@ -74,7 +74,7 @@ func clientSettings() []Setting {
 		},
 		{
 			Name: "KEYSTONE_MTLS_URL",
-			Doc:  "URL at which applications reach KEYSTONE_MTLS_HTTP of the nodes, announced as mtls_endpoint_aliases (default: client certificates are not offered)",
+			Doc:  "URL at which applications reach the nodes' listener for client certificates (KEYSTONE_MTLS_HTTP). It is published as mtls_endpoint_aliases (default: client certificates are not offered)",
 			Want: "an https URL without a path, such as https://auth.example.com:8443",
 			set: func(s *iam.Settings, v string) error {
 				s.MTLSURL = strings.TrimSuffix(v, "/")

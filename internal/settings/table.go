@@ -24,7 +24,7 @@ var table = append([]Setting{
 	},
 	internalURLs(),
 	{
-		Name: issuerName, Doc: "issuer of the tokens, and their audience if the client has none (default: KEYSTONE_PUBLIC_URL, or " + PlainIssuer + ")",
+		Name: issuerName, Doc: "issuer (iss) of the tokens. It is also the audience of tokens for clients that have no audiences (default: KEYSTONE_PUBLIC_URL, or " + PlainIssuer + ")",
 		Want: "1 to 255 characters without spaces and line breaks, such as https://auth.example.com or keystone-auth",
 		set:  issuer,
 		get:  func(s *iam.Settings) string { return s.Issuer },
@@ -58,7 +58,7 @@ var table = append([]Setting{
 	}, func(s *iam.Settings) *int64 { return &s.ServiceSeconds }, 1, 1440, 60),
 	{
 		Name: "KEYSTONE_REGISTRATION", Default: string(iam.RegistrationOpen),
-		Doc:  "who can create an account: open = everybody; verified = everybody, who must confirm the email address before the first sign-in; off = only administrators",
+		Doc:  "who can create an account: open = everybody; verified = everybody, but they must confirm their email address before the first sign-in; off = only administrators",
 		Want: "open, verified or off",
 		set: func(s *iam.Settings, v string) error {
 			s.Registration = iam.Registration(v)

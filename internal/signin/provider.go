@@ -133,7 +133,7 @@ func (s *Service) Owner(ctx context.Context, o fsm.Origin, p iam.Provider, i fed
 // own provider may also name no address. The error is a Conflict where the person has to sign in or register instead.
 func (s *Service) SignUp(ctx context.Context, o fsm.Origin, p iam.Provider, i federation.Identity) (iam.ID, error) {
 	if withoutAddress := i.Email == "" && !p.OpenToAnybody(); !p.SignUp || !i.Verified && !withoutAddress {
-		return iam.ID{}, iam.Errorf(iam.Conflict, "An account cannot be created from this identity.")
+		return iam.ID{}, iam.Errorf(iam.Conflict, "Keystone cannot create an account from the data that the identity provider sent.")
 	}
 	user, err := s.Login.SignUp(ctx, o, login.SignUp{
 		Link:  iam.Link{Provider: p.ID, Subject: i.Subject, Account: i.Account()},

@@ -201,7 +201,7 @@ func (s *Service) clientAt(ctx context.Context, id, uri string) (*iam.Client, er
 		err = invalid("The AssertionConsumerServiceURL is not registered for this application. It must match a registered URL exactly.").
 			Because(iam.CauseWrongRedirectURI).WithSent("AssertionConsumerServiceURL", uri)
 	case client.WildcardRedirects:
-		err = invalid("The redirect_uri is not registered for this client. It must be a registered URI, or be below one that ends with /*. Its path must not contain .. or encoded slashes, and its query must not contain code or state.").
+		err = invalid("The redirect_uri is not registered for this client. It must equal a registered URI, or match a registered URI that ends with the wildcard /*. Its path must not contain .. or encoded slashes, and its query must not contain code or state.").
 			Because(iam.CauseWrongRedirectURI).WithSent("redirect_uri", uri)
 	default:
 		err = invalid("The redirect_uri is not registered for this client. It must match a registered URI exactly.").
@@ -294,7 +294,7 @@ func (s *Service) readHint(r *Request, text string) error {
 	}
 	hint, ok := s.View.Keys().VerifyHint(text, s.Issuer(), s.Now())
 	if !ok && r.Silent { // it may be somebody else who is signed in
-		return iam.Errorf(loginRequired, "The id_token_hint cannot be verified any more.")
+		return iam.Errorf(loginRequired, "The id_token_hint cannot be verified. It may be too old, or from another issuer.")
 	}
 	if ok && !r.Subject.IsZero() && r.Subject != hint.Subject {
 		return invalid("The id_token_hint and the parameter claims refer to different people.")

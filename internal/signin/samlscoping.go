@@ -30,7 +30,7 @@ func (s *Service) withinScoping(r Request, b *iam.Browser) (*iam.Browser, error)
 	case err != nil || !proxied:
 		return b, err
 	case b.AuthTime > r.Began:
-		return nil, iam.Errorf(proxyCountExceeded, "The person signed in at another identity provider, and the request has ProxyCount 0.")
+		return nil, iam.Errorf(proxyCountExceeded, "The person signed in at another identity provider, but the SAML request forbids that (ProxyCount 0).")
 	}
 	return nil, nil
 }

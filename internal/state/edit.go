@@ -18,7 +18,7 @@ func Contended() *iam.Error {
 
 // Changed is the refusal of a change to a version that is no longer the newest.
 func Changed() error {
-	return iam.Errorf(iam.PreconditionFailed, "Somebody else changed it in the meantime: read it again.")
+	return iam.Errorf(iam.PreconditionFailed, "Somebody else changed this resource in the meantime. Read it again, and then repeat your change.")
 }
 
 // Row is a row that has versions.

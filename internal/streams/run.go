@@ -263,7 +263,7 @@ func (d *delivery) move(ctx context.Context) {
 		clear(d.sites.unsaved)
 	}
 	if err != nil && ctx.Err() == nil && iam.CodeOf(err) != iam.PreconditionFailed && iam.CodeOf(err) != iam.NotFound {
-		d.Log.Warn("cannot save the position of a receiver", "stream", d.stream.ID, "error", err)
+		d.Log.Warn("cannot save which events were already delivered to a receiver", "stream", d.stream.ID, "error", err)
 	}
 	d.saved, d.sent = d.Now(), false
 }

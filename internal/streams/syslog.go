@@ -73,7 +73,7 @@ func awaitReceipt(conn net.Conn, patience time.Duration) error {
 		if n, err := conn.Read(make([]byte, 1)); n == 0 {
 			return err
 		}
-		return errors.New("it answered, which a syslog server never does: check the port, and whether it expects syslog+tls://")
+		return errors.New("the server sent a response, but syslog servers never do: check the port, and whether it expects syslog+tls://")
 	}
 	switch err := read(patience); {
 	case errors.Is(err, io.EOF):

@@ -40,7 +40,7 @@ func (k Keys) MailPassword(ctx context.Context, m iam.MailServer) (secret.Text, 
 	sealed, _ := base64.StdEncoding.DecodeString(m.Password) // what is not Base64 does not open either
 	password, err := secret.OpenUnder(key, mailLabel(m), sealed)
 	if err != nil {
-		return secret.Text{}, errors.New("the password of the mail server was sealed under another cluster secret: enter it again")
+		return secret.Text{}, errors.New("the password of the mail server was encrypted with a different cluster secret: enter it again")
 	}
 	return secret.NewText(string(password)), nil
 }

@@ -76,7 +76,7 @@ type Reply struct {
 	Count     int           `cbor:"7,keyasint,omitempty"` // how many are in a row
 }
 
-var errForm = errors.New("a question about limits is out of bounds")
+var errForm = errors.New("a rate limit request from another node has values that are out of range")
 
 // check bounds what another node may make this one remember.
 func (a Ask) check() error {

@@ -13,8 +13,8 @@ const maxWaiting = 8192
 // Why a node was not asked, or did not answer.
 var (
 	errAway = errors.New("the node does not answer")
-	errBusy = errors.New("too many questions wait for the node")
-	errOdd  = errors.New("the node answered something else")
+	errBusy = errors.New("too many rate limit requests are waiting for the node")
+	errOdd  = errors.New("the node sent an unexpected response")
 )
 
 // peer is another node as this one sees it. One batch at a time is under way to it, and what is asked

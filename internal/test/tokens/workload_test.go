@@ -159,7 +159,7 @@ func TestChangesOfAWorkload(t *testing.T) {
 
 	moved := w
 	moved.JWKSURI, moved.BearerToken = "https://elsewhere.example/keys", nil
-	if err := k.setWorkload("deploy", &moved); !strings.Contains(describe(err), "given again") {
+	if err := k.setWorkload("deploy", &moved); !strings.Contains(describe(err), "sent again") {
 		t.Errorf("the bearer token goes to another address: %v", describe(err))
 	}
 
@@ -191,7 +191,7 @@ func TestWorkloadsThatAreRefused(t *testing.T) {
 		"not Keystone itself": func(w *api.Workload) { w.Issuer = publicURL },
 		"PEM":                 func(w *api.Workload) { w.CA = "nonsense" },
 		"JWK Set":             func(w *api.Workload) { w.JWKS = []byte(`{"keys":[]}`) },
-		"never fetched":       func(w *api.Workload) { w.JWKS, w.CA = p.keys(), "" },
+		"fetches no keys":     func(w *api.Workload) { w.JWKS, w.CA = p.keys(), "" },
 		"without spaces":      func(w *api.Workload) { w.BearerToken = new("a\r\nX-Other: b") },
 		"and a value":         func(w *api.Workload) { w.Claims = map[string]string{"ref": ""} },
 	} {

@@ -24,7 +24,7 @@ function revokeKey({ id, service }: Owner, key_id: string) {
 const createAction = (owner: Owner): Action => ({
 	label: "Create a key",
 	icon: KeyRound,
-	question: "Whoever has the key can act as its owner, with the scopes that you give it.",
+	question: "Anybody who has the key can act as its owner, with the scopes that you give the key.",
 	fields: (
 		<>
 			<Field label="Name" name="name" required hint="What the key is for." autoFocus />
@@ -82,7 +82,7 @@ export function APIKeys({ of, ...owner }: Owner & { of: Schemas["User"] | Schema
 								))}
 							</ul>
 						) : (
-							<p className="quiet">None. Scripts send an API key as a bearer token, and services check it by introspection.</p>
+							<p className="quiet">No API keys yet. Scripts send an API key as a bearer token, and services check it by introspection.</p>
 						)}
 						<Actions actions={[allows(of, `create_${kind}_key`) && createAction(owner), keys.length > 0 && allows(of, `revoke_${kind}_key`) && revokeAction(owner, keys)]} />
 					</>

@@ -11,7 +11,7 @@ import { Time, exactly } from "../ui/time";
 const createAction = (id: string): Action => ({
 	label: "Create a device password",
 	icon: Smartphone,
-	question: "Whoever has the password can sign in to one application as this person. People who need a second factor must create their own, on their account page.",
+	question: "Anybody who has the device password can sign in to one application as this person. People who need a second factor must create their device passwords themselves, on their account page.",
 	fields: (
 		<>
 			<Field label="Name of the device" name="name" required placeholder="Phone" autoFocus />
@@ -64,7 +64,7 @@ export function DevicePasswords({ user }: { user: Schemas["User"] }) {
 								))}
 							</ul>
 						) : (
-							<p className="quiet">None. A device password signs one device in to Wi-Fi, or to another LDAP or RADIUS application.</p>
+							<p className="quiet">No device passwords yet. A device password signs one device in to Wi-Fi, or to another LDAP or RADIUS application.</p>
 						)}
 						<Actions actions={[allows(user, "create_user_key") && createAction(user.id), all.length > 0 && allows(user, "revoke_user_key") && revokeAction(user.id, all)]} />
 					</>

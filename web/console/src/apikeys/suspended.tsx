@@ -41,8 +41,8 @@ function actions(keys: Key[], warning: string): (Action | false)[] {
 	return [
 		several && { label: "Resume some", icon: Play, question: warning, fields, run: async (entered) => resume(chosen(entered)) },
 		keys.length > 0 && { label: "Resume all", icon: Play, danger: true, question: warning, run: () => resume({ all: true }) },
-		several && { label: "Revoke some", icon: Trash2, danger: true, question: "Revoke these keys for good?", fields, run: async (entered) => discard(chosen(entered)) },
-		keys.length > 0 && { label: "Revoke all", icon: Trash2, danger: true, question: "Revoke all suspended keys for good?", run: () => discard({ all: true }) },
+		several && { label: "Revoke some", icon: Trash2, danger: true, question: "Revoke these keys permanently?", fields, run: async (entered) => discard(chosen(entered)) },
+		keys.length > 0 && { label: "Revoke all", icon: Trash2, danger: true, question: "Revoke all suspended keys permanently?", run: () => discard({ all: true }) },
 	];
 }
 
@@ -66,7 +66,7 @@ export function SuspendedKeys() {
 								))}
 							</ul>
 						) : (
-							<p className="quiet">None. A restore or a recovery suspends all API keys and device passwords until you resume them here.</p>
+							<p className="quiet">Nothing is suspended. A restore or a recovery suspends all API keys and device passwords until you resume them here.</p>
 						)}
 						<Actions actions={actions(keys, warning ?? "")} />
 					</>

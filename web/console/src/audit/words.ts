@@ -14,7 +14,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"api_key.created": "created an API key for {}",
 	"api_key.resumed": "resumed an API key of {}",
 	"api_key.revoked": "revoked an API key of {}",
-	"audit.dropped": "sent more refused requests than the log records",
+	"audit.dropped": "sent so many refused requests that the log did not record them all",
 	"audit.sequence_skipped": "continued the audit log with new numbers after a restore or recovery",
 	"audit.trimmed": "removed old entries from the audit log",
 	"authority.saved": "saved the certificate authority for LDAP and RADIUS",

@@ -38,7 +38,7 @@ async function take() {
 	}
 	return (
 		<Note tone="good">
-			<p>Your browser saves the backup. This passphrase opens it and is shown only now. Store it and the cluster secret separately from the file.</p>
+			<p>Your browser is downloading the backup. You need this passphrase to decrypt it, and it is shown only now. Store the passphrase and the cluster secret separately from the backup file.</p>
 			<Secret text={secret} label="Passphrase" />
 		</Note>
 	);
@@ -89,7 +89,7 @@ function Made() {
 						</ul>
 					) : (
 						<Empty title="There are no backups yet">
-							<Link href="/settings?tab=backups">Let the cluster make one each day</Link>
+							<Link href="/settings?tab=backups">Schedule a daily backup</Link>
 						</Empty>
 					)}
 				</section>

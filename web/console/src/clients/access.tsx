@@ -37,7 +37,7 @@ export function AccessFields({ client }: { client?: Client }) {
 		<>
 			<FieldGroup legend="Who can use it" name="admits">
 				<Check label="Everybody with an account" {...option("all")} />
-				<Check label="Only some groups or roles" hint="One of these groups or roles is enough. Everybody else is refused." {...option("some")} />
+				<Check label="Only some groups or roles" hint="A person needs at least one of these groups or roles. Everybody else is refused." {...option("some")} />
 			</FieldGroup>
 			<div className="fields" hidden={admits !== "some"}>
 				<Picker legend="Allowed groups" name="allowed_groups" source={groupSource} chosen={client?.allowed_groups ?? []} merged={merged} />

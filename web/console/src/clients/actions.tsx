@@ -25,7 +25,7 @@ const newSecret = (client: Client, first: boolean): Action => ({
 	label: "New secret",
 	icon: KeyRound,
 	question: first ? `Create the first secret of ${client.name} at this site?` : `Create a new secret for ${client.name}?`,
-	fields: !first && <Select label="The old secret stops working" name="grace_seconds" options={graces} defaultValue={24 * hour} hint="Leave time to change the application's settings." autoFocus />,
+	fields: !first && <Select label="The old secret stops working" name="grace_seconds" options={graces} defaultValue={24 * hour} hint="Allow enough time to enter the new secret in the application." autoFocus />,
 	run: async (entered) => {
 		const grace = entered.number("grace_seconds");
 		const { client_secret: secret = "" } = await must(call.POST("/api/v1/admin/clients/{id}/rotate-secret", { ...pathOf(client), body: { grace_seconds: grace } }));

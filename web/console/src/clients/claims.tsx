@@ -118,7 +118,7 @@ function ClaimFields({ row, number, change }: { row: Row; number: number; change
 				<Select label="Type" name="type" options={types} value={row.type} onChange={({ target }) => change({ type: target.value })} />
 			</div>
 			{(row.nested || row.name.includes(".")) && <Check label="Dots create nested objects" name="nested" checked={row.nested} onChange={({ target }) => change({ nested: target.checked })} />}
-			{row.cases.length > 0 && <p className="hint">These values override the claim's usual value. The first match wins, and a claim of the type list gets all matches.</p>}
+			{row.cases.length > 0 && <p className="hint">These values override the claim's usual value. Only the first matching value is used, unless the claim's type is list.</p>}
 			{row.cases.map((one, i) => (
 				<CaseFields key={one.id} one={one} number={i + 1} change={(changed) => change({ cases: replaced(row.cases, one.id, changed) })} />
 			))}

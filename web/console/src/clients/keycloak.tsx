@@ -34,7 +34,7 @@ export default function ClientKeycloak({ client }: { client: Editable<Client> })
 					<Check label="Issue tokens like Keycloak's" name="keycloak_tokens" defaultChecked={client.keycloak_tokens ?? false} hint="Access tokens get realm_access, resource_access and azp, and keycloak-js can refresh them." />
 					<Picker legend="Roles in tokens" name="token_roles" source={roleSource} chosen={client.token_roles ?? []} hint="Only these roles appear in the application's tokens. Leave this empty for all roles." />
 					<Check label="An empty list means no roles" name="limit_roles" defaultChecked={client.limit_roles ?? false} />
-					<Picker legend="Roles of its service account" name="service_roles" source={roleSource} chosen={client.service_roles ?? []} hint="These roles appear in the client's own service tokens. They give it no scopes." />
+					<Picker legend="Roles of its service account" name="service_roles" source={roleSource} chosen={client.service_roles ?? []} hint="These roles appear in the client's own service tokens. They do not give the client any scopes." />
 					<Lines
 						label="Role names"
 						name="role_names"

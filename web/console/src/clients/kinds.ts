@@ -20,7 +20,7 @@ export const kinds: Kind[] = [
 	{
 		id: "web",
 		title: "Web application",
-		about: "People sign in. Pages come from a server, which can store a secret.",
+		about: "People sign in. The application runs on a server, which can store a client secret.",
 		icon: Server,
 		redirect: "https://app.example.com/callback",
 		settings: { client_type: "confidential", grant_types: ["authorization_code", "refresh_token"], require_pkce: true },
@@ -46,13 +46,13 @@ export const kinds: Kind[] = [
 	{
 		id: "saml",
 		title: "SAML application",
-		about: "People sign in. The application asks for SAML, an entity ID or a certificate.",
+		about: "People sign in. The application's setup asks for SAML, an entity ID or a certificate.",
 		icon: FileBadge,
 	},
 	{
 		id: "ldap",
 		title: "LDAP application",
-		about: "People enter a password in the application, such as a NAS or a hypervisor, which asks for an LDAP server.",
+		about: "People enter their password in the application, such as a NAS or a hypervisor. The application checks it with an LDAP server.",
 		icon: FolderTree,
 		settings: { client_type: "confidential", grant_types: [], require_pkce: false, protocol: "ldap" },
 	},

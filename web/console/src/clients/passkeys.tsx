@@ -53,7 +53,7 @@ export default function ClientPasskeys({ client }: { client: Editable<Client> })
 			{(row) => (
 				<>
 					<Note tone="warn">
-						<p>An app that you name here can ask for anybody's passkey and sign in with it, so adding one needs all administrative rights. Apps that sign in through the system browser don't need this.</p>
+						<p>An app that you list here can request any user's passkey and sign in as that user, so adding an app needs all administrative rights. Apps that sign in through the system browser don't need this.</p>
 					</Note>
 					<AppLines
 						legend="Android apps"

@@ -15,7 +15,7 @@ export function passwordModes(protocol?: string): [value: string, label: string]
 		["alone", "Everybody's account password, without a second factor (unsafe)"],
 	];
 	// Without a choice, a sign-in by EAP accepts only device passwords.
-	return protocol === "radius" ? [["", "Device passwords; outside Wi-Fi, also the account password of people without a second factor"], ["default", usual], ...others] : [["", usual], ...others];
+	return protocol === "radius" ? [["", "Device passwords. Except for Wi-Fi, people without a second factor can also use their account password"], ["default", usual], ...others] : [["", usual], ...others];
 }
 
 // modeOf is the value of passwordModes that a client has.
@@ -95,7 +95,7 @@ function Attributes({ start, put }: { start: Attribute[]; put: (radius: RADIUS) 
 	const [rows, setRows] = useState(start.map((row, key) => ({ key, row })));
 	const add = () => setRows([...rows, { key: (rows.at(-1)?.key ?? 0) + 1, row: {} }]);
 	return (
-		<FieldGroup<RADIUS> legend="VLANs and attributes" name="radius" put={put} hint="A person gets the first VLAN that applies to them, and for each attribute the values of the first group that applies.">
+		<FieldGroup<RADIUS> legend="VLANs and attributes" name="radius" put={put} hint="A person gets the first VLAN in the list that applies to them. If an attribute is listed for several of their groups, they get the values for the first of these groups.">
 			{rows.map(({ key, row }, i) => (
 				<AttributeRow key={key} row={row} number={i + 1} remove={() => setRows(rows.filter((other) => other.key !== key))} />
 			))}
@@ -118,7 +118,7 @@ function RADIUSFields({ start }: { start: RADIUS }) {
 				<summary>More settings for devices</summary>
 				<div className="fields">
 					<Field label="Port for Disconnect-Request" name="disconnect_port" type="number" min={1} max={65535} defaultValue={radius?.disconnect_port} placeholder="3799" />
-					<Check label="Send no Disconnect-Request" name="no_disconnect" defaultChecked={radius?.no_disconnect} hint="Somebody who loses access then stays connected until the device next checks with Keystone." />
+					<Check label="Send no Disconnect-Request" name="no_disconnect" defaultChecked={radius?.no_disconnect} hint="A person who loses access then stays connected until the device next checks with Keystone." />
 					<Check
 						label="Accept requests without a Message-Authenticator"
 						name="message_authenticator_optional"
@@ -140,7 +140,7 @@ function LinuxFields({ client }: { client?: Client }) {
 				name="sudo_group"
 				defaultValue={client?.sudo_group ?? ""}
 				placeholder="Nobody"
-				hint="The group's members can become root on these hosts, if they may log in. The help desk can't change their accounts."
+				hint="The group's members can become root on these hosts, provided that they are allowed to log in there. The help desk can't change their accounts."
 			/>
 			<Field
 				label="Lifetime of SSH certificates (seconds)"

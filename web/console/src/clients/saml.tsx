@@ -47,14 +47,14 @@ export function NewSAML({ back, done }: { back: () => void; done: (client: Clien
 				options={[
 					["url", "Read them from an address"],
 					["file", "Upload a file"],
-					["none", "It has none: enter its addresses"],
+					["none", "It has no metadata: enter its addresses"],
 				]}
 			/>
 			{from === "url" && <Field key="url" label="Address of the metadata" name="saml.metadata_url" type="url" required placeholder="https://wiki.example.com/saml/metadata" />}
 			{from === "file" && <Field key="file" label="File" name="saml.metadata" type="file" required accept=".xml,text/xml,application/xml,application/samlmetadata+xml" />}
 			{from === "none" && (
 				<>
-					<Field label="Entity ID" name="client_id" required placeholder="https://wiki.example.com/saml" hint="Also called audience or issuer of the application." />
+					<Field label="Entity ID" name="client_id" required placeholder="https://wiki.example.com/saml" hint="Some applications call this value the audience or the issuer." />
 					<Lines label="Assertion consumer service (ACS)" name="redirect_uris" placeholder="https://wiki.example.com/saml/acs" hint="People return here after signing in. One address per line." />
 				</>
 			)}
@@ -167,7 +167,7 @@ export function SAMLSettings({ client }: { client: Editable<Client> }) {
 						columns={["Attribute", "Claim"]}
 						add="Add an attribute"
 						suggestions={[...Object.keys(client.row.claims ?? {}), ...claims]}
-						hint="The name that the application expects, and the claim that supplies its value. If you add none, it gets the five default attributes."
+						hint="Enter the attribute name that the application expects, and the claim that supplies its value. If you add no attributes, the application gets the five default attributes."
 					/>
 					<MissingAttributes client={client.row} />
 					<div className="pair">

@@ -114,7 +114,7 @@ export function Tokens({ client }: { client: Editable<Client> }) {
 		<EditCard title="Tokens" of={client} read={readTokens}>
 			{(client) => (
 				<>
-					<Picker legend="Client scopes" name="scopes" source={scopeSource} chosen={client.scopes} hint="For the client's own tokens. People get their scopes through roles." />
+					<Picker legend="Client scopes" name="scopes" source={scopeSource} chosen={client.scopes} hint="These scopes apply to the client's own service tokens. People get their scopes through roles." />
 					{!client.first_party && (
 						<>
 							<input type="hidden" name="asks" />

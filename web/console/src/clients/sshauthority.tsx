@@ -12,7 +12,7 @@ const replaceSSHAuthority: Action = {
 	question: "Create a new SSH authority? Do this only if its key may have been stolen. It revokes all SSH certificates, for every group of hosts.",
 	run: async () => {
 		await must(call.POST("/api/v1/admin/ssh-authority/replace"));
-		return <Note tone="good">The SSH authority is replaced. Hosts that don't fetch its public key themselves need the new one.</Note>;
+		return <Note tone="good">The SSH authority is replaced. Install its new public key on every host that doesn't fetch the key automatically.</Note>;
 	},
 };
 

@@ -105,7 +105,7 @@ function actionsOf(node: Node): Action[] {
 		node.role === "follower" && {
 			label: "Demote to non-voter",
 			icon: ArrowDownToLine,
-			question: `Demote ${node.name} to a non-voter? It keeps answering requests and still holds every secret, but no longer counts toward the majority.`,
+			question: `Demote ${node.name} to a non-voter? It keeps answering requests and still stores all of the cluster's secrets, but no longer counts toward the majority.`,
 			run: async () => {
 				await must(call.POST("/api/v1/admin/cluster/nodes/{id}/demote", path));
 				return <Note tone="good">{node.name} no longer votes.</Note>;

@@ -31,9 +31,9 @@ export function Managers({ group }: { group: Editable<Group> }) {
 							name="managed_by"
 							source={groupSource}
 							chosen={group.managed_by}
-							hint="The members of these groups can add, remove and invite people from their own account page. They can't do so while this group gives administrative or support rights."
+							hint="Members of the groups that you choose here can add, remove and invite this group's members, on their own account page. This is not possible if this group gives administrative or support rights."
 						/>
-						<Check label="Allow access requests" name="allow_requests" defaultChecked={group.allow_requests} hint="If an application refuses somebody and this group gives access to it, they can ask to join the group." />
+						<Check label="Allow access requests" name="allow_requests" defaultChecked={group.allow_requests} hint="If this group gives access to an application, people whom that application refuses can ask to join the group." />
 					</>
 				)}
 			</EditCard>
@@ -112,7 +112,7 @@ function Requests({ group }: { group: Group }) {
 const inviteAction = (group: Group): Action => ({
 	label: "Create an invitation",
 	icon: Link2,
-	question: `Whoever has the link or the code can create an account, or use their own, and join ${group.name}.`,
+	question: `Anybody who has the link or the code can join ${group.name}, with a new account or an existing one.`,
 	fields: (
 		<>
 			<Lifetime invitation />

@@ -85,7 +85,7 @@ function Rights({ group }: { group: Editable<Group> }) {
 								{total > groups.length && <li>and {count.format(total - groups.length)} more</li>}
 							</ul>
 						) : (
-							<p className="quiet">None. To put a group inside this one, open that group and choose this one as its parent.</p>
+							<p className="quiet">No subgroups. To add a subgroup, open the other group and choose this group as its parent.</p>
 						)
 					}
 				</Loaded>
@@ -99,7 +99,7 @@ function Posix({ group }: { group: Editable<Group> }) {
 		<EditCard title="Linux group" of={group} read={(entered) => ({ posix_name: entered.text("posix_name"), gid_number: entered.number("gid_number") })}>
 			{(group) => (
 				<>
-					<Field label="POSIX name" name="posix_name" defaultValue={group.posix_name} maxLength={32} required hint="On Linux hosts, the members get the files and sudo rules of this name and number." />
+					<Field label="POSIX name" name="posix_name" defaultValue={group.posix_name} maxLength={32} required hint="On Linux hosts, the members get access to the files and sudo rules that belong to this group name and number." />
 					<Field label="Group number (gid)" name="gid_number" type="number" min={1000} defaultValue={group.gid_number} required hint="Existing files keep the old number." />
 				</>
 			)}

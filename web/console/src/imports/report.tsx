@@ -47,7 +47,7 @@ export function Report({ report }: { report: Schemas["ImportFileReport"] }) {
 function People({ people }: { people: Schemas["ImportPerson"][] }) {
 	return (
 		<section aria-labelledby="people">
-			<h3 id="people">The first people, as they were read</h3>
+			<h3 id="people">The first people in the file, as Keystone read them</h3>
 			<div className="card long" tabIndex={0} role="group" aria-labelledby="people">
 				<table>
 					<thead>

@@ -68,7 +68,7 @@ export function UploadCard() {
 				<Check
 					label="Ignore columns that may say who is disabled"
 					name="ignore_unknown_status"
-					hint="People who are disabled by such a column will be enabled in Keystone. In the preview, you can set the meaning of each column instead."
+					hint="If such a column marks a person as disabled, that person is still imported as enabled. In the preview, you can set the meaning of each column instead."
 					checked={options.ignore_unknown_status ?? false}
 					disabled={importing}
 					onChange={({ target }) => preview(file, { ...options, ignore_unknown_status: target.checked })}
@@ -78,7 +78,7 @@ export function UploadCard() {
 				<Check
 					label="These addresses are ours"
 					name="verify_addresses"
-					hint="Marks every email address in the file as confirmed. Otherwise websites behind a proxy get no address, and many applications refuse the person."
+					hint="Marks every email address in the file as confirmed. Websites behind a proxy do not receive unconfirmed addresses, and many applications refuse people whose address is not confirmed."
 					checked={options.verify_addresses ?? false}
 					disabled={importing}
 					onChange={({ target }) => preview(file, { ...options, verify_addresses: target.checked })}

@@ -83,7 +83,7 @@ export function Keys() {
 						<h2 id="withdraw">Withdraw one key</h2>
 					</header>
 					<div className="body stack">
-						<p>Use this to stop accepting the tokens of one key. The other keys and their tokens remain valid. After a leak this is not enough, because whoever could read one key could read them all: choose “Replace immediately” below.</p>
+						<p>Use this to stop accepting the tokens of one key. The other keys and their tokens remain valid. This is not enough after a leak, because an attacker who could read one key could read all keys. In that case, choose “Replace immediately” below.</p>
 						<Actions actions={query.data.keys.map((key) => ({ label: `Withdraw ${key.algorithm} ${key.kid.slice(0, 8)}`, icon: KeyRound, danger: true, question: loss(key), run: () => withdraw(key) }))} />
 					</div>
 				</section>

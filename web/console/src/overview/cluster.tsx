@@ -26,7 +26,7 @@ export function verdict(cluster: Cluster): { good: boolean; text: string } {
 		return { good: false, text: "The disks are full. Nothing can be changed" };
 	}
 	if (gone.length > 0) {
-		return { good: false, text: spare > 0 ? `${answer}. ${spare} more may fail` : `${answer}. One more lost node stops everything` };
+		return { good: false, text: spare > 0 ? `${answer}. ${spare} more may fail` : `${answer}. If one more node fails, the cluster stops` };
 	}
 	if (troubled) {
 		return { good: false, text: `${troubled.name}: ${troubled.trouble}` };

@@ -96,7 +96,7 @@ const issuers: Partial<Record<Provider["kind"], string>> = {
 
 // SignUp is on at first for an organization's own provider. At a public service it would let everybody in.
 function SignUp({ provider, own }: { provider?: Provider; own: boolean }) {
-	return <Check label="Create accounts for new people" name="sign_up" defaultChecked={provider?.sign_up ?? own} hint="This applies even if registration is closed. Without this, only people who have an account can sign in." />;
+	return <Check label="Create accounts for new people" name="sign_up" defaultChecked={provider?.sign_up ?? own} hint="This applies even if registration is closed. If this is off, only people who have an account can sign in." />;
 }
 
 // Settings are the fields that can be changed later.
@@ -119,8 +119,8 @@ function Settings({ kind, title, provider }: { kind: Provider["kind"]; title: st
 				<Lines label="Organizations" name="organizations" values={provider?.organizations} hint={kind === "google" ? "Domains of Google Workspace that can sign in. Leave this empty to allow everybody." : "IDs of the tenants that can sign in. Leave this empty to allow everybody."} />
 			)}
 			<SignUp provider={provider} own={kind === "oidc"} />
-			<Check label="Trust its second factor" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="Otherwise people with a second factor are asked for it here too." />
-			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email} hint="Turn this on only if the provider assigns everybody their own address, but doesn’t mark it as verified." />
+			<Check label="Trust its second factor" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="If this is off, people who have a second factor in Keystone are asked for it too." />
+			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email} hint="Turn this on only if the provider controls its users’ email addresses, but doesn’t mark them as verified." />
 			<GroupSettings provider={provider} claim="Claim that lists the groups" />
 		</>
 	);
@@ -148,7 +148,7 @@ function DirectorySettings({ title, provider }: { title: string; provider?: Prov
 			<Field label="Filter" name="user_filter" defaultValue={provider?.user_filter} placeholder="(objectClass=person)" hint="Only people who match this filter can sign in. Leave this empty to allow everybody." />
 			<Lines label="Roles for groups" name="group_roles" values={provider?.group_roles} hint="One per line, such as editor=cn=editors,dc=example,dc=org." />
 			<GroupSettings provider={provider} />
-			<Check label="Cache passwords for sites" name="cache_passwords" defaultChecked={provider?.cache_passwords} hint="Stores a password hash whenever somebody who is sent to a site signs in, so that they can sign in there too. The hash is used only at sites." />
+			<Check label="Cache passwords for sites" name="cache_passwords" defaultChecked={provider?.cache_passwords} hint="Stores a hash of the directory password at each sign-in, so that the person can sign in at sites too. This applies only to people whose accounts are sent to a site, and the hash is used only at sites." />
 			<SignUp provider={provider} own />
 		</>
 	);
@@ -167,8 +167,8 @@ function SAMLSettings({ provider }: { provider?: Provider }) {
 			/>
 			<Lines label="Attributes" name="saml_attributes" values={provider?.saml_attributes} hint="Needed only if the provider's attributes have unusual names. One per line, such as workEmail=email." />
 			<SignUp provider={provider} own />
-			<Check label="Trust its second factor" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="Otherwise people with a second factor are asked for it here too." />
-			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email ?? true} hint="Turn this on only if the provider assigns everybody their own address. It is needed to create accounts, and to sign in to accounts that SCIM has created." />
+			<Check label="Trust its second factor" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="If this is off, people who have a second factor in Keystone are asked for it too." />
+			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email ?? true} hint="Turn this on only if the provider controls its users’ email addresses. The option is needed to create accounts, and to sign in to accounts that SCIM has created." />
 			<Check label="Sign people out there too" name="saml_sign_out" defaultChecked={provider?.saml_sign_out} hint="When people sign out of Keystone, they are also signed out of the provider. This can sign them out of other applications." />
 			<Check label="Encrypt assertions" name="saml_encryption" defaultChecked={provider?.saml_encryption} hint="The provider must read Keystone’s metadata again, and use AES-GCM." />
 			<GroupSettings provider={provider} claim="Attribute that lists the groups" />

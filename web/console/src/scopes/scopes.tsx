@@ -105,7 +105,7 @@ function ScopeSheet({ id, close }: { id: string; close: () => void }) {
 								label: "Delete",
 								icon: Trash2,
 								danger: true,
-								question: `Delete ${scope.name}? This is possible when no role or client has it.`,
+								question: `Delete ${scope.name}? A scope can be deleted only if no role or client has it.`,
 								run: async () => {
 									await must(call.DELETE("/api/v1/admin/scopes/{id}", { params: { path: { id } } }));
 									close();

@@ -13,14 +13,14 @@ export interface Concern {
 
 // reasons are the values of a site's attention. The center decides which apply, so that it can count and filter all sites.
 export const reasons: Record<string, Concern> = {
-	paused: { label: "Paused", tone: "bad", advice: "This cluster was restored, so the site gets no feeds. Repeat any revocations that were made after the backup, then resume the site." },
+	paused: { label: "Paused", tone: "bad", advice: "This cluster was restored from a backup, so feeds to the site are paused. Repeat any revocations that were made after the backup, then resume the site." },
 	expired: { label: "Expired", tone: "bad", advice: "The site refuses users from the center until it gets a new feed or an extension." },
-	unconfirmed: { label: "May have expired", tone: "bad", advice: "The last feed that the site confirmed has expired, and no report confirms a newer one." },
-	audit_fork: { label: "Audit fork", tone: "bad", advice: "Its audit log contradicts earlier reports. Ask whether the site was restored." },
-	ending: { label: "Past half time", tone: "warn", advice: "More than half of its feed's lifetime has passed. Check the site's link, or take a new feed there." },
+	unconfirmed: { label: "May have expired", tone: "bad", advice: "The last feed that the site confirmed has expired. The site has not reported importing a newer feed." },
+	audit_fork: { label: "Audit fork", tone: "bad", advice: "The site's audit log contradicts its earlier reports. Ask the site's administrator whether the site was restored from a backup." },
+	ending: { label: "Past half time", tone: "warn", advice: "More than half of the lifetime of the site's feed has passed. Check the site's link to this center, or import a new feed file at the site." },
 	no_feed: { label: "No feed yet", tone: "warn", advice: "Download the first feed, and take it to the site." },
-	disabled_applications: { label: "Applications disabled", tone: "warn", advice: "The site lacks a variable, or cannot enforce a restriction." },
-	missing_secrets: { label: "Secrets missing", tone: "warn", advice: "Applications cannot work there until somebody runs this at the site: keystone site secrets FOLDER" },
+	disabled_applications: { label: "Applications disabled", tone: "warn", advice: "Some applications are disabled at the site, because the site lacks a variable that they need or cannot enforce one of their restrictions." },
+	missing_secrets: { label: "Secrets missing", tone: "warn", advice: "Some applications have no secret at the site yet, so they don't work there. Run this at the site: keystone site secrets FOLDER" },
 	audit_gap: { label: "Audit gap", tone: "warn", advice: "Entries of its audit log are missing." },
 	older_release: { label: "Older release", tone: "warn", advice: "Upgrade the site." },
 };

@@ -43,7 +43,7 @@ const columns: Column<Site>[] = [
 export const importReport: Action = {
 	label: "Import a report",
 	icon: Upload,
-	question: "A report confirms which feed a site has, and contains the site's blocks and audit log. Importing it changes no account.",
+	question: "A site's report says which feed the site has imported and which users it has blocked, and contains its audit log. Importing a report does not change any account.",
 	fields: <FileField label="Report file" />,
 	run: async (entered) => {
 		const site = await must(call.POST("/api/v1/admin/site-reports", { body: { content: await contentOf(entered) } }));
@@ -58,7 +58,7 @@ export const importReport: Action = {
 const rotateKey: Action = {
 	label: "Replace the key",
 	icon: RefreshCw,
-	question: "Sign feeds with a new key? The old key signs the new one, so sites accept it with their next feed.",
+	question: "Sign feeds with a new key? Sites accept the new key automatically with their next feed, because it is signed with the old key.",
 	run: async () => {
 		const { fingerprint } = await must(call.POST("/api/v1/admin/site-key/rotate"));
 		return <Note tone="good">The key is replaced. The new fingerprint is {fingerprint}.</Note>;
@@ -142,7 +142,7 @@ function Introduction({ manages, requested }: { manages: boolean; requested: boo
 			<div className="card">
 				<Empty title="There are no sites yet">
 					<p className="measure">
-						A site is a cluster on a ship, in a shop or in a plant, where people sign in for days without a link. It gets chosen people and applications from a center,
+						A site is a separate cluster, such as on a ship or in a shop, where people can sign in for days without a network connection. It gets selected people and applications from a center,
 						in a signed feed that comes over the network or as a file.
 					</p>
 					{manages && (

@@ -41,12 +41,12 @@ export const readLimits = (entered: Entered): Limits => ({
 export function SelectedFields({ chosen }: { chosen?: Selected }) {
 	return (
 		<>
-			<Picker legend="Groups" name="groups" source={groupSource} chosen={chosen?.groups} hint="Members of these groups are sent to the site, unless they administer Keystone." />
+			<Picker legend="Groups" name="groups" source={groupSource} chosen={chosen?.groups} hint="Members of these groups get an account at the site. Keystone administrators are never sent to a site." />
 			<Picker legend="Roles" name="roles" source={roleSource} chosen={chosen?.roles} hint="Users with one of these roles are sent too." />
 			<Picker legend="Applications" name="clients" source={clientSource} chosen={chosen?.clients} hint="Applications are sent without their secrets. The site creates its own secrets." />
 			<details open={Boolean(chosen?.admin_groups.length)}>
 				<summary>Administrators of the site</summary>
-				<Picker legend="Admin groups" name="admin_groups" source={groupSource} chosen={chosen?.admin_groups} hint="Members of these groups administer the sites that they are sent to. Being in one of these groups is not enough to be sent." />
+				<Picker legend="Admin groups" name="admin_groups" source={groupSource} chosen={chosen?.admin_groups} hint="Members of these groups become administrators of the site. They must also be selected by one of the groups or roles that are sent to the site." />
 			</details>
 		</>
 	);
@@ -59,7 +59,7 @@ export function LimitFields({ limits }: { limits?: Limits }) {
 	return (
 		<>
 			<div className="pair">
-				<Field label="Maximum age" name="max_age" type="number" min={0} step="any" required defaultValue={age / unit} hint="How long the site works without a new feed. This is also the longest that a revocation can take to apply there." />
+				<Field label="Maximum age" name="max_age" type="number" min={0} step="any" required defaultValue={age / unit} hint="How long the site works without a new feed. It is also the longest time that a revocation can take to reach the site." />
 				<Select
 					label="Unit"
 					name="unit"
@@ -71,12 +71,12 @@ export function LimitFields({ limits }: { limits?: Limits }) {
 				/>
 			</div>
 			<div className="pair">
-				<Field label="Days by extension code" name="max_extension" {...days} defaultValue={(limits?.max_extension ?? 14 * day) / day} hint="How far a code from the center can extend a feed. Enter 0 to allow no codes." />
-				<Field label="Days in an emergency" name="emergency_extension" {...days} defaultValue={(limits?.emergency_extension ?? 0) / day} hint="How far two site administrators can extend an expired feed. Enter 0 to turn this off." />
+				<Field label="Days by extension code" name="max_extension" {...days} defaultValue={(limits?.max_extension ?? 14 * day) / day} hint="The maximum time by which an extension code from the center can extend a feed. Enter 0 to allow no codes." />
+				<Field label="Days in an emergency" name="emergency_extension" {...days} defaultValue={(limits?.emergency_extension ?? 0) / day} hint="The maximum time by which two site administrators together can extend an expired feed. Enter 0 to turn this off." />
 			</div>
 			<Check label="Send no password hashes" name="no_passwords" defaultChecked={limits?.no_passwords} hint="People sign in with a passkey, or with a password that only the site has." />
-			<Check label="People keep all their roles and groups" name="all_roles" defaultChecked={limits?.all_roles} hint="Otherwise people keep only the roles and groups that are chosen here or that the applications need." />
-			<Lines label="Security settings" name="settings" values={pairLines(limits?.settings)} placeholder="MAX_LOGIN_ATTEMPTS=3" hint="One on each line. The site gets these values instead of this cluster's." />
+			<Check label="People keep all their roles and groups" name="all_roles" defaultChecked={limits?.all_roles} hint="If this is off, people keep only the roles and groups that are selected here or that the site's applications need." />
+			<Lines label="Security settings" name="settings" values={pairLines(limits?.settings)} placeholder="MAX_LOGIN_ATTEMPTS=3" hint="One setting on each line. The site uses these values instead of this cluster's values." />
 		</>
 	);
 }

@@ -66,7 +66,7 @@ function Request({ made }: { made: boolean }) {
 								</button>
 							</div>
 							<Fingerprint of="site" text={fingerprint} />
-							<p className="hint">The center shows this fingerprint too. Compare the two through a different channel than the request, for example by phone.</p>
+							<p className="hint">The center shows this fingerprint too. Compare the two fingerprints with the center's administrator, for example by phone. Don't use the same channel as for the request.</p>
 						</Outcome>
 					)}
 				</Loaded>
@@ -108,8 +108,8 @@ function Join({ done }: { done: (feed: Feed) => void }) {
 						done={done}
 						send={(entered) => must(call.POST("/api/v1/admin/center/feed", { body: { content: checked.content, fingerprint: entered.text("fingerprint"), offline: entered.checked("offline") } }))}
 					>
-						<Field label="Fingerprint of the center" name="fingerprint" required pattern=".*\S.*" hint="Enter the fingerprint that the center's administrator gave you. Don't copy it from above: anybody can sign a feed." />
-						<Check label="This site has no link to the center" name="offline" hint="You then carry feeds and reports as files. You can change that later." />
+						<Field label="Fingerprint of the center" name="fingerprint" required pattern=".*\S.*" hint="Enter the fingerprint that the center's administrator gave you. Don't copy the fingerprint shown above, because it comes from the feed file, which could be forged." />
+						<Check label="This site has no link to the center" name="offline" hint="You then transfer feeds and reports as files. You can change that later." />
 						<p>Joining turns registration off, and the center's password rules apply here. A local account is renamed if an account from the center has the same name.</p>
 					</Form>
 				</Outcome>

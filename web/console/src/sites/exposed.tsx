@@ -61,7 +61,7 @@ const resetAll = (site: Site): Action => ({
 	label: "Reset the passwords",
 	icon: KeyRound,
 	danger: true,
-	question: `End every password that ${site.name} may have seen, and sign these people out? You get a link for each person, with which they choose a new password. Stay on this page until you have saved the links.`,
+	question: `Reset every password that ${site.name} may have seen, and sign these people out? You get a link for each person, with which they choose a new password. Stay on this page until you have saved the links.`,
 	run: async () => {
 		const part = (cursor?: string) => must(call.POST("/api/v1/admin/sites/{id}/exposed/reset", { params: { path: { id: site.id } }, body: { cursor } }));
 		const touched: Person[] = [];

@@ -76,7 +76,7 @@ const emergency = ({ emergency_extension: seconds, emergency_requested_by: first
 	label: first ? "Confirm the emergency extension" : "Request an emergency extension",
 	icon: Siren,
 	danger: true,
-	question: `Extend the feed by ${duration(seconds)} without the center? People whom the center has disabled since the last feed can then sign in again. It needs two administrators, and works once.`,
+	question: `Extend the feed by ${duration(seconds)} without the center? People whom the center has disabled since the last feed can then sign in again. Two administrators must confirm the extension, and it can be used only once for each feed.`,
 	run: async () => {
 		const status = await must(call.POST("/api/v1/admin/center/emergency-extension"));
 		return status.extensions.emergency_used ? extended(status) : <Note>A second administrator must now sign in and confirm on this page, within an hour.</Note>;
@@ -108,7 +108,7 @@ export const blockByName: Action = {
 	label: "Block somebody",
 	icon: Ban,
 	danger: true,
-	question: "Sign somebody out, and keep them out of this site? New feeds do not lift the block.",
+	question: "Sign a user out, and block them from signing in at this site? New feeds do not lift the block.",
 	fields: (
 		<>
 			<Field label="Username, email address or ID" name="user" required autoFocus />

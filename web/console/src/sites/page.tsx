@@ -66,7 +66,7 @@ function Concerns({ site }: { site: Site }) {
 		return (
 			<Note>
 				This site was retired on {exactly(site.retired_at)}. If it may be in the wrong hands,{" "}
-				{resets ? <Link href={address.link({ tab: "passwords" })}>reset the passwords that it was sent</Link> : "have the passwords reset that it was sent"}.
+				{resets ? <Link href={address.link({ tab: "passwords" })}>reset the passwords that were sent to it</Link> : "have an administrator reset the passwords that were sent to it"}.
 			</Note>
 		);
 	}
@@ -112,7 +112,7 @@ const downloadFeed = (site: Site): Action => ({
 const resume = (site: Site): Action => ({
 	label: "Resume",
 	icon: CirclePlay,
-	question: `Send feeds to ${site.name} again? Make sure that it was not retired after the backup, and that you have repeated all revocations made since then.`,
+	question: `Send feeds to ${site.name} again? First make sure that the site was not retired after the backup was made, and that you have repeated all revocations made since then.`,
 	run: async () => <Receipt effective={(await must(call.POST("/api/v1/admin/sites/{id}/resume", pathOf(site.id)))).effective}>{site.name} gets feeds again.</Receipt>,
 });
 
@@ -120,7 +120,7 @@ const retire = (site: Site): Action => ({
 	label: "Retire",
 	icon: PowerOff,
 	danger: true,
-	question: `Retire ${site.name} for good? It gets no more feeds, so ${people(site.people)} would lose access there. If it has a link, it deletes all data from the center. Otherwise, people can sign in there until its feed expires.`,
+	question: `Retire ${site.name} permanently? It gets no more feeds, so ${people(site.people)} would lose access there. If it has a link, it deletes all data from the center. Otherwise, people can sign in there until its feed expires.`,
 	fields: (
 		<>
 			<Holdings id={site.id} />
@@ -135,7 +135,7 @@ const retire = (site: Site): Action => ({
 		const admitsUntil = deadline && Date.parse(deadline) > Date.now() && exactly(deadline);
 		return (
 			<Note tone={admitsUntil ? "warn" : "good"}>
-				{site.name} is retired. {admitsUntil && `Unless its link works, users from the center can sign in there until ${admitsUntil} at the latest.`}
+				{site.name} is retired. {admitsUntil && `If the site can't reach the center, users from the center can still sign in there, until ${admitsUntil} at the latest.`}
 			</Note>
 		);
 	},
@@ -156,7 +156,7 @@ function Overview({ site }: { site: Site }) {
 						["Version", site.version],
 					]}
 				/>
-				<p className="hint">A revocation takes effect at the site with its next feed, and at the latest at the deadline. It stays pending until a report confirms it.</p>
+				<p className="hint">A revocation takes effect at the site when the site imports its next feed, or at the latest when its current feed expires. It is listed as pending until a report from the site confirms it.</p>
 			</Card>
 			<Card title="What travels">
 				<Facts
@@ -186,7 +186,7 @@ function Overview({ site }: { site: Site }) {
 function Blocks({ site: { blocks = [], block_count: total } }: { site: Site }) {
 	return (
 		<Card title="Blocks">
-			<p>A block keeps somebody out of that site only, and is lifted there. Open the person to decide whether to disable them everywhere.</p>
+			<p>A block stops a person from signing in at that site only, and only that site can lift it. Open the person's page to decide whether to disable them everywhere.</p>
 			<BlockList blocks={blocks} />
 			{total > blocks.length && <p className="quiet">The site has {count.format(total - blocks.length)} more.</p>}
 		</Card>

@@ -98,7 +98,7 @@ export function ProfilePage({ id }: { id: string }) {
 								<Link href={`/sites?profile=${row.name}`}>Show its {counted(row.site_count, "site")}</Link>
 							</p>
 						) : (
-							manages && <Actions actions={[{ label: "Delete", icon: Trash2, danger: true, question: `Delete the profile ${row.name}? No site has it.`, run: remove }]} />
+							manages && <Actions actions={[{ label: "Delete", icon: Trash2, danger: true, question: `Delete the profile ${row.name}? No site uses it.`, run: remove }]} />
 						)}
 						{saved && (
 							<Outcome>

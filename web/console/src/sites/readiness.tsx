@@ -26,7 +26,7 @@ export function Readiness({ id }: { id: string }) {
 				{() => (
 					<>
 						<p>
-							{count.format(ready)} of {people(ready + notReady)} could sign in at this site. {notReady > 0 && "Help the others before the site loses its link, because most remedies need one more feed."}
+							{count.format(ready)} of {people(ready + notReady)} could sign in at this site. {notReady > 0 && "Help the others while the site can still get feeds, because most fixes reach the site only with its next feed."}
 						</p>
 						<ul className="lines roomy">
 							{listed.map((person) => (
@@ -49,10 +49,10 @@ const endCredentials = (user: User): Action => ({
 	label: "End credentials at sites",
 	icon: KeyRound,
 	danger: true,
-	question: `Sign ${user.username} out at all sites, and end the passwords, second factors, API keys, device passwords and links that work only there? Nothing changes at the center.`,
+	question: `Sign ${user.username} out at all sites, and revoke the passwords, second factors, API keys, device passwords and links that work only there? Nothing changes at the center.`,
 	run: async () => {
 		await must(call.DELETE("/api/v1/admin/users/{id}/site-credentials", { params: { path: { id: user.id } } }));
-		return <Note tone="good">Each site ends these credentials with its next feed.</Note>;
+		return <Note tone="good">Each site revokes these credentials when it imports its next feed.</Note>;
 	},
 });
 

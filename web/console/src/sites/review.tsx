@@ -25,7 +25,7 @@ export function Review({ manages }: { manages: boolean }) {
 	}
 	return (
 		<Card title="Review after a restore">
-			<p>The restore gave these people back access that was revoked after the backup, so sites have blocked them. Repeat the revocations first, and then lift the blocks.</p>
+			<p>Restoring the backup undid some revocations, so sites have blocked the affected people. Repeat those revocations first, and then lift the blocks.</p>
 			<ul className="lines roomy">
 				{data.people.map(({ id, username, sites, lifted }) => (
 					<li key={id}>
@@ -37,7 +37,7 @@ export function Review({ manages }: { manages: boolean }) {
 				))}
 			</ul>
 			{manages && data.people.some((person) => !person.lifted) && (
-				<Actions actions={[lift("Lift for everybody", "Lift the blocks of this review at all sites, also those that no site has reported yet? Blocks set by a site's administrators stay.", { everybody: true })]} />
+				<Actions actions={[lift("Lift for everybody", "Lift all blocks that sites set after the restore, including blocks that no site has reported yet? Blocks set by a site's administrators stay.", { everybody: true })]} />
 			)}
 		</Card>
 	);

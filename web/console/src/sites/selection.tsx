@@ -118,7 +118,7 @@ function Selection({ site, save }: { site?: Site; save: (spec: Spec) => Promise<
 								</>
 							)}
 							{shown.preview.needs_confirmation && (
-								<Check label={`Remove ${people(shown.preview.dropped.count)} from the site`} name="drop_people" required hint="Their sessions there end with the next feed." />
+								<Check label={`Remove ${people(shown.preview.dropped.count)} from the site`} name="drop_people" required hint="Their sessions at the site end when the site imports its next feed." />
 							)}
 						</Form>
 					</Outcome>

@@ -21,7 +21,7 @@ const verdicts: Record<string, [tone: Tone, title: string, meaning: string]> = {
 	valid: ["good", "The feed is valid.", "Users from the center can sign in until the feed expires."],
 	ending: ["warn", "More than half of the feed's lifetime has passed.", "Get a new feed before it expires, or users from the center will be refused."],
 	expired: ["bad", "The feed has expired.", "Users from the center are refused until you import a new feed or extend this one. Local accounts keep working."],
-	clock_behind: ["bad", "The clock of this site is behind the date of its feed.", "Users from the center are refused until you correct the clock."],
+	clock_behind: ["bad", "This site's clock shows a time before the date of its feed.", "Users from the center are refused until you correct the clock."],
 	retired: ["bad", "The center has retired this site.", "All data from the center is removed. Local accounts keep working."],
 };
 
@@ -40,7 +40,7 @@ export function ThisSite({ status }: { status: Status }) {
 			</Note>
 			{status.restored && (
 				<Note tone="warn">
-					<strong>This site was restored from a backup.</strong> Get a new feed, and repeat the blocks that were made since the backup.
+					<strong>This site was restored from a backup.</strong> Import a new feed. Then block again everybody who was blocked after the backup was made.
 				</Note>
 			)}
 			{status.clients_without_secret.length > 0 && <AwaitingSecrets clients={status.clients_without_secret} />}
@@ -116,7 +116,7 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 	const turnOff: Action = {
 		label: "Turn the link off",
 		icon: Link2Off,
-		question: "Stop fetching feeds from the center? Its revocations then take effect here only when somebody imports a feed, or the current feed expires.",
+		question: "Stop fetching feeds from the center? The center's revocations then take effect here only when somebody imports a feed, or the current feed expires.",
 		run: async () => {
 			await setLink("");
 			return <Note tone="good">The link is off.</Note>;

@@ -37,7 +37,7 @@ export function UserAccess({ user }: { user: Editable<User> }) {
 						facts={[
 							["Groups", <Badges key="groups" names={row.effective_groups} empty="none" />],
 							["Roles", <Badges key="roles" names={row.effective_roles} empty="none" />],
-							["Help desk", row.protected_because && `Can't act for this person, who ${row.protected_because}`],
+							["Help desk", row.protected_because && `Can't change the account of this person, who ${row.protected_because}`],
 							["Scopes", row.is_superuser ? "All: this is a superuser" : <Badges key="scopes" names={row.scopes} empty="none" />],
 						]}
 					/>
@@ -57,7 +57,7 @@ function Grants({ user }: { user: User }) {
 	const withdraw = ({ client_id, client_name: name }: Schemas["Grants"]["grants"][number]) => ({
 		label: `Withdraw from ${name}`,
 		icon: Unplug,
-		question: `${name} loses its tokens for ${nameOf(user)}, and has to ask again.`,
+		question: `${name} loses its tokens for ${nameOf(user)}, and has to ask for consent again.`,
 		run: async () => {
 			const { effective } = await must(call.DELETE("/api/v1/admin/users/{id}/grants/{client_id}", { params: { path: { id, client_id } } }));
 			return <Receipt effective={effective}>{name} has no access anymore.</Receipt>;

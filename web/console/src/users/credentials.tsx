@@ -110,8 +110,8 @@ function Password({ user }: { user: User }) {
 		<Card title="Password">
 			<p>
 				{directory ? `The directory ${directory} checks the password.` : `${name} has ${user.no_password ? "no" : user.site_password ? "a site" : "a"} password.`}{" "}
-				{user.fed && `${user.site_password ? "It" : "One that is set here is a site password: it"} works only at this site, until the password changes at the center. `}
-				{linked ? `A link is waiting to be used until ${exactly(linked)}.` : !directory && allows(user, "create_setup_link") && "With a link, they choose one themselves."}
+				{user.fed && `${user.site_password ? "It" : "A password that is set here"} works only at this site, until the password changes at the center. `}
+				{linked ? `There is an unused link, which is valid until ${exactly(linked)}.` : !directory && allows(user, "create_setup_link") && "With a link, they choose a password themselves."}
 				{user.setup_link_delivery && (user.setup_link_delivery === "failed" ? " Its email was not sent: create a new link." : " Its email has not been sent yet.")}
 			</p>
 			{!directory && !allows(user, "set_password") && !allows(user, "create_setup_link") && (
@@ -136,7 +136,7 @@ function Factors({ user }: { user: User }) {
 		label: "Remove all",
 		icon: Smartphone,
 		danger: true,
-		question: `Remove all second factors of ${name}, who has lost them? All sessions end, and ${user.fed ? "they may need a setup code" : "the password is enough"} to sign in.`,
+		question: `Remove all second factors of ${name}? Use this if they have lost them. All sessions end, and ${user.fed ? "they may need a setup code" : "the password is enough"} to sign in.`,
 		loss: { kind: "user", name: user.id, action: "remove_factors" },
 		run: async () => {
 			const { effective } = await must(call.DELETE("/api/v1/admin/users/{id}/factors", path));

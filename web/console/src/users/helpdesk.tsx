@@ -34,7 +34,7 @@ export const oneTimeCodeAction = (user: User): Action => ({
 export const lockAction = (user: User): Action => ({
 	label: "Lock",
 	icon: Lock,
-	question: `Lock ${nameOf(user)} until an administrator unlocks the account? Their sessions, API keys and device passwords end. Neither a new password nor the help desk lifts the lock.`,
+	question: `Lock ${nameOf(user)} until an administrator unlocks the account? Their sessions, API keys and device passwords end. A new password does not unlock the account, and the help desk can't unlock it.`,
 	loss: { kind: "user", name: user.id, action: "lock" },
 	run: async () => {
 		const { effective } = await must(call.POST("/api/v1/admin/users/{id}/lock", pathOf(user)));
@@ -46,13 +46,13 @@ export const offboardAction = (user: User): Action => ({
 	label: "Off-board",
 	icon: DoorOpen,
 	danger: true,
-	question: `Off-board ${nameOf(user)}? The account is disabled, and loses all of this. Enabling it again does not bring it back.`,
+	question: `Off-board ${nameOf(user)}? The account is disabled, and loses everything that is listed here. Enabling the account again does not restore any of it.`,
 	fields: <Preview user={user} />,
 	run: async () => {
 		const ended = await must(call.POST("/api/v1/admin/users/{id}/offboard", pathOf(user)));
 		return (
 			<div className="fields">
-				<Receipt effective={ended.effective}>{nameOf(user)} is off-boarded. This has ended:</Receipt>
+				<Receipt effective={ended.effective}>{nameOf(user)} is off-boarded. The following was removed:</Receipt>
 				<Ended of={ended} />
 				<UnconfirmedDevices devices={ended.unconfirmed_devices} />
 			</div>

@@ -40,7 +40,7 @@ const linkFields = (users: User[]) => (
 export const linkAction = (user: User): Action => ({
 	label: "Create a link",
 	icon: Link2,
-	question: `Whoever opens the link can choose the password or a passkey of ${nameOf(user)}, once.`,
+	question: `Anybody who opens the link can set a password or a passkey for ${nameOf(user)}. The link works once.`,
 	fields: linkFields([user]),
 	run: async (entered) => <IssuedLink link={await issueLink(user, entered)} />,
 });

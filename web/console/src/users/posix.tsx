@@ -11,7 +11,7 @@ import type { User } from "./users";
 const changeAction = (user: User): Action => ({
 	label: "Change name or numbers",
 	icon: SquareTerminal,
-	question: "On Linux hosts, this person gets the files and sudo rules of the new name and numbers. Existing files keep the old numbers, and the home directory changes with the name.",
+	question: "On Linux hosts, this person gets access to the files and sudo rules that belong to the new name and numbers. Existing files keep the old numbers, and the home directory changes with the name.",
 	fields: (
 		<>
 			<Field label="POSIX name" name="posix_name" defaultValue={user.posix_name} maxLength={32} required hint="Lowercase letters, digits, dots, hyphens and underscores. A name that ever belonged to another user is refused." />

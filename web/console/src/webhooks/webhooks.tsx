@@ -166,7 +166,7 @@ function Details({ hook }: { hook: Webhook }) {
 	return (
 		<>
 			{hook.state === "behind" && (
-				<Note tone="bad">Events could not be delivered for a week, and the oldest are gone. Resume to send the rest.</Note>
+				<Note tone="bad">Events could not be delivered for a week, and the oldest have been deleted. Resume the webhook to send the remaining events.</Note>
 			)}
 			{hook.state === "active" && hook.failing_since && (
 				<Note tone="warn">
