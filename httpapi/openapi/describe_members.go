@@ -292,7 +292,7 @@ var commonDoc = map[string]string{ //nolint:gosec // words about secrets
 	"sequence": "The sequence number of the event in the audit log.", "hash": "The hash of the event.", "time": "When it happened.", "checkpoints": "The signed checkpoints, oldest first.",
 	"groups": "Names of groups.", "members": "The members.", "add": "The users to add to the group.", "remove": "The users to remove from the group.",
 	"added": "How many people have joined.", "removed": "How many people have left.",
-	"events": "The events.", "checks": "The permission checks.", "results": "The results, in order.", "allowed": "Whether the action is allowed.", "current_password": "The current password.",
+	"events": "The events.", "checks": "The permission checks.", "results": "The results, in order.", "allowed": "Whether access is allowed.", "current_password": "The current password.",
 	"new_password": "The new password.", "client_type": "Whether the client is confidential (it has a secret) or public (it has none).", "clients": "The clients.", "users": "The users.",
 	"keys": "The keys.", "nodes": "The nodes.", "cluster_id": "The id of the cluster.", "leader": "The name of the leader; empty when none is known.",
 	"term": "The Raft term.", "version": "The version of the program.", "node": "The node that was asked.", "applied_index": "The log index up to which the node has applied all changes.",

@@ -212,7 +212,7 @@ func TestStolenSite(t *testing.T) {
 		}
 	})
 
-	refused(t, second(f.admin().ResetExposed(ctx, "ship7", "")), "Retire the site first")
+	refused(t, second(f.admin().ResetExposed(ctx, "ship7", "")), "Retire the site before")
 	must(f.admin().RetireSite(ctx, "ship7"))(t)
 	refused(t, second(f.admin().SiteFeed(ctx, "ship7")), "retired")
 	var names []string

@@ -180,7 +180,7 @@ const steps = {
 	async "find out why, by the request on his page"() {
 		await go("Audit log");
 		await page.getByRole("searchbox").fill(request);
-		await page.getByRole("link", { name: /bruno\.okafor could not sign in to wiki ?\. The application allows none/ }).click();
+		await page.getByRole("link", { name: /bruno\.okafor could not sign in to wiki ?\. The person has none of the roles or groups/ }).click();
 		await page.getByRole("link", { name: "Explain their access" }).click();
 		await card("Explain access").getByText("bruno.okafor can't use wiki. The application allows only certain roles and groups, and the user has none").waitFor();
 		await card("People with access").getByRole("link", { name: "Ada Okafor" }).click();
