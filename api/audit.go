@@ -28,9 +28,9 @@ type AuditEvent struct {
 	// How many identical refused requests are combined in this one event. Absent if there was only one.
 	Count uint64 `json:"count,omitzero"`
 
-	ClientID    string `json:"client_id,omitzero"` // The application at which the user signed in, had the session, or was refused.
-	UserID      string `json:"user_id,omitzero"` // The ID of the user who signed in, had the session, or was refused. Absent if the user is not known.
-	Username    string `json:"username,omitzero"` // The username that belongs to user_id, if the account still exists.
+	ClientID string `json:"client_id,omitzero"` // The application at which the user signed in, had the session, or was refused.
+	UserID   string `json:"user_id,omitzero"`   // The ID of the user who signed in, had the session, or was refused. Absent if the user is not known.
+	Username string `json:"username,omitzero"`  // The username that belongs to user_id, if the account still exists.
 	// The actual reason why the request was refused, such as wrong_password. The caller may have been given a less specific error.
 	Cause       string `json:"cause,omitzero"`
 	Explanation string `json:"explanation,omitzero"` // A sentence that explains the field cause.
@@ -48,7 +48,7 @@ type AuditEvent struct {
 
 // LiveEvent is one message of a stream of events.
 type LiveEvent struct {
-	Sequence uint64      `json:"sequence"` // The current position in the stream. When you reconnect, send it in the parameter `after`.
+	Sequence uint64      `json:"sequence"`       // The current position in the stream. When you reconnect, send it in the parameter `after`.
 	Event    *AuditEvent `json:"event,omitzero"` // The event. Absent in messages that only keep the stream alive.
 	// Whether the client has missed more events than the stream can send again. Read the missing events from the audit log.
 	Partial bool `json:"partial,omitzero"`

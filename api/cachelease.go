@@ -10,7 +10,7 @@ type CacheLeaseRequest struct {
 	Stream string `json:"stream,omitzero"` // the stream to poll or release
 	// The index from the last response that the caller has applied to its cache. Sending it acknowledges the revocation notices in that
 	// response.
-	Ack    uint64 `json:"ack,omitzero"`
+	Ack uint64 `json:"ack,omitzero"`
 	// Set to true when the caller has stopped using its cache, so that revocations no longer wait for the caller.
 	Release bool `json:"release,omitzero"`
 }
@@ -20,7 +20,7 @@ type CacheLeaseRequest struct {
 type CacheLease struct {
 	Stream string `json:"stream"`
 	// The sequence number of the last revocation notice. Each node numbers its own notices, so this is not a Raft log index.
-	Index  uint64 `json:"index"`
+	Index uint64 `json:"index"`
 	// How many milliseconds the caller may answer from its cache, counted from when it sent the request. The caller must apply the notices
 	// first. 0 means that the lease is not renewed.
 	LeaseMs int64    `json:"lease_ms"`
@@ -47,8 +47,8 @@ type CacheEntry struct {
 // SlowCaller is a service with a cache lease that was late in acknowledging a revocation notice during the last ten minutes.
 type SlowCaller struct {
 	ClientID string `json:"client_id"`
-	Caller   string `json:"caller"` // The name that the service sent when it opened its stream of revocation notices.
+	Caller   string `json:"caller"`  // The name that the service sent when it opened its stream of revocation notices.
 	Address  string `json:"address"` // its IP address
-	Late     int    `json:"late"` // How many revocation notices the service acknowledged late.
-	Paused   bool   `json:"paused"` // Whether the node currently refuses to give this service a cache lease.
+	Late     int    `json:"late"`    // How many revocation notices the service acknowledged late.
+	Paused   bool   `json:"paused"`  // Whether the node currently refuses to give this service a cache lease.
 }

@@ -64,7 +64,7 @@ type ImportUser struct {
 	ID           string `json:"id"`
 	ExternalID   string `json:"external_id,omitempty"` // The user's identifier in the other system. Only needed if that identifier is not a UUID.
 	Username     string `json:"username"`
-	Email        string `json:"email"` // The user's email address. Empty if the user has none.
+	Email        string `json:"email"`         // The user's email address. Empty if the user has none.
 	PasswordHash string `json:"password_hash"` // The password hash from the other system. If its format is unknown, the password must be reset.
 	ProfileChange
 	Active            bool      `json:"is_active"`
@@ -108,8 +108,8 @@ type ImportIdentity struct {
 
 // ImportApp is an authenticator app (TOTP, RFC 6238) that a user has set up in another system. Its secret is stored encrypted.
 type ImportApp struct {
-	Secret    string `json:"secret"`
-	Encoding  string `json:"encoding,omitempty"`  // The encoding of the secret: base32 (the default), hex, or text as in Keycloak.
+	Secret   string `json:"secret"`
+	Encoding string `json:"encoding,omitempty"` // The encoding of the secret: base32 (the default), hex, or text as in Keycloak.
 	// The type of the app, which must be totp (the default). An app of the type hotp is not imported, and the result has a note about it.
 	Type      string `json:"type,omitempty"`
 	Algorithm string `json:"algorithm,omitempty"` // SHA1 (the default), SHA256 or SHA512
@@ -195,8 +195,8 @@ type ImportResponse struct {
 
 // ImportNote explains the result of importing one row.
 type ImportNote struct {
-	Kind    string `json:"kind"` // scope, role, group, user, client or session
-	ID      string `json:"id"`
+	Kind string `json:"kind"` // scope, role, group, user, client or session
+	ID   string `json:"id"`
 	// The result for the row: created, updated, unchanged, deleted, refused or kept. "kept" means that the row was imported with changes.
 	Outcome string `json:"outcome"`
 	Field   string `json:"field,omitempty"`

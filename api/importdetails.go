@@ -6,7 +6,7 @@ import "time"
 type RoleDetails struct {
 	SecondFactor  bool   `json:"second_factor,omitempty"`  // Whether people with this role need a second factor.
 	DirectoryName string `json:"directory_name,omitempty"` // The name of the group in the directory that provisions the role.
-	ExternalID    string `json:"external_id,omitempty"` // The identifier of the directory group that provisions the role.
+	ExternalID    string `json:"external_id,omitempty"`    // The identifier of the directory group that provisions the role.
 	Protected     bool   `json:"protected,omitempty"`      // Whether the role is protected: the help desk can't change the accounts of people who have it.
 	BuiltIn       bool   `json:"built_in,omitempty"`       // Whether this is one of Keystone's built-in roles, support or audit-reader.
 }
@@ -44,11 +44,11 @@ type ClientDetails struct {
 	Hold string `json:"hold,omitempty"`
 
 	// The names of the roles that may use the application. The client is not imported if one of the roles does not exist.
-	AllowedRoles  []string         `json:"allowed_roles,omitempty"`
+	AllowedRoles []string `json:"allowed_roles,omitempty"`
 	// The names of the groups that may use the application. The client is not imported if one of the groups does not exist.
 	AllowedGroups []string         `json:"allowed_groups,omitempty"`
-	SecondFactor  bool             `json:"second_factor,omitempty"`  // Whether people need a second factor to use the application.
-	Claims        map[string]Claim `json:"claims,omitempty"`         // Additional claims that the client gets about people, by name.
+	SecondFactor  bool             `json:"second_factor,omitempty"` // Whether people need a second factor to use the application.
+	Claims        map[string]Claim `json:"claims,omitempty"`        // Additional claims that the client gets about people, by name.
 
 	AndroidApps    []AndroidApp `json:"android_apps,omitempty"`    // Android apps that can use passkeys.
 	AppleApps      []AppleApp   `json:"apple_apps,omitempty"`      // Apps for iOS and macOS that can use passkeys.
@@ -78,7 +78,7 @@ type ClientDetails struct {
 	DefaultScopes          []string            `json:"default_scopes,omitempty"`           // Scopes that are added to every sign-in request.
 	KeycloakTokens         bool                `json:"keycloak_tokens,omitempty"`          // Whether the client's tokens have Keycloak's claims.
 	LimitRoles             bool                `json:"limit_roles,omitempty"`              // Whether the client gets only the roles in token_roles, even if that list is empty.
-	TokenRoles             []string            `json:"token_roles,omitempty"` // If set, only the roles with these names appear in the client's tokens and claims.
+	TokenRoles             []string            `json:"token_roles,omitempty"`              // If set, only the roles with these names appear in the client's tokens and claims.
 	ServiceRoles           []string            `json:"service_roles,omitempty"`            // The names of the roles in the client's own service tokens.
 	RoleNames              map[string]RoleName `json:"role_names,omitempty"`               // The names of roles in Keycloak's claims.
 }
@@ -123,7 +123,7 @@ type ImportFactor struct {
 	Model       []byte    `json:"aaguid,omitempty"`          // The AAGUID of a passkey.
 	CodeDigests [][]byte  `json:"code_digests,omitempty"`    // SHA-256 of each unused recovery code
 	Phone       string    `json:"phone,omitempty"`           // The phone number to which codes are sent.
-	Suspended   bool      `json:"suspended,omitempty"` // Whether codes by email are suspended until the user has signed in with another second factor.
+	Suspended   bool      `json:"suspended,omitempty"`       // Whether codes by email are suspended until the user has signed in with another second factor.
 	CreatedAt   time.Time `json:"created_at,omitzero"`
 	LastUsed    time.Time `json:"last_used,omitzero"`
 }

@@ -24,7 +24,7 @@ type LDAPSettings struct {
 // LDAPApplication has ready-made settings for one application.
 type LDAPApplication struct {
 	Name     string        `json:"name"`     // The name of the application, such as gitea or nextcloud.
-	Tested   bool          `json:"tested"` // Whether Keystone's own test suite checks these settings against the real application.
+	Tested   bool          `json:"tested"`   // Whether Keystone's own test suite checks these settings against the real application.
 	Note     string        `json:"note"`     // Where to enter the settings in the application.
 	Settings []LDAPSetting `json:"settings"` // The settings, in the order in which to enter them.
 }

@@ -7,7 +7,7 @@ type LinuxSettings struct {
 	// A shell script that installs the files and asks for the secret. Save each file under its full path inside the script's folder.
 	InstallScript string   `json:"install_script"`
 	LDAPURLs      []string `json:"ldap_urls"` // The addresses of all nodes, as sssd.conf lists them.
-	Warnings      []string `json:"warnings"` // One explanation for each node that is missing from ldap_urls.
+	Warnings      []string `json:"warnings"`  // One explanation for each node that is missing from ldap_urls.
 }
 
 // HostFile is one file for a Linux host. It belongs to root.

@@ -25,7 +25,7 @@ type MembershipTerms struct {
 type ImportMembership struct {
 	Group    string    `json:"group,omitempty"`    // The name of the group. Either group or role is set.
 	Role     string    `json:"role,omitempty"`     // the name
-	Source   string    `json:"source,omitempty"` // Who assigned the group or role: administrator, scim, import or provider.
+	Source   string    `json:"source,omitempty"`   // Who assigned the group or role: administrator, scim, import or provider.
 	Provider string    `json:"provider,omitempty"` // the name of the identity provider, if the source is provider
 	Until    time.Time `json:"until,omitzero"`     // when the membership ends
 }

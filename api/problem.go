@@ -39,7 +39,7 @@ type Message struct {
 // Effective confirms that a revocation is in force on all nodes. This includes nodes that have not confirmed the change, because such a
 // node must ask the leader before it answers any request.
 type Effective struct {
-	Index    uint64  `json:"index"` // The position of the change in the Raft log. Every later response reflects the change.
+	Index    uint64  `json:"index"`     // The position of the change in the Raft log. Every later response reflects the change.
 	Nodes    string  `json:"nodes"`     // How many nodes have confirmed the change, out of all nodes, such as 3/3.
 	WaitedMs float64 `json:"waited_ms"` // Milliseconds from the change until it was in force on all nodes.
 	// How many services cache introspection answers under a lease. None of them accepts the revoked access any more. Absent if there are

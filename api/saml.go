@@ -52,7 +52,7 @@ type SAMLCertificate struct {
 	SignFrom    time.Time `json:"sign_from"`
 	ExpiresAt   time.Time `json:"expires_at"`
 	// The value is "signing" if Keystone signs with the certificate's key, or "published" if it does not use the key yet.
-	Status      string    `json:"status"`
+	Status string `json:"status"`
 }
 
 // RotateSAMLRequest announces the next SAML certificate.

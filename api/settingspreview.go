@@ -11,7 +11,7 @@ type SettingsPreview struct {
 type SettingEffect struct {
 	Code    string `json:"code"`    // The code of the effect, such as `passkeys` or `issuer_stays`. A code never changes its meaning.
 	Summary string `json:"summary"` // A sentence that describes the effect.
-	Remedy  string `json:"remedy"` // Advice on how to deal with this effect.
+	Remedy  string `json:"remedy"`  // Advice on how to deal with this effect.
 	Blocks  bool   `json:"blocks"`  // Whether the change is refused until this problem is solved.
 	// Up to 10,000 names of the users, clients, identity providers or sites concerned, if the caller may read them.
 	Subjects []string `json:"subjects,omitzero"`

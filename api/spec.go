@@ -84,5 +84,5 @@ type RoleName struct {
 type RoleSpec struct {
 	PatchRoleRequest
 	DirectoryName Patch[string] `json:"directory_name,omitzero"` // The name of the group in the directory that provisions the role.
-	ExternalID    Patch[string] `json:"external_id,omitzero"` // The identifier of the directory group that provisions the role.
+	ExternalID    Patch[string] `json:"external_id,omitzero"`    // The identifier of the directory group that provisions the role.
 }

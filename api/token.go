@@ -54,7 +54,7 @@ type GrantRequest struct {
 	SubjectToken       string     `json:"subject_token,omitzero"`        // the access token that is exchanged (RFC 8693)
 	SubjectTokenType   string     `json:"subject_token_type,omitzero"`   // Must be urn:ietf:params:oauth:token-type:access_token.
 	RequestedTokenType string     `json:"requested_token_type,omitzero"` // The same value as subject_token_type, or absent.
-	ActorToken         string     `json:"actor_token,omitzero"` // This parameter is not supported. In a token exchange, the actor is always the client itself.
+	ActorToken         string     `json:"actor_token,omitzero"`          // This parameter is not supported. In a token exchange, the actor is always the client itself.
 }
 
 // PushedRequest is an authorization request that the application sends itself (RFC 9126 §2.1). It can have all parameters of the

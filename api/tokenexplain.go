@@ -12,7 +12,7 @@ type TokenExplanation struct {
 	Active bool `json:"active"`
 	// `active`, or the reason as a code, such as `expired`, `revoked` or `wrong_audience`.
 	Reason      string   `json:"reason"`
-	Explanation string   `json:"explanation"` // A sentence that explains the reason.
+	Explanation string   `json:"explanation"`     // A sentence that explains the reason.
 	Remedy      string   `json:"remedy,omitzero"` // what to do about it
 	Notes       []string `json:"notes"`           // why a service may refuse the token although it is active
 	Genuine     bool     `json:"genuine"`         // whether this cluster issued the token

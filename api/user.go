@@ -65,11 +65,11 @@ type User struct {
 	MustChangePassword bool       `json:"must_change_password,omitzero"`  // the person has to choose another password on the sign-in page
 	ExpiresAt          *time.Time `json:"expires_at,omitzero"`            // when the account stops working; absent: never
 	SetupLinkExpiresAt *time.Time `json:"setup_link_expires_at,omitzero"` // When the invitation or reset link expires. Only set while the link is unused.
-	SetupLinkDelivery  string     `json:"setup_link_delivery,omitzero"` // The value is "queued" or "failed" if the email with the invitation or reset link has not been sent.
+	SetupLinkDelivery  string     `json:"setup_link_delivery,omitzero"`   // The value is "queued" or "failed" if the email with the invitation or reset link has not been sent.
 
 	HasSecondFactor bool `json:"has_second_factor,omitzero"` // the person has set up a passkey, an authenticator app, or codes by email or SMS
 	IsInvited       bool `json:"is_invited,omitzero"`        // the person has never signed in, has no password, and has an invitation that still works
-	SelfRegistered  bool `json:"self_registered,omitzero"` // Whether the email address was entered at self-registration and has not been verified yet.
+	SelfRegistered  bool `json:"self_registered,omitzero"`   // Whether the email address was entered at self-registration and has not been verified yet.
 
 	// Why the account is locked: administrator or failed_sign_ins. Only set if the lock has no end. In that case, locked_until has a
 	// placeholder date in the year 9998.
