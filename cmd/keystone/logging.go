@@ -19,10 +19,10 @@ import (
 func newLogger(w io.Writer, c config.Config) *slog.Logger {
 	terminal := cli.IsTerminal(w)
 	if c.LogFormat == "text" || c.LogFormat != "json" && terminal {
-		return slog.New(&tidyHandler{to: tint.NewTextHandler(cli.Unfiltered(w), &tint.Options{Level: c.LogLevel, NoColor: !terminal, ReplaceAttr: redactVisibly})})
+		return slog.New(&tidyHandler{to: tint.NewTextHandler(cli.Unfiltered(w), &tint.Options{Level: c.LogLevel, NoColor: !terminal, ReplaceAttr: showControls})})
 	}
 	lines := &logBatch{to: w, wait: logBatchWait}
-	return slog.New(&tidyHandler{to: slog.NewJSONHandler(lines, &slog.HandlerOptions{Level: c.LogLevel, ReplaceAttr: cli.Redact}), numbers: true, batch: lines})
+	return slog.New(&tidyHandler{to: slog.NewJSONHandler(lines, &slog.HandlerOptions{Level: c.LogLevel}), numbers: true, batch: lines})
 }
 
 // flushLog writes the lines that a logger from newLogger still holds. Call it before the process ends.
@@ -32,9 +32,8 @@ func flushLog(log *slog.Logger) {
 	}
 }
 
-// redactVisibly is for lines with colors, which cannot pass cli.Filter as a whole.
-func redactVisibly(groups []string, a slog.Attr) slog.Attr {
-	a = cli.Redact(groups, a)
+// showControls makes control characters visible in lines with colors, which cannot pass cli.Filter as a whole.
+func showControls(_ []string, a slog.Attr) slog.Attr {
 	if kind := a.Value.Kind(); kind == slog.KindString || kind == slog.KindAny {
 		if text := a.Value.String(); cli.Visible(text) != text {
 			return slog.String(a.Key, cli.Visible(text))
@@ -46,7 +45,7 @@ func redactVisibly(groups []string, a slog.Attr) slog.Attr {
 // builtIn are the keys that every line begins with.
 var builtIn = []string{slog.TimeKey, slog.LevelKey, slog.MessageKey, slog.SourceKey}
 
-// tidyHandler writes no key twice in one object. Which of two members with one name counts is up to each parser of
+// tidyHandler masks secrets, and writes no key twice in one object. Which of two members with one name counts is up to each parser of
 // JSON, and a line of a library with an attribute called time would lose its time stamp. The first one keeps its
 // name; others are called time_2 and so on.
 type tidyHandler struct {
@@ -110,7 +109,7 @@ func (h *tidyHandler) Handle(ctx context.Context, r slog.Record) error {
 		flat = append(inlined(flat[:0], h.levels[i-1].attrs), group)
 	}
 	h.tidy(flat, builtIn)
-	line := slog.NewRecord(r.Time, r.Level, r.Message, r.PC)
+	line := slog.NewRecord(r.Time, r.Level, cli.Scrub(r.Message), r.PC)
 	line.AddAttrs(flat...)
 	err := h.to.Handle(ctx, line)
 	if mayWait := r.Message == "request" && r.Level <= slog.LevelInfo; h.batch != nil && !mayWait {
@@ -119,10 +118,10 @@ func (h *tidyHandler) Handle(ctx context.Context, r slog.Record) error {
 	return err
 }
 
-// tidy gives each attribute a name that is not reserved, and that no other one of its object has. attrs must come from inlined.
+// tidy masks secrets, and gives each attribute a name that is not reserved and is unique in its object. attrs must come from inlined.
 func (h *tidyHandler) tidy(attrs []slog.Attr, reserved []string) {
 	for i, a := range attrs {
-		switch {
+		switch a = cli.Redact(nil, a); {
 		case a.Value.Kind() == slog.KindGroup:
 			members := inlined(nil, a.Value.Group())
 			h.tidy(members, nil)
