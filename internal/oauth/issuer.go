@@ -94,7 +94,7 @@ func (s *Service) sessionEnd(client *iam.Client) iam.Time {
 }
 
 func (s *Service) signAccessToken(ctx context.Context, a authorization, issued iam.Time) (Answer, error) {
-	c, scope, err := s.claimsToSign(a, issued)
+	prepared, err := s.claimsToSign(a, issued)
 	if err != nil {
 		return Answer{}, err
 	}
@@ -102,9 +102,10 @@ func (s *Service) signAccessToken(ctx context.Context, a authorization, issued i
 	if err := s.keepKeyFor(ctx, format.Algorithm); err != nil {
 		return Answer{}, err
 	}
-	signed, err := s.View.Keys().SignAs(c, format, s.Now())
+	signed, id, err := prepared.sign(s.View.Keys(), format, s.Now())
+	c := prepared.claims
 	return Answer{
-		AccessToken: signed, Scope: iam.JoinScopes(scope), TokenID: c.ID, SessionID: c.SessionID,
+		AccessToken: signed, Scope: iam.JoinScopes(prepared.scope), TokenID: id, SessionID: c.SessionID,
 		ExpiresIn: c.ExpiresAt - c.IssuedAt, Bound: c.KeyThumbprint != "", Exchanged: a.source != nil,
 	}, err
 }

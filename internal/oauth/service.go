@@ -39,7 +39,7 @@ type Service struct {
 	// AwaitRevocation returns when no node answers by an older state than this node's, see cluster.Node.Confirm.
 	AwaitRevocation func(context.Context) (*fsm.Receipt, error)
 
-	serviceClaims state.Memo[serviceRequest, *serviceClaims]
+	serviceClaims state.Memo[serviceRequest, *preparedClaims]
 	secretUses    secretUses
 
 	Limiter *quorum.Limiter        // nil: no limits

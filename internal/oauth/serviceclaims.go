@@ -16,27 +16,39 @@ type serviceRequest struct {
 	audiences       int // 0 or 1
 }
 
-type serviceClaims struct {
-	claims token.Claims
+// preparedClaims are the claims of an access token, and the whole scope that they stand for.
+type preparedClaims struct {
+	claims *token.Claims
 	scope  []string
+	series *token.Series // not nil if several requests share the claims, so that each token needs its own ID
 }
 
-// claimsToSign is accessClaims. Equal requests for a service token in one second, with no log entry between them, get the same claims
-// with another id, which spares them a read of the state.
-func (s *Service) claimsToSign(a authorization, issued iam.Time) (*token.Claims, []string, error) {
+// claimsToSign is accessClaims. Equal requests for a service token in one second, with no log entry between them, share their claims,
+// which spares them a read of the state and the encoding.
+func (s *Service) claimsToSign(a authorization, issued iam.Time) (*preparedClaims, error) {
 	if a.session != nil || a.source != nil || len(a.ask.Audience) > 1 {
-		return s.accessClaims(a, issued)
+		c, scope, err := s.accessClaims(a, issued)
+		return &preparedClaims{claims: c, scope: scope}, err
 	}
 	at := s.State.Stamp(issued)
 	key := serviceRequest{a.client, a.bound, a.standard, strings.Join(a.ask.Scope, " "), strings.Join(a.ask.Audience, ""), len(a.ask.Audience)}
 	if known, found := s.serviceClaims.Get(at, key); found {
-		c := known.claims
-		c.ID = iam.NewID().String()
-		return &c, known.scope, nil
+		return known, nil
 	}
 	c, scope, err := s.accessClaims(a, issued)
 	if err == nil && c.ExpiresAt > at.Second { // otherwise a site's feed ends during this second
-		s.serviceClaims.Put(at, key, &serviceClaims{*c, scope})
+		s.serviceClaims.Put(at, key, &preparedClaims{c, scope, token.NewSeries(c)})
 	}
-	return c, scope, err
+	return &preparedClaims{claims: c, scope: scope}, err
+}
+
+// sign returns a token with the claims, and its ID.
+func (p *preparedClaims) sign(keys *token.KeySet, format token.Format, now iam.Time) (signed, id string, err error) {
+	if p.series == nil {
+		signed, err = keys.SignAs(p.claims, format, now)
+		return signed, p.claims.ID, err
+	}
+	next := iam.NewID()
+	signed, err = keys.SignNext(p.series, next, format, now)
+	return signed, next.String(), err
 }

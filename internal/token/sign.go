@@ -36,6 +36,11 @@ func (s *KeySet) Sign(c *Claims, now iam.Time) (string, error) { return s.SignAs
 // SignAs makes a token with the key that signs at that instant. The caller fills in all claims; what
 // Verify would not take is refused here as well.
 func (s *KeySet) SignAs(c *Claims, f Format, now iam.Time) (string, error) {
+	return s.signEncoded(c, f, now, c.encode)
+}
+
+// signEncoded checks the claims, and signs what encode makes of them for the mode of the signing key.
+func (s *KeySet) signEncoded(c *Claims, f Format, now iam.Time, encode func(compatible bool) ([]byte, error)) (string, error) {
 	if !c.complete() {
 		return "", errors.New("claims to be signed lack iss, sub, jti, exp, iat or type")
 	}
@@ -46,7 +51,7 @@ func (s *KeySet) SignAs(c *Claims, f Format, now iam.Time) (string, error) {
 	if k == nil {
 		return "", iam.Unavailable(time.Second, "This node has no signing key yet; try again in a moment.")
 	}
-	body, err := c.encode(k.compatible())
+	body, err := encode(k.compatible())
 	if err != nil {
 		return "", fmt.Errorf("encoding claims: %w", err)
 	}
