@@ -89,7 +89,7 @@ func (c *Callers) Poll(ctx context.Context, stream, client string, ack uint64, r
 	if refusal != nil && !c.record.Holds(p.Received, stream) {
 		return lease.Delivery{}, refusal
 	}
-	hold := time.NewTimer(c.config.Length / 4) // a lease has more than half of its length left when it is granted
+	hold := time.NewTimer(c.record.Hold(p.Received, stream))
 	defer hold.Stop()
 	for due := false; ; {
 		published := c.published.next()
@@ -124,7 +124,7 @@ func callerRefusal(err error) error {
 		refusal.RetryAfter = 10 * time.Second
 		return refusal
 	case errors.Is(err, lease.ErrUnknownStream):
-		return iam.Errorf(iam.Conflict, "This node does not know the stream. Empty the cache and open a new stream. All requests of a stream must reach the same node.")
+		return iam.Errorf(iam.Conflict, "This node does not know this cache lease stream. Empty the cache and open a new stream. All requests of a stream must reach the same node.")
 	case errors.Is(err, lease.ErrUnsentNotice):
 		return iam.Invalid("ack", "must be the index of an earlier answer on this stream")
 	}

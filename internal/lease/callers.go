@@ -315,6 +315,21 @@ func (c *Callers) Holds(now Stamp, id string) bool {
 	return s != nil && s.leased(now)
 }
 
+// longestHold keeps a poll well within the two seconds after which the SDKs give it up.
+const longestHold = 750 * time.Millisecond
+
+// Hold returns how long a poll waits for notices before it is answered with a new lease. An idle caller costs one request per hold, so
+// the poll waits until only a quarter of a lease's length is left for the answer to arrive, and for at least that quarter.
+func (c *Callers) Hold(now Stamp, id string) time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	quarter, left := c.config.Length/4, time.Duration(0)
+	if s := c.streams[id]; s != nil {
+		left = now.Until(s.until)
+	}
+	return min(max(left-quarter, quarter), longestHold)
+}
+
 // Sweep removes idle streams and old notices. It returns the clients whose option is to be suspended.
 func (c *Callers) Sweep(now Stamp) (suspend []string) {
 	c.mu.Lock()

@@ -198,6 +198,28 @@ func TestCallersThatDie(t *testing.T) {
 	}
 }
 
+// TestHoldOfAPoll: an idle caller gets its next lease before the last one ends, and as seldom as that allows.
+func TestHoldOfAPoll(t *testing.T) {
+	for _, c := range []struct{ length, sinceGrant, want time.Duration }{
+		{time.Second, 0, 750 * time.Millisecond},
+		{time.Second, 200 * time.Millisecond, 550 * time.Millisecond},
+		{time.Second, 900 * time.Millisecond, 250 * time.Millisecond},
+		{time.Second, 5 * time.Second, 250 * time.Millisecond},
+		{lease.Shortest, 0, 75 * time.Millisecond},
+		{lease.Longest, 0, 750 * time.Millisecond},
+	} {
+		d := newDesk(t)
+		d.Callers = lease.NewCallers(lease.Config{Length: c.length, Margin: 0.05})
+		p := lease.Poll{Stream: "s", Client: "shop", Ack: d.open("s", "web"), Received: d.now}
+		if _, _, err := d.Deliver(d.now, p, true, func() (lease.Stamp, bool) { return d.now.Plus(c.length), true }); err != nil {
+			t.Fatal(err)
+		}
+		if got := d.Hold(d.now.Plus(c.sinceGrant), "s"); got != c.want {
+			t.Errorf("%v after a lease of %v was granted, a poll is held for %v, want %v", c.sinceGrant, c.length, got, c.want)
+		}
+	}
+}
+
 func TestLimitsOfCallers(t *testing.T) {
 	d := newDesk(t)
 	d.poll("a", d.open("a", "a"))
