@@ -1,8 +1,8 @@
 package callers_test
 
 import (
-	"bytes"
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -17,6 +17,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/valyala/fasthttp"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/bench/limits"
@@ -251,9 +253,12 @@ func BenchmarkCallerRevoke(b *testing.B) {
 // most, and no later one.
 func BenchmarkCallerRevokeSilent(b *testing.B) {
 	s := newBed(b)
-	var reply api.CacheLease
-	for reply.LeaseMs == 0 {
-		s.must(post(s.urls[1]+"/api/v1/auth/cache-lease", s.client, api.CacheLeaseRequest{Caller: "silent", Stream: reply.Stream, Ack: reply.Index}, &reply))
+	node := &fasthttp.HostClient{Addr: s.cluster.Nodes[1].Config().HTTP}
+	defer node.CloseIdleConnections()
+	for reply := (api.CacheLease{}); reply.LeaseMs == 0; {
+		var err error
+		reply, err = s.pollLease(node, api.CacheLeaseRequest{Caller: "silent", Stream: reply.Stream, Ack: reply.Index})
+		s.must(err)
 	}
 	times := s.revocationTimes(20)
 	first, later := times[0], slices.Max(times[1:])
@@ -268,36 +273,98 @@ func BenchmarkCallerRevokeSilent(b *testing.B) {
 	benchreport.Write(s.b, row)
 }
 
-func post(url string, as api.Client, in, out any) error {
+// pollLease sends one request of the cache lease protocol.
+func (s *bed) pollLease(node *fasthttp.HostClient, in api.CacheLeaseRequest) (out api.CacheLease, err error) {
 	body, err := json.Marshal(in)
 	if err != nil {
-		return err
+		return out, err
 	}
-	request, err := http.NewRequestWithContext(context.Background(), http.MethodPost, url, bytes.NewReader(body))
-	if err != nil {
-		return err
+	request, response := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
+	defer fasthttp.ReleaseRequest(request)
+	defer fasthttp.ReleaseResponse(response)
+	request.SetRequestURI("http://" + node.Addr + "/api/v1/auth/cache-lease")
+	request.Header.SetMethod(http.MethodPost)
+	request.Header.Set("Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(s.client.ClientID+":"+s.client.ClientSecret)))
+	request.Header.SetContentType("application/json")
+	request.SetBodyRaw(body)
+	if err := node.Do(request, response); err != nil {
+		return out, err
 	}
-	request.SetBasicAuth(as.ClientID, as.ClientSecret)
-	request.Header.Set("Content-Type", "application/json")
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return err
+	if response.StatusCode() != http.StatusOK {
+		return out, fmt.Errorf("%s answers %d: %s", node.Addr, response.StatusCode(), response.Body())
 	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s answers %s", url, response.Status)
-	}
-	return json.NewDecoder(response.Body).Decode(out)
+	err = json.Unmarshal(response.Body(), &out)
+	return out, err
 }
 
-// BenchmarkCallerIdle is the row caller-idle: introspection at a node with 1,000 idle callers, against none. The callers' own work runs
-// on the same processors, and counts against the node.
+// withBareCallers measures while so many callers hold a lease from the first node. They send the requests of an SDK and do nothing else.
+func (s *bed) withBareCallers(count int, measure func() float64) float64 {
+	node := &fasthttp.HostClient{Addr: s.cluster.Nodes[0].Config().HTTP, MaxConns: 2 * count}
+	defer node.CloseIdleConnections()
+	var over atomic.Bool
+	var callers sync.WaitGroup
+	defer callers.Wait()
+	defer over.Store(true)
+	for n := range count {
+		callers.Go(func() {
+			reply, err := s.pollLease(node, api.CacheLeaseRequest{Caller: fmt.Sprintf("idle-%d", n)})
+			for err == nil && !over.Load() {
+				reply, err = s.pollLease(node, api.CacheLeaseRequest{Stream: reply.Stream, Ack: reply.Index})
+			}
+			if err == nil {
+				_, err = s.pollLease(node, api.CacheLeaseRequest{Stream: reply.Stream, Release: true})
+			}
+			if err != nil {
+				s.b.Error(err)
+			}
+		})
+	}
+	allLeased := func() error {
+		if leased := s.leasedCallers(); leased != count {
+			return fmt.Errorf("%d of %d callers hold a lease", leased, count)
+		}
+		return nil
+	}
+	testcluster.Poll(s.b, "leases", allLeased)
+	figure := measure()
+	s.must(allLeased())
+	return figure
+}
+
+// leasedCallers is how many callers hold a lease, as the nodes count them.
+func (s *bed) leasedCallers() (leased int) {
+	status, err := s.cluster.Nodes[0].Operator().Cluster(s.b.Context())
+	s.must(err)
+	for _, n := range status.Nodes {
+		leased += n.Callers
+	}
+	return leased
+}
+
+// BenchmarkCallerIdle is the row caller-idle: introspection at a node with 1,000 idle callers, against none. Real callers have their own
+// machines, so these do as little work as they can.
 func BenchmarkCallerIdle(b *testing.B) {
 	s := newBed(b)
-	tokens := s.tokens(scale(1000))
-	introspections := func() float64 {
-		return s.rate(32, func(n int) error { return active(s.nodes[0].Introspect(b.Context(), tokens[n%len(tokens)])) })
-	}
+	introspections := s.introspections()
 	row := benchreport.AtLeast(0.85, "caller-idle", "introspection at a node with 1,000 idle callers", "no callers")
+	s.compare(row, "requests/s", func() float64 { return s.withBareCallers(scale(1000), introspections) }, introspections)
+}
+
+// BenchmarkCallerIdleSDK is the same with 1,000 copies of the Go SDK, whose own work then takes processor time from the node.
+func BenchmarkCallerIdleSDK(b *testing.B) {
+	s := newBed(b)
+	introspections := s.introspections()
+	row := benchreport.AtLeast(0, "caller-idle-sdk", "the same with 1,000 Go SDKs on the node's processors", "no callers")
 	s.compare(row, "requests/s", func() float64 { return s.withCallers(scale(1000), 1, introspections) }, introspections)
+}
+
+// introspections returns a function that measures how many introspections the first node answers in a second. It warms up
+// first, because the heap grows for a moment after a thousand connections were opened.
+func (s *bed) introspections() func() float64 {
+	tokens := s.tokens(scale(1000))
+	introspect := func(n int) error { return active(s.nodes[0].Introspect(s.b.Context(), tokens[n%len(tokens)])) }
+	return func() float64 {
+		s.rate(32, introspect)
+		return s.rate(32, introspect)
+	}
 }

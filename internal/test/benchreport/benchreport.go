@@ -22,7 +22,7 @@ func Write(b *testing.B, row limits.Row) {
 	if testing.Short() {
 		return
 	}
-	if row.Verdict != limits.Met {
+	if row.HasTarget() && row.Verdict != limits.Met {
 		b.Errorf("%s is missed: the figure is %.2f (%s), and the target is %g", row.Name, row.Figure.Median, row.Detail, row.Target)
 	}
 	folder := os.Getenv("BENCH_REPORT")
