@@ -64,6 +64,7 @@ too, in a different place. A token for --url needs the scope admin:backup.`,
 			if err != nil {
 				return fmt.Errorf("no backup was made: %w", err)
 			}
+			cli.Announce(cmd, "Wrote the backup to %s.", args[0])
 			return printBackup(cmd, args[0], backup.Report{Meta: meta, Encrypted: lock.Sealed(), Signature: backup.SignatureUnchecked})
 		})
 	}
@@ -305,6 +306,7 @@ backups that you trust.`,
 			return err
 		}
 		node.RestoreDone(c.Node.DataDir)
+		cli.Announce(cmd, "Restored the backup into %s. Start the node with keystone serve.", c.Node.DataDir)
 		return printRestored(cmd, c, out)
 	}
 	return cmd

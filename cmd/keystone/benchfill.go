@@ -34,6 +34,7 @@ func benchFillCommand() *cobra.Command {
 					return fmt.Errorf("the users were not added to %s: %w", n.Name, err)
 				}
 			}
+			cli.Announce(cmd, "Added %d users to the cluster in %s.", count, data)
 			return nil
 		},
 	}

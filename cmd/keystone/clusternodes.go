@@ -24,7 +24,7 @@ secret rotate) and revoke everything that was issued (keystone cluster revoke-al
 
 Don't remove a node that is only stopped, or that lost its disk. Just start it again.`,
 		Example: `  keystone cluster remove b --yes`,
-	}, "the node leaves the cluster, and can rejoin only with an empty data folder", "%s was removed", (*client.Client).RemoveNode)
+	}, "the node leaves the cluster, and can rejoin only with an empty data folder", "%s was removed", "Removed the node %s from the cluster.", (*client.Client).RemoveNode)
 }
 
 func clusterPromoteCommand() *cobra.Command {
@@ -34,7 +34,7 @@ func clusterPromoteCommand() *cobra.Command {
 		Long: `Gives a demoted node its vote back. New nodes get their vote automatically, once they have kept up for ten seconds. The
 command is refused if the node is down, too far behind, or was started with --non-voter.`,
 		Example: `  keystone cluster promote b`,
-	}, "", "%s votes", (*client.Client).PromoteNode)
+	}, "", "%s votes", "The node %s is now a voter.", (*client.Client).PromoteNode)
 }
 
 func clusterDemoteCommand() *cobra.Command {
@@ -47,12 +47,12 @@ leader, another node becomes the leader first. The command is refused if the rem
 
 A cluster of three voting nodes can lose one of them. A cluster of two cannot lose any.`,
 		Example: `  keystone cluster demote b --yes`,
-	}, "the cluster would tolerate fewer failures", "%s no longer votes", (*client.Client).DemoteNode)
+	}, "the cluster would tolerate fewer failures", "%s no longer votes", "The node %s is now a non-voter.", (*client.Client).DemoteNode)
 }
 
 // onNode is a command that does something with the node that it is given. Where it costs something, which is said
 // then, it wants --yes.
-func onNode(cmd *cobra.Command, costs, did string, act func(*client.Client, context.Context, string) error) *cobra.Command {
+func onNode(cmd *cobra.Command, costs, did, sentence string, act func(*client.Client, context.Context, string) error) *cobra.Command {
 	cmd.Args = cobra.ExactArgs(1)
 	cli.JSONFlag(operator.Command(cmd))
 	if costs != "" {
@@ -63,7 +63,7 @@ func onNode(cmd *cobra.Command, costs, did string, act func(*client.Client, cont
 			if err := act(c, ctx, args[0]); err != nil {
 				return err
 			}
-			if asJSON, _ := cmd.Flags().GetBool("json"); !asJSON {
+			if asJSON, _ := cmd.Flags().GetBool("json"); !asJSON && !cli.Summarize(cmd, sentence, args[0]) {
 				fmt.Fprintf(cmd.OutOrStdout(), did+"\n", args[0])
 			}
 			return nil
@@ -91,6 +91,9 @@ A node that you stop does this automatically.`,
 			now, err := c.TransferLeadership(ctx, name)
 			if err != nil {
 				return err
+			}
+			if cli.Summarize(cmd, "The node %s is now the leader.", now.Leader) {
+				return nil
 			}
 			return cli.Present(cmd, now, table.Row{"leader"}, []table.Row{{now.Leader}})
 		})

@@ -70,6 +70,9 @@ again. Use it if tokens or keys may have been stolen and you don't know which. R
 			if err != nil {
 				return fmt.Errorf("nothing was revoked: %w", err)
 			}
+			if cli.Summarize(cmd, "Revoked all tokens and sessions, and replaced the signing keys. The cluster is now in epoch %d.", e.Number) {
+				return nil
+			}
 			return cli.Present(cmd, e, table.Row{"epoch", "begun", "reason"}, []table.Row{{e.Number, e.RaisedAt, e.Reason}})
 		})
 	}

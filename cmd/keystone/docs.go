@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/internal/docsite"
 )
 
@@ -18,7 +19,13 @@ func docsCommand() *cobra.Command {
 Every node serves the same pages at /docs/guide/.`,
 		Example: "  keystone docs ./keystone-docs",
 		Args:    cobra.ExactArgs(1),
-		RunE:    func(_ *cobra.Command, args []string) error { return writeDocs(args[0]) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := writeDocs(args[0]); err != nil {
+				return err
+			}
+			cli.Announce(cmd, "Wrote the documentation. Open %s in a browser.", filepath.Join(args[0], "index.html"))
+			return nil
+		},
 	}
 }
 

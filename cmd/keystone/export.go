@@ -105,6 +105,7 @@ func runExport(ctx context.Context, cmd *cobra.Command, c *client.Client, url st
 		if err != nil {
 			return err
 		}
+		cli.Announce(cmd, "Exported the data of the cluster to the database.")
 		noteOmissions(cmd, snapshot, o)
 		return printExport(cmd, report)
 	}

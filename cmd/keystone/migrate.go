@@ -35,7 +35,7 @@ old system are used as they are, if they have the columns that an export needs. 
 		Args:    cobra.NoArgs,
 	}), "to", "the database")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return migrate(cmd, importer.MigrateUp, "the tables were up to date")
+		return migrate(cmd, importer.MigrateUp, "the tables were up to date", "Applied these migrations to the database:")
 	}
 	return cmd
 }
@@ -55,7 +55,7 @@ stay too, unless you pass --drop-rows.`,
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return migrate(cmd, func(ctx context.Context, url string) ([]importer.Migration, error) {
 			return importer.MigrateDown(ctx, url, dropRows)
-		}, "no migration was undone")
+		}, "no migration was undone", "Undid this migration:")
 	}
 	return cmd
 }
@@ -67,12 +67,12 @@ func migrateStatusCommand() *cobra.Command {
 		Example: `  keystone migrate status --to postgres://keystone@db.example.org/reports`,
 		Args:    cobra.NoArgs,
 	}), "to", "the database")
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return migrate(cmd, importer.MigrateStatus, "") }
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return migrate(cmd, importer.MigrateStatus, "", "") }
 	return cmd
 }
 
 // migrate runs one of the three and prints the steps that it returns.
-func migrate(cmd *cobra.Command, run func(ctx context.Context, url string) ([]importer.Migration, error), nothing string) error {
+func migrate(cmd *cobra.Command, run func(ctx context.Context, url string) ([]importer.Migration, error), nothing, did string) error {
 	url, err := databaseOf(cmd, "to")
 	if err != nil {
 		return err
@@ -92,6 +92,9 @@ func migrate(cmd *cobra.Command, run func(ctx context.Context, url string) ([]im
 	}
 	if steps == nil {
 		steps = []importer.Migration{}
+	}
+	if did != "" {
+		cli.Announce(cmd, "%s", did)
 	}
 	var rows []table.Row
 	for _, s := range steps {

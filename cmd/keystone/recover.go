@@ -74,6 +74,7 @@ The old data is kept in a subfolder of the data folder. Protect it like the data
 		if err != nil {
 			return err
 		}
+		cli.Announce(cmd, "Recovered the node %s as a cluster of one node.", out.Node)
 		return printRecovered(cmd, out, kept)
 	}
 	return cmd

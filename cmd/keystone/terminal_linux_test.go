@@ -10,8 +10,6 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 )
 
 // atTerminal runs the program in this process with its output on a pseudo-terminal, and returns what a person would see.
@@ -52,7 +50,7 @@ func runWith(t *testing.T, output io.Writer, args []string) {
 
 // TestTerminalGetsSentences checks that people are told what has changed and which value is wrong, and that scripts keep their output.
 func TestTerminalGetsSentences(t *testing.T) {
-	c := testcluster.Start(t, 1)
+	c := startForTerminal(t)
 	c.CreateUser("ada", "user")
 	c.CreateUser("grace", "user")
 	argsOf := func(line string) []string { return append(strings.Fields(line), "--data", c.Nodes[0].Dir) }
@@ -99,4 +97,5 @@ func TestTerminalGetsSentences(t *testing.T) {
 	if got := atTerminal(t, argsOf("group add Finance ada --json")...); !strings.HasPrefix(got, `{"added":1,`) {
 		t.Errorf("--json at a terminal: %s", got)
 	}
+	checkChanges(t, c)
 }

@@ -44,6 +44,7 @@ func requestCreateCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			cli.Announce(cmd, "Asked the managers of the group %s for access.", made.Group)
 			return printRequests(cmd, made, made)
 		})
 	}

@@ -45,7 +45,7 @@ Without --password-file, Keystone generates a password and prints it once.`,
 			return err
 		}
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
-			return createAdmin(ctx, c, cmd.OutOrStdout(), username, email, password)
+			return createAdmin(ctx, cmd, c, username, email, password)
 		})
 	}
 	return cmd
@@ -76,7 +76,7 @@ func notMade(what string, generated bool, kind, made string, err error) error {
 	return fmt.Errorf("it is not known whether %s was created: %w If it exists, its %s is %s", what, err, kind, made)
 }
 
-func createAdmin(ctx context.Context, c *client.Client, out io.Writer, username, email, password string) error {
+func createAdmin(ctx context.Context, cmd *cobra.Command, c *client.Client, username, email, password string) error {
 	generated := password == ""
 	if generated {
 		password = secret.GeneratePassword()
@@ -88,7 +88,10 @@ func createAdmin(ctx context.Context, c *client.Client, out io.Writer, username,
 	if err != nil {
 		return notMade("the administrator", generated, "password", password, err)
 	}
-	fmt.Fprintf(out, "administrator %s was made\n", user.Username)
+	out := cmd.OutOrStdout()
+	if !cli.Announce(cmd, "Created the administrator %s.", user.Username) {
+		fmt.Fprintf(out, "administrator %s was made\n", user.Username)
+	}
 	if generated {
 		fmt.Fprintf(out, "password: %s\nIt is shown only once.\n", password)
 	}

@@ -57,6 +57,7 @@ func apiKeyCreateCommand() *cobra.Command {
 		if err != nil {
 			return fmt.Errorf("the key was not created: %w", err)
 		}
+		cli.Announce(cmd, "Created the API key %q for %s.", k.Name, owner.User+owner.Client)
 		return cli.Present(cmd, k, table.Row{"API key", k.Name}, []table.Row{
 			{"key, shown only once", k.Key}, {"id", k.ID}, {"scopes", strings.Join(k.Scopes, " ")}, {"expires", moment(&k.ExpiresAt)},
 		})

@@ -67,7 +67,10 @@ func authorityExportCommand() *cobra.Command {
 func authorityReplaceCommand() *cobra.Command {
 	cmd := cli.JSONFlag(listenersCommand(&cobra.Command{
 		Use: "replace", Short: "Create a new certificate authority, if the current authority's keys may have been stolen", Example: "  keystone authority replace --yes",
-	}, (*client.Client).ReplaceAuthority, printListeners))
+	}, (*client.Client).ReplaceAuthority, func(cmd *cobra.Command, l api.Listeners) error {
+		cli.Announce(cmd, "Replaced the certificate authority. To print its new certificate, run keystone authority export.")
+		return printListeners(cmd, l)
+	}))
 	return cli.Asking(cmd, func(*cobra.Command, []string) string {
 		return "all LDAP applications, Linux hosts and Wi-Fi devices will need the new certificate before they can connect again"
 	})

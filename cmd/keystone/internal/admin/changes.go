@@ -30,24 +30,33 @@ func readBefore[T any](ctx context.Context, cmd *cobra.Command, read func(contex
 // presentChange lists the fields that differ from what readBefore has returned. Without that, it shows the whole resource.
 func presentChange[T any](cmd *cobra.Command, what string, before *T, after T, show func(*cobra.Command, T) error) error {
 	if before == nil {
+		cli.Announce(cmd, "Saved %s.", what)
 		return show(cmd, after)
 	}
-	lines, err := changedFields(*before, after)
-	if err != nil {
-		return err
-	}
-	if len(lines) == 0 { // a new secret does not show
-		cli.Summarize(cmd, "Saved %s. No visible field has changed.", what)
-		return nil
-	}
-	cli.Summarize(cmd, "Changed %s:\n  %s\n", what, strings.Join(lines, "\n  "))
+	cli.Summarize(cmd, "%s", describeChanges(what, *before, after))
 	return nil
+}
+
+// announceChange lists the changed fields at once, for commands that print more afterwards. The result is false for scripts.
+func announceChange[T any](cmd *cobra.Command, what string, before, after T) bool {
+	return cli.Announce(cmd, "%s", strings.TrimSpace(describeChanges(what, before, after)))
+}
+
+func describeChanges(what string, before, after any) string {
+	lines, err := changedFields(before, after)
+	switch {
+	case err != nil:
+		return fmt.Sprintf("Saved %s.", what)
+	case len(lines) == 0: // a new secret does not show
+		return fmt.Sprintf("Saved %s. No visible field has changed.", what)
+	}
+	return fmt.Sprintf("Changed %s:\n  %s\n", what, strings.Join(lines, "\n  "))
 }
 
 // derivedFields change by themselves, or follow from other fields.
 var derivedFields = []string{
 	"updated_at", "last_used", "last_login", "total_requests", "sequence", "effective", "allowed_actions", "environment", "full_name",
-	"effective_groups", "effective_roles", "memberships", "user_count", "member_count",
+	"effective_groups", "effective_roles", "memberships", "user_count", "member_count", "last_contact",
 }
 
 // changedFields compares two versions of a resource, and returns a line for each field of the API that differs.

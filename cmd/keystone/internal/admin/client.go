@@ -38,6 +38,7 @@ func clientLockDownCommand() *cobra.Command {
 		} else if err == nil && now.Fed {
 			state = "disabled at this site, until keystone client update --active"
 		}
+		cli.Announce(cmd, "Locked down the client %s, and revoked its tokens and sessions.", id)
 		return presentLockDown(cmd, done, id, state)
 	})
 }
@@ -255,6 +256,7 @@ func clientCreateCommand() *cobra.Command {
 		case err != nil:
 			return notMade("the client", made != "", "secret", made, err)
 		case created.Protocol.Value == iam.ProtocolRADIUS:
+			cli.Announce(cmd, "Created the RADIUS client %s.", created.ClientID)
 			return showRADIUSConnection(ctx, cmd, c, created)
 		case created.Linux.Value:
 			return showLinuxConnection(ctx, cmd, c, created)
@@ -263,8 +265,10 @@ func clientCreateCommand() *cobra.Command {
 		case created.SAML != nil:
 			return showSAMLConnection(ctx, cmd, c, created)
 		case len(created.RedirectURIs) > 0:
+			cli.Announce(cmd, "Created the client %s.", created.ClientID)
 			return showConnection(ctx, cmd, c, created)
 		}
+		cli.Announce(cmd, "Created the client %s.", created.ClientID)
 		return showClient(cmd, created)
 	})
 	cmd.Long = `Creates a client. With --redirect-uri, it is an application that signs people in with Keystone. Without, it is a service that
@@ -335,6 +339,7 @@ func clientRotateCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		cli.Announce(cmd, "Gave the client %s a new secret.", made.ClientID)
 		if length > 0 && made.Fed { // it came without one
 			fmt.Fprintf(cmd.ErrOrStderr(), "If the client had a secret at this site, the old secret works for another %s.\n", grace)
 		} else if length > 0 && !made.IsActive {

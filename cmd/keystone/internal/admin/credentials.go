@@ -121,12 +121,13 @@ func suspendedKeyRows(keys []api.Credential) (rows []table.Row) {
 // keyDecision is what a command does to suspended keys.
 type keyDecision struct {
 	question, outcome string
+	sentence          string // in place of outcome, at a terminal
 	warns             bool
 	send              func(*client.Client, context.Context, api.SuspendedAPIKeysRequest) (api.APIKeysChanged, error)
 }
 
 func resumeKeysCommand() *cobra.Command {
-	return keyDecision{"these API keys will work again", "API keys resumed", true, (*client.Client).ResumeAPIKeys}.command(&cobra.Command{
+	return keyDecision{"these API keys will work again", "API keys resumed", "Suspended API keys that work again", true, (*client.Client).ResumeAPIKeys}.command(&cobra.Command{
 		Use: "resume [ID...]", Short: "Make suspended API keys and device passwords work again after a restore or a recovery",
 		Long:    "Shows the chosen keys and asks before it resumes them. Review them first: the suspended keys include those that were revoked after the backup was made.",
 		Example: "  keystone api-key resume 0192f0c1-7a3e-7c44-9d6b-2f1e8a5b3c4d\n  keystone api-key resume --all --yes",
@@ -134,7 +135,7 @@ func resumeKeysCommand() *cobra.Command {
 }
 
 func discardKeysCommand() *cobra.Command {
-	return keyDecision{"these API keys will be revoked for good", "API keys revoked", false, (*client.Client).DiscardAPIKeys}.command(&cobra.Command{
+	return keyDecision{"these API keys will be revoked for good", "API keys revoked", "Suspended API keys that were revoked", false, (*client.Client).DiscardAPIKeys}.command(&cobra.Command{
 		Use: "discard [ID...]", Short: "Revoke suspended API keys and device passwords for good", Example: "  keystone api-key discard --all",
 	})
 }
@@ -165,6 +166,9 @@ func (d keyDecision) command(cmd *cobra.Command) *cobra.Command {
 			done, err := d.send(c, ctx, api.SuspendedAPIKeysRequest{IDs: ids, All: *all})
 			if err != nil {
 				return err
+			}
+			if cli.Summarize(cmd, "%s: %d.", kinds.Replace(d.sentence), len(done.IDs)) {
+				return nil
 			}
 			return cli.Present(cmd, done, table.Row{kinds.Replace(d.outcome)}, []table.Row{{len(done.IDs)}})
 		})

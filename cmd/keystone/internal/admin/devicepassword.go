@@ -65,6 +65,7 @@ func devicePasswordCreateCommand() *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("the device password was not created: %w", err)
 			}
+			cli.Announce(cmd, "Created the device password %q for %s.", made.Name, user)
 			fmt.Fprintln(cmd.ErrOrStderr(), "The password is shown only once.")
 			return describe(cmd, made, table.Row{"id", made.ID}, table.Row{"name", made.Name}, table.Row{"client", made.ClientID},
 				table.Row{"password", made.Password}, table.Row{"expires", moment(&made.ExpiresAt)})

@@ -125,6 +125,9 @@ func groupCreateCommand() *cobra.Command {
 		if err != nil {
 			return fmt.Errorf("the group was not created: %w", err)
 		}
+		if cli.Summarize(cmd, "Created the group %s, with the ID %s.", g.Name, g.ID) {
+			return nil
+		}
 		return printGroup(cmd, g)
 	})
 	groupFlags(cmd.Flags())

@@ -64,6 +64,7 @@ func invitationCreateCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			cli.Announce(cmd, "Created an invitation to %s.", strings.Join(made.Groups, ", "))
 			return printInvitation(cmd, made, *sheet)
 		})
 	}

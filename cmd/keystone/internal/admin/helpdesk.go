@@ -63,6 +63,7 @@ func userOneTimeCodeCommand() *cobra.Command {
 		if err != nil {
 			return fmt.Errorf("the code was not created: %w", err)
 		}
+		cli.Announce(cmd, "Created a one-time code for %s.", code.Username)
 		defer fmt.Fprintln(cmd.ErrOrStderr(), `They enter their password, and then choose "Use a code from the help desk". Their second factors stay.`)
 		return describe(cmd, code, table.Row{"user", code.Username}, table.Row{"code, shown only once", code.Code}, table.Row{"works until", code.ExpiresAt})
 	})

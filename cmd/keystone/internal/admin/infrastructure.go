@@ -20,6 +20,7 @@ import (
 
 // infrastructurePart is what differs between keystone settings mail, backups and authorities.
 type infrastructurePart struct {
+	what    string   // its name in a sentence
 	flags   []string // that change it
 	removal api.InfrastructureChange
 	change  func(now api.Infrastructure) (api.InfrastructureChange, error)
@@ -29,22 +30,28 @@ type infrastructurePart struct {
 
 // attach makes cmd change the part if its flags say so, then show it, then test it if --test is given.
 func (p infrastructurePart) attach(cmd *cobra.Command) *cobra.Command {
-	off := cmd.Flags().Bool("off", false, "remove it")
+	off := cmd.Flags().Bool("off", false, "remove "+p.what)
 	for _, name := range p.flags {
 		cmd.MarkFlagsMutuallyExclusive("off", name)
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
+			verb := "" // nothing is changed
 			now, err := c.Infrastructure(ctx)
 			switch {
 			case err != nil:
 			case *off:
 				now, err = c.ChangeInfrastructure(ctx, p.removal)
+				verb = "Removed"
 			case slices.ContainsFunc(p.flags, cmd.Flags().Changed):
 				var change api.InfrastructureChange
 				if change, err = p.change(now); err == nil {
 					now, err = c.ChangeInfrastructure(ctx, change)
+					verb = "Saved"
 				}
+			}
+			if err == nil && verb != "" {
+				cli.Announce(cmd, "%s %s.", verb, p.what)
 			}
 			if err == nil {
 				err = describe(cmd, now, p.rows(now)...)
@@ -104,6 +111,7 @@ func settingsMailCommand() *cobra.Command {
 	f.StringVar(&given.OAuthScope, "oauth-scope", "", "OAuth scope to request for the mail server (default: the scope for Microsoft 365)")
 	to := f.String("test", "", "send a test message to this address")
 	return infrastructurePart{
+		what:    "the mail server settings",
 		flags:   []string{"host", "port", "tls", "from", "username", "password-file", "oauth-token-url", "oauth-client-id", "oauth-scope"},
 		removal: api.InfrastructureChange{Mail: api.To[*api.MailServerRequest](nil)},
 		change: func(now api.Infrastructure) (_ api.InfrastructureChange, err error) {
@@ -156,6 +164,7 @@ func settingsBackupsCommand() *cobra.Command {
 	keep := f.String("keep", "", "number of backups to keep (default: 14)")
 	f.Bool("test", false, "check that the node can write to the folder")
 	return infrastructurePart{
+		what:    "the backup schedule",
 		flags:   []string{"folder", "recipient", "every", "keep"},
 		removal: api.InfrastructureChange{Backups: api.To[*api.BackupSchedule](nil)},
 		change: func(now api.Infrastructure) (change api.InfrastructureChange, err error) {
@@ -196,6 +205,7 @@ func settingsAuthoritiesCommand() *cobra.Command {
 	file := cmd.Flags().String("file", "", "file with all authorities, as PEM, DER or .p7b; replaces the current authorities")
 	server := cmd.Flags().String("test", "", "verify the certificate of this host:port or URL")
 	return infrastructurePart{
+		what:    "the additional certificate authorities",
 		flags:   []string{"file"},
 		removal: api.InfrastructureChange{AuthoritiesPEM: api.To("")},
 		change: func(api.Infrastructure) (change api.InfrastructureChange, _ error) {

@@ -98,6 +98,11 @@ invalid. Applications get new tokens with their refresh token or by requesting t
 			if published {
 				key = all.Keys[len(all.Keys)-1]
 			}
+			if immediately {
+				cli.Announce(cmd, "Replaced all signing keys. Access tokens that were signed with the old keys are invalid.")
+			} else {
+				cli.Announce(cmd, "Created and published new signing keys. They start to sign at %s.", cli.UTC(key.SignFrom))
+			}
 			return printKeys(cmd, key, all.Keys...)
 		})
 	}
@@ -123,6 +128,7 @@ keys and their tokens stay valid.`,
 			if err != nil {
 				return err
 			}
+			cli.Announce(cmd, "Withdrew the signing key %s. The tokens that it signed are invalid.", args[0])
 			return printKeys(cmd, left, left.Keys...)
 		})
 	}

@@ -51,9 +51,19 @@ come from that application. The default color is the setting KEYSTONE_BRAND_COLO
 }
 
 func changeLook(cmd *cobra.Command, args []string, r api.LookRequest) error {
-	clientID := ""
+	clientID, whose := "", "Keystone's pages"
 	if len(args) > 0 {
-		clientID = args[0]
+		clientID, whose = args[0], "the application "+args[0]
 	}
-	return operator.Run(cmd, func(ctx context.Context, c *client.Client) error { return c.SetLook(ctx, clientID, r) })
+	return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
+		if err := c.SetLook(ctx, clientID, r); err != nil {
+			return err
+		}
+		if r == (api.LookRequest{}) {
+			cli.Summarize(cmd, "Restored the default look of %s.", whose)
+		} else {
+			cli.Summarize(cmd, "Changed the look of %s.", whose)
+		}
+		return nil
+	})
 }

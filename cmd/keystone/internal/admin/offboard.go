@@ -95,6 +95,9 @@ func presentOffboarding(cmd *cobra.Command, o api.Offboarding) error {
 		{"consents", o.Consents},
 		{"credentials", credentialTitles(o.Credentials)},
 	}
+	if o.Done {
+		cli.Announce(cmd, "Off-boarded %s: the account is disabled, and has lost the following access.", o.Username)
+	}
 	if err := cli.Present(cmd, o, header, rows); err != nil {
 		return err
 	}

@@ -26,11 +26,12 @@ func userPosixCommand() *cobra.Command {
 			if cmd.Flags().Changed("gid-number") {
 				r.GIDNumber = &gid
 			}
+			before := readBefore(ctx, cmd, c.User, ref)
 			u, err := c.SetUserPosix(ctx, ref, r)
 			if err != nil {
 				return fmt.Errorf("the user was not changed: %w", err)
 			}
-			return showUser(cmd, u)
+			return presentChange(cmd, "the user "+ref, before, u, showUser)
 		})
 	cmd.Flags().StringVar(&name, "posix-name", "", "login name on Linux hosts; changing the name also changes the home directory")
 	cmd.Flags().Int64Var(&uid, "uid-number", 0, "number of the user, 1000 or higher")

@@ -185,6 +185,7 @@ func providerCreateCommand() *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("the provider was not added: %w", err)
 			}
+			cli.Announce(cmd, "Created the identity provider %s.", p.Name)
 			return printProvider(cmd, p)
 		})
 	providerFlags(cmd.Flags())

@@ -96,6 +96,11 @@ To change the date, run the command again.`,
 			if err != nil {
 				return err
 			}
+			if now {
+				cli.Announce(cmd, "Switched to a new SAML certificate. Every SAML application needs it now.")
+			} else {
+				cli.Announce(cmd, "Published the next SAML certificate.")
+			}
 			if last := status.Certificates[len(status.Certificates)-1]; last.Status != "signing" {
 				fmt.Fprintf(cmd.ErrOrStderr(), "Every SAML application needs the next certificate before %s.\n", moment(&last.SignFrom))
 			}

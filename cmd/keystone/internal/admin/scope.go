@@ -67,6 +67,9 @@ func scopeCreateCommand() *cobra.Command {
 		if err != nil {
 			return fmt.Errorf("the scope was not created: %w", err)
 		}
+		if cli.Summarize(cmd, "Created the scope %s, with the ID %s.", s.Name, s.ID) {
+			return nil
+		}
 		return printScope(cmd, s)
 	})
 	scopeFlags(cmd.Flags())

@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -156,10 +157,14 @@ func changeSettings(cmd *cobra.Command, values map[string]*string, names []strin
 		if err != nil {
 			return err
 		}
+		announced := cli.Announce(cmd, "%s", describeSettings(before, all, names))
 		if issuer := valueOf(all, issuerSetting); issuer != valueOf(before, issuerSetting) {
 			fmt.Fprintf(cmd.ErrOrStderr(), "The issuer is now %s. Access tokens issued before are refused; clients get new ones by refreshing.\n", issuer)
 		}
 		printEffects(cmd.ErrOrStderr(), effects)
+		if announced {
+			return nil
+		}
 		return printSettings(cmd, all, names)
 	})
 }
@@ -173,4 +178,24 @@ func valueOf(all api.ClusterSettings, name string) string {
 		}
 	}
 	return ""
+}
+
+// describeSettings returns a sentence for each of the named settings.
+func describeSettings(before, after api.ClusterSettings, names []string) string {
+	shown := func(value string) string {
+		if value == "" {
+			return "no value"
+		}
+		return strconv.Quote(value)
+	}
+	lines := make([]string, len(names))
+	for i, name := range names {
+		name = strings.ToUpper(name)
+		was, is := shown(valueOf(before, name)), shown(valueOf(after, name))
+		lines[i] = fmt.Sprintf("Changed %s from %s to %s.", name, was, is)
+		if was == is {
+			lines[i] = fmt.Sprintf("Saved %s. It already had %s.", name, is)
+		}
+	}
+	return strings.Join(lines, "\n")
 }

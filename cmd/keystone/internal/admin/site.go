@@ -156,6 +156,11 @@ func (s siteCall) say(format string, args ...any) {
 	fmt.Fprintf(s.cmd.ErrOrStderr(), format+"\n", args...)
 }
 
+// announce says what has changed, only to a person at a terminal.
+func (s siteCall) announce(format string, args ...any) {
+	cli.Announce(s.cmd, format, args...)
+}
+
 // suggest says what to do next, with the command that does it at this cluster.
 func (s siteCall) suggest(what, command string) { s.say("\n%s\n  %s", what, sameNode(s.cmd, command)) }
 

@@ -188,6 +188,7 @@ then resume each of the other sites.`,
 		if err != nil {
 			return err
 		}
+		s.announce("Resumed the feeds of the site %s.", site.Name)
 		return s.printSite(site)
 	}, resumeManySites)
 	cmd.Flags().Bool("yes", false, "do not ask before many sites are resumed; required in scripts")
@@ -204,6 +205,7 @@ func siteRotateKeyCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		s.announce("Replaced the key that signs feeds. Each site accepts the new key with its next feed.")
 		return describe(s.cmd, key, table.Row{"center's fingerprint", key.Fingerprint})
 	})
 }

@@ -33,6 +33,7 @@ The command also lists the revocations that the site has not confirmed, so that 
 		if err != nil {
 			return err
 		}
+		s.announce("Created an extension code for the site %s.", code.Site)
 		defer s.say("\nAn administrator of the site enters the code in its console under Sites, or with: keystone site extend")
 		return describe(s.cmd, code, table.Row{"site", code.Site}, table.Row{"code", code.Code},
 			table.Row{"extends the feed by", shownFeedAge(code.Duration)}, table.Row{"not confirmed by the site", revocationLines(code)})
@@ -80,6 +81,8 @@ Each of them runs the command within an hour, signed in with their own account, 
 		}
 		if status.Extensions.EmergencyRequestedBy == "" {
 			defer s.say("The feed is extended. The site still lacks the center's latest revocations: block these people with keystone site block.")
+		} else {
+			s.announce("Requested an emergency extension. A second administrator must confirm it within an hour.")
 		}
 		return s.printStatus(status)
 	})
@@ -142,6 +145,7 @@ func siteDisableAccountCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		s.announce("Marked the account %s of the site %s to be disabled.", s.args[1], s.args[0])
 		defer s.say("The account is disabled when the site applies its next feed.")
 		return s.printSiteAccounts(accounts)
 	})
@@ -156,6 +160,7 @@ func siteReleaseAccountCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		s.announce("Allowed the site %s to enable the account %s again.", s.args[0], s.args[1])
 		defer s.say("After the next feed, an administrator of the site can enable the account.")
 		return s.printSiteAccounts(accounts)
 	})

@@ -39,6 +39,7 @@ func requestEnrollment(ctx context.Context, s siteCall) error {
 	if err != nil {
 		return err
 	}
+	s.announce("Wrote the request to join a center to %s.", path)
 	if asJSON, _ := s.cmd.Flags().GetBool("json"); !asJSON && out.pipe == nil {
 		fmt.Fprintln(s.cmd.OutOrStdout(), request.Request) // for whoever would rather paste it
 	}
@@ -135,6 +136,7 @@ func addConfirmedSite(s siteCall, spec api.SiteSpec, out siteOutput) error {
 		s.suggest("The site was added. To write its first feed:", "keystone site feed "+added.Name)
 		return err
 	}
+	s.announce("Added the site %s, and wrote its first feed to %s.", added.Name, feed.File)
 	defer s.say("\nTell the site's administrator the center's fingerprint, separately from the file. Next, at the site:\n"+
 		"  keystone site join %s --fingerprint %s", wordAtOtherEnd(feed.File), feed.Fingerprint)
 	return describe(s.cmd, struct {

@@ -184,6 +184,7 @@ func siteFeedCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		s.announce("Wrote a feed for the site %s to %s.", s.args[0], written.File)
 		defer s.say("\nNext, at the site:\n  keystone site import %s", wordAtOtherEnd(written.File))
 		return describe(s.cmd, written, written.feedRows()...)
 	}, writeManyFeeds), feedFile)
@@ -203,6 +204,7 @@ func siteReportCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		s.announce("Wrote a report for the center to %s.", written.File)
 		defer s.say("\nNext, at the center:\n  keystone site import %s", wordAtOtherEnd(written.File))
 		return describe(s.cmd, written, table.Row{"report", written.File}, table.Row{"as of", written.AsOf}, table.Row{"audit events", written.AuditEvents})
 	}), reportFile)
@@ -224,6 +226,7 @@ func siteImportCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			s.announce("Imported the report of the site %s.", site.Name)
 			return s.printSite(site)
 		}
 		renames := s.localRenames(ctx)
@@ -233,6 +236,8 @@ func siteImportCommand() *cobra.Command {
 		}
 		if done.Repeated {
 			s.say("This site has that feed already. Nothing was changed.")
+		} else {
+			s.announce("Imported the feed, which is valid until %s.", cli.UTC(done.ValidUntil))
 		}
 		if err := describe(s.cmd, done, importedRows(done)...); err != nil {
 			return err

@@ -126,7 +126,10 @@ func siteLinkCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if !off {
+		if off {
+			s.announce("Turned off the link to the center. This site now gets its feeds only from files.")
+		} else {
+			s.announce("This site now fetches its feeds from %s.", status.Link)
 			defer s.suggest("To see in a moment whether the link works:", "keystone site status")
 		}
 		return s.printStatus(status)
@@ -180,6 +183,9 @@ func siteUnblockCommand() *cobra.Command {
 		if unknown == nil && !was.IsActive {
 			defer s.say("The account is disabled, so the person still can't sign in.")
 		}
+		if (unknown != nil || was.Blocked) && cli.Announce(s.cmd, "Unblocked %s at this site.", s.args[0]) {
+			return nil
+		}
 		return describe(s.cmd, done, table.Row{"unblocked", s.args[0]})
 	})
 }
@@ -222,6 +228,7 @@ func siteSetupCodeCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		s.announce("Created a setup code for %s.", code.Username)
 		defer s.say("The user enters the code on the sign-in page, after their password.")
 		return describe(s.cmd, code, table.Row{"user", code.Username}, table.Row{"code, shown only once", code.Code}, table.Row{"works until", code.ExpiresAt})
 	})

@@ -76,7 +76,8 @@ type siteOutcome struct {
 }
 
 // eachSite goes on after a refusal, so that one site does not keep the others waiting, and fails at the end.
-func (s siteCall) eachSite(sites []api.Site, do func(context.Context, api.Site) (result string, err error)) error {
+// did begins the sentence that a person reads afterwards, such as "Retired".
+func (s siteCall) eachSite(sites []api.Site, did string, do func(context.Context, api.Site) (result string, err error)) error {
 	outcomes, rows, failed := []siteOutcome{}, []table.Row{}, 0
 	for _, site := range sites {
 		o := siteOutcome{Name: site.Name}
@@ -88,6 +89,7 @@ func (s siteCall) eachSite(sites []api.Site, do func(context.Context, api.Site) 
 		}
 		outcomes, rows = append(outcomes, o), append(rows, table.Row{o.Name, o.Result + o.Problem})
 	}
+	s.announce("%s %d of the %d selected sites.", did, len(sites)-failed, len(sites))
 	err := cli.Present(s.cmd, map[string]any{"sites": outcomes}, table.Row{"site", "result"}, rows)
 	if failed > 0 {
 		err = errors.Join(err, fmt.Errorf("%d of %d sites failed", failed, len(sites)))
@@ -114,7 +116,7 @@ func writeManyFeeds(_ context.Context, s siteCall) error {
 	if err != nil {
 		return err
 	}
-	return s.eachSite(sites, func(ctx context.Context, site api.Site) (string, error) {
+	return s.eachSite(sites, "Wrote feeds for", func(ctx context.Context, site api.Site) (string, error) {
 		written, err := out.keep(s.SiteFeed(ctx, site.ID))
 		return written.File, err
 	})
@@ -132,7 +134,7 @@ func resumeManySites(_ context.Context, s siteCall) error {
 			return err
 		}
 	}
-	return s.eachSite(sites, func(ctx context.Context, site api.Site) (string, error) {
+	return s.eachSite(sites, "Resumed", func(ctx context.Context, site api.Site) (string, error) {
 		_, err := s.ResumeSite(ctx, site.ID)
 		return "resumed", err
 	})
@@ -159,7 +161,7 @@ func retireManySites(_ context.Context, s siteCall) (err error) {
 		}
 		defer s.suggest("To list the people whose password hashes a site was sent:", "keystone site exposed NAME")
 	}
-	return s.eachSite(sites, func(ctx context.Context, site api.Site) (string, error) {
+	return s.eachSite(sites, "Retired", func(ctx context.Context, site api.Site) (string, error) {
 		if _, err := s.RetireSite(ctx, site.ID); err != nil || !writesFeeds {
 			return "retired", err
 		}
@@ -226,7 +228,7 @@ func updateManySites(ctx context.Context, s siteCall) error {
 			return err
 		}
 	}
-	return s.eachSite(sites, func(ctx context.Context, site api.Site) (string, error) {
+	return s.eachSite(sites, "Changed", func(ctx context.Context, site api.Site) (string, error) {
 		_, err := s.UpdateSite(ctx, site.ID, specs[site.ID])
 		return "changed", err
 	})

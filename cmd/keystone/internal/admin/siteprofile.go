@@ -32,7 +32,11 @@ func siteProfileCreateCommand() *cobra.Command {
 			return err
 		}
 		spec.Name = api.To(s.args[0])
-		return s.printProfile(s.CreateSiteProfile(ctx, spec))
+		created, err := s.CreateSiteProfile(ctx, spec)
+		if err == nil {
+			s.announce("Created the profile %s.", created.Name)
+		}
+		return s.printProfile(created, err)
 	})
 	definitionFlags(cmd.Flags())
 	cmd.Flags().String("description", "", "description of the profile")
@@ -142,6 +146,9 @@ func updateProfile(ctx context.Context, s siteCall, name string) error {
 	if err == nil && changed.SiteCount > 0 {
 		defer s.suggest("Sites with a link get the change within seconds. To write feeds for the other sites:", "keystone site feed --profile "+changed.Name+" -o FOLDER")
 	}
+	if err == nil && announceChange(s.cmd, "the profile "+now.Name, now, changed) {
+		return nil
+	}
 	return s.printProfile(changed, err)
 }
 
@@ -151,6 +158,9 @@ func siteProfileDeleteCommand() *cobra.Command {
 	}, notAtSite, func(ctx context.Context, s siteCall) error {
 		if err := s.DeleteSiteProfile(ctx, s.args[0]); err != nil {
 			return err
+		}
+		if cli.Summarize(s.cmd, "Deleted the profile %s.", s.args[0]) {
+			return nil
 		}
 		return describe(s.cmd, map[string]string{"deleted": s.args[0]}, table.Row{"deleted", s.args[0]})
 	})

@@ -194,6 +194,9 @@ func endExposedPasswords(s siteCall, site api.Site) error {
 			unlinked++
 		}
 	}
+	if failed == 0 {
+		s.announce("The passwords that the site %s may know no longer work.", site.Name)
+	}
 	s.say("New reset links: %d. Anybody who has a link can take over that account, so pass each link on privately. To create another link, run keystone user reset-link.", links)
 	if unlinked > 0 {
 		s.say("%s got no link, for the reason in the list. Their passwords have ended too.", countedPeople(unlinked))

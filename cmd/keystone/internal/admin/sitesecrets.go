@@ -33,6 +33,8 @@ Applications that have a secret keep it, so you can run this after every feed. T
 		}
 		if len(written) == 0 {
 			defer s.say("No application needs a new secret.")
+		} else {
+			s.announce("Created the secrets of these applications, and wrote them to %s.", s.args[0])
 		}
 		return errors.Join(cli.Present(s.cmd, map[string]any{"secrets": written}, table.Row{"application", "file"}, rows), err)
 	})

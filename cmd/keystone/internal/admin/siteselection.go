@@ -151,6 +151,9 @@ func updateSite(ctx context.Context, s siteCall) error {
 		return err
 	}
 	defer s.suggest("The change takes effect at the site with its next feed. If the site has no link, take a feed file there:", "keystone site feed "+changed.Name)
+	if announceChange(s.cmd, "the site "+site.Name, site, changed) {
+		return nil
+	}
 	return s.printSite(changed)
 }
 

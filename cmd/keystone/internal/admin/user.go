@@ -263,6 +263,7 @@ func createUser(ctx context.Context, cmd *cobra.Command, c *client.Client, r api
 	if err != nil {
 		return notMade("the user", generated, "password", r.Password, err)
 	}
+	cli.Announce(cmd, "Created the user %s.", u.Username)
 	if r.WithoutPassword {
 		link, err := c.CreateSetupLink(ctx, u.ID, api.SetupLinkRequest{})
 		if err != nil {
@@ -362,6 +363,7 @@ func userLockDownCommand() *cobra.Command {
 		if u, err := c.User(ctx, ref); err == nil && u.Fed { // a site cannot disable what its center has sent
 			state = "blocked"
 		}
+		cli.Announce(cmd, "Locked down %s, and revoked their sessions and tokens.", ref)
 		return presentLockDown(cmd, done, ref, state)
 	})
 }

@@ -59,6 +59,7 @@ func inviteUser(ctx context.Context, cmd *cobra.Command, c *client.Client, ref s
 	if err != nil {
 		return fmt.Errorf("the link was not created: %w", err)
 	}
+	cli.Announce(cmd, "Created a one-time link for %s.", link.Username)
 	rows := []table.Row{{"link, shown only once", link.URL}, {"works until", link.ExpiresAt}}
 	if link.Code != "" {
 		rows = append(rows, table.Row{"or type this code", link.Code + " at " + link.CodeURL})

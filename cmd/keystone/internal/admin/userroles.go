@@ -85,6 +85,7 @@ func userPasswordCommand() *cobra.Command {
 			if !given {
 				done.TemporaryPassword = password
 			}
+			cli.Announce(cmd, "Set a new password for %s, and ended their sessions.", ref)
 			rows := []table.Row{{"sessions ended", done.SessionsTerminated}}
 			if done.TemporaryPassword != "" {
 				rows = append(rows, table.Row{"password, shown only once", done.TemporaryPassword})

@@ -111,6 +111,7 @@ func webhookCreateCommand() *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("the webhook was not created: %w", err)
 			}
+			cli.Announce(cmd, "Created the webhook %s.", made.ID)
 			return printWebhookSecret(cmd, made)
 		})
 	webhookFlags(cmd)
@@ -178,6 +179,7 @@ func webhookReplayCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			cli.Announce(cmd, "Started to send the chosen events to the webhook %s again.", hook.ID)
 			return printWebhook(cmd, hook, hook)
 		})
 	cmd.Flags().Uint64("after", 0, "send the events after this sequence number")
@@ -195,6 +197,7 @@ func webhookKeyCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			cli.Announce(cmd, "Gave the webhook %s a new secret.", made.ID)
 			return printWebhookSecret(cmd, made)
 		})
 	cmd.Long = "Creates a new secret. For 24 hours, requests are also signed with the old secret, so you can update the receiving server at any time in that period."

@@ -33,6 +33,16 @@ func Summarize(cmd *cobra.Command, format string, args ...any) bool {
 	return true
 }
 
+// Announce tells a person at a terminal at once what a command has changed. Commands use it in place of Summarize if more output
+// follows, such as a secret or the next step. The result is false if the output goes to a script, which gets no such sentence.
+func Announce(cmd *cobra.Command, format string, args ...any) bool {
+	if !AtTerminal(cmd) {
+		return false
+	}
+	fmt.Fprintln(cmd.ErrOrStderr(), fmt.Sprintf(format, args...))
+	return true
+}
+
 // Summary returns the text that Summarize has recorded, if any.
 func Summary(cmd *cobra.Command) string { return cmd.Annotations[summaryAnnotation] }
 

@@ -116,6 +116,7 @@ func LogoutCommand() *cobra.Command {
 		if ended != nil {
 			return fmt.Errorf("the login was removed from this machine, but the cluster could not be told: %w", ended)
 		}
+		cli.Announce(cmd, "Logged out of %s.", address)
 		return nil
 	}
 	return cmd

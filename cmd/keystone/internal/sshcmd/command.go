@@ -73,6 +73,7 @@ func authorityReplaceCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		cli.Announce(cmd, "Replaced the SSH authority, and revoked all SSH certificates.")
 		return printAuthority(cmd, a)
 	}))
 	return cli.Asking(cmd, func(*cobra.Command, []string) string {

@@ -75,6 +75,7 @@ Run keystone login first. Your sign-in must be at most ten minutes old. Nobody c
 		if err != nil {
 			return err
 		}
+		cli.Announce(cmd, "Added the SSH key %q to your account.", added.Name)
 		return printKeys(cmd, added, added)
 	}))
 	cmd.Flags().StringVar(&name, "name", "", "name that says where the key is kept, such as \"Work laptop\" (default: the key's comment)")
@@ -131,6 +132,9 @@ func keyRemoveCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if cli.Summarize(cmd, "Removed the SSH key %q (%s).", found[0].Name, found[0].Fingerprint) {
+			return nil
+		}
 		return cli.Present(cmd, done, table.Row{"removed", "fingerprint"}, []table.Row{{found[0].Name, found[0].Fingerprint}})
 	})
 }
@@ -157,6 +161,9 @@ func certificateRevokeCommand() *cobra.Command {
 				done, err := c.RevokeSSHCertificate(ctx, user, k.ID)
 				if err != nil {
 					return err
+				}
+				if cli.Summarize(cmd, "Revoked the SSH certificate %d for the hosts %s.", k.Serial, k.ClientID) {
+					return nil
 				}
 				return cli.Present(cmd, done, table.Row{"revoked", "hosts"}, []table.Row{{k.Serial, k.ClientID}})
 			}

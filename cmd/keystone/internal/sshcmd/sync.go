@@ -11,6 +11,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 	"github.com/keystone-auth/keystone/internal/sshkey"
 )
@@ -50,7 +51,11 @@ Each file is replaced atomically. If an answer is missing or damaged, the old fi
 		if err := replaceFile(filepath.Join(*dir, revocationFile), list, 0o644); err != nil {
 			return err
 		}
-		return replaceFile(filepath.Join(*dir, authorityFile), authority, 0o644)
+		if err := replaceFile(filepath.Join(*dir, authorityFile), authority, 0o644); err != nil {
+			return err
+		}
+		cli.Announce(cmd, "Saved %s and %s in %s.", authorityFile, revocationFile, *dir)
+		return nil
 	}
 	return cmd
 }

@@ -1,0 +1,244 @@
+package main
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/outbound"
+	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testssh"
+)
+
+// changesAtTerminal runs in order, on one center and one site. The output of each line must match its pattern from the start of a
+// line. A named group of a pattern sets a variable for later lines. A line without a pattern only has to succeed.
+var changesAtTerminal = []struct{ line, want string }{
+	{"scope create read:charts", `Created the scope read:charts, with the ID [0-9a-f-]{36}\.`},
+	{"scope update read:charts --description Charts", `Changed the scope read:charts:\n  description: none → "Charts"`},
+	{"scope delete read:charts", `Deleted the scope read:charts\.`},
+	{"role create pilot", `Created the role pilot, with the ID [0-9a-f-]{36}\.`},
+	{"role update pilot --protected", `Changed the role pilot:\n  protected: false → true`},
+	{"role delete pilot", `Deleted the role pilot\.`},
+	{"role create officer --second-factor", ""},
+	{"group create Leads", `Created the group Leads, with the ID [0-9a-f-]{36}\.`},
+	{"group create Crew --managed-by Leads", ""},
+	{"group update Crew --allow-requests", `Changed the group Crew:\n  allow_requests: false → true`},
+	{"group create Interns", ""},
+	{"group add Interns ada", `Added ada to Interns\.`},
+	{"group remove Interns ada", `Removed ada from Interns\.`},
+	{"group delete Interns", `Deleted the group Interns\.`},
+	{"invitation create Crew", `Created an invitation to Crew\.\n.* (?P<ID>[0-9a-f-]{36}) .*/join\?token=`},
+	{"invitation withdraw $ID", `Withdrew the invitation\.`},
+
+	{"admin create --username root", `Created the administrator root\.\npassword: \S+\n`},
+	{"user create --username mira --email mira@example.org --group Leads", `Created the user mira\.\npassword: \S+\n.*│ id `},
+	{"user update mira --first-name Mira", `Changed the user mira:\n  first_name: none → "Mira"`},
+	{"user verify-addresses example.org", `Addresses verified: \d+\.`},
+	{"user roles mira --add officer", `The roles of mira are now: officer, user\.`},
+	{"user reset-password mira", `Set a new password for mira, and ended their sessions\.\n.*password, shown only once`},
+	{"user invite mira", `Created a one-time link for mira\.\n.*link, shown only once`},
+	{"user reset-factors mira", `Removed all second factors of mira`},
+	{"user lock mira", `Locked mira until`},
+	{"user unlock mira", `Unlocked mira\.`},
+	{"user disable mira", `Disabled mira\.`},
+	{"user enable mira", `Enabled mira\.`},
+	{"session end mira", `Sessions of mira that were ended: 0\.`},
+	{"user create --username leaver", ""},
+	{"user lock-down leaver", `Locked down leaver, and revoked their sessions and tokens\.`},
+	{"user offboard leaver --yes", `Off-boarded leaver: the account is disabled`},
+	{"user delete leaver", `Deleted the user leaver\.`},
+
+	{"request create --group Crew $ADA", `Asked the managers of the group Crew for access\.\n.* (?P<ID>[0-9a-f-]{36}) `},
+	{"request withdraw $ID $ADA", `Withdrew the request\.`},
+	{"request create --group Crew $ADA", `│ (?P<ID>[0-9a-f-]{36}) `},
+	{"request approve $ID --until never", `Approved the request\.`},
+	{"group create Deck --managed-by Leads --allow-requests", ""},
+	{"request create --group Deck $ADA", `│ (?P<ID>[0-9a-f-]{36}) `},
+	{"request decline $ID", `Declined the request\.`},
+
+	{"client create wiki --redirect-uri https://wiki.example.test/callback", `Created the client wiki\.\n.*CLIENT_SECRET=`},
+	{"client create billing", `Created the client billing\.\n.*│ secret `},
+	{"client create wifi --radius --allowed-ip 127.0.0.1/32", `Created the RADIUS client wifi\.\n.*│ shared secret `},
+	{"client create servers --linux", `servers was created\.`},
+	{"client update billing --name Billing", `Changed the client billing:\n  name: "billing" → "Billing"`},
+	{"client rotate-secret billing", `Gave the client billing a new secret\.\n.*│ secret `},
+	{"api-key create Export --client billing", `Created the API key "Export" for billing\.\n.*key, shown only once.*│ id +│ (?P<ID>\S+)`},
+	{"api-key revoke $ID --client billing", `Revoked the API key `},
+	{"api-key resume --all", `Suspended API keys that work again: 0\.`},
+	{"api-key discard --all", `Suspended API keys that were revoked: 0\.`},
+	{"client lock-down billing", `Locked down the client billing, and revoked its tokens and sessions\.`},
+	{"client delete billing", `Deleted the client billing\.`},
+	{"device-password create Phone --user ada --client wifi", `Created the device password "Phone" for ada\.\n.*│ id +│ (?P<ID>\S+).*│ ks-`},
+	{"device-password revoke $ID --user ada", `Revoked the device password `},
+	{"user set-posix mira --uid-number 5001", `Changed the user mira:\n.*  uid_number: \S+ → 5001`},
+	{"ssh key add id.pub $ADA", `Added the SSH key "laptop" to your account\.`},
+	{"ssh key remove laptop --user ada", `Removed the SSH key "laptop" \(SHA256:`},
+	{"ssh authority replace --yes", `Replaced the SSH authority, and revoked all SSH certificates\.`},
+	{"ssh sync --url $URL --dir hosts", `Saved authority\.pub and revoked\.krl in hosts\.`},
+	{"authority replace --yes", `Replaced the certificate authority\.`},
+	{"look set wiki --color #aa3300", `Changed the look of the application wiki\.`},
+	{"look reset", `Restored the default look of Keystone's pages\.`},
+	{"provider create github --issuer $OTHER --client-id keystone --client-secret-file secret", `Created the identity provider github\.\n.*redirect URI`},
+	{"provider update github --title Code", `Changed the provider github:\n  title: `},
+	{"provider delete github --yes", `Deleted the provider github\.`},
+	{"webhook create $OTHER --event user.deleted", `Created the webhook (?P<ID>\S+)\.\n.*│ whsec_`},
+	{"webhook update $ID --title Log", `Changed the webhook \S+:\n  title: none → "Log"`},
+	{"webhook rotate-key $ID", `Gave the webhook \S+ a new secret\.\n.*│ whsec_`},
+	{"webhook replay $ID --from 1h", `Started to send the chosen events to the webhook \S+ again\.`},
+	{"webhook delete $ID --yes", `Deleted the webhook `},
+
+	{"settings set access_token_expire_minutes=10", `Changed ACCESS_TOKEN_EXPIRE_MINUTES from "15" to "10"\.`},
+	{"settings unset KEYSTONE_BRAND_NAME", `Saved KEYSTONE_BRAND_NAME\. It already had no value\.`},
+	{"settings backups --folder $HERE --recipient age1rjafjgp8z3zqmsqrjt7tucx577q52guqe4gjg8k0vve83u3un9nq4ea953", `Saved the backup schedule\.`},
+	{"settings backups --off", `Removed the backup schedule\.`},
+	{"settings mail --off", `Removed the mail server settings\.`},
+	{"settings authorities --off", `Removed the additional certificate authorities\.`},
+	{"apply -f scopes.yaml", `1 created, 0 updated`},
+	{"import --from people.csv", `The import is complete\.`},
+
+	{"settings set KEYSTONE_PUBLIC_URL=https://ship7.example.test $SITE", ""},
+	{"admin create --username captain $SITE", ""},
+	{"admin create --username mate $SITE", ""},
+	{"site profile create ships --group Crew", `Created the profile ships\.`},
+	{"site profile update ships --add-client wiki", `Changed the profile ships:\n  clients: added wiki`},
+	{"site profile delete ships", `Deleted the profile ships\.`},
+	{"site request -o ship7.request $SITE", `Wrote the request to join a center to ship7\.request\.\nkeystone-site-request\.`},
+	{"site add ship7 ship7.request --group Crew --client wiki -o ship7.feed --yes", `Added the site ship7, and wrote its first feed to ship7\.feed\.\n.*--fingerprint (?P<ID>\S+)`},
+	{"site join ship7.feed --offline --fingerprint $ID $SITE", `This cluster is the site ship7 now\.`},
+	{"site secrets secrets $SITE", `Created the secrets of these applications, and wrote them to secrets\.\n.*wiki\.secret`},
+	{"site update ship7 --add-group Leads", `Changed the site ship7:\n.*  groups: added Leads\n`},
+	{"site update --all --max-age 30d", `Changed 1 of the 1 selected sites\.`},
+	{"site rotate-key", `Replaced the key that signs feeds\.`},
+	{"site feed ship7 -o ship7.feed", `Wrote a feed for the site ship7 to ship7\.feed\.`},
+	{"site import ship7.feed $SITE", `Imported the feed, which is valid until `},
+	{"site setup-code mira $SITE", `Created a setup code for mira\.\n.*code, shown only once`},
+	{"site block mira $SITE", `Blocked mira at this site`},
+	{"site unblock mira $SITE", `Unblocked mira at this site\.`},
+	{"site link --off $SITE", `Turned off the link to the center\.`},
+	{"site extension-code ship7", `Created an extension code for the site ship7\.\n.*│ code +│ (?P<ID>\S+)`},
+	{"site extend $ID $SITE", `The feed is extended\.`},
+	{"site report -o ship7.report $SITE", `Wrote a report for the center to ship7\.report\.`},
+	{"site import ship7.report", `Imported the report of the site ship7\.`},
+	{"site disable-account ship7 mate", `Marked the account mate of the site ship7 to be disabled\.`},
+	{"site release-account ship7 mate", `Allowed the site ship7 to enable the account mate again\.`},
+	{"site end-credentials mira --yes", `Each site ends the credentials of mira with its next feed\.`},
+	{"site review --lift-all --yes", `Each site lifts the blocks with its next feed\.`},
+	{"site resume ship7", `Resumed the feeds of the site ship7\.`},
+	{"site retire ship7 --yes", `The site ship7 is retired\.`},
+	{"site exposed ship7 --reset --yes", `The passwords that the site ship7 may know no longer work\.`},
+
+	{"logout --url $OTHER", `Logged out of http`},
+	{"saml rotate", `Published the next SAML certificate\.`},
+	{"key rotate", `Created and published new signing keys\. They start to sign at .*│ (?P<ID>\S+) +│ \w+ +│ published`},
+	{"key withdraw $ID --yes", `Withdrew the signing key \S+\. The tokens that it signed are invalid\.`},
+	{"cluster revoke-all --reason drill --yes", `Revoked all tokens and sessions, and replaced the signing keys\.`},
+	{"upgrade finish --yes", `The cluster already uses command version `},
+	{"secret save cluster-secret", `Saved the cluster secret in cluster-secret\.`},
+	{"backup create drill.ksb --plain", `Wrote the backup to drill\.ksb\.`},
+	{"restore drill.ksb --force-new-cluster --data copy", `Restored the backup into \S*copy\.`},
+	{"cluster recover --data copy --yes", `Recovered the node \S+ as a cluster of one node\.`},
+}
+
+// Every other command is in one of these lists, by its path, by its last word or by its first word.
+var (
+	readingCommands = []string{
+		"list", "show", "status", "explain", "verify", "check", "test", "applications", "credentials",
+		"access report", "analytics", "api-key suspended", "audit", "authority export", "ssh authority export", "bench", "client ldap", "client linux", "cluster join-command",
+		"completion", "doctor", "dump", "group members", "health", "import mapping", "import test-login", "key public", "openapi",
+		"proxy config", "secret generate", "secret new", "site accounts", "site audit", "site blocks", "site preview", "site readiness",
+		"user factors", "user unsent-emails", "version",
+	}
+	// These print the same sentences for people and for scripts, so their own tests see them.
+	alwaysInSentences = []string{"debug profile", "dev", "init", "login", "secret rotate", "serve", "ssh login", "sync"}
+	// These need more than the table has: more nodes, a database, a browser, a second factor, or many seconds.
+	tooCostlyForTable = []string{
+		"cluster demote", "cluster promote", "cluster remove", "cluster transfer", "export", "migrate up", "migrate down",
+		"ssh certificate revoke", "user one-time-code", "user remove-factor", "docs",
+	}
+)
+
+// TestEveryChangeSaysSo fails for a new command until somebody has decided what it says at a terminal.
+func TestEveryChangeSaysSo(t *testing.T) {
+	root, tested := rootCommand(), map[*cobra.Command]bool{}
+	for _, row := range changesAtTerminal {
+		if cmd, _, err := root.Find(strings.Fields(row.line)); err == nil && row.want != "" {
+			tested[cmd] = true
+		}
+	}
+	others := slices.Concat(readingCommands, alwaysInSentences, tooCostlyForTable)
+	eachCommand(root, func(cmd *cobra.Command) {
+		isGroup := cmd.HasSubCommands() && len(flagRows(cmd)) == 0
+		if tested[cmd] || isGroup || !cmd.Runnable() || !cmd.HasParent() {
+			return
+		}
+		words := strings.Fields(cmd.CommandPath())[1:]
+		if !slices.Contains(others, strings.Join(words, " ")) && !slices.Contains(others, words[0]) && !slices.Contains(others, cmd.Name()) {
+			t.Errorf("%s: add it to changesAtTerminal, or to readingCommands if it changes nothing", cmd.CommandPath())
+		}
+	})
+}
+
+// startForTerminal starts a node that knows its own URL, and may send requests to this machine.
+func startForTerminal(t *testing.T) *testcluster.Cluster {
+	t.Helper()
+	local, err := outbound.ParseRule("127.0.0.1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	listen := testcluster.FreeAddress(t)
+	return testcluster.StartWith(t, 1, func(c *node.Config) {
+		c.HTTP, c.Settings.URL, c.Outbound.Allow = listen, "http://"+listen, []outbound.Rule{local}
+	})
+}
+
+// prepareChanges writes the files that changesAtTerminal reads into a new working directory, and returns its variables.
+func prepareChanges(t *testing.T, center *testcluster.Node) map[string]string {
+	t.Helper()
+	site, here := testcluster.Start(t, 1).Nodes[0], t.TempDir()
+	t.Chdir(here)
+	t.Setenv("XDG_CONFIG_HOME", here)
+	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Write([]byte("{}")) }))
+	t.Cleanup(other.Close)
+	tokens, err := center.Client().Login(t.Context(), api.TokenRequest{Username: "ada", Password: testcluster.Password})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := operator.Save(other.URL, operator.LoginClient, tokens); err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, "ada.token", tokens.AccessToken)
+	writeFile(t, "id.pub", testssh.NewKey(t)+" laptop\n")
+	writeFile(t, "secret", "of the provider\n")
+	writeFile(t, "scopes.yaml", "scopes:\n  - name: read:maps\n")
+	writeFile(t, "people.csv", "username,email\nnoor,noor@example.org\n")
+	url := center.Config().Settings.URL
+	return map[string]string{
+		"URL": url, "OTHER": other.URL, "HERE": here, "SITE": "--data " + site.Dir, "ADA": "--url " + url + " --token-file ada.token",
+	}
+}
+
+func checkChanges(t *testing.T, c *testcluster.Cluster) {
+	variables := prepareChanges(t, c.Nodes[0])
+	t.Setenv("KEYSTONE_DATA", c.Nodes[0].Dir)
+	for _, row := range changesAtTerminal {
+		line := os.Expand(row.line, func(name string) string { return variables[name] })
+		got, want := atTerminal(t, strings.Fields(line)...), regexp.MustCompile("(?ms)^"+row.want)
+		match := want.FindStringSubmatch(got)
+		if match == nil || strings.Contains("\n"+got, "\nkeystone: ") {
+			t.Errorf("%s at a terminal:\n%s\nwant success, and a match of %s", line, got, row.want)
+			continue
+		}
+		for i, name := range want.SubexpNames() {
+			variables[name] = match[i]
+		}
+	}
+}
