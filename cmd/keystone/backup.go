@@ -32,15 +32,16 @@ func backupCreateCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "create FILE",
 		Short: "Back up a running cluster to an encrypted file",
-		Long: `Gets a consistent copy of the state from a running node, compresses it and encrypts it with age. The node keeps working.
-The file gets its final name only when it is complete and verified.
+		Long: `Gets a consistent copy of the cluster's data from a running node, compresses it and encrypts it with age. The node keeps
+working. The file gets its final name only when it is complete and verified.
 
-The backup is encrypted for the recipients that you name, any one of whom can open it, or with a passphrase. The
-passphrase comes from --passphrase-file or KEYSTONE_BACKUP_PASSPHRASE. Otherwise the command asks for one. With --plain
-the backup is not encrypted: anybody who can read the file can then try to guess passwords from the hashes in it.
+You can encrypt the backup for age recipients (public keys) or with a passphrase. Each recipient can decrypt the backup
+alone. The passphrase comes from --passphrase-file or KEYSTONE_BACKUP_PASSPHRASE. If you give neither recipients nor a
+passphrase, the command asks for a passphrase. With --plain, the backup is not encrypted. Anybody who can read the file
+can then try to guess passwords from the hashes in it.
 
-The signing keys in a backup are encrypted with the cluster secret, which no backup contains. Keep the cluster secret
-too, in a different place. A token for --url needs the scope admin:backup.`,
+The signing keys in a backup are encrypted with the cluster secret, which no backup contains. So keep a copy of the
+cluster secret too, in a different place. If you use --url, your token needs the scope admin:backup.`,
 		Example: `  keystone backup create monday.ksb --recipient age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kudx5u7ps2wu0fx
   keystone backup create monday.ksb --recipient ./recipients --recipient ./more-recipients
   keystone backup create monday.ksb --passphrase-file ./passphrase --url https://auth.example.org`,
@@ -268,18 +269,21 @@ func restoreCommand() *cobra.Command {
 		Use:   "restore FILE",
 		Short: "Restore a backup into the empty data folder of one node",
 		Long: `Restores a backup into an empty data folder. The whole backup is checked before anything is written. The result is a
-cluster of one node. Start it with keystone serve, then start the other nodes with empty data folders, with --join
-or the same --initial list as before. Restore on one node only.
+cluster of one node. Restore on one node only. Start that node with keystone serve. Then start the other nodes with
+empty data folders, using either --join or the same --initial list as before.
 
-Use the same name, address and secret as for keystone serve. All tokens, sessions and mailed links from before the
-restore stop working, because some of them may have been revoked since the backup. Everybody has to sign in again, with
-the password they had at the time of the backup. The signing keys are replaced. With HS256 the shared secret stays the
-same, so services that verify tokens themselves accept old tokens until they expire. API keys are suspended until you
-resume them. The command lists everything that was ended, suspended or lost, and what to do about it.
+Give this command the same node name, address and cluster secret that you give to keystone serve.
 
-If a restore fails, keystone serve does not start an empty cluster in that data folder.
+All tokens, sessions and mailed links from before the restore stop working, because some of them may have been revoked
+since the backup. Everybody has to sign in again, with the password they had at the time of the backup. The signing keys
+are replaced. If you use HS256, its shared key is not replaced, so services that verify tokens themselves accept old
+tokens until these expire. API keys are suspended until you resume them. The command lists everything that was ended,
+suspended or lost, and what to do about it.
 
-Make sure that no node of the old cluster comes back, or you have two clusters with the same name.
+If a restore fails, keystone serve refuses to start on that data folder, so that you don't get an empty cluster by
+mistake.
+
+Make sure that no node of the old cluster starts again. Otherwise you have two clusters with the same name.
 
 With --force-new-cluster the cluster gets a new ID. You need this for a backup that was made with another cluster
 secret. If you give no secret, a new one is created. Keystone cannot check who made such a backup, so restore only

@@ -45,8 +45,8 @@ func benchCommand() *cobra.Command {
 afterwards. This needs an administrator: the data folder of a node on this machine (--data), or a token
 (KEYSTONE_TOKEN or --token-file, with --url).
 
-Rate limits would distort the results. --exempt lifts them for the accounts of this run only. That needs
-admin:cluster, and is recorded in the audit log.
+Rate limits would distort the results. --exempt turns them off for the accounts of this run only. To use --exempt, you
+need the scope admin:cluster. The audit log records its use.
 
 Without --rate, each connection sends its next request as soon as it has an answer (closed loop). This finds the highest
 throughput. With --rate, requests are scheduled at fixed times (open loop), and latency counts from the scheduled time
@@ -59,7 +59,7 @@ func scenarioCommand(s bench.Scenario) *cobra.Command {
 	o := &benchOptions{}
 	cmd := &cobra.Command{
 		Use:   s.Name,
-		Short: strings.ToUpper(s.Summary[:1]) + s.Summary[1:],
+		Short: "Load test: " + s.Summary,
 		Example: fmt.Sprintf(`  keystone bench %[1]s --data ./my-cluster
   keystone bench %[1]s --data ./my-cluster/node-1 --url http://127.0.0.1:8001 --rate 500 --report ./report`, s.Name),
 		Args: cobra.NoArgs,
@@ -147,7 +147,7 @@ func (o *benchOptions) read(cmd *cobra.Command) (err error) {
 	o.site.ClientSecret = os.Getenv(benchSecretVariable)
 	if o.secretFile != "" {
 		if o.site.ClientSecret, err = cli.LineFrom(o.secretFile, cmd.InOrStdin()); err != nil {
-			return fmt.Errorf("the file of the client's secret: %w", err)
+			return fmt.Errorf("can't use the file with the client's secret: %w", err)
 		}
 	}
 	if !cmd.Flags().Changed("mix") { // no more than the endpoints that are named can do

@@ -23,10 +23,13 @@ func benchLimitsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "limits",
 		Short: "Compare Keystone with the minimum cost of the same work on this machine",
-		Long: `Starts three nodes and a minimal server on this machine, and measures them in turn: introspection against an HTTP
-handler that does nothing else, a login against a password hash, a refresh against a write to an empty log, and so on.
-Look at the ratios: other load on the machine affects both sides alike. The command fails if a ratio misses its target
-by more than the spread of the rounds, or if an answer under load is wrong.
+		Long: `Starts three nodes and a minimal server on this machine. The command then compares each of Keystone's operations with a
+baseline, which is the least work that the operation could need. For example, it compares introspection with an empty
+HTTP handler, a login with one password hash, and a refresh with one write to an empty log.
+
+Look at the ratios, because other load on the machine slows Keystone and the baseline alike. The command fails if a
+ratio misses its target by more than the variation between the rounds. It also fails if Keystone gives a wrong answer
+under load.
 
 With --against it compares this build with another one, for example with the last release.`,
 		Example: `  keystone bench limits
@@ -38,9 +41,9 @@ With --against it compares this build with another one, for example with the las
 	f.StringVar(&rounds, "rounds", "3", "number of rounds for each row")
 	f.StringVar(&connections, "connections", "64", "number of connections")
 	f.StringVar(&port, "port", "9000", "lowest HTTP port for the nodes")
-	f.StringVar(&tokens, "tokens", "1000000", "number of tokens for the rows that measure a million tokens")
+	f.StringVar(&tokens, "tokens", "1000000", "number of tokens to create for the measurements that normally use a million tokens")
 	f.DurationVar(&o.Duration, "duration", 3*time.Second, "length of each measurement")
-	f.StringSliceVar(&o.Only, "only", nil, "rows to measure, comma-separated (default: all)")
+	f.StringSliceVar(&o.Only, "only", nil, "measurements to run, by the names of their rows in the result, comma-separated (default: all)")
 	f.StringVar(&report, "report", "", "folder for limits.json")
 	f.StringVar(&o.Against, "against", "", "path of another keystone program to compare with")
 	f.DurationVar(&o.Soak, "soak", 20*time.Minute, "length of the soak test")

@@ -30,9 +30,10 @@ Don't remove a node that is only stopped, or that lost its disk. Just start it a
 func clusterPromoteCommand() *cobra.Command {
 	return onNode(&cobra.Command{
 		Use:   "promote NAME",
-		Short: "Give a demoted node its vote back",
-		Long: `Gives a demoted node its vote back. New nodes get their vote automatically, once they have kept up for ten seconds. The
-command is refused if the node is down, too far behind, or was started with --non-voter.`,
+		Short: "Make a demoted node a voter again",
+		Long: `Makes a node a voter again after keystone cluster demote. New nodes don't need this command: they become voters once
+they have kept up with the leader for ten seconds. The command is refused if the node is down, is too far behind the
+leader, or was started with --non-voter.`,
 		Example: `  keystone cluster promote b`,
 	}, "", "%s votes", "The node %s is now a voter.", (*client.Client).PromoteNode)
 }
@@ -41,11 +42,12 @@ func clusterDemoteCommand() *cobra.Command {
 	return onNode(&cobra.Command{
 		Use:   "demote NAME",
 		Short: "Make a node a non-voter, which answers requests but never leads",
-		Long: `Makes a node a non-voter until you promote it again, also after restarts. It still answers requests, and still
-holds every secret, password hash and signing key. If it is the
-leader, another node becomes the leader first. The command is refused if the remaining voters would have no majority.
+		Long: `Makes a node a non-voter, which does not count toward the majority. The node stays a non-voter, even after a restart,
+until you promote it again. It still answers requests, and it still stores every secret, password hash and signing key.
+If the node is the leader, another node becomes the leader first. The command is refused if the remaining voters would
+have no majority.
 
-A cluster of three voting nodes can lose one of them. A cluster of two cannot lose any.`,
+A cluster with three voters keeps working if one voter fails. A cluster with two voters needs both of them.`,
 		Example: `  keystone cluster demote b --yes`,
 	}, "the cluster would tolerate fewer failures", "%s no longer votes", "The node %s is now a non-voter.", (*client.Client).DemoteNode)
 }
@@ -76,8 +78,9 @@ func clusterTransferCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "transfer [NAME]",
 		Short: "Make another node the leader",
-		Long: `Makes the named node the leader, or any other voting node. Requests continue, and changes wait for some milliseconds.
-A node that you stop does this automatically.`,
+		Long: `Makes the named node the leader. If you name no node, any other voter becomes the leader. The cluster keeps answering
+requests, and changes wait for a few milliseconds. When you stop the leader, it hands over to another node
+automatically.`,
 		Example: `  keystone cluster transfer
   keystone cluster transfer b`,
 		Args: cobra.MaximumNArgs(1),

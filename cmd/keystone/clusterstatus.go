@@ -26,7 +26,7 @@ func clusterStatusCommand() *cobra.Command {
 		Use:   "status",
 		Short: "Show the nodes, the leader, and whether all are up to date",
 		Long: `Shows all nodes, as seen by the node on this machine. LAG is how many log entries a node is behind the leader. STATE
-HASH compares its data with that of this node at the same log index.`,
+HASH shows whether a node has the same data as this node, compared at the same log index.`,
 		Example: `  keystone cluster status
   keystone cluster status --data /var/lib/keystone --json`,
 		Args: cobra.NoArgs,
@@ -50,7 +50,8 @@ func clusterRevokeAllCommand() *cobra.Command {
 		Aliases: []string{"invalidate-all"},
 		Short:   "Revoke every token and session in the cluster",
 		Long: `Revokes every token, session and emailed link on all nodes, and replaces the signing keys. Everybody has to sign in
-again. Use it if tokens or keys may have been stolen and you don't know which. Restoring a backup does the same by itself.`,
+again. Use it if tokens or keys may have been stolen and you don't know which. You don't need it after restoring a
+backup, because a restore already revokes everything.`,
 		Example: `  keystone cluster revoke-all --reason "a node was stolen" --yes`,
 		Args:    cobra.NoArgs,
 	}))

@@ -37,10 +37,10 @@ func writeDocs(folder string) error {
 	for name, content := range pages {
 		file := filepath.Join(folder, filepath.FromSlash(name))
 		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil { //nolint:gosec // the documentation is for everybody
-			return fmt.Errorf("creating the folder for %s: %w", name, err)
+			return fmt.Errorf("can't create the folder for %s: %w", name, err)
 		}
 		if err := os.WriteFile(file, content, 0o644); err != nil { //nolint:gosec // the documentation is for everybody
-			return fmt.Errorf("writing %s: %w", name, err)
+			return fmt.Errorf("can't write %s: %w", name, err)
 		}
 	}
 	return nil

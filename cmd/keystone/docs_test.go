@@ -43,15 +43,15 @@ const configurationIntroduction = `# Configuration
 
 *Made from the table in ` + "`cmd/keystone/internal/config/settings.go`" + ` by ` + "`make docs`" + `.*
 
-You can set each setting with a flag, an environment variable or a line in a YAML file. If a setting has several values,
-the flag wins over the variable, and the variable over the file. Empty variables are ignored.
+You can set each setting with a flag, an environment variable or a line in a YAML file. If a setting is given in several places,
+a flag overrides a variable, and a variable overrides the file. Empty variables are ignored.
 
-- **File:** pass it with ` + "`--config`" + ` or ` + "`KEYSTONE_CONFIG`" + `. Settings have the names of their variables, in lower case. Lists can be
-  YAML lists. Unknown keys, duplicate keys and invalid values stop the start with a message that names the line.
-- **.env:** ` + "`--config .env`" + ` reads a file of variables, secrets included. Quotes and comments work; references to other variables don't.
+- **File:** pass it with ` + "`--config`" + ` or ` + "`KEYSTONE_CONFIG`" + `. In the file, each setting has the name of its variable, in lower case. Lists can be
+  YAML lists. If a key is unknown or repeated, or a value is invalid, the node does not start, and the error names the line.
+- **.env:** ` + "`--config .env`" + ` reads a file of variables, which may contain secrets. Quotes and comments work; references to other variables don't.
 - **Secrets** cannot be in a YAML file or on the command line. Put them into files, and set ` + "`NAME_FILE`" + ` (in the file: ` + "`name_file`" + `).
 - **Cluster** marks settings that all nodes share. The first node of a new cluster sets their initial values. Later, change them with
-  ` + "`keystone settings set`" + `, without a restart. If the configuration of a node differs, its log and ` + "`keystone cluster status`" + ` say so.
+  ` + "`keystone settings set`" + `, without a restart. If a node's own configuration has a different value, the node's log and ` + "`keystone cluster status`" + ` report the difference.
 - Relative paths start at the folder in which you start the program.
 - ` + "`keystone config check`" + ` reports all problems without starting a node. ` + "`keystone config show`" + ` shows the values and where they come from.
 - Unknown variables that begin with ` + "`KEYSTONE_`" + ` have no effect, and are listed in the log. ` + "`REDIS_URL`" + ` is accepted for compatibility, and

@@ -32,23 +32,25 @@ func exportCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(databaseFlag(&cobra.Command{
 		Use:   "export",
 		Short: "Export everything to a PostgreSQL database",
-		Long: `Writes a consistent copy of the cluster's data into a PostgreSQL database (14 or newer). It creates the documented
-tables: users, roles, scopes, service_clients, the links between them, user_sessions, and refresh_tokens that the old
-system issued and that are still valid. Other data, such as the audit log, goes into tables whose names begin with
-keystone_. keystone import reads users, roles, scopes and clients from both sets of tables.
+		Long: `Writes a consistent copy of the cluster's data into a PostgreSQL database (14 or newer). It creates the tables that the
+manual documents: users, roles, scopes, service_clients, the tables that link them, user_sessions and refresh_tokens.
+The table refresh_tokens contains only tokens that are still valid and were issued by the system from which you moved to
+Keystone. Other data, such as the audit log, goes into tables whose names begin with keystone_. keystone import reads
+users, roles, scopes and clients from both sets of tables.
 
 If the database already contains an export, only the differences are written. Rows that did not come from an export are
 replaced only with --overwrite. Everything happens in one transaction, so other readers see the old or the new copy.
 
 Signing keys, Keystone's refresh tokens and mailed links are not exported: use keystone backup for them. Usernames are
-written in lower case, as in the old system. Client secrets are written as SHA-256 hashes, marked {keystone-sha256},
-and passwords as hashes. Anybody who can read the database can try to guess passwords, so protect it like a backup.
+written in lower case. Client secrets are written as SHA-256 hashes, marked {keystone-sha256}, and passwords as hashes.
+Anybody who can read the database can try to guess passwords, so protect it like a backup.
 
 With --authenticator-apps, people can keep their authenticator apps in another system: the table authenticator_apps then
-holds their secrets in plain text. Anybody who reads the table can generate everybody's codes, so delete it once the other
-system has the secrets. The next export without the flag deletes it, too. Only the operator can do this, on the machine of a
-node, and the audit log records it. --second-factors does the same, and adds passkeys, hashed recovery codes, and email
-and SMS factors. --connected-accounts adds the accounts that people have at identity providers.
+holds their secrets in plain text. Anybody who reads that table can generate everybody's codes, so delete the table once
+the other system has the secrets. The next export without the flag also deletes the table. You can use this flag only on
+the machine of a node, and the audit log records its use. --second-factors also exports these secrets, and adds
+passkeys, hashed recovery codes, and email and SMS factors. --connected-accounts adds the accounts that people have at
+identity providers.
 
 With --follow the command keeps running and writes every later change. TMPDIR needs about as much free space as the
 state file, and twice as much with --follow.`,
@@ -57,7 +59,7 @@ state file, and twice as much with --follow.`,
 		Args: cobra.NoArgs,
 	}, "to", "write to this database")))
 	flags := cmd.Flags()
-	flags.BoolVar(&o.overwrite, "overwrite", false, "replace rows that did not come from an export of this cluster, or that are newer")
+	flags.BoolVar(&o.overwrite, "overwrite", false, "also replace rows that did not come from an export of this cluster, and rows that are newer than this cluster's data")
 	flags.BoolVar(&o.apps, "authenticator-apps", false, "export the secrets of authenticator apps in plain text, for another system")
 	flags.BoolVar(&o.factors, "second-factors", false, "export all second factors; includes --authenticator-apps")
 	flags.BoolVar(&o.accounts, "connected-accounts", false, "export the accounts that people have at identity providers")
@@ -133,7 +135,7 @@ func runExport(ctx context.Context, cmd *cobra.Command, c *client.Client, url st
 func takeSnapshot(ctx context.Context, c *client.Client) (*importer.Snapshot, error) {
 	folder, err := os.MkdirTemp("", "keystone-copy-")
 	if err != nil {
-		return nil, fmt.Errorf("can't store a copy of the state, name another folder with TMPDIR: %w", err)
+		return nil, fmt.Errorf("can't store a temporary copy of the cluster's data (set TMPDIR to another folder): %w", err)
 	}
 	defer func() { _ = os.RemoveAll(folder) }()
 	from, into := io.Pipe()
@@ -141,7 +143,7 @@ func takeSnapshot(ctx context.Context, c *client.Client) (*importer.Snapshot, er
 	unpacked, err := backup.Unpack(from, folder)
 	from.CloseWithError(err) // ends the request where not all of it was read
 	if err != nil {
-		return nil, fmt.Errorf("the copy of the state: %w", err)
+		return nil, fmt.Errorf("can't get a copy of the cluster's data: %w", err)
 	}
 	opened, err := store.OpenReadOnly(unpacked.Path)
 	if err != nil {

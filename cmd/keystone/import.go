@@ -36,10 +36,10 @@ func importCommand() *cobra.Command {
 shows which tables and columns it uses. The database is only read.
 
 --from also takes a file: CSV, LDIF, htpasswd, a Keycloak realm export or an Auth0 export. Its format is detected.
-A file deletes nobody, and updates only people who were imported under the same --name.
+An import from a file never deletes users. It updates only the users that an earlier import with the same --name created.
 
-You can run the command again at any time, from any machine. After an interruption it continues where it stopped.
-After a complete import it imports the changes at the source, and keeps changes made in Keystone.
+You can run the command again at any time, from any machine. After an interruption it continues where it stopped. After
+a complete import, the next run imports only the changes at the source, and keeps the changes made in Keystone.
 
 Rows that cannot be imported are reported, and all others are imported.`,
 		Example: `  DATABASE_URL=postgres://app@db.example.org/app keystone import --dry-run
@@ -53,10 +53,10 @@ Rows that cannot be imported are reported, and all others are imported.`,
 	cmd.Flags().Lookup("url").Usage = "use the nodes at these addresses, comma-separated; needs a token in " + cli.TokenVariable + " or --token-file"
 	f := cli.JSONFlag(cmd).Flags()
 	f.BoolVar(&run.o.DryRun, "dry-run", false, "check everything, but change nothing")
-	f.BoolVar(&run.o.Sessions, "sessions", false, "import valid refresh tokens too, for a cluster that accepts tokens of the old system")
+	f.BoolVar(&run.o.Sessions, "sessions", false, "also import the refresh tokens that are still valid; use this if the cluster accepts the tokens of the system that you are moving from")
 	f.BoolVar(&run.o.RateLimits, "rate-limits", false, rateLimitsUsage)
 	f.BoolVar(&run.o.Restart, "restart", false, "start from the beginning, even if an earlier run was interrupted")
-	f.StringVar(&run.o.OnConflict, "on-conflict", api.ConflictSkip, "if a username, email address or client_id is already taken: skip, rename or fail")
+	f.StringVar(&run.o.OnConflict, "on-conflict", api.ConflictSkip, "what to do if a username, email address or client_id is already in use: skip, rename or fail")
 	f.StringVar(&run.o.Name, "name", "", "name of the import, under which the cluster stores its progress (default: derived from the database or the file name)")
 	f.StringVar(&batch, "batch", "1000", "rows in each request, 1 to 2000")
 	f.StringVar(&run.notes, "report", "", "file to which notes about individual rows are appended, as JSON lines")
@@ -74,11 +74,11 @@ Rows that cannot be imported are reported, and all others are imported.`,
 	return cmd
 }
 
-const rateLimitsUsage = "import the rate limits of clients, which the old system stored but never enforced"
+const rateLimitsUsage = "also import the rate limits of clients; the system that you are moving from stored these limits but never enforced them"
 
 // sourceFlags gives a command the flags that say which database it reads.
 func sourceFlags(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().String("from", "", "URL of the database (default: "+databaseVariable+", which keeps a password out of the list of processes)")
+	cmd.Flags().String("from", "", "URL of the database (default: the variable "+databaseVariable+"; use the variable if the URL has a password, because other users can see flags)")
 	cmd.Flags().String("schema", "", "schema of the tables (default: from the search path of the database)")
 	cmd.Flags().String("mapping", "", "file that maps the database's table and column names; see keystone import mapping")
 	return cmd
@@ -218,8 +218,9 @@ func importMappingCommand() *cobra.Command {
 	cmd := sourceFlags(&cobra.Command{
 		Use:   "mapping",
 		Short: "Print a mapping file for a database with different table or column names",
-		Long: `Reads the table and column names of a database and prints a file for keystone import --mapping. Names that match the
-documented schema are commented out. For the others, it suggests the most likely column.`,
+		Long: `Reads the table and column names of a database and prints a file for keystone import --mapping. Names that already match
+the schema in the manual need no mapping, so they are commented out. For each other name, the file suggests the most
+likely column.`,
 		Example: `  DATABASE_URL=postgres://app@db.example.org/app keystone import mapping > mapping.yaml
   keystone import mapping --from postgres://app@db.example.org/app --schema auth`,
 		Args: cobra.NoArgs,
@@ -243,8 +244,9 @@ func importTestLoginCommand() *cobra.Command {
 	cmd := sourceFlags(operator.Command(&cobra.Command{
 		Use:   "test-login",
 		Short: "Sign in as one user, to check that the imported password works",
-		Long: `Logs a user in like an application, and then ends the session. If you also name the database, the command prints the
-format of the password hash there. The first login replaces a hash from another system.`,
+		Long: `Signs a user in as an application would, and then ends the session. If you also name the source database, the command
+prints the format of the user's password hash in that database. At a user's first sign-in, Keystone replaces the
+imported hash with a hash in its own format.`,
 		Example: `  keystone import test-login --username ada --password-file ./password
   DATABASE_URL=postgres://app@db.example.org/app keystone import test-login --username ada --password-file - < password`,
 		Args: cobra.NoArgs,

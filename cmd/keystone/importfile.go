@@ -39,10 +39,10 @@ type fileImport struct {
 }
 
 func (i *fileImport) addFlags(f *pflag.FlagSet) {
-	f.Lookup("from").Usage = "file, - for standard input, or URL of the database (default: " + databaseVariable + ", which keeps a password out of the list of processes)"
+	f.Lookup("from").Usage = "source of the import: a file, - for standard input, or the URL of the database (default: the variable " + databaseVariable + "; use the variable if the URL has a password, because other users can see flags)"
 	f.StringVar(&i.encoding, "encoding", "", "encoding of a file that is neither Unicode nor Windows-1252, such as windows-1251")
 	f.StringArrayVar(&i.columns, "column", nil, "map a column or attribute to a field, as HEADER=FIELD; HEADER= ignores it; can be repeated")
-	f.BoolVar(&i.ignoreUnknownStatus, "ignore-unknown-status", false, "import a file even if it has an unknown column that may say who is disabled, locked or expired")
+	f.BoolVar(&i.ignoreUnknownStatus, "ignore-unknown-status", false, "import the file even if it has a column that looks like an account status (disabled, locked or expired) but that Keystone does not understand")
 	f.BoolVar(&i.verifyAddresses, "verify-addresses", false, "mark every email address in the file as verified; use this only for your organization's own addresses")
 	f.StringVar(&i.invite, "invite", "", "CSV file to which invitation links are appended, for imported people without a password")
 }
@@ -78,7 +78,7 @@ func openContent(path string, stdin io.Reader) (content *io.SectionReader, close
 			return io.NewSectionReader(file, 0, info.Size()), closeFile, nil
 		}
 	}
-	piped, err := textfile.ReadLimited(stdin, "what comes through the pipe", maxPiped)
+	piped, err := textfile.ReadLimited(stdin, "the piped input", maxPiped)
 	return io.NewSectionReader(bytes.NewReader(piped), 0, int64(len(piped))), closeFile, err
 }
 

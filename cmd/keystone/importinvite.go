@@ -68,14 +68,14 @@ func inviteImported(ctx context.Context, c *client.Client, source string, file *
 	w, invited, hasCodes := csv.NewWriter(file), 0, beginsWith(file, invitationsHeader)
 	for request := (api.ImportInvitationsRequest{}); ; {
 		if ctx.Err() != nil {
-			return errors.New("the invitations were stopped: run the command again for the others")
+			return errors.New("the invitations were stopped: run the command again to invite the remaining people")
 		}
 		// An answer that is on its way has links that nobody else will see.
 		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), importPatience)
 		page, err := c.InviteImported(limited, source, request)
 		cancel()
 		if err != nil {
-			return fmt.Errorf("the people are imported, but not all are invited; run the command again for the others: %w", err)
+			return fmt.Errorf("the people are imported, but not all are invited; run the command again to invite the remaining people: %w", err)
 		}
 		var rows [][]string
 		for _, one := range page.Invitations {

@@ -51,14 +51,16 @@ func initCommand() *cobra.Command {
 		Long: `Creates the configuration and the cluster secret of this machine, and prints what to do next. Existing files are
 never overwritten.
 
-Without --join it starts a new cluster and prints a command for the other machines. That command contains the
-cluster secret. It passes the secret on standard input, so that it does not appear in the list of processes, and
-starts with a space, which keeps it out of the history of most shells. KEYSTONE_SECRET and KEYSTONE_SECRET_FILE
-work as well. On a terminal, the command asks for a secret that is missing.
+Without --join, this command creates a new cluster, and prints a command line to run on the other machines. That line
+contains the cluster secret. The line passes the secret on standard input, so that the secret does not appear in the
+list of processes. The line starts with a space, which keeps it out of the history of most shells.
+
+With --join, you can also give the secret in KEYSTONE_SECRET or KEYSTONE_SECRET_FILE. If you give no secret, the command
+asks for it at a terminal.
 
 By default, the node is named after the machine, and its API answers on this machine only. The address for the other
-nodes is detected automatically. If you are root and the folder /etc/keystone exists, the files go where the system's
-service looks for them; otherwise they go into the current folder.`,
+nodes is detected automatically. If you are root and the folder /etc/keystone exists, the files are created where the
+systemd service expects them. Otherwise they are created in the current folder.`,
 		Example: `  keystone init
   keystone init --public-url https://auth.example.com
   keystone init --name a --cluster 10.0.0.7:7400 --http 10.0.0.7:8000 --tls-cert tls.crt --tls-key tls.key
@@ -72,7 +74,7 @@ service looks for them; otherwise they go into the current folder.`,
 	f.StringVar(&s.url, "public-url", "", "URL at which browsers and services will reach the new cluster, such as https://auth.example.com")
 	f.StringVar(&s.tls.CertFile, "tls-cert", "", "file with the TLS certificate of the API; needed if other machines can reach the API")
 	f.StringVar(&s.tls.KeyFile, "tls-key", "", "file with the private key of the TLS certificate")
-	f.BoolVar(&s.insecure, "http-insecure", false, "let other machines reach the API without TLS, for a proxy that terminates TLS")
+	f.BoolVar(&s.insecure, "http-insecure", false, "let other machines reach the API without TLS; use this if a proxy in front of the node terminates TLS")
 	f.StringVar(&s.data, "data", "", "data folder of this node (default: keystone-data next to the configuration file)")
 	f.StringVar(&s.config, "config", "", "configuration file to create (default: /etc/keystone/keystone.yaml or ./keystone.yaml)")
 	f.StringVar(&join, "join", "", "nodes of the cluster to join, as host:port, comma-separated")
@@ -273,7 +275,7 @@ func (s *firstSteps) meet(cmd *cobra.Command) error {
 		}
 		return s.among(members)
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "note: no node of the cluster answers yet, so nothing was compared with it (%v)\n", silent)
+	fmt.Fprintf(cmd.ErrOrStderr(), "note: no node of the cluster answers yet, so the secret and this node's name could not be checked (%v)\n", silent)
 	return nil
 }
 
@@ -285,7 +287,7 @@ func (s *firstSteps) among(members []cluster.Peer) error {
 			return fmt.Errorf("the cluster has a node called %s, at %s: give this one a name of its own with --name; nothing was changed", m.Name, m.Address)
 		}
 		if m.Name != s.name && m.Address == s.cluster {
-			return fmt.Errorf("the cluster has a node at %s, called %s: give this one that --name if it takes its place, or another address with --cluster; nothing was changed", m.Address, m.Name)
+			return fmt.Errorf("the cluster has a node at %s, called %s: if this machine replaces that node, give it the same --name. Otherwise choose another address with --cluster; nothing was changed", m.Address, m.Name)
 		}
 		if m.Address != s.cluster && m.Name != s.name && !slices.Contains(s.join, m.Address) {
 			s.join = append(s.join, m.Address)

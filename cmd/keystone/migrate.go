@@ -29,8 +29,9 @@ func migrateUpCommand() *cobra.Command {
 	cmd := databaseFlag(cli.JSONFlag(&cobra.Command{
 		Use:   "up",
 		Short: "Apply the missing migrations",
-		Long: `Creates the documented tables, and tables whose names begin with keystone_ for all other data. Existing tables of the
-old system are used as they are, if they have the columns that an export needs. keystone export runs this automatically.`,
+		Long: `Creates the documented tables, and tables whose names begin with keystone_ for all other data. If the database already
+has some of these tables, they are used unchanged, provided that they have the columns that an export needs. keystone
+export runs this command automatically.`,
 		Example: `  keystone migrate up --to postgres://keystone@db.example.org/reports`,
 		Args:    cobra.NoArgs,
 	}), "to", "the database")
@@ -45,8 +46,8 @@ func migrateDownCommand() *cobra.Command {
 	cmd := databaseFlag(cli.JSONFlag(&cobra.Command{
 		Use:   "down",
 		Short: "Undo the last migration",
-		Long: `Drops the tables that the last migration created. Tables that existed before Keystone stay. Tables that contain rows
-stay too, unless you pass --drop-rows.`,
+		Long: `Drops the tables that the last migration created. Tables that Keystone did not create are never dropped. Tables that
+contain rows are not dropped either, unless you pass --drop-rows.`,
 		Example: `  keystone migrate down --to postgres://keystone@db.example.org/reports
   keystone migrate down --to postgres://keystone@db.example.org/reports --drop-rows`,
 		Args: cobra.NoArgs,
@@ -82,7 +83,7 @@ func migrate(cmd *cobra.Command, run func(ctx context.Context, url string) ([]im
 	steps, err := run(ctx, url)
 	if err != nil {
 		if len(steps) > 0 {
-			err = errors.Join(fmt.Errorf("%d steps were taken before", len(steps)), err)
+			err = errors.Join(fmt.Errorf("%d migrations were completed before the error", len(steps)), err)
 		}
 		return err
 	}

@@ -20,23 +20,26 @@ func clusterRecoverCommand() *cobra.Command {
 	cmd := cli.JSONFlag(&cobra.Command{
 		Use:   "recover",
 		Short: "Recover a cluster from one node when most nodes are permanently lost",
-		Long: `Turns one stopped node into a cluster of one. Use this only if most nodes are lost for good. If you can bring most of
-them back, do that instead.
+		Long: `Turns one stopped node into a cluster of one. Use this only if most nodes are lost for good. If you can start a majority
+of the nodes again, do that instead.
 
-If several nodes are left, run the command with --inspect on each. Recover the one with the highest last term, and among
-equals the one with the highest last index. Move the data folders of the others aside, and start them with --join.
+If several nodes are left, run the command with --inspect on each node. Recover the node with the highest last term. If
+several nodes have that term, choose the node with the highest last index. On the other nodes, move the data folders to
+another place, and start those nodes with --join.
 
-The command uses everything in the data folder that is intact, including the damaged-* folders and the undamaged entries of
-a damaged log. If --inspect shows damage on any node, copy the data folders of the other nodes to this machine and name each
-one with --with. A backup can take the place of a damaged state file in the same way: the log is applied on top of it.
+The command uses everything in the data folder that is intact, including the damaged-* folders and the undamaged entries
+of a damaged log. If --inspect shows damage on any node, copy the data folders of the other nodes to this machine and
+name each one with --with. If the state file is damaged, you can also name a backup with --with. The command then starts
+from the backup, and applies the later changes from the log.
 
 Changes that only the lost nodes had are gone, and some of them may have been revocations. So all tokens, sessions and
-mailed links stop working, and the signing keys are replaced. With HS256 the shared secret stays the same. API keys
-are suspended until you resume them. The command lists everything that was ended or suspended. The cluster
-gets a new ID, and a lost node that comes back with its old data is refused and told what to do.
+mailed links stop working, and the signing keys are replaced. If you use HS256, its shared key is not replaced. API keys
+are suspended until you resume them. The command lists everything that was ended or suspended. The cluster gets a new
+ID. If a lost node starts again with its old data, the cluster refuses it, and the node prints what to do.
 
-This also repairs a node or cluster that made changes while its clock was ahead, and has refused requests since the clock
-was corrected. Times in the data are set back to the clock of this machine, so check that clock first.
+The command also repairs the effects of a wrong clock. If a cluster made changes while its clock was ahead, it refuses
+requests once the clock is corrected. The command sets the times in the data back to the clock of this machine, so check
+that clock first.
 
 The old data is kept in a subfolder of the data folder. Protect it like the data itself.`,
 		Example: `  keystone cluster recover --data /var/lib/keystone --inspect
@@ -82,7 +85,7 @@ The old data is kept in a subfolder of the data folder. Protect it like the data
 
 func warnOfClockRepair(cmd *cobra.Command, c backup.ClockRepair) {
 	if !c.ClockWas.IsZero() {
-		fmt.Fprintf(cmd.ErrOrStderr(), "The last change was dated %s. Times in the data were set back to the clock of this machine; dates that somebody chose and the audit log are unchanged.\n", c.ClockWas.Format(time.RFC3339))
+		fmt.Fprintf(cmd.ErrOrStderr(), "The last change was dated %s. Times in the data were set back to the clock of this machine. The audit log was not changed, and neither were dates that somebody entered.\n", c.ClockWas.Format(time.RFC3339))
 	}
 }
 

@@ -20,7 +20,7 @@ type salvageFlags struct {
 
 func (f *salvageFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&f.paths, "with", nil, "also use this data folder of another node, or this backup; can be repeated")
-	cmd.Flags().BoolVar(&f.skipMissing, "skip-missing", false, "skip the log entries that no source has, and keep the later ones; the skipped changes are lost")
+	cmd.Flags().BoolVar(&f.skipMissing, "skip-missing", false, "if some log entries are missing from all data folders and backups, skip them and apply the later entries; the skipped changes are lost")
 	f.backupKeys.add(cmd)
 }
 

@@ -45,10 +45,11 @@ one after the other. Wait until each is ready before you restart the next.
   3. keystone secret rotate --finish   removes the old secret
 
 A step is refused until all nodes have done the previous one. The last step is also refused while any data is still
-encrypted with the old secret. keystone secret status shows the progress. To go back, run step 2 again before step 3. No
-secret is sent over the network, logged, or passed as an argument.
+encrypted with the old secret. keystone secret status shows the progress. To return to the old secret, run step 2 a
+second time; this is possible only before step 3. No secret is sent over the network, logged, or passed as an argument.
 
-Keep the old secret as long as you keep backups from that time. You need it to restore them.`,
+Keep the old secret as long as you keep backups that were made while it was in use. You need it to restore those
+backups.`,
 		Example: `  keystone secret rotate
   keystone secret rotate --with - < new-secret
   keystone secret rotate --use
@@ -127,7 +128,7 @@ func (x *exchange) begin(cmd *cobra.Command, status api.Cluster, held []secret.C
 	if given {
 		line, err := cli.LineFrom(x.with, cmd.InOrStdin())
 		if err != nil {
-			return fmt.Errorf("the new secret: %w", err)
+			return fmt.Errorf("can't read the new secret from --with: %w", err)
 		}
 		if fresh, err = secret.ParseClusterSecret(line); err != nil {
 			return err
@@ -225,7 +226,7 @@ func secretFileOf(cmd *cobra.Command) (string, error) {
 		}
 	}
 	if c.Env["KEYSTONE_SECRET"] != "" {
-		return "", errors.New("the cluster secret comes from KEYSTONE_SECRET, which this command can't change: put it into a file, or set the variable on all nodes in three steps, to \"OLD NEW\", then \"NEW OLD\", then \"NEW\"")
+		return "", errors.New("the cluster secret comes from KEYSTONE_SECRET, which this command can't change: put the secret into a file, or rotate it by hand. For that, set the variable on all nodes in three steps, first to \"OLD NEW\", then \"NEW OLD\", then \"NEW\"")
 	}
 	folder, err := operator.DataFolder(cmd.Flags())
 	if err != nil {
@@ -242,8 +243,8 @@ func secretStatusCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "status",
 		Short: "Show which cluster secrets the nodes use, and whether an old one is still needed",
-		Long: `Shows fingerprints, from which nobody can derive the secrets. USES is the secret that a node uses. ALSO
-ACCEPTS lists the others that it accepts.`,
+		Long: `Shows a fingerprint of each secret. Nobody can derive a secret from its fingerprint. The column USES shows the secret
+that a node uses, and the column ALSO ACCEPTS lists the other secrets that the node accepts.`,
 		Example: `  keystone secret status`,
 		Args:    cobra.NoArgs,
 	}))

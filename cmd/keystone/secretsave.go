@@ -20,8 +20,9 @@ func secretSaveCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "save FILE",
 		Short: "Write a cluster secret to a file, unless the file already has one",
-		Long: `Generates a cluster secret and writes it to a file that only you can read. A file that already holds a secret stays as
-it is, so the command can run before every start. With --from it saves a secret that you have.`,
+		Long: `Generates a cluster secret and writes it to a file that only you can read. If the file already contains a secret, it is
+not changed, so you can run the command before every start. With --from, the command saves your existing secret instead
+of generating one.`,
 		Example: `  keystone secret save ./cluster-secret
   keystone secret save ./cluster-secret --from - < copy-of-the-secret`,
 		Args: cobra.ExactArgs(1),
@@ -75,7 +76,7 @@ func holdsClusterSecret(path, want string) (bool, error) {
 		return false, fmt.Errorf("%s: %w; nothing was changed", path, err)
 	}
 	if want != "" && strings.TrimSpace(want) != strings.TrimSpace(string(text)) {
-		return false, fmt.Errorf("%s holds another secret: add --force to replace it, if no data or backup needs it", path)
+		return false, fmt.Errorf("%s holds another secret: add --force to replace it, but only if no data and no backup was encrypted with that secret", path)
 	}
 	return true, nil
 }

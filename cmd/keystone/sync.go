@@ -29,16 +29,17 @@ func syncCommand() *cobra.Command {
 		Use:   "sync",
 		Short: "Keep importing changes from a PostgreSQL database",
 		Long: `Copies changes from a PostgreSQL database to Keystone until you stop it. Use it after keystone import, until everybody
-has moved to Keystone. Changes that you make in Keystone stay, unless the same value changes in the database too. After
-an interruption, run it again from any machine, and it continues.
+has moved to Keystone. A change that you make in Keystone is kept, unless the same value also changes in the database.
+After an interruption, run it again from any machine, and it continues.
 
 If possible, sync uses logical replication. The database then needs wal_level = logical, a role with REPLICATION, and
-primary keys. The command creates a publication and a replication slot, reads all rows once, and then follows the log.
-It publishes no table whose updates would then fail. TRUNCATE is not copied: it ends the sync with an error. Before sync
-deletes an unusual share of a table (--most-deleted), it stops, and asks if there is a terminal.
+primary keys. The command creates a publication and a replication slot, reads all rows once, and then follows the log. A
+table is not added to the publication if that would make PostgreSQL refuse updates to the table. TRUNCATE is not copied:
+it ends the sync with an error. If an unusually large part of a table was deleted (see --most-deleted), sync stops
+before it deletes those rows in Keystone. At a terminal, it asks whether to continue.
 
-Otherwise sync asks for rows with a new updated_at every few seconds (--every). From time to time (--full-every) it
-compares everything, which finds deleted rows and changed roles.
+Without logical replication, sync polls: every few seconds (--every), it queries the rows with a new updated_at. At
+longer intervals (--full-every), it compares all rows, to find deleted rows and changed roles.
 
 A replication slot makes the database keep its log until Keystone has read it, even while no sync is running. If the log
 gets larger than --max-slot-bytes, sync drops the slot and ends with an error, so that the disk does not fill up. A
@@ -73,7 +74,7 @@ type syncRun struct {
 func (r *syncRun) flags(cmd *cobra.Command) {
 	cmd.Flags().Lookup("url").Usage = "use the nodes at these addresses, comma-separated; needs a token in " + cli.TokenVariable + " or --token-file"
 	f := cli.JSONFlag(cmd).Flags()
-	f.StringVar(&r.s.Method, "method", importer.SyncAuto, "auto, logical (replication) or polling (by updated_at)")
+	f.StringVar(&r.s.Method, "method", importer.SyncAuto, "how to find changes: logical (logical replication), polling (by the column updated_at), or auto (logical if possible)")
 	f.StringVar(&r.s.Slot, "slot", "", "name of the replication slot (default: keystone_ and the name of the import)")
 	f.StringVar(&r.s.Publication, "publication", importer.DefaultPublication, "PostgreSQL publication to use. Any publication other than the default must already exist")
 	f.StringVar(&r.slotBytes, "max-slot-bytes", "1GiB", "drop the slot and stop if the database keeps more than this much log for the slot")
@@ -82,10 +83,10 @@ func (r *syncRun) flags(cmd *cobra.Command) {
 	f.StringVar(&r.every, "every", "5s", "with polling: time between requests for new rows")
 	f.StringVar(&r.full, "full-every", "10m", "with polling: time between full comparisons")
 	f.StringVar(&r.overlap, "overlap", "1m", "with polling: maximum delay between a row's updated_at and the commit of that change")
-	f.StringVar(&r.most, "most-deleted", "0", "stop if more than this many rows of one table were deleted at once; 0 = 10 % of the rows but at least 3, or 5 % of a table with more than 100 rows")
-	f.BoolVar(&r.s.Sessions, "sessions", false, "import valid refresh tokens too, for a cluster that accepts tokens of the old system")
+	f.StringVar(&r.most, "most-deleted", "0", "stop if more than this many rows of one table were deleted at once. With 0, the limit is 10 % of the table's rows, but at least 3 rows. For a table with more than 100 rows, it is 5 %")
+	f.BoolVar(&r.s.Sessions, "sessions", false, "also import the refresh tokens that are still valid; use this if the cluster accepts the tokens of the system that you are moving from")
 	f.BoolVar(&r.s.RateLimits, "rate-limits", false, rateLimitsUsage)
-	f.StringVar(&r.s.OnConflict, "on-conflict", api.ConflictSkip, "if a username, email address or client_id is already taken: skip, rename or fail")
+	f.StringVar(&r.s.OnConflict, "on-conflict", api.ConflictSkip, "what to do if a username, email address or client_id is already in use: skip, rename or fail")
 	f.StringVar(&r.s.Name, "name", "", "name of the import, as for keystone import (default: derived from the database)")
 	f.StringVar(&r.batch, "batch", "1000", "rows in each request, 1 to 2000")
 	f.StringVar(&r.notes, "report", "", "file to which notes about individual rows are appended, as JSON lines")
@@ -131,7 +132,7 @@ func byteCount(text string) (int64, error) {
 	}
 	n, err := strconv.ParseInt(number, 10, 64)
 	if err != nil || n < 1 || n > (1<<50)/unit || n*unit < 1<<20 {
-		return 0, errors.New("must be a number of bytes from 1MiB, such as 512MiB or 2GiB")
+		return 0, errors.New("must be a number of bytes of at least 1MiB, such as 512MiB or 2GiB")
 	}
 	return n * unit, nil
 }

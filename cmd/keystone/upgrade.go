@@ -33,9 +33,9 @@ func upgradeFinishCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "finish",
 		Short: "Finish an upgrade that was held back, and turn on the new features",
-		Long: `While a node runs with KEYSTONE_HOLD_COMMAND_VERSION, the cluster keeps its old command version, and you can go back to the
-previous release. This command ends that: the cluster switches to the new command version without a restart, and the new
-features become available. After that, the only way back is a backup.
+		Long: `While a node runs with KEYSTONE_HOLD_COMMAND_VERSION, the cluster keeps its old command version, and you can go back to
+the previous release. This command makes the cluster switch to the new command version without a restart, so that the
+new features become available. After that, you can go back to the previous release only by restoring a backup.
 
 The command is refused unless every node answers and runs the new release.`,
 		Example: `  keystone upgrade finish --yes`,
@@ -69,9 +69,9 @@ func upgradeCheckCommand() *cobra.Command {
 	cmd := cli.JSONFlag(&cobra.Command{
 		Use:   "check NEW_BINARY",
 		Short: "Check that a new version processes a node's data in the same way as this version",
-		Long: `Copies the data of a node, lets this program and the new one process a copy each, and compares the results. Both check
-all rows and indexes and apply the log again. Their state hashes must be equal. The command fails if they differ, or if
-the new program rejects the data.
+		Long: `Makes two copies of a node's data. The current program processes one copy, and the new program processes the other. Each
+program checks all rows and indexes, applies the log again, and computes a hash of the resulting data. The command fails
+if the two hashes differ, or if the new program rejects the data.
 
 The node's data is only read, and the node can be running. The new program gets no secret and opens no connection. With
 --wait, the command also collects the changes that the cluster makes in that time, and lets both programs apply them.
@@ -167,7 +167,7 @@ func copyRunning(ctx context.Context, into string, c *client.Client, wait time.D
 	unpacked, err := backup.Unpack(from, into)
 	from.CloseWithError(err)
 	if err != nil {
-		return fmt.Errorf("the copy of the state: %w", err)
+		return fmt.Errorf("can't get a copy of the cluster's data: %w", err)
 	}
 	if err := os.Rename(unpacked.Path, filepath.Join(into, "state.db")); err != nil {
 		return err
@@ -197,7 +197,7 @@ func replayBy(ctx context.Context, program, folder string) (out backup.Replay, e
 		if reason == "" {
 			reason = err.Error()
 		}
-		return out, fmt.Errorf("REFUSED: %s does not go on with the data: %s", program, reason)
+		return out, fmt.Errorf("REFUSED: %s cannot process the data: %s", program, reason)
 	}
 	if err := json.Unmarshal(said.Bytes(), &out); err != nil {
 		return out, fmt.Errorf("%s is not a Keystone program that supports this check: its output was not understood", program)
@@ -205,7 +205,7 @@ func replayBy(ctx context.Context, program, folder string) (out backup.Replay, e
 	return out, nil
 }
 
-var errUpgradeDiffers = errors.New("DIFFERS: the new version makes another state of the same log: do not start it, and report this")
+var errUpgradeDiffers = errors.New("DIFFERS: the new version computes different data from the same log: do not start the new version, and report this as a bug")
 
 func (c upgradeCheck) print(cmd *cobra.Command) error {
 	row := func(what string, a, b any) table.Row { return table.Row{what, a, b} }
@@ -225,6 +225,11 @@ func (c upgradeCheck) print(cmd *cobra.Command) error {
 		return err
 	case !c.Same:
 		return errUpgradeDiffers
+	case cli.AtTerminal(cmd) && p.Anew+p.Tail == 0:
+		cli.Announce(cmd, "OK: the new version reads the same data. The check applied no changes, because the oldest log entries are gone. "+
+			"To test changes too, check a running node with --wait 1m.")
+	case cli.AtTerminal(cmd):
+		cli.Announce(cmd, "OK: the new version computes the same data as this version.")
 	case !asJSON && p.Anew+p.Tail == 0:
 		fmt.Fprintln(cmd.OutOrStdout(), "OK: the new version reads the same state. No entry of the log was applied, for it has lost its beginning: check a node that runs with --wait 1m.")
 	case !asJSON:

@@ -25,15 +25,15 @@ func verifyCommand() *cobra.Command {
 		Long: `Compares every row of a PostgreSQL database with Keystone's data. Use it before you switch to Keystone, or to check an
 export. It reports which fields differ, but never their values, and fails if there is any difference.
 
-These are not differences:
+The following cases don't count as differences. The words in parentheses name columns of the output.
   - roles and scopes with the same name but another ID
   - usernames and email addresses that differ in upper and lower case
-  - a client without its own access_token_lifetime, and one with the cluster's default
+  - a client that has no access_token_lifetime on one side, and the cluster's default lifetime on the other
   - address ranges in another order
   - a password hash in a format that Keystone cannot verify: the user has to reset the password (must reset)
 
-Normal use of Keystone causes these. They are differences only with --strict:
-  - rows that were created in Keystone (own), but not imported rows that were deleted in the database
+Normal use of Keystone causes the following cases, so they count as differences only with --strict:
+  - rows that were created in Keystone (own); an imported row that was deleted in the database always counts as a difference
   - a later or higher last_login, locked_until, last_used, total_requests or updated_at (moved on)
   - a password that was changed later in Keystone than in the database (moved on)
   - a password hash that Keystone replaced at a login (hashed anew)

@@ -27,7 +27,7 @@ func requestCommand() *cobra.Command {
 
 func requestCreateCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
-		Use: "create [CLIENT_ID]", Short: "Ask the managers of a group for access, with your own token", Args: cobra.MaximumNArgs(1),
+		Use: "create [CLIENT_ID]", Short: "Ask the managers of a group for access; you must be signed in as yourself", Args: cobra.MaximumNArgs(1),
 		Example: "  keystone request create wiki --reason \"For the release notes\" --url https://auth.example.com\n  keystone request create --group Editors --url https://auth.example.com",
 	}))
 	var wish api.NewAccessRequest
@@ -65,7 +65,7 @@ func requestListCommand() *cobra.Command {
 		Example: "  keystone request list\n  keystone request list --group Editors --json",
 	}))
 	group := cmd.Flags().String("group", "", "only requests to join this group")
-	own := cmd.Flags().Bool("mine", false, "list your own requests instead")
+	own := cmd.Flags().Bool("mine", false, "list only the requests that you have made")
 	cmd.MarkFlagsMutuallyExclusive("group", "mine")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {

@@ -59,7 +59,7 @@ func PasswordFrom(path string, stdin io.Reader) (string, error) {
 	}
 	password, err := cli.LineFrom(path, stdin)
 	if err != nil {
-		return "", fmt.Errorf("the password file: %w", err)
+		return "", fmt.Errorf("can't use the password file: %w", err)
 	}
 	if strings.TrimSpace(password) != password { // typed without it, the password would be wrong
 		return "", errors.New("the password in the file begins or ends with a space: remove the space")
@@ -73,7 +73,7 @@ func notMade(what string, generated bool, kind, made string, err error) error {
 	if !generated || !client.MayBeDone(err) {
 		return fmt.Errorf("%s was not created: %w", what, err)
 	}
-	return fmt.Errorf("it is not known whether %s was created: %w If it exists, its %s is %s", what, err, kind, made)
+	return fmt.Errorf("it is not known whether %s was created: %w If it was created, its %s is %s", what, err, kind, made)
 }
 
 func createAdmin(ctx context.Context, cmd *cobra.Command, c *client.Client, username, email, password string) error {

@@ -27,12 +27,12 @@ in UTC. The counts are kept for three years.`,
 	}))
 	f := cmd.Flags()
 	f.StringVar(&step, "step", "hour", "count by hour or by day")
-	f.DurationVar(&last, "last", 0, "period to show, such as 48h (default: 24 hours, or 30 days with --by day)")
+	f.DurationVar(&last, "last", 0, "period to show, such as 48h (default: 24 hours, or 30 days with --step day)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		var from time.Time
 		switch {
 		case last < 0:
-			return errors.New("--last must be a positive time, such as 48h")
+			return errors.New("--last must be a positive length of time, such as 48h")
 		case last > 0:
 			from = time.Now().Add(-last)
 		}

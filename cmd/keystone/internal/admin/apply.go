@@ -21,8 +21,9 @@ func dumpCommand() *cobra.Command {
 	cmd := operator.Command(&cobra.Command{
 		Use:   "dump",
 		Short: "Print the configuration as a file for keystone apply",
-		Long: `Prints the settings, the mail server, the backup schedule, trusted authorities, scopes, roles, groups, identity providers,
-clients, webhooks and logos as YAML. It leaves out secrets, people, and clients that registered themselves, so it is not a backup.`,
+		Long: `Prints the settings, the mail server, the backup schedule, trusted authorities, scopes, roles, groups, identity
+providers, clients, webhooks and logos as YAML. The output is not a backup: it contains no secrets, no users, and no
+self-registered clients.`,
 		Example: "  keystone dump > cluster.yaml\n  keystone dump --no-defaults",
 		Args:    cobra.NoArgs,
 	})
@@ -63,8 +64,9 @@ func applyCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "apply -f FILE",
 		Short: "Make the cluster match a configuration file",
-		Long: `Creates and changes the settings, scopes, roles, groups, identity providers, clients, webhooks and logos that a YAML file describes.
-The whole file is checked before anything changes, and a second run changes nothing. keystone dump prints such a file.`,
+		Long: `Creates and changes the settings, scopes, roles, groups, identity providers, clients, webhooks and logos that a YAML
+file describes. The whole file is checked before anything changes. Applying the same file a second time changes nothing.
+To get a file that you can start from, run keystone dump.`,
 		Example: `  keystone apply -f cluster.yaml --dry-run
   keystone apply -f cluster.yaml
   keystone apply -f cluster.yaml --prune --yes
@@ -75,7 +77,7 @@ The whole file is checked before anything changes, and a second run changes noth
 	f := cmd.Flags()
 	path := f.StringP("file", "f", "", "the YAML file, or - for standard input")
 	f.BoolVar(&r.DryRun, "dry-run", false, "change nothing, and show the planned changes and who would lose access")
-	f.BoolVar(&r.Prune, "prune", false, "delete the objects that the lists in the file leave out")
+	f.BoolVar(&r.Prune, "prune", false, "also delete the clients, roles and other objects that are missing from the lists in the file")
 	f.Bool("yes", false, "do not ask for confirmation before --prune deletes anything; required in scripts")
 	schema := f.Bool("schema", false, "print the JSON Schema of the file, for editors")
 	cmd.MarkFlagsMutuallyExclusive("file", "schema")
@@ -127,7 +129,7 @@ func loadConfiguration(cmd *cobra.Command, path string) (*applyfile.File, error)
 		return nil, errors.New("name the file with -f: keystone dump prints a file that you can start from")
 	case "-":
 		if tokenFile, _ := cmd.Flags().GetString("token-file"); tokenFile == "-" {
-			return nil, errors.New("standard input cannot hold both the file and the token: name a file for one of them")
+			return nil, errors.New("the file and the token cannot both be read from standard input: name a file for one of them")
 		}
 		text, err := textfile.ReadLimited(cmd.InOrStdin(), "standard input", textfile.Largest)
 		if err != nil {

@@ -22,10 +22,10 @@ func auditSignInsCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "sign-ins",
 		Short: "List sign-ins and why they failed, newest first",
-		Long: `Lists each sign-in with its person, its application and its outcome, newest first.
+		Long: `Lists each sign-in with the person, the application and the result, newest first.
 
-Refusals are recorded in batches. They appear about 2 seconds late, and up to 2 minutes late while a node is flooded with them.
-Identical refusals share one line.`,
+Refused sign-ins are recorded in batches, so they appear in the list after about 2 seconds. While a node refuses very
+many sign-ins, they can take up to 2 minutes to appear. Identical refusals share one line.`,
 		Example: `  keystone audit sign-ins --search grace
   keystone audit sign-ins --client wiki --result refused --from 24h
   keystone audit sign-ins --request 0197a3c2-6d1e-7b60-9a7f-3f1c2b4d5e6f`,

@@ -160,23 +160,23 @@ func clientFlags(f *pflag.FlagSet) {
 	f.StringSlice("audience", nil, "audience that the client's tokens may have; can be repeated")
 	f.StringSlice("allowed-ip", nil, "network from which the client may connect, such as 10.0.0.0/8; can be repeated")
 	f.Bool("active", true, "whether the client can get tokens")
-	f.Bool("trusted", false, "whether the client may check other users' permissions, introspect every token, and get tokens with administrators' permissions")
+	f.Bool("trusted", false, "whether the client is trusted: a trusted client can check the permissions of any user, introspect every token, and get tokens with administrators' permissions")
 	f.String("access-token-lifetime", "", "lifetime of the client's access tokens in seconds, 60 to 86400")
 	f.String("refresh-token-lifetime", "", "lifetime of the client's refresh tokens in seconds")
-	f.String("token-format", "", "type in the header of the client's tokens: at+jwt, or jwt for libraries that reject at+jwt; empty = the cluster's setting")
-	f.String("token-algorithm", "", "signature algorithm of the client's tokens: "+strings.Join(iam.ClientAlgorithms, ", ")+"; empty = the cluster's setting")
-	f.String("rate-per-minute", "", "maximum requests a minute; 0 = no separate limit")
-	f.String("rate-per-hour", "", "maximum requests an hour; 0 = no separate limit")
+	f.String("token-format", "", "type in the header of the client's tokens: at+jwt, or jwt for libraries that reject at+jwt; an empty value selects the cluster's setting")
+	f.String("token-algorithm", "", "signature algorithm of the client's tokens: "+strings.Join(iam.ClientAlgorithms, ", ")+"; an empty value selects the cluster's setting")
+	f.String("rate-per-minute", "", "maximum number of requests a minute from this client; with 0, the client has no limit of its own")
+	f.String("rate-per-hour", "", "maximum number of requests an hour from this client; with 0, the client has no limit of its own")
 	f.String("contact-email", "", "email address for questions about the client")
 	f.String("website-url", "", "URL of the client's home page")
-	f.String("webhook-url", "", "URL that is stored but never called; to send events, use keystone webhook create")
+	f.String("webhook-url", "", "URL that Keystone only stores with the client, and never calls. To send events to a server, use keystone webhook create")
 	signInFlags(f)
 	samlFlags(f)
 	accessFlags(f)
 	associationFlags(f)
 	workloadFlags(f)
 	radiusFlags(f)
-	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts: default, device, with-code or alone")
+	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. device: only device passwords. default: also the account password, from people who neither have nor need a second factor. alone: also the account password, from everybody. with-code: only the account password together with a code from an authenticator app")
 	f.String("sudo-group", "", `Linux hosts: the group whose members may use sudo; pass "" to allow nobody`)
 }
 
@@ -271,10 +271,12 @@ func clientCreateCommand() *cobra.Command {
 		cli.Announce(cmd, "Created the client %s.", created.ClientID)
 		return showClient(cmd, created)
 	})
-	cmd.Long = `Creates a client. With --redirect-uri, it is an application that signs people in with Keystone. Without, it is a service that
-gets and checks tokens. For an application, it prints the values that its developer needs.
+	cmd.Long = `Creates a client. With --redirect-uri, the client is an application that signs people in with Keystone, and the command
+prints the values that the application's developer needs. Without --redirect-uri, the client is a service that gets and
+checks tokens.
 
-An application is first-party, which means that it is your own, unless you add --third-party.`
+By default, an application is first-party: it is your own, so people are not asked for consent. If somebody else runs
+the application, add --third-party.`
 	clientFlags(cmd.Flags())
 	nameByEntity(cmd)
 	protocolFlags(cmd)
@@ -313,8 +315,8 @@ func clientUpdateCommand() *cobra.Command {
 	})
 	cmd.Long = `Changes only the fields that you give flags for. A list replaces the previous list, and an empty value clears the field.
 
-Removing a redirect URI or a grant type, or making an application third-party, ends its sessions: people have to
-open the application again.`
+Three changes end the application's sessions: removing a redirect URI, removing a grant type, and making the application
+third-party. People then have to open the application again.`
 	clientFlags(cmd.Flags())
 	cmd.MarkFlagsMutuallyExclusive("first-party", "third-party")
 	return cmd
@@ -323,7 +325,7 @@ open the application again.`
 func clientRotateCommand() *cobra.Command {
 	grace := ""
 	cmd := named("rotate-secret", "CLIENT_ID", "Give a client a new secret; the old one works for another day", `  keystone client rotate-secret billing
-  keystone client rotate-secret billing --grace 0s --yes   # the old one was stolen: it is dead at once`, func(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) error {
+  keystone client rotate-secret billing --grace 0s --yes   # if the old secret was stolen: it stops working at once`, func(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) error {
 		length, err := time.ParseDuration(grace)
 		if err != nil || length < 0 || length > iam.MaxGrace*time.Second {
 			return errors.New("--grace must be a length of time of at most 720h, such as 30m or 24h")
@@ -334,7 +336,7 @@ func clientRotateCommand() *cobra.Command {
 		}
 		made, err := c.RotateSecret(ctx, name, api.RotateSecretRequest{ClientSecret: fresh, GraceSeconds: int64(length / time.Second)})
 		if client.MayBeDone(err) {
-			return fmt.Errorf("it is not known whether %s has a new secret: %w If it has, the secret is %s", name, err, fresh)
+			return fmt.Errorf("it is not known whether %s has a new secret: %w If the secret was changed, the new secret is %s", name, err, fresh)
 		}
 		if err != nil {
 			return err
@@ -343,7 +345,7 @@ func clientRotateCommand() *cobra.Command {
 		if length > 0 && made.Fed { // it came without one
 			fmt.Fprintf(cmd.ErrOrStderr(), "If the client had a secret at this site, the old secret works for another %s.\n", grace)
 		} else if length > 0 && !made.IsActive {
-			fmt.Fprintf(cmd.ErrOrStderr(), "The client is disabled. If you enable it, the old secret works for another %s, unless a lock-down has ended it.\n", grace)
+			fmt.Fprintf(cmd.ErrOrStderr(), "The client is disabled. If you enable it, the old secret works for another %s, unless a lock-down has revoked that secret.\n", grace)
 		} else if length > 0 {
 			fmt.Fprintf(cmd.ErrOrStderr(), "The old secret works for another %s.\n", grace)
 		}

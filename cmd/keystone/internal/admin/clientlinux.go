@@ -31,7 +31,7 @@ func clientLinuxCommand() *cobra.Command {
 				if err := writeHostFiles(folder, settings); err != nil {
 					return fmt.Errorf("can't write the settings to %s: %w", folder, err)
 				}
-				fmt.Fprintf(cmd.ErrOrStderr(), "Wrote the settings to %s. Copy the folder to each host, and run its install.sh as root. It asks for the client's secret.\n", folder)
+				fmt.Fprintf(cmd.ErrOrStderr(), "Wrote the settings to %s. Copy the folder to each host, and run its install.sh as root. The script asks for the client's secret.\n", folder)
 			}
 			if asJSON, _ := cmd.Flags().GetBool("json"); asJSON {
 				return json.NewEncoder(cmd.OutOrStdout()).Encode(settings)
@@ -96,7 +96,7 @@ func writeHostFiles(folder string, s api.LinuxSettings) error {
 	}
 	defer func() { _ = root.Close() }()
 	if _, err := root.Stat("etc/passwd"); err == nil {
-		return errors.New("it is the root of a system: choose a new folder, and run its install.sh, which checks the host first")
+		return errors.New("it is the root of a system: choose a new folder instead. Then run the install.sh in that folder, which checks the host before it installs the files")
 	}
 	for _, f := range append(s.Files, api.HostFile{Path: "install.sh", Mode: "0755", Content: s.InstallScript}) {
 		name := strings.TrimPrefix(f.Path, "/")

@@ -24,15 +24,15 @@ import (
 
 // samlFlags give a command the flags about applications that use SAML.
 func samlFlags(f *pflag.FlagSet) {
-	f.String("saml-metadata", "", "file with the metadata of a SAML application; replaces the --saml flags below")
+	f.String("saml-metadata", "", "file with the metadata of a SAML application; Keystone reads the application's URLs and certificates from it, so you don't need the flags for those")
 	f.StringArray("saml-acs", nil, "the application's assertion consumer service (ACS) URL, to which people return after signing in; can be repeated")
 	f.String("saml-logout-uri", "", "the application's single logout URL")
-	f.String("saml-logout-response-uri", "", "URL at which the application receives logout responses; empty = its single logout URL")
-	f.String("saml-logout-binding", "", "binding of the single logout URL: redirect or post; empty = redirect")
+	f.String("saml-logout-response-uri", "", "URL at which the application receives logout responses; by default, its single logout URL")
+	f.String("saml-logout-binding", "", "binding of the single logout URL: redirect (the default) or post")
 	f.StringArray("saml-certificate", nil, "file with the certificate for checking the application's signatures; can be repeated")
-	f.String("saml-name-id", "", "how users are identified to the application (name ID): "+strings.Join(iam.NameIDs, ", ")+"; empty = the format that it requests")
+	f.String("saml-name-id", "", "how users are identified to the application (name ID): "+strings.Join(iam.NameIDs, ", ")+"; by default, the format that the application requests")
 	f.StringArray("saml-attribute", nil, "attribute to send to the application, such as mail=email; can be repeated")
-	f.Bool("saml-signed-requests", false, "refuse unsigned requests")
+	f.Bool("saml-signed-requests", false, "refuse the application's SAML requests unless they are signed")
 	f.Bool("saml-idp-initiated", false, "let sign-ins begin at Keystone, for applications that send no requests, such as the AWS console")
 }
 

@@ -38,7 +38,7 @@ func signInFlags(f *pflag.FlagSet) {
 	f.String("jwks-file", "", "file with the client's public keys as a JWK Set; the client then authenticates with private_key_jwt instead of a secret")
 	f.Bool("certificate-bound-tokens", false, "issue only access tokens that are bound to the client's certificate (RFC 8705)")
 	f.StringArray("certificate-file", nil, "PEM file with the client's TLS certificate; the client then authenticates with it (self_signed_tls_client_auth) instead of a secret; can be repeated")
-	f.String("certificate-name", "", "name in the client's TLS certificates, if an authority in KEYSTONE_MTLS_CA issues them, such as DNS:billing.internal or CN=billing,O=Example; instead of --certificate-file")
+	f.String("certificate-name", "", "name in the client's TLS certificate, such as DNS:billing.internal or CN=billing,O=Example. Use this flag instead of --certificate-file if an authority in KEYSTONE_MTLS_CA issues the certificate")
 	f.String("jwks-uri", "", "https URL of the client's public keys, instead of --jwks-file")
 	f.String("id-token-algorithm", "", "signature algorithm of the client's ID tokens: "+strings.Join(iam.ClientAlgorithms, ", ")+"; empty = "+iam.DefaultIDAlgorithm)
 }
@@ -225,7 +225,7 @@ func explainConnection(cmd *cobra.Command, made connected, unknown error) {
 	}
 	switch {
 	case unknown != nil:
-		say(fmt.Sprintf("The issuer could not be read: %v It is this setting:", unknown), "keystone settings show KEYSTONE_PUBLIC_URL")
+		say(fmt.Sprintf("The issuer could not be read: %v To see the issuer, run:", unknown), "keystone settings show KEYSTONE_PUBLIC_URL")
 	case made.Issuer == "":
 		say("KEYSTONE_PUBLIC_URL is not set, so applications cannot find the cluster. Set it to the URL that browsers use:", "keystone settings set KEYSTONE_PUBLIC_URL=https://auth.example.com")
 	case behindProxy:

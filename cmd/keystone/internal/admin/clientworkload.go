@@ -23,7 +23,7 @@ import (
 )
 
 func workloadFlags(f *pflag.FlagSet) {
-	f.String("workload-issuer", "", "issuer of the platform whose tokens the client uses instead of a secret, such as https://kubernetes.default.svc.cluster.local; empty = none")
+	f.String("workload-issuer", "", "let the client authenticate with tokens from a platform such as Kubernetes, instead of a secret. Give the issuer of those tokens, such as https://kubernetes.default.svc.cluster.local. An empty value turns this off")
 	f.String("workload-subject", "", "exact sub claim of the platform's tokens, such as system:serviceaccount:shop:billing")
 	f.StringArray("workload-claim", nil, "additional claim that the platform's tokens must have, such as ref=refs/heads/main; can be repeated; replaces the current list")
 	f.String("workload-jwks", "", "file with the platform's public keys, if Keystone can't fetch them")

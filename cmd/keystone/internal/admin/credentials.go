@@ -20,12 +20,12 @@ import (
 )
 
 func userCredentialsCommand() *cobra.Command {
-	return aboutUser("credentials", "List a user's credentials, and those that they created for others", "  keystone user credentials ada",
+	return aboutUser("credentials", "List a user's own credentials, and the credentials that the user has created for others", "  keystone user credentials ada",
 		presentCredentials((*client.Client).UserCredentials))
 }
 
 func clientCredentialsCommand() *cobra.Command {
-	return named("credentials", "CLIENT_ID", "List a client's credentials, and those that it created for others", "  keystone client credentials billing",
+	return named("credentials", "CLIENT_ID", "List a client's own credentials, and the credentials that the client has created for others", "  keystone client credentials billing",
 		presentCredentials((*client.Client).ClientCredentials))
 }
 
@@ -129,7 +129,7 @@ type keyDecision struct {
 func resumeKeysCommand() *cobra.Command {
 	return keyDecision{"these API keys will work again", "API keys resumed", "Suspended API keys that work again", true, (*client.Client).ResumeAPIKeys}.command(&cobra.Command{
 		Use: "resume [ID...]", Short: "Make suspended API keys and device passwords work again after a restore or a recovery",
-		Long:    "Shows the chosen keys and asks before it resumes them. Review them first: the suspended keys include those that were revoked after the backup was made.",
+		Long:    "Shows the keys that you have chosen, and asks for confirmation before it resumes them. Review the keys first. A key that was revoked after the backup was made is in the list too, and would work again.",
 		Example: "  keystone api-key resume 0192f0c1-7a3e-7c44-9d6b-2f1e8a5b3c4d\n  keystone api-key resume --all --yes",
 	})
 }
@@ -143,7 +143,7 @@ func discardKeysCommand() *cobra.Command {
 func (d keyDecision) command(cmd *cobra.Command) *cobra.Command {
 	cmd = cli.JSONFlag(operator.Command(cmd))
 	cmd.Args = cobra.ArbitraryArgs
-	all := cmd.Flags().Bool("all", false, "all suspended keys")
+	all := cmd.Flags().Bool("all", false, "choose all suspended keys, instead of naming their IDs")
 	cmd.Flags().Bool("yes", false, cli.YesUsage)
 	cmd.RunE = func(cmd *cobra.Command, ids []string) error {
 		if *all == (len(ids) > 0) {

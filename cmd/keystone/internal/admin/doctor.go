@@ -21,8 +21,9 @@ func doctorCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "doctor",
 		Short: "Check the cluster for problems and risks, and suggest next steps",
-		Long: `Checks the cluster, and prints each finding with a code and a remedy. Findings about TLS and mail apply only to the node that
-answers. The command fails if a finding is critical, and with --strict also if one is a warning.`,
+		Long: `Checks the cluster, and prints each finding with a code and what to do about it. Findings about TLS and mail apply only
+to the node that answers. The command fails if any finding is critical. With --strict, it also fails if any finding is a
+warning.`,
 		Example: `  keystone doctor
   keystone doctor --strict --ignore registration_open   # for monitoring`,
 		Args: cobra.NoArgs,
@@ -46,7 +47,7 @@ answers. The command fails if a finding is critical, and with --strict also if o
 		if slices.ContainsFunc(checkup.Findings, func(f api.Finding) bool {
 			return f.Severity == api.SeverityCritical || *strict && f.Severity == api.SeverityWarning
 		}) {
-			return errors.New("the cluster needs attention")
+			return errors.New("the cluster needs attention: see the findings above")
 		}
 		return nil
 	}

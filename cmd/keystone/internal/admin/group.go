@@ -74,7 +74,7 @@ func groupFlags(f *pflag.FlagSet) {
 	f.String("description", "", "description of the group")
 	f.StringSlice("role", nil, "role that the group's members get; can be repeated")
 	f.StringArray("parent", nil, "parent group that contains this group; can be repeated")
-	f.StringArray("managed-by", nil, "group whose members may add and remove the members of this one; can be repeated")
+	f.StringArray("managed-by", nil, "group of managers, who may add members to this group and remove them; can be repeated")
 	f.Bool("allow-requests", false, "let people ask the group's managers for membership when an application refuses them")
 	f.Bool("protected", false, "protect the group's members and managers: the help desk can't change their accounts")
 	f.String("posix-name", "", "name of the group on Linux hosts")
@@ -145,7 +145,7 @@ func groupUpdateCommand() *cobra.Command {
 		return presentChange(cmd, "the group "+name, before, g, printGroup)
 	})
 	groupFlags(cmd.Flags())
-	cmd.Flags().String("name", "", "another name")
+	cmd.Flags().String("name", "", "new name")
 	cmd.Long = "Changes only the fields that you give flags for. A list replaces the previous list, and an empty value clears the field."
 	return cmd
 }
@@ -169,7 +169,7 @@ func listMembers(ctx context.Context, cmd *cobra.Command, c *client.Client, name
 
 func groupAddCommand() *cobra.Command {
 	cmd := membersCommand("add", "Add people to a group", func(people []string) api.MembersRequest { return api.MembersRequest{Add: people} })
-	cmd.Long += "\n\nWith --for or --until the membership ends automatically. Adding a member again replaces the end time, or removes it if you give none."
+	cmd.Long += "\n\nWith --for or --until the membership ends automatically. If a person is already a member, the new end time replaces the old one. If you give no end time, the membership becomes permanent."
 	cmd.Example += "\n  keystone group add On-call ada --for 4h\n  keystone group add Interns grace --until 2030-06-30"
 	membershipEndFlags(cmd, "the membership")
 	return cmd
@@ -177,7 +177,7 @@ func groupAddCommand() *cobra.Command {
 
 func membersCommand(verb, short string, request func(people []string) api.MembersRequest) *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
-		Use: verb + " GROUP USER...", Short: short, Long: short + ". Users are named by id, username or email address. The managers of the group can use their own token.",
+		Use: verb + " GROUP USER...", Short: short, Long: short + ". Users are named by id, username or email address. The managers of the group can run this command too, when they are signed in as themselves.",
 		Example: "  keystone group " + verb + " Engineering ada grace@example.org", Args: cobra.MinimumNArgs(2),
 	}))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -38,16 +38,16 @@ func reportDone(cmd *cobra.Command, err error, sentence string) error {
 func invitationCreateCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use: "create GROUP...", Short: "Create a link and a short code with which people join groups", Args: cobra.MinimumNArgs(1),
-		Long: "Create a link and a short code with which people join groups. They create an account, or use the one that they have.\n\n" +
-			"With --for or --until, the memberships and the new accounts end at that time. The time counts from now, not from the first use.",
+		Long: "Creates a link and a short code with which people join groups. People who have no account create one when they use the invitation.\n\n" +
+			"With --for or --until, the memberships and the new accounts end at that time. The period of --for starts now, not when somebody first uses the invitation.",
 		Example: `  keystone invitation create Guests --for 1d --note "Dana Reyes" --print slip.html
   keystone invitation create Interns Wiki --uses 20 --valid-for 48h --until 2030-06-30`,
 	}))
 	f := cmd.Flags()
 	uses := f.Int("uses", 1, "how many people can use the invitation, up to 1000")
 	validFor := f.Duration("valid-for", 168*time.Hour, "how long the invitation can be used, from 1m to 720h")
-	note := f.String("note", "", "note about who or what the invitation is for")
-	sheet := f.String("print", "", "also write a page to print, with the QR code, to this new HTML file")
+	note := f.String("note", "", "note about the recipient or the purpose of the invitation")
+	sheet := f.String("print", "", "also write a printable page with the QR code to this HTML file, which must not exist yet")
 	membershipEndFlags(cmd, "the guests' access")
 	cmd.RunE = func(cmd *cobra.Command, groups []string) error {
 		until, _, err := readMembershipEnd(cmd)

@@ -67,9 +67,9 @@ func keyRotateCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "rotate",
 		Short: "Create new signing keys",
-		Long: `Creates a new signing key for each algorithm in use: ES256 for access tokens and RS256 for ID tokens, unless you
-changed that. The new keys are published at once. They start to sign after KEYSTONE_KEY_PUBLISH, when every service has
-had time to fetch them. The old keys stay valid until their last token has expired.
+		Long: `Creates a new signing key for each algorithm in use. By default, these are ES256 for access tokens and RS256 for ID
+tokens. The new keys are published at once. They start to sign after the time in the setting KEYSTONE_KEY_PUBLISH, so
+that every service can fetch them first. Each old key stays valid until the last token that it signed has expired.
 
 Use --immediately if a key was stolen. The new keys then sign at once, and all other keys and their tokens become
 invalid. Applications get new tokens with their refresh token or by requesting them again.`,
@@ -114,8 +114,8 @@ func keyWithdrawCommand() *cobra.Command {
 		Use:   "withdraw KID",
 		Short: "Withdraw one signing key, and all tokens that it signed",
 		Long: `Removes one signing key from all nodes at once. Its tokens become invalid, and applications get new ones with their
-refresh token or by requesting them again. If the key was in use, the next published key or a new key replaces it. Other
-keys and their tokens stay valid.`,
+refresh token or by requesting them again. If Keystone was signing with this key, it switches to the next published key,
+or creates a new key. Other keys and their tokens stay valid.`,
 		Example: "  keystone key withdraw 0192f0c17a3e7c44 --yes",
 		Args:    cobra.ExactArgs(1),
 	}))

@@ -19,8 +19,9 @@ import (
 func lookCommand() *cobra.Command {
 	set := operator.Command(&cobra.Command{
 		Use: "set [CLIENT_ID]", Short: "Set the logo of the pages, or the logo and color for one application",
-		Long: `Sets the logo of Keystone's pages. With a client_id, it sets the logo and the color for people who
-come from that application. The default color is the setting KEYSTONE_BRAND_COLOR.`,
+		Long: `Sets the logo of Keystone's pages, such as the sign-in page. With a client_id, it sets the logo and the color that
+people see when they come from that application. To change the color for everybody else, use the setting
+KEYSTONE_BRAND_COLOR.`,
 		Example: `  keystone look set --logo logo.svg
   keystone look set shop --logo shop.png --color '#aa3300'`,
 		Args: cobra.MaximumNArgs(1),
@@ -38,7 +39,7 @@ come from that application. The default color is the setting KEYSTONE_BRAND_COLO
 			r.Logo = base64.StdEncoding.EncodeToString(image)
 		}
 		if r == (api.LookRequest{}) {
-			return errors.New("set --logo or --color; keystone look reset restores the default look")
+			return errors.New("set --logo or --color; to restore the default look, run keystone look reset")
 		}
 		return changeLook(cmd, args, r)
 	}

@@ -15,7 +15,7 @@ import (
 // membershipEndFlags adds --for and --until. what is the thing that ends, such as "the membership".
 func membershipEndFlags(cmd *cobra.Command, what string) {
 	cmd.Flags().String("for", "", "end "+what+" after this time, such as 30m, 4h or 7d")
-	cmd.Flags().String("until", "", "last day of "+what+", such as 2030-06-30 (UTC); or an RFC 3339 time; or never")
+	cmd.Flags().String("until", "", "last day of "+what+", such as 2030-06-30 (UTC). You can also give an RFC 3339 time, or the word never")
 	cmd.MarkFlagsMutuallyExclusive("for", "until")
 }
 

@@ -61,7 +61,7 @@ func userOffboardCommand() *cobra.Command {
 		return presentOffboarding(cmd, done)
 	})
 	cmd.Long += "\n\nDisables the account, ends its sessions, tokens, API keys and device passwords, and removes its password, second factors, consents, groups and roles. " +
-		"Enabling the account does not bring them back."
+		"If you enable the account again, none of this is restored."
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "change nothing, and show the access that the user would lose")
 	return cli.Asking(cmd, func(_ *cobra.Command, args []string) string {
 		if dryRun {

@@ -90,7 +90,7 @@ func printProvider(cmd *cobra.Command, p api.Provider) error {
 
 // providerFlags are the settings that can be changed later.
 func providerFlags(f *pflag.FlagSet) {
-	f.String("name", "", "name in URLs and commands (default: the kind)")
+	f.String("name", "", "name of the provider in URLs and commands (default: its kind, such as google)")
 	f.String("title", "", "text on the sign-in button")
 	f.String("client-id", "", "ID that the provider gave you for Keystone")
 	f.String("client-secret-file", "", "file with the client secret, or with the private key for Apple; - for standard input")
@@ -102,7 +102,7 @@ func providerFlags(f *pflag.FlagSet) {
 	f.String("group-base-dn", "", "base DN of groups in an LDAP directory (default: the base DN of people)")
 	f.String("user-filter", "", "additional LDAP filter for people, such as (objectClass=person)")
 	f.StringArray("group-role", nil, "role for the members of an LDAP group, as ROLE=GROUP_DN; can be repeated")
-	f.Bool("cache-passwords", false, "LDAP: store the password hashes of people who are sent to sites, for use only at those sites")
+	f.Bool("cache-passwords", false, "LDAP: store password hashes for the people who are sent to sites, so that they can sign in there. Only those sites use the hashes")
 	f.Bool("sync-groups", false, "create the groups that people have at the provider, and update their members at each sign-in")
 	f.String("groups-claim", "", "claim or SAML attribute that lists a person's groups (default: groups)")
 	f.String("saml-metadata", "", "URL or file with the metadata of a SAML identity provider")
@@ -149,7 +149,7 @@ func providerSettings(cmd *cobra.Command) (r api.ProviderSettings, err error) {
 		if !strings.HasPrefix(from, "http://") && !strings.HasPrefix(from, "https://") {
 			document, err := textfile.ReadFilled(from)
 			if err != nil {
-				return r, fmt.Errorf("the metadata: %w", err)
+				return r, fmt.Errorf("can't read the file in --saml-metadata: %w", err)
 			}
 			from = string(document)
 		}
@@ -158,7 +158,7 @@ func providerSettings(cmd *cobra.Command) (r api.ProviderSettings, err error) {
 	if file, _ := f.GetString("client-secret-file"); file != "" {
 		text, err := cli.LineOrKeyFrom(file, cmd.InOrStdin())
 		if err != nil {
-			return r, fmt.Errorf("the file with the client secret: %w", err)
+			return r, fmt.Errorf("can't use --client-secret-file: %w", err)
 		}
 		r.ClientSecret = api.To(text)
 	}
@@ -191,7 +191,7 @@ func providerCreateCommand() *cobra.Command {
 	providerFlags(cmd.Flags())
 	cmd.Flags().String("issuer", "", "URL of the provider; needed for oidc, and for your own GitLab or GitHub server")
 	cmd.Flags().String("tenant", "", "Microsoft tenant ID whose people can sign in (default: all tenants)")
-	cmd.Long = "Adds a button for an identity provider to the sign-in page. KIND is google, microsoft, apple, github, gitlab, or oidc for\nany other that speaks OpenID Connect. The command prints a redirect URI, which you register at the provider.\n\nWith the KIND ldap, Keystone checks the passwords that people enter on its own sign-in page against an LDAP directory\nsuch as Active Directory. The client ID is the DN of an account that may search it.\n\nWith the KIND saml, people sign in with a SAML 2.0 identity provider. Register Keystone there with the metadata URL that\nthe command prints."
+	cmd.Long = "Adds a button for an identity provider to the sign-in page. KIND is google, microsoft, apple, github, gitlab, or oidc for\nany other provider that supports OpenID Connect. The command prints a redirect URI, which you register at the provider.\n\nWith the KIND ldap, Keystone checks the passwords that people enter on its own sign-in page against an LDAP directory\nsuch as Active Directory. As --client-id, give the DN of an account that may search the directory.\n\nWith the KIND saml, people sign in with a SAML 2.0 identity provider. Register Keystone there with the metadata URL that\nthe command prints."
 	return cmd
 }
 
@@ -237,6 +237,6 @@ func providerTestCommand() *cobra.Command {
 			return err
 		})
 	cmd.Flags().String("user", "", "name to look up in an LDAP directory; shows the person's groups, roles and account")
-	cmd.Long = "Shows each step: the addresses and keys of the provider, and whether it accepts the client ID and secret. For an LDAP\ndirectory, it tries each server and each group that is mapped to a role. It changes nothing."
+	cmd.Long = "Checks the addresses and keys of the provider, and whether the provider accepts the client ID and secret. For an LDAP\ndirectory, the command tries each server and each group that is mapped to a role. It shows the result of each step, and\nchanges nothing."
 	return cmd
 }

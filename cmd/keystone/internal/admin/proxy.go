@@ -21,8 +21,9 @@ func proxyConfigCommand() *cobra.Command {
 	cmd := operator.Command(&cobra.Command{
 		Use:   "config nginx|caddy|traefik|envoy",
 		Short: "Print the configuration of a reverse proxy",
-		Long: `Prints the configuration that puts a reverse proxy in front of Keystone's nodes. With --client, it also protects the websites
-of that client: one for each redirect URI that ends with /.keystone/callback.
+		Long: `Prints the configuration that puts a reverse proxy in front of Keystone's nodes. With --client, the proxy also requires
+a sign-in for the websites of that client. Each redirect URI of the client that ends with /.keystone/callback is one
+website.
 
 Run the command again when hosts, claims or nodes change. The configuration for Envoy is untested.`,
 		Example: `  keystone proxy config nginx > /etc/nginx/conf.d/keystone.conf
@@ -34,11 +35,11 @@ Run the command again when hosts, claims or nodes change. The configuration for 
 	})
 	f := cmd.Flags()
 	f.StringArrayVar(&o.Clients, "client", nil, "client_id of a website to protect; can be repeated")
-	f.StringArrayVar(&o.Upstreams, "upstream", nil, "address of the website behind the proxy, as URL or WEBSITE=URL, where WEBSITE is a client_id, a host, or a host and path; can be repeated (default: http://127.0.0.1:3001)")
-	f.BoolVar(&o.WebsitesOnly, "websites-only", false, "leave out Keystone's own host, because another file or proxy serves it")
+	f.StringArrayVar(&o.Upstreams, "upstream", nil, "URL at which the proxy reaches the website. For several websites, write WEBSITE=URL, where WEBSITE is a client_id, a host, or a host with a path; can be repeated (default: http://127.0.0.1:3001)")
+	f.BoolVar(&o.WebsitesOnly, "websites-only", false, "configure only the websites, and not Keystone's own host; use this if another file or proxy already serves Keystone")
 	f.StringSliceVar(&o.Nodes, "node", nil, "address at which the proxy reaches a node; can be repeated (default: the addresses that the nodes announce)")
 	f.StringSliceVar(&o.Behind, "behind", nil, "address or network of a tunnel or CDN in front of the proxy; can be repeated")
-	f.IntVar(&o.HTTPPort, "http-port", 0, "serve all hosts without TLS on this port, because TLS ends in front of the proxy")
+	f.IntVar(&o.HTTPPort, "http-port", 0, "serve all hosts on this port without TLS; use this if a tunnel or CDN in front of the proxy terminates TLS")
 	f.StringVar(&o.Bind, "bind", "", "IP address on which the proxy listens (default: all)")
 	f.StringVar(&o.Certificates, "certificates", "", "folder with HOST.pem and HOST.key (default: /etc/nginx/tls or /etc/envoy/tls; Caddy and Traefik use their own)")
 	f.StringVar(&o.NodeCA, "node-ca", "", "file with the certificate authority that issued the nodes' certificates, if they use TLS (default: the authorities of the system)")

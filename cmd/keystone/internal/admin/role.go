@@ -69,7 +69,7 @@ func needed(needed bool) string {
 
 func roleFlags(f *pflag.FlagSet) {
 	f.String("description", "", "description of the role")
-	f.StringSlice("scope", nil, "scope that the client gets; can be repeated")
+	f.StringSlice("scope", nil, "scope that people with this role get; can be repeated")
 	f.Bool("protected", false, "protect people with this role: the help desk can't change their accounts")
 	f.Bool("second-factor", false, "people with this role need a second factor to sign in")
 }
@@ -121,7 +121,7 @@ func roleUpdateCommand() *cobra.Command {
 		return presentChange(cmd, "the role "+name, before, r, printRole)
 	})
 	roleFlags(cmd.Flags())
-	cmd.Flags().String("name", "", "another name")
-	cmd.Long = "Changes only the fields that you give flags for. The scopes replace the previous scopes, and appear in tokens that are issued from then on."
+	cmd.Flags().String("name", "", "new name")
+	cmd.Long = "Changes only the fields that you give flags for. --scope replaces all previous scopes of the role. The new scopes appear in tokens that are issued after the change."
 	return cmd
 }

@@ -61,9 +61,10 @@ func samlRotateCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "rotate",
 		Short: "Publish the next SAML certificate, and switch to it on a date",
-		Long: `Creates a new SAML key and publishes its certificate next to the current one. The new key signs from the date that you
-give, or in 30 days. Every application must have the new certificate by then, or nobody can sign in to it. Some
-applications fetch it from the metadata. In the others, enter it by hand.
+		Long: `Creates a new SAML key, and publishes its certificate next to the current certificate. Keystone starts to sign with the
+new key on the date that you give, or else in 30 days. Every application must have the new certificate by then, or
+nobody can sign in to that application. Some applications fetch the certificate from Keystone's metadata. In all other
+applications, enter the certificate by hand.
 
 To change the date, run the command again.`,
 		Example: `  keystone saml rotate

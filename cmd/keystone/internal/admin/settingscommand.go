@@ -20,18 +20,18 @@ import (
 func settingsCommand() *cobra.Command {
 	cmd := cli.Group("settings", "Show and change the settings that all nodes of a cluster share", settingsShowCommand(), settingsSetCommand(), settingsUnsetCommand(),
 		settingsMailCommand(), settingsBackupsCommand(), settingsAuthoritiesCommand())
-	cmd.Long = `The cluster stores the settings that all nodes share, such as the token issuer, lifetimes, the password policy and
-rate limits. When a cluster is created, they come from the first node's environment or configuration file. After that,
-these commands change them on all nodes, without a restart. Settings that differ between nodes, such as addresses and
-files, stay in each node's configuration: see keystone config show.`
+	cmd.Long = `The cluster stores the settings that all nodes share, such as the token issuer, lifetimes, the password policy and rate
+limits. A new cluster takes their first values from the environment or configuration file of its first node. After that,
+use the settings commands, which change a value on all nodes without a restart. Settings that differ between nodes, such
+as addresses and files, stay in each node's configuration. To see those settings, run keystone config show.`
 	return cmd
 }
 
 func settingsShowCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use: "show [NAME...]", Short: "Show the settings of the cluster",
-		Long: `Shows the settings that all nodes share. If the configuration of the answering node has a different value, the column
-THIS NODE shows it. The cluster ignores such values.`,
+		Long: `Shows the settings that all nodes share. The node that answers may have a different value in its own configuration. The
+column THIS NODE shows that value, but the cluster does not use it.`,
 		Example: `  keystone settings show
   keystone settings show JWT_ISSUER`,
 		Args: cobra.ArbitraryArgs,
@@ -59,7 +59,7 @@ func checkShared(names []string) error {
 		}
 		for _, s := range config.Settings {
 			if strings.EqualFold(s.Env, name) {
-				return fmt.Errorf("%s is a setting of each node: change it in the configuration of the node, and start it again", s.Env)
+				return fmt.Errorf("%s is a setting of each node: change it in the node's own configuration, and restart the node", s.Env)
 			}
 		}
 		var shared []string
@@ -69,7 +69,7 @@ func checkShared(names []string) error {
 		if meant := cli.Nearest(strings.ToUpper(name), shared); meant != "" {
 			return fmt.Errorf("there is no setting %s: did you mean %s?", name, meant)
 		}
-		return fmt.Errorf("there is no setting %s: keystone settings show lists all", name)
+		return fmt.Errorf("there is no setting %s: keystone settings show lists all settings", name)
 	}
 	return nil
 }
@@ -102,8 +102,8 @@ func settingsSetCommand() *cobra.Command {
 		Long: `Changes settings on all nodes at once, without a restart.
 
 A new JWT_ISSUER invalidates all access tokens. Applications get new ones with their refresh token or by requesting them
-again. Services that check the issuer need the new value too. A new JWT_ALGORITHM takes effect after
-KEYSTONE_KEY_PUBLISH, when services have had time to fetch the new key.`,
+again. Services that check the issuer need the new value too. A new JWT_ALGORITHM takes effect after the time in the
+setting KEYSTONE_KEY_PUBLISH, so that services can fetch the new key first.`,
 		Example: `  keystone settings set ACCESS_TOKEN_EXPIRE_MINUTES=10 RATE_LIMIT_LOGIN=10/minute
   keystone settings set KEYSTONE_REGISTRATION=off
   keystone settings set KEYSTONE_PUBLIC_URL=https://login.example.com --dry-run`,
@@ -114,7 +114,7 @@ KEYSTONE_KEY_PUBLISH, when services have had time to fetch the new key.`,
 		for _, arg := range args {
 			name, value, found := strings.Cut(arg, "=")
 			if !found || value == "" {
-				return fmt.Errorf("%s must be NAME=VALUE, such as ACCESS_TOKEN_EXPIRE_MINUTES=10; keystone settings unset restores a default", arg)
+				return fmt.Errorf("%s must be NAME=VALUE, such as ACCESS_TOKEN_EXPIRE_MINUTES=10; to restore a default, use keystone settings unset", arg)
 			}
 			values[name], names = &value, append(names, name)
 		}

@@ -46,7 +46,7 @@ func previewSettings(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 		printEffects(cmd.OutOrStdout(), preview.Effects)
 	}
 	if blocked {
-		return errors.New("the change would be refused")
+		return errors.New("the change would be refused: see the reasons above")
 	}
 	return err
 }

@@ -19,9 +19,11 @@ import (
 )
 
 func siteCommand() *cobra.Command {
-	cmd := cli.Group("site", "Manage sites: remote clusters that sign people in even without a link to their center", siteImportCommand())
-	cmd.Long = `A site is a separate cluster that gets its users and applications from a central cluster, the center. They arrive in a feed,
-over a network link or as a file. To enroll a site:
+	cmd := cli.Group("site", "Manage sites: remote clusters that sign people in even without a connection to your main cluster", siteImportCommand())
+	cmd.Long = `A site is a separate cluster that gets its users and applications from your main cluster, which is called the center.
+The center sends them in a feed: a signed and encrypted copy of the users and applications that you have selected for
+the site. The site fetches its feeds over a network connection (its link), or you carry them there as files. To enroll a
+site:
 
   at the site:    keystone site request -o ship7.request
   at the center:  keystone site add ship7 ship7.request --group Crew --client wiki -o ship7.feed
@@ -144,7 +146,7 @@ func (s siteCall) wrongCluster(at siteRole) error {
 	case at == roleCenter:
 		return errors.New("this cluster has no sites: add one with keystone site add")
 	case s.role == roleRequested:
-		return errors.New("this cluster has not joined a center yet: have the center add its request, and run keystone site join with the feed")
+		return errors.New("this cluster has not joined a center yet: at the center, run keystone site add with this cluster's request. Then run keystone site join here with the feed")
 	case at&roleCenter != 0:
 		return errors.New("this cluster is neither a site nor a center: see keystone site --help")
 	}

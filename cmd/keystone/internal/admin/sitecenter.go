@@ -80,7 +80,7 @@ func definitionRows(site api.Site) (rows []table.Row) {
 
 func siteShowCommand() *cobra.Command {
 	return aboutSite(&cobra.Command{
-		Use: "show NAME", Short: "Show a site, with the people whom it has blocked", Example: "  keystone site show ship7",
+		Use: "show NAME", Short: "Show a site, and the people who are blocked there", Example: "  keystone site show ship7",
 	}, func(ctx context.Context, s siteCall) error {
 		site, err := s.Site(ctx, s.args[0])
 		if err != nil {
@@ -121,7 +121,7 @@ func (s siteCall) printSite(site api.Site) error {
 		rows = append(rows, table.Row{"retired", *site.RetiredAt})
 	}
 	if site.State == api.SitePaused {
-		defer s.suggest("Its feeds are paused, because this center was restored. If the site was not retired after the backup:", "keystone site resume "+site.Name)
+		defer s.suggest("Its feeds are paused, because this center was restored from a backup. Make sure that you did not retire the site after that backup was made. Then resume its feeds:", "keystone site resume "+site.Name)
 	}
 	return describe(s.cmd, site, rows...)
 }
@@ -137,8 +137,9 @@ func reportedBlocks(site api.Site) string {
 func siteAuditCommand() *cobra.Command {
 	cmd := aboutSite(&cobra.Command{
 		Use: "audit NAME", Short: "List the audit events that a site has reported, newest first",
-		Long: `Lists the audit events that a site has reported, newest first. The center cannot verify them independently.
-A gap means that earlier events are missing. A fork means that an event contradicts earlier ones, for example after a restore.`,
+		Long: `Lists the audit events that a site has reported, newest first. The center cannot verify them independently. The column
+BREAK marks two problems. A gap means that earlier events are missing. A fork means that the event contradicts earlier
+events, for example because the site was restored from a backup.`,
 		Example: "  keystone site audit ship7\n  keystone site audit ship7 --limit 1000 --json",
 	}, listSiteEvents)
 	cmd.Flags().String("limit", "50", "maximum number of events")
@@ -180,8 +181,9 @@ func listSiteEvents(_ context.Context, s siteCall) error {
 func siteResumeCommand() *cobra.Command {
 	cmd := forManySites(&cobra.Command{
 		Use: "resume [NAME]", Short: "Resume the feeds of a site after the center was restored",
-		Long: `A restore pauses all feeds, because it can bring back retired sites and disabled people. First retire those sites and disable those people again,
-then resume each of the other sites.`,
+		Long: `When you restore the center from a backup, Keystone pauses the feeds of all sites. The reason is that the backup may
+contain sites that you have retired since, and people whom you have disabled since. First retire those sites and disable
+those people again. Then run this command for each of the remaining sites.`,
 		Example: "  keystone site resume ship7\n  keystone site resume --all",
 	}, func(ctx context.Context, s siteCall) error {
 		site, err := s.ResumeSite(ctx, s.args[0])

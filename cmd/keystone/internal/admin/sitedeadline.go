@@ -18,9 +18,10 @@ import (
 func siteExtensionCodeCommand() *cobra.Command {
 	length := ""
 	cmd := aboutSite(&cobra.Command{
-		Use: "extension-code NAME", Short: "Create a code that extends a site's feed",
-		Long: `Creates a code that you can read to the site over the phone. It extends the site's current feed once.
-The command also lists the revocations that the site has not confirmed, so that the site can block these people.`,
+		Use: "extension-code NAME", Short: "Create a code that keeps a site's current feed valid for longer",
+		Long: `Creates a code that you can read to the site's administrator over the phone. With the code, the site can extend the
+validity of its current feed once. The command also lists the revocations that the site has not confirmed. Pass this
+list on, so that the site's administrator can block the people in it.`,
 		Example: "  keystone site extension-code ship7\n  keystone site extension-code ship7 --for 5d",
 	}, func(ctx context.Context, s siteCall) (err error) {
 		var r api.ExtensionCodeRequest
@@ -60,12 +61,13 @@ func revocationLines(code api.ExtensionCode) string {
 func siteExtendCommand() *cobra.Command {
 	emergency := false
 	cmd := siteSubcommand(&cobra.Command{
-		Use: "extend [CODE]", Short: "Extend this site's feed",
-		Long: `Extends the current feed with a code from the center. The code works only at this site and only once.
+		Use: "extend [CODE]", Short: "Keep this site's current feed valid for longer",
+		Long: `Extends the validity of the current feed with a code from the center. The code works only at this site and only once.
 Give - as the code to read it from standard input.
 
-With --emergency, two administrators extend an expired feed without the center, if the center has allowed that.
-Each of them runs the command within an hour, signed in with their own account, or uses the console.`,
+With --emergency, two administrators of the site can extend an expired feed without a code. The center must have allowed
+this in advance, with --emergency-extension. Both administrators must run the command within one hour, each signed in
+with their own account. They can also use the console instead.`,
 		Example:           "  keystone site extend 06DN-3T8W-QG0N-0K7P-2XRM-9BVA\n  keystone site extend --emergency --url https://ship7.auth.example.com --token-file master.token",
 		ValidArgsFunction: cobra.NoFileCompletions,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -80,7 +82,7 @@ Each of them runs the command within an hour, signed in with their own account, 
 			return err
 		}
 		if status.Extensions.EmergencyRequestedBy == "" {
-			defer s.say("The feed is extended. The site still lacks the center's latest revocations: block these people with keystone site block.")
+			defer s.say("The feed is extended. The site still lacks the center's latest revocations. Ask the center who has lost access, and block those people with keystone site block.")
 		} else {
 			s.announce("Requested an emergency extension. A second administrator must confirm it within an hour.")
 		}
@@ -137,8 +139,8 @@ func siteAccountsCommand() *cobra.Command {
 
 func siteDisableAccountCommand() *cobra.Command {
 	return aboutSite(&cobra.Command{
-		Use: "disable-account NAME USER", Short: "Disable a local account of a site with its next feed",
-		Long:    "Disables a local account of a site, named by ID or username, when the site applies its next feed. The last local administrator is never disabled.",
+		Use: "disable-account NAME USER", Short: "Disable an account that was created at a site",
+		Long:    "Disables a local account of a site, which is an account that was created at the site. Name the account by its ID or username. The change takes effect when the site applies its next feed. The site's last local administrator is never disabled.",
 		Example: "  keystone site disable-account ship7 officer",
 	}, func(ctx context.Context, s siteCall) error {
 		accounts, err := s.DisableSiteAccount(ctx, s.args[0], s.args[1])

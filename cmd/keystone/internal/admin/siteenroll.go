@@ -19,8 +19,9 @@ import (
 func siteRequestCommand() *cobra.Command {
 	return outputFlag(siteSubcommand(&cobra.Command{
 		Use: "request", Short: "Write the request that a center needs to add this cluster as a site",
-		Long: `Writes and prints the request that a center needs to add this cluster as a site. It is a line of text without a secret, and the same each time.
-The cluster needs its own KEYSTONE_PUBLIC_URL. Before it joins, it also needs its own administrator.`,
+		Long: `Writes and prints the request that a center needs to add this cluster as a site. The request is one line of text. It
+contains no secret, and is the same each time you run the command. First set this cluster's own KEYSTONE_PUBLIC_URL.
+Before the cluster joins the center, it also needs an administrator of its own.`,
 		Example: "  keystone site request -o ship7.request",
 	}, anyRole&^roleCenter, requestEnrollment), requestFile)
 }
@@ -54,8 +55,9 @@ func requestEnrollment(ctx context.Context, s siteCall) error {
 func siteAddCommand() *cobra.Command {
 	cmd := outputFlag(siteSubcommand(&cobra.Command{
 		Use: "add NAME REQUEST-FILE", Short: "Add a site, and write its first feed",
-		Long: `Shows which users and applications will be sent to the site, and asks for confirmation. Then it adds the site, and writes the first feed.
-Everybody who is in one of the groups or has one of the roles is sent, except Keystone's administrators.`,
+		Long: `Shows which users and applications will be sent to the site, and asks for confirmation. Then it adds the site, and
+writes the first feed. The site gets every user who is in one of the chosen groups or has one of the chosen roles.
+Keystone's administrators are never sent to a site.`,
 		Example: `  keystone site add ship7 ship7.request --group Crew --client wiki --dry-run
   keystone site add ship7 ship7.request --group Crew --client wiki -o ship7.feed
   keystone site add ship8 ship8.request --profile ships --group "Crew of ship 8" --var domain=ship8.example.com
@@ -82,7 +84,7 @@ func readRequest(cmd *cobra.Command, path string) (string, error) {
 	text := string(textfile.Decode(content))
 	start := strings.Index(text, requestFile.begins)
 	if start < 0 {
-		return "", fmt.Errorf("%s holds no request: keystone site request writes one at the site", path)
+		return "", fmt.Errorf("%s holds no request: to create the request file, run keystone site request at the site", path)
 	}
 	return strings.ToValidUTF8(text[start:min(len(text), start+longest)], string(utf8.RuneError)), nil
 }
@@ -105,7 +107,7 @@ func addSite(ctx context.Context, s siteCall) error {
 		return fmt.Errorf("the site was not added: %w", err)
 	}
 	if told, _ := f.GetString("fingerprint"); f.Changed("fingerprint") && !site.SameFingerprint(told, preview.Fingerprint) {
-		return errors.New("the request has a different fingerprint, so the site was not added: ask its administrator again, and if the fingerprint is correct, do not trust the file")
+		return errors.New("the request has a different fingerprint, so the site was not added: ask the site's administrator for the fingerprint again. If it still differs, do not trust the request file")
 	}
 	if dryRun, _ := f.GetBool("dry-run"); dryRun {
 		return describe(s.cmd, preview, previewRows(preview)...)
@@ -115,7 +117,7 @@ func addSite(ctx context.Context, s siteCall) error {
 		return err
 	}
 	s.showForReview(previewRows(preview))
-	question := fmt.Sprintf("whoever has the keys with this fingerprint gets the accounts of %s, and of everybody who is selected later", countedPeople(preview.People.Count))
+	question := fmt.Sprintf("the site with this fingerprint gets the accounts of %s, and of everybody who is selected later", countedPeople(preview.People.Count))
 	if err := cli.Confirm(s.cmd, question); err != nil {
 		return err
 	}
@@ -148,8 +150,9 @@ func addConfirmedSite(s siteCall, spec api.SiteSpec, out siteOutput) error {
 func siteJoinCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "join FILE", Short: "Join a center with its first feed",
-		Long: `Shows which center signed the feed, and asks for confirmation. From then on, that center decides who can sign in here. The site
-fetches new feeds from it, unless you add --offline. Joining turns registration off.`,
+		Long: `Shows which center signed the feed, and asks for confirmation. From then on, that center decides who can sign in here.
+The site fetches new feeds from the center, unless you add --offline. Joining also turns off self-registration at this
+site.`,
 		Example: `  keystone site join ship7.feed
   keystone site join ship7.feed --offline --fingerprint 5b1e-07c4-9a2d-e3f0-48b6-c17a-2d95-80ef`,
 	}, roleRequested|roleSite, joinCenter)
@@ -209,7 +212,7 @@ func confirmCenter(ctx context.Context, s siteCall, feed []byte) (string, error)
 		return "", errors.New("there is no terminal to ask for confirmation: add --fingerprint with the value from the center's administrator, nothing was done")
 	}
 	s.say("Compare the fingerprint with the fingerprint that the center's administrator gave you.")
-	question := "whoever has the key with this fingerprint decides who can sign in here"
+	question := "the center with this fingerprint will decide who can sign in here"
 	if s.role == roleSite && !seen.Trusted {
 		question += ", in place of the present center"
 	}
@@ -221,7 +224,7 @@ func (s siteCall) suggestAfterJoining(status api.SiteStatus) {
 		s.say("Passkeys of the center do not work here, because this site does not have its passkey domain.")
 	}
 	s.suggestSecrets(status)
-	s.suggest("People who need a second factor and have none that works here can set one up with a setup code:", "keystone site setup-code USER")
+	s.suggest("Some people may need a second factor, but have none that works at this site. To let such a person set one up, create a setup code:", "keystone site setup-code USER")
 	if status.Link == "" {
 		s.suggest("Feeds come as files. Import the next one before "+shownTime(status.ValidUntil)+":", "keystone site import FILE")
 	} else {

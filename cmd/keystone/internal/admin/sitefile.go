@@ -161,7 +161,7 @@ func readCarried(cmd *cobra.Command, path string, limit int) (content []byte, er
 		return textfile.ReadFilledBytes(path, limit)
 	}
 	if tokenFile, _ := cmd.Flags().GetString("token-file"); tokenFile == "-" {
-		return nil, errors.New("standard input cannot hold both the file and the token: name a file for one of them")
+		return nil, errors.New("the file and the token cannot both be read from standard input: name a file for one of them")
 	}
 	content, err = textfile.ReadLimited(cmd.InOrStdin(), "standard input", limit)
 	if err == nil && len(content) == 0 {
@@ -173,7 +173,7 @@ func readCarried(cmd *cobra.Command, path string, limit int) (content []byte, er
 func siteFeedCommand() *cobra.Command {
 	return outputFlag(forManySites(&cobra.Command{
 		Use: "feed [NAME]", Short: "Write a feed file to carry to a site",
-		Long:    "Writes all data for a site into one file, which only that site can read. Each feed is complete, so it does not matter if an earlier one was lost.",
+		Long:    "Writes all data for a site into one file, which only that site can read. Each feed contains all of the site's data, so it does not matter if an earlier feed was lost.",
 		Example: "  keystone site feed ship7 -o /media/stick\n  keystone site feed --profile ships -o /media/stick",
 	}, func(ctx context.Context, s siteCall) error {
 		out, err := prepareOutput(s.cmd, feedFile)
@@ -193,7 +193,7 @@ func siteFeedCommand() *cobra.Command {
 func siteReportCommand() *cobra.Command {
 	return outputFlag(siteSubcommand(&cobra.Command{
 		Use: "report", Short: "Write a report file to carry to the center",
-		Long:    "Writes a report file that only the center can read. It contains the version of this site's feed, its blocks and its new audit events.",
+		Long:    "Writes a report file that only the center can read. The report says which feed this site has and which people are blocked here. It also contains the site's new audit events.",
 		Example: "  keystone site report -o /media/stick",
 	}, roleSite, func(ctx context.Context, s siteCall) error {
 		out, err := prepareOutput(s.cmd, reportFile)

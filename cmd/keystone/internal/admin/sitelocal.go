@@ -30,11 +30,11 @@ func siteStatusCommand() *cobra.Command {
 // feedAdvice says what the states of a site mean that somebody has to act on.
 var feedAdvice = map[string]string{
 	api.FeedNone:        "This cluster is not a site. To enroll it, begin with keystone site request.",
-	api.FeedRequested:   "This cluster has not joined a center yet. Have the center add its request, and run keystone site join with the feed.",
+	api.FeedRequested:   "This cluster has not joined a center yet. At the center, run keystone site add with this cluster's request. Then run keystone site join here with the feed.",
 	api.FeedApplying:    "The first feed is being applied.",
 	api.FeedEnding:      "More than half of the feed's lifetime has passed. Restore the link, or import a new feed with keystone site import.",
 	api.FeedExpired:     "The feed has expired, so only local accounts can use applications. Restore the link, import a new feed with keystone site import, or extend this one with keystone site extend.",
-	api.FeedClockBehind: "The clock is behind the date of the feed, so only local accounts can sign in. Set the clock.",
+	api.FeedClockBehind: "This site's clock shows a time before the date of the feed, so only local accounts can sign in. Correct the clock.",
 	api.FeedRetired:     "The center has retired this site, so only local accounts can sign in.",
 }
 
@@ -75,7 +75,7 @@ func shownLink(status api.SiteStatus) string {
 
 func (s siteCall) suggestSecrets(status api.SiteStatus) {
 	if len(status.ClientsWithoutSecret) > 0 {
-		s.say("\nSecrets are never sent to sites. These applications have no secret here, because they are new or were locked down. To create one:")
+		s.say("\nSecrets are never sent to sites. These applications have no secret here, because they are new or were locked down. To create a secret, run:")
 	}
 	for _, id := range status.ClientsWithoutSecret {
 		s.say("  %s", sameNode(s.cmd, "keystone client rotate-secret "+cli.ShellWord(printable(id))))
@@ -105,7 +105,7 @@ func (s siteCall) sayFeedEffects(ctx context.Context, status api.SiteStatus, ren
 		}
 	}
 	if more := status.BlockCount - s.status.BlockCount; more > 0 {
-		s.suggest("The center was restored, which has undone revocations. Blocked for review: "+countedPeople(more)+".", "keystone site blocks")
+		s.suggest("The center was restored from a backup, which has undone some revocations. Blocked for review: "+countedPeople(more)+".", "keystone site blocks")
 	}
 }
 
@@ -149,7 +149,7 @@ func siteBlockCommand() *cobra.Command {
 	reason := ""
 	cmd := aboutUserAtSite(&cobra.Command{
 		Use: "block USER", Short: "Block a user at this site at once",
-		Long:    "Ends all of a person's sessions at this site, and stops them from signing in. New feeds do not lift the block. The center sees it in the next report.",
+		Long:    "Ends all of a person's sessions at this site, and stops them from signing in. New feeds do not remove the block. The center sees the block in the site's next report.",
 		Example: `  keystone site block ada --reason "lost her phone"`,
 	}, func(ctx context.Context, s siteCall) error {
 		done, err := s.BlockUser(ctx, s.args[0], reason)
@@ -168,8 +168,8 @@ func siteBlockCommand() *cobra.Command {
 
 func siteUnblockCommand() *cobra.Command {
 	return aboutUserAtSite(&cobra.Command{
-		Use: "unblock USER", Short: "Lift a block",
-		Long:    "Lifts a block. A user whom the center has disabled still can't sign in.",
+		Use: "unblock USER", Short: "Unblock a user at this site",
+		Long:    "Lets a user who is blocked at this site sign in again. If the center has disabled the user, the user still can't sign in.",
 		Example: "  keystone site unblock ada",
 	}, func(ctx context.Context, s siteCall) error {
 		was, unknown := s.User(ctx, s.args[0]) // a block outlasts its account
@@ -221,7 +221,7 @@ func blockReason(b api.SiteBlock) string {
 func siteSetupCodeCommand() *cobra.Command {
 	return aboutUserAtSite(&cobra.Command{
 		Use: "setup-code USER", Short: "Create a code that lets a user from the center set up a first second factor at this site",
-		Long:    "Creates a code that the person enters after the password, to set up an authenticator app for this site. It works once, and replaces any earlier code.",
+		Long:    "Creates a code with which a user sets up an authenticator app for this site. The user enters the code on the sign-in page, after their password. The code works once, and replaces any earlier code.",
 		Example: "  keystone site setup-code ada",
 	}, func(ctx context.Context, s siteCall) error {
 		code, err := s.CreateSetupCode(ctx, s.args[0])

@@ -17,9 +17,9 @@ import (
 
 // forManySites lets a command about the site NAME run for all sites, or for those of a profile, instead.
 func forManySites(cmd *cobra.Command, one, many func(context.Context, siteCall) error) *cobra.Command {
-	cmd.Flags().Bool("all", false, "all sites that are not retired, instead of NAME")
+	cmd.Flags().Bool("all", false, "apply the command to all sites that are not retired, instead of one named site")
 	if cmd.Flags().Lookup("profile") == nil {
-		cmd.Flags().String("profile", "", "all sites with this profile, instead of NAME")
+		cmd.Flags().String("profile", "", "apply the command to all sites with this profile, instead of one named site")
 	}
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		all, _ := cmd.Flags().GetBool("all")
@@ -183,7 +183,7 @@ func (s siteCall) confirmRetiring(sites []api.Site) error {
 		})
 		s.say("The site %s is to be retired.", site.Name)
 		if s.sayHoldings(held); err != nil {
-			s.say("The keys and addresses that it holds cannot be listed: %v", err)
+			s.say("The client keys and addresses that belong to the site cannot be listed: %v", err)
 		}
 	}
 	return cli.Confirm(s.cmd, "these sites get no more feeds, and can only be set up again with empty data folders")
@@ -201,7 +201,7 @@ func updateManySites(ctx context.Context, s siteCall) error {
 	f := s.cmd.Flags()
 	all, _ := f.GetBool("all")
 	if f.Changed("name") || f.Changed("site-url") || (!all && f.Changed("var")) {
-		return errors.New("--name, --site-url and --var belong to one site: name it")
+		return errors.New("--name, --site-url and --var belong to one site: give the name of that site")
 	}
 	if profile, _ := f.GetString("profile"); !all {
 		return updateProfile(ctx, s, profile)

@@ -15,8 +15,9 @@ import (
 func siteReadinessCommand() *cobra.Command {
 	cmd := aboutSite(&cobra.Command{
 		Use: "readiness [NAME]", Short: "List who could not sign in at a site today, and why", Args: cobra.MaximumNArgs(1),
-		Long: `Lists the selected people who could not sign in at a site today, with a remedy for each person. Without a name, it covers all sites.
-Run this command before a site loses its link, because most remedies need one more feed.`,
+		Long: `Lists the people who are selected for a site but could not sign in there today, and says what to do for each person.
+Without a name, the command checks all sites. Run it while the site is still connected to the center, because most fixes
+take effect only with the site's next feed.`,
 		Example: "  keystone site readiness ship7\n  keystone site readiness\n  keystone site readiness --user mira",
 	}, func(ctx context.Context, s siteCall) error {
 		if user, _ := s.cmd.Flags().GetString("user"); user != "" {
@@ -24,7 +25,7 @@ Run this command before a site loses its link, because most remedies need one mo
 		}
 		return showReadiness(s)
 	})
-	cmd.Flags().String("user", "", "list the sites of this user instead")
+	cmd.Flags().String("user", "", "list the sites that this user is sent to, and whether the user can sign in at each site")
 	return cmd
 }
 
@@ -86,8 +87,9 @@ func showSitesOfUser(ctx context.Context, s siteCall, user string) error {
 func siteEndCredentialsCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "end-credentials USER", Short: "End a person's passwords, second factors and API keys at all sites",
-		Long: `Revokes the password that a person has chosen for sites. It also revokes the passwords, second factors, sessions, API keys, device passwords and links
-that were created at sites. Each site does that with its next feed. Nothing changes about how the person signs in at the center.`,
+		Long: `Revokes the separate password that a person has chosen for signing in at sites. It also revokes the person's passwords,
+second factors, sessions, API keys, device passwords and links that were created at sites. Each site applies the change
+with its next feed. The person can still sign in at the center as before.`,
 		Example: "  keystone site end-credentials mira",
 	}, roleCenter, func(_ context.Context, s siteCall) error {
 		user := printable(s.args[0])
@@ -109,8 +111,10 @@ that were created at sites. Each site does that with its next feed. Nothing chan
 func siteReviewCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "review", Short: "List or lift the blocks that sites have set after a restore of the center",
-		Long: `After a restore of the center, each site blocks the people who would regain revoked access. This command lists those that the
-sites have reported. --lift and --lift-all lift these blocks at all sites with the next feed. Blocks set by a site's administrators stay.`,
+		Long: `Restoring the center from a backup can give people access again that was revoked after the backup. Each site blocks
+these people until you have reviewed them. This command lists the blocked people that the sites have reported. --lift
+and --lift-all remove these blocks at all sites, with each site's next feed. Blocks that a site's administrators have
+set are not removed.`,
 		Example: "  keystone site review\n  keystone site review --lift mira --lift noor\n  keystone site review --lift-all",
 	}, roleCenter, reviewSites)
 	f := cmd.Flags()
@@ -125,7 +129,7 @@ func reviewSites(_ context.Context, s siteCall) (err error) {
 	var request api.EndSiteReviewRequest
 	request.Users, _ = s.cmd.Flags().GetStringArray("lift")
 	if request.Everybody, _ = s.cmd.Flags().GetBool("lift-all"); request.Everybody {
-		if err := cli.Confirm(s.cmd, "everybody gets the access at the sites that the restored center gives them, including access that was revoked after the backup"); err != nil {
+		if err := cli.Confirm(s.cmd, "all of these blocks are lifted, so people regain access at the sites even if that access was revoked after the backup"); err != nil {
 			return err
 		}
 	}

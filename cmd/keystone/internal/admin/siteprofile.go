@@ -24,7 +24,7 @@ func siteProfileCommand() *cobra.Command {
 func siteProfileCreateCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "create NAME", Short: "Create a profile",
-		Long:    "Creates a profile. Give it to a site with keystone site add --profile or keystone site update --profile.",
+		Long:    "Creates a profile, which defines the users, applications and settings of many sites at once. Assign the profile to a site with keystone site add --profile or keystone site update --profile.",
 		Example: "  keystone site profile create ships --group Pilots --client wiki --admin-group Officers --max-age 30d",
 	}, notAtSite, func(ctx context.Context, s siteCall) error {
 		spec, _, err := siteProfileChange(s.cmd.Flags(), api.SiteProfile{})
@@ -96,14 +96,15 @@ func siteProfileShowCommand() *cobra.Command {
 func siteProfileUpdateCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "update NAME", Short: "Change a profile, and all sites that use it",
-		Long: `Changes only the fields that you give flags for. --group, --role and --client replace a whole list; the --add and --remove flags keep the rest.
-If the change removes anything from a site, the command shows that and asks first.`,
+		Long: `Changes only the fields that you give flags for. --group, --role and --client replace a whole list. To change single
+entries, use flags such as --add-group and --remove-group. If the change removes any access at a site, the command shows
+the loss and asks for confirmation.`,
 		Example: "  keystone site profile update ships --add-client logbook\n  keystone site profile update ships --remove-group Pilots --dry-run",
 	}, notAtSite, func(ctx context.Context, s siteCall) error { return updateProfile(ctx, s, s.args[0]) })
 	f := cmd.Flags()
 	definitionFlags(f)
 	listEditFlags(f)
-	f.String("name", "", "another name")
+	f.String("name", "", "new name")
 	f.String("description", "", "description of the profile")
 	f.Bool("dry-run", false, "change nothing, and show the people and applications that the sites would lose")
 	f.Bool("yes", false, "do not ask for confirmation if the change removes access at sites; required in scripts")

@@ -23,18 +23,20 @@ import (
 func siteRetireCommand() *cobra.Command {
 	cmd := forManySites(&cobra.Command{
 		Use: "retire [NAME]", Short: "Retire a site for good, and revoke the keys, addresses and passwords that it had",
-		Long: `Ends the feeds of a site for good, and refuses its reports. It removes the site's keys and redirect addresses from clients, and lists
-the people whose passwords the site has seen. With --stolen it also ends these passwords, and prints a reset link for each person.
+		Long: `Permanently stops sending feeds to a site, and refuses the site's reports. The command removes the keys that the site had, and
+the site's redirect URIs, from all clients. It then lists the people whose password hashes were sent to the site. With
+--stolen, it also revokes the passwords of these people, and prints a reset link for each person.
 
-A site that still has its link deletes all data from the center. For a site without a link, -o writes a last feed that does the same. Without
-that feed, the site signs people in until its feed expires. You can repeat the command.
+If the site is still connected to the center, it deletes all data that it received from the center. If the site is not
+connected, use -o to write a last feed, and import that feed at the site to delete the data. Until then, the site keeps
+signing people in, at most until its current feed expires. It is safe to run the command again.
 
 With --profile or --all, it retires many sites, and -o must name a folder. --stolen needs the name of one site.`,
 		Example: "  keystone site retire ship7\n  keystone site retire ship7 -o /media/stick\n  keystone site retire ship7 --stolen --yes",
 	}, retireSite, retireManySites)
 	cmd.Flags().Bool("yes", false, cli.YesUsage)
 	cmd.Flags().Bool("stolen", false, "also reset the passwords whose hashes were sent to the site, and print reset links")
-	cmd.Flags().StringP("output", "o", "", "file or folder for a last feed, which empties a site that has no link")
+	cmd.Flags().StringP("output", "o", "", "file or folder for a last feed. Importing this feed at a site without a link deletes the data that came from the center")
 	return cmd
 }
 
@@ -55,7 +57,7 @@ func retireSite(ctx context.Context, s siteCall) error {
 	question := "the site " + site.Name + " gets no more feeds, and can only be set up again with an empty data folder"
 	stolen, _ := s.cmd.Flags().GetBool("stolen")
 	if stolen {
-		question += "; everybody whose password it may know is signed out, and needs a new one"
+		question += "; everybody whose password hash was sent to the site is signed out, and needs a new password"
 	}
 	if err := cli.Confirm(s.cmd, question); err != nil {
 		return err
@@ -70,7 +72,7 @@ func retireSite(ctx context.Context, s siteCall) error {
 		s.say("Without a link, the site still signs people in until %s.", shownTime(site.Deadline))
 	}
 	if left, _ := s.SiteHoldings(ctx, site.ID); unlisted != nil {
-		s.say("The keys and addresses that it held cannot be listed: %v", unlisted)
+		s.say("The client keys and addresses that belonged to the site cannot be listed: %v", unlisted)
 	} else {
 		s.warnOfHoldings(left)
 	}
@@ -127,8 +129,9 @@ func (s siteCall) warnOfRestore(list api.ExposedPeople) {
 func siteExposedCommand() *cobra.Command {
 	cmd := aboutSite(&cobra.Command{
 		Use: "exposed NAME", Short: "List the users whose password hashes were sent to a site, or reset their passwords",
-		Long: `Lists everybody whose password hash a site was ever sent. For a retired site, --reset ends those passwords and the sessions, and
-prints a link for each person to choose a new one. The links are shown only once. A second run continues where the first one stopped.`,
+		Long: `Lists every user whose password hash was ever sent to a site. If the site is retired, --reset revokes the passwords of
+these users and ends their sessions. It also prints a link for each user to choose a new password. The links are shown
+only once. If the reset is interrupted, run the command again, and it continues with the remaining users.`,
 		Example: "  keystone site exposed ship7\n  keystone site exposed ship7 --reset --csv > links.csv",
 	}, func(ctx context.Context, s siteCall) error {
 		site, err := s.Site(ctx, s.args[0])
@@ -158,7 +161,7 @@ prints a link for each person to choose a new one. The links are shown only once
 
 func resetExposed(s siteCall, site api.Site) error {
 	if site.State != api.SiteRetired {
-		return fmt.Errorf("the site would be sent the new passwords too: first run keystone site retire %s", site.Name)
+		return fmt.Errorf("the site is not retired, so it would be sent the new passwords too: first run keystone site retire %s", site.Name)
 	}
 	if err := cli.Confirm(s.cmd, "everybody whose password the site "+site.Name+" may know is signed out, and needs a link to choose a new one"); err != nil {
 		return err
@@ -181,7 +184,7 @@ func endExposedPasswords(s siteCall, site api.Site) error {
 		})
 	}
 	if err = cmp.Or(err, list.print()); err != nil {
-		return fmt.Errorf("the reset has stopped; run the command again for the others: %w", err)
+		return fmt.Errorf("the reset has stopped; run the command again to reset the remaining passwords: %w", err)
 	}
 	links, unlinked, failed := 0, 0, 0
 	for _, p := range list.all.People {
@@ -199,7 +202,7 @@ func endExposedPasswords(s siteCall, site api.Site) error {
 	}
 	s.say("New reset links: %d. Anybody who has a link can take over that account, so pass each link on privately. To create another link, run keystone user reset-link.", links)
 	if unlinked > 0 {
-		s.say("%s got no link, for the reason in the list. Their passwords have ended too.", countedPeople(unlinked))
+		s.say("%s got no link, for the reason in the list. Their old passwords no longer work either.", countedPeople(unlinked))
 	}
 	s.warnOfRestore(list.all)
 	if failed > 0 {

@@ -19,8 +19,10 @@ import (
 func siteSecretsCommand() *cobra.Command {
 	return siteSubcommand(&cobra.Command{
 		Use: "secrets FOLDER", Short: "Create the missing secrets of applications from the center, and write them to files",
-		Long: `Creates a secret for each application from the center that has none at this site, and writes it to FOLDER/CLIENT_ID.secret, which only you can read.
-Applications that have a secret keep it, so you can run this after every feed. Those that you have locked down here stay locked down.`,
+		Long: `The center never sends client secrets to a site. This command creates a secret for each application from the center that
+has no secret at this site. It writes each secret to FOLDER/CLIENT_ID.secret, which only you can read. Existing secrets
+are not changed, so you can run the command after every feed. Applications that you have locked down at this site stay
+locked down.`,
 		Example: "  keystone site secrets /etc/keystone/clients",
 	}, roleSite, func(ctx context.Context, s siteCall) error {
 		written, err := s.writeSecrets(ctx, s.args[0])
@@ -58,7 +60,7 @@ func (s siteCall) writeSecrets(ctx context.Context, folder string) (written []wr
 	for _, id := range status.ClientsWithoutSecret {
 		path := filepath.Join(folder, url.QueryEscape(id)+".secret")
 		if err := s.withinRateLimit(func(ctx context.Context) error { return s.writeSecret(ctx, id, path) }); err != nil {
-			return written, fmt.Errorf("the secret of %s: %w", printable(id), err)
+			return written, fmt.Errorf("can't create or write the secret of %s: %w", printable(id), err)
 		}
 		written = append(written, writtenSecret{id, path})
 	}
@@ -76,7 +78,7 @@ func (s siteCall) writeSecret(ctx context.Context, id, path string) error {
 		return errors.Join(err, os.Remove(path))
 	}
 	if err := node.WriteFile(path, []byte(rotated.ClientSecret+"\n")); err != nil {
-		return fmt.Errorf("it was created but not written, so run keystone client rotate-secret: %w", err)
+		return fmt.Errorf("the secret was created but not written to its file, so create another with keystone client rotate-secret: %w", err)
 	}
 	return nil
 }

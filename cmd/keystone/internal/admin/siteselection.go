@@ -88,7 +88,7 @@ func wrappedText(sentences string) string { return text.WrapSoft(printable(sente
 func sitePreviewCommand() *cobra.Command {
 	cmd := aboutSite(&cobra.Command{
 		Use: "preview NAME", Short: "Show which users and applications are sent to a site",
-		Long:    "Shows which users and applications are sent to a site. With flags, it shows what keystone site update would send with the same flags.\nIt names up to 100 people of each kind.",
+		Long:    "Shows which users and applications are sent to a site. To see the effect of a change before you make it, add the flags that you\nwould give to keystone site update. Each list in the output names at most 100 people.",
 		Example: "  keystone site preview ship7\n  keystone site preview ship7 --group Officers",
 	}, func(ctx context.Context, s siteCall) error {
 		site, err := s.Site(ctx, s.args[0])
@@ -109,18 +109,20 @@ func sitePreviewCommand() *cobra.Command {
 func siteUpdateCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "update [NAME]", Short: "Change which users and applications are sent to one or more sites",
-		Long: `Changes only the fields that you give flags for. --group, --role and --client replace a whole list, and an empty value clears it; the --add and
---remove flags keep the rest. The command shows what the site loses, and asks first at a terminal. A script needs --yes to remove 20 or
-more people from the site, or more than half of them.
+		Long: `Changes only the fields that you give flags for. --group, --role and --client replace a whole list, and an empty value
+clears the list. To change single entries, use flags such as --add-group and --remove-group. The command shows which
+access the site loses. At a terminal, it then asks for confirmation. A script needs --yes if the change removes 20 or
+more people from the site, or more than half of the site's people.
 
-With NAME or --all, --profile gives the sites that profile. Without them, the command changes the profile itself, as keystone site profile update does.`,
+If you give NAME or --all, --profile assigns that profile to the sites. If you give neither, the command changes the
+profile itself, like keystone site profile update.`,
 		Example: `  keystone site update ship7 --add-client logbook --max-age 30d
   keystone site update ship7 --profile ships --var domain=ship7.example.com
   keystone site update --all --profile ships`,
 	}
 	selectionFlags(cmd.Flags())
 	listEditFlags(cmd.Flags())
-	cmd.Flags().String("name", "", "another name")
+	cmd.Flags().String("name", "", "new name")
 	cmd.Flags().Bool("yes", false, "do not ask for confirmation if the change removes access at a site")
 	return forManySites(cmd, updateSite, updateManySites)
 }

@@ -62,7 +62,7 @@ func userListCommand() *cobra.Command {
 	f.StringVar(&q.Search, "search", "", "only users whose name or email address contains this text")
 	f.StringVar(&q.Role, "role", "", "only users with this role")
 	f.StringVar(&q.Group, "group", "", "only members of this group, or of groups inside it")
-	f.StringVar(&state, "state", "", "only users who are active, disabled, locked, verified, unverified or invited, or have no-password or no-second-factor")
+	f.StringVar(&state, "state", "", "only users in this state: active, disabled, locked, verified, unverified, invited, no-password or no-second-factor")
 	f.StringVar(&q.Sort, "sort", "", "sort order: username, email, created_at or last_login, followed by ,asc or ,desc")
 	f.BoolVar(&all, "all", false, "list all users instead of the first hundred")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -267,7 +267,7 @@ func createUser(ctx context.Context, cmd *cobra.Command, c *client.Client, r api
 	if r.WithoutPassword {
 		link, err := c.CreateSetupLink(ctx, u.ID, api.SetupLinkRequest{})
 		if err != nil {
-			return fmt.Errorf("the user was created, but the link was not: %w Then run keystone user invite", err)
+			return fmt.Errorf("the user was created, but the link was not: %w When that is fixed, create the link with keystone user invite", err)
 		}
 		u.SetupLinkExpiresAt = &link.ExpiresAt
 		fmt.Fprintf(cmd.ErrOrStderr(), "invitation: %s\nIt is shown only once.\n", link.URL)
@@ -298,11 +298,11 @@ func userUpdateCommand() *cobra.Command {
 	})
 	f := cmd.Flags()
 	f.String("username", "", "username")
-	f.String("email", "", "new email address, which the person has to confirm again; empty to remove it")
+	f.String("email", "", "new email address, which the person has to confirm; an empty value removes the address")
 	profileFlags(cmd)
 	f.Bool("verified", false, "whether the email address is confirmed")
-	f.String("owner", "", "where the password is kept: local, or ldap:NAME for an LDAP provider; a change removes the password and ends all sessions")
-	f.StringArray("group", nil, "group to be a member of; can be repeated; replaces all groups")
+	f.String("owner", "", "system that checks the user's password: local for Keystone, or ldap:NAME for an LDAP provider. Changing the owner removes the user's password and ends all of their sessions")
+	f.StringArray("group", nil, "group that the user is a member of; can be repeated; replaces all of the user's current groups")
 	f.Bool("superuser", false, "whether the person is a superuser, who has every scope")
 	f.Bool("temporary", false, "whether the person has to choose another password at the next sign-in")
 	f.String("expires", "", expiresUsage)
@@ -369,7 +369,7 @@ func userLockDownCommand() *cobra.Command {
 }
 
 func userUnlockCommand() *cobra.Command {
-	return aboutUser("unlock", "Unlock a user after too many failed sign-ins, or after user lock", "  keystone user unlock ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
+	return aboutUser("unlock", "Unlock a user who was locked by too many failed sign-ins or by keystone user lock", "  keystone user unlock ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
 		u, err := c.UnlockUser(ctx, ref)
 		if err != nil {
 			return err
@@ -409,7 +409,7 @@ func userRolesCommand() *cobra.Command {
 	})
 	cmd.Flags().StringSlice("add", nil, "roles to add")
 	cmd.Flags().StringSlice("remove", nil, "roles to remove")
-	cmd.Flags().StringSlice("set", nil, "new list of all roles")
+	cmd.Flags().StringSlice("set", nil, "roles that replace all of the user's current roles")
 	membershipEndFlags(cmd, "the added roles")
 	cmd.MarkFlagsMutuallyExclusive("set", "add")
 	cmd.MarkFlagsMutuallyExclusive("set", "remove")

@@ -19,8 +19,8 @@ func userVerifyAddressesCommand() *cobra.Command {
 	cmd := operator.Command(&cobra.Command{
 		Use:   "verify-addresses DOMAIN...",
 		Short: "Mark the email addresses at your own domains as verified",
-		Long: `Mark the email addresses at your own domains as verified, so that applications get them.
-People who registered themselves are left out, because anybody can register with any address.`,
+		Long: `Marks the email addresses at your own domains as verified, so that applications receive these addresses. The command
+skips people who registered themselves, because anybody can register with any address.`,
 		Example: `  keystone user verify-addresses example.com --dry-run
   keystone user verify-addresses example.com example.org`,
 		Args: cobra.MinimumNArgs(1),

@@ -34,13 +34,13 @@ func userInviteCommand() *cobra.Command {
 		}
 		return cli.Present(cmd, api.Message{Message: "Link withdrawn successfully"}, table.Row{"link withdrawn"}, []table.Row{{ref}})
 	})
-	cmd.Long += "\nIt also resets a forgotten password. It replaces any earlier link, and nothing else changes until it is used."
+	cmd.Long += "\nYou can also use the link to reset a forgotten password. A new link replaces any earlier link. The account does not change until the link is used."
 	cmd.Aliases = []string{"reset-link"}
 	f := cmd.Flags()
-	f.Duration("valid-for", 0, "how long the link works, from 1m to 720h (default: 168h for a new account, else 24h)")
+	f.Duration("valid-for", 0, "how long the link works, from 1m to 720h (default: 168h for a new account, and 24h for other accounts)")
 	f.Bool("send", false, "send the link to the user's email address instead of showing it")
 	f.Bool("qr", false, "also draw the link as a QR code, on standard error")
-	f.String("print", "", "also write a page to print, with the QR code, to this new HTML file")
+	f.String("print", "", "also write a printable page with the QR code to this HTML file, which must not exist yet")
 	f.Bool("withdraw", false, "withdraw the user's link")
 	cmd.MarkFlagsMutuallyExclusive("send", "qr", "withdraw")
 	cmd.MarkFlagsMutuallyExclusive("send", "print", "withdraw")
@@ -127,7 +127,7 @@ func writeSheet(path string, s printedSheet) error {
 	return errors.Join(err, f.Close())
 }
 
-const expiresUsage = "last day on which the account works, such as 2030-06-30 (UTC); or an RFC 3339 time; or never"
+const expiresUsage = "last day on which the account works, such as 2030-06-30 (UTC). You can also give an RFC 3339 time, or the word never"
 
 // readExpiry reads the flag --expires.
 func readExpiry(cmd *cobra.Command) (api.Patch[*time.Time], error) {

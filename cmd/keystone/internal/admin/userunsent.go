@@ -17,7 +17,8 @@ func userUnsentEmailsCommand() *cobra.Command {
 		Use:   "unsent-emails",
 		Short: "List users whose invitation or other email has not been sent",
 		Long: `Lists the emails with a link or a code that have not reached the mail server. Queued emails are retried automatically.
-Failed emails are not: send a new link with keystone user invite NAME --send, or have the user ask again.`,
+Failed emails are not retried. Send a new link with keystone user invite NAME --send, or let the user request another
+email.`,
 		Example: `  keystone user unsent-emails`,
 		Args:    cobra.NoArgs,
 	}))

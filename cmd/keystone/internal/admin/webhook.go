@@ -115,7 +115,7 @@ func webhookCreateCommand() *cobra.Command {
 			return printWebhookSecret(cmd, made)
 		})
 	webhookFlags(cmd)
-	cmd.Long = "Sends the events of the audit log to a server, from now on and in order. Prints the secret that the server needs to verify the\nsignatures.\n\nWith syslog+tls:// or syslog+tcp://, it sends them to a syslog server. At a center, that includes the events of its sites."
+	cmd.Long = "Sends every new event of the audit log to a server, in order. The command prints the secret with which the server verifies\nthe signature of each request.\n\nIf the URL begins with syslog+tls:// or syslog+tcp://, the events go to a syslog server. If this cluster is a center, the\nsyslog server also gets the events of the sites."
 	return cmd
 }
 

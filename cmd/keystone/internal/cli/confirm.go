@@ -12,7 +12,7 @@ import (
 )
 
 // YesUsage describes --yes.
-const YesUsage = "do not ask for confirmation; required in scripts"
+const YesUsage = "do not ask for confirmation; scripts must pass this flag"
 
 // Asking has a command ask before it does what cannot be undone: what says what that is, of the arguments and flags, and
 // nothing where there is nothing to ask. The time to think is not that of the request.

@@ -22,7 +22,7 @@ func PassphraseFrom(cmd *cobra.Command, file string, fresh bool) (passphrase str
 	switch given := os.Getenv(PassphraseVariable); {
 	case file != "":
 		if passphrase, err = LineFrom(file, cmd.InOrStdin()); err != nil {
-			return "", fmt.Errorf("the passphrase file: %w", err)
+			return "", fmt.Errorf("can't use the passphrase file: %w", err)
 		}
 	case given != "":
 		passphrase = given

@@ -73,7 +73,7 @@ func Load(flags *pflag.FlagSet, environ []string) (Config, error) {
 	case 1:
 		return r.config, r.problems[0]
 	}
-	return r.config, fmt.Errorf("%w (and %d more: keystone config check lists all)", r.problems[0], len(r.problems)-1)
+	return r.config, fmt.Errorf("%w (and %d more: keystone config check lists all problems)", r.problems[0], len(r.problems)-1)
 }
 
 // resolve goes through the table, and names everything that is wrong.
@@ -186,7 +186,7 @@ var consequences = []struct {
 	}},
 	{[]string{"JWT_ALGORITHM", "JWT_SECRET_KEY"}, func(c *Config) error {
 		if c.Node.Settings.Algorithm == "HS256" && c.Node.SharedKey.IsZero() {
-			return errors.New("JWT_ALGORITHM=HS256 signs with a key that other services share: set JWT_SECRET_KEY or JWT_SECRET_KEY_FILE to it")
+			return errors.New("JWT_ALGORITHM=HS256 signs with a key that other services share: set JWT_SECRET_KEY or JWT_SECRET_KEY_FILE to that key")
 		}
 		return nil
 	}},

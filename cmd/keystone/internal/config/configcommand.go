@@ -83,7 +83,8 @@ func configShowCommand() *cobra.Command {
 keystone.yaml in this folder, or /etc/keystone/keystone.yaml. Secrets are shown as [secret]. FROM names the source of
 each value: default, a variable, a flag, or a line of the file.
 
-Settings that all nodes share are only used to create a new cluster. To see the current ones, run keystone settings show.`,
+Some settings are shared by all nodes. For these, the values shown here are used only to create a new cluster. To see
+the values that a running cluster uses, run keystone settings show.`,
 		Example: `  keystone config show
   keystone config show --config /etc/keystone.yaml --json`,
 		Args: cobra.NoArgs,

@@ -149,7 +149,7 @@ func (s Setting) textOf(content *yaml.Node) (string, error) {
 	case content.Kind == yaml.SequenceNode:
 		return "", fmt.Errorf("must be %s, and is a list", want)
 	case content.Kind == yaml.AliasNode:
-		return "", errors.New("must not be an alias: write the value out")
+		return "", errors.New("must not be an alias: write the value itself instead of a YAML reference")
 	}
 	return "", fmt.Errorf("must be %s, and is a nested block", want)
 }

@@ -31,7 +31,8 @@ func EnvironmentTopic() *cobra.Command {
 
 const environmentIntroduction = `All settings of "keystone serve". A flag overrides an environment variable, and a variable overrides the file that
 --config or KEYSTONE_CONFIG names. Empty variables are ignored. The file is YAML, and its keys are the names of the
-variables in lower case. It cannot contain secrets: name a separate file instead, as with jwt_secret_key_file.
+variables in lower case. The YAML file cannot contain secrets. Put each secret into a separate file, and name that file
+with a key such as jwt_secret_key_file.
 A .env file with lines such as PORT=8000 works too, and may hold secrets.
 `
 

@@ -52,7 +52,7 @@ var Settings = []Setting{
 	shared("KEYSTONE_PUBLIC_URL"),
 	shared("KEYSTONE_INTERNAL_URLS"),
 	{
-		Flag: "cluster", Env: "KEYSTONE_CLUSTER", list: true, Doc: "address to listen on for other nodes; if they reach this node at a different address, add it after a comma",
+		Flag: "cluster", Env: "KEYSTONE_CLUSTER", list: true, Doc: "address on which this node listens for the other nodes. If they must use a different address to reach this node, add that address after a comma",
 		Want: "an address such as 10.0.0.7:7400, or two with a comma between them",
 		Set:  clusterAddress,
 	},
@@ -79,7 +79,7 @@ var Settings = []Setting{
 		Set:  boolean(func(c *Config) *bool { return &c.Node.NonVoter }),
 	},
 	{
-		Env: "KEYSTONE_SECRET", Secret: true, Doc: "cluster secret, the same on every node; a single node creates its own in the data folder. During a rotation, list several, separated by spaces: the first is used, and all are accepted",
+		Env: "KEYSTONE_SECRET", Secret: true, Doc: "cluster secret, which must be the same on every node. A single node creates its own secret in the data folder. During a rotation, list several secrets, separated by spaces: the node uses the first secret, and accepts all of them",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.Secret, c.Node.Previous, err = secret.ParseClusterSecrets(v)
 			return err
@@ -90,7 +90,7 @@ var Settings = []Setting{
 		Set: previousSecrets,
 	},
 	{
-		Env: "KEYSTONE_TRUSTED_PROXIES", list: true, Doc: "proxies whose X-Forwarded-For or Forwarded header is trusted for the client's address, comma-separated",
+		Env: "KEYSTONE_TRUSTED_PROXIES", list: true, Doc: "addresses of your proxies, comma-separated. For requests from these proxies, Keystone reads the client's address from the header X-Forwarded-For or Forwarded",
 		Want: "addresses and networks such as 10.0.0.7,192.168.0.0/16,2001:db8::/32, but not a network that contains all addresses",
 		Set:  trustedProxies,
 	},
@@ -249,7 +249,7 @@ var Settings = []Setting{
 		},
 	},
 	{
-		Env: "KEYSTONE_ARGON2_PASSES", Std: "3", Doc: "number of Argon2id passes over that memory",
+		Env: "KEYSTONE_ARGON2_PASSES", Std: "3", Doc: "number of passes that Argon2id makes over its memory for one password hash",
 		Want: "a whole number from 1 to 64",
 		Set: func(c *Config, v string) error {
 			n, err := strconv.ParseUint(v, 10, 7)

@@ -14,7 +14,7 @@ func applyFile() Setting {
 
 func applyPrune() Setting {
 	return Setting{
-		Env: "KEYSTONE_APPLY_PRUNE", Std: "false", Doc: "whether to delete the clients, roles and other objects that this file does not list, like keystone apply --prune",
+		Env: "KEYSTONE_APPLY_PRUNE", Std: "false", Doc: "whether to delete the clients, roles and other objects that the file in KEYSTONE_APPLY does not list, like keystone apply --prune",
 		Want: "true or false",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.ApplyPrune, err = strconv.ParseBool(strings.ToLower(v))

@@ -14,7 +14,7 @@ import (
 
 func leaseLength() Setting {
 	return Setting{
-		Env: "KEYSTONE_LEASE", Std: "1s", Doc: "how long a node keeps answering after it loses contact with the leader. Revocations wait this long for such a node. Must be the same on every node",
+		Env: "KEYSTONE_LEASE", Std: "1s", Doc: "how long a node keeps answering after it loses contact with the leader. If a node cannot be reached, each revocation waits this long, until that node has stopped answering. Must be the same on every node",
 		Want: "a duration from 100ms to 3s",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.Timings.Lease, err = time.ParseDuration(v)
@@ -37,7 +37,7 @@ func leaseMargin() Setting {
 
 func staleReads() Setting {
 	return Setting{
-		Env: "KEYSTONE_STALE_READS", Std: "0s", Doc: "how outdated an answer may be while this node cannot reach the others. Such answers have the header Keystone-Staleness-Ms. With 0s, the node refuses requests instead",
+		Env: "KEYSTONE_STALE_READS", Std: "0s", Doc: "maximum age of the data from which this node still answers while it cannot reach the other nodes. Such answers have the header Keystone-Staleness-Ms. With 0s, the node refuses requests instead",
 		Want: "a duration from 0s to 1h, such as 30s",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.StaleReads, err = time.ParseDuration(v)
@@ -48,7 +48,7 @@ func staleReads() Setting {
 
 func electionTimeout() Setting {
 	return Setting{
-		Env: "KEYSTONE_ELECTION_TIMEOUT", Std: "500ms", Doc: "how long voting nodes wait for an unresponsive leader before they elect a new one. If a majority depends on a slow link, set it on every node to eight times that link's round-trip time",
+		Env: "KEYSTONE_ELECTION_TIMEOUT", Std: "500ms", Doc: "how long voting nodes wait for an unresponsive leader before they elect a new one. If the nodes need a slow network link to form a majority, set this on every node to eight times the round-trip time of that link",
 		Want: "a duration from 500ms to 10s",
 		Set: func(c *Config, v string) error {
 			d, err := time.ParseDuration(v)
@@ -72,8 +72,8 @@ func maxClockJump() Setting {
 
 func holdCommandVersion() Setting {
 	return Setting{
-		Env: "KEYSTONE_HOLD_COMMAND_VERSION", Doc: "highest command version (the format of replicated changes) that the cluster switches to automatically. Set it to the current " +
-			"version before an upgrade, so that you can go back to the previous release until you run keystone upgrade finish",
+		Env: "KEYSTONE_HOLD_COMMAND_VERSION", Doc: "highest command version (the format of replicated changes) that the cluster switches to automatically. Before an upgrade, set it to the current " +
+			"version. You can then go back to the previous release until you run keystone upgrade finish",
 		Want: "the command version that keystone cluster status shows, such as 4",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.HoldCommands, err = strconv.ParseUint(v, 10, 16)

@@ -11,7 +11,7 @@ import (
 
 func smsURL() Setting {
 	return Setting{
-		Env: "KEYSTONE_SMS_URL", Doc: "URL of your webhook that sends codes by SMS; needs KEYSTONE_SMS_SECRET, and KEYSTONE_OUTBOUND_ALLOW if it runs on the same machine (default: no SMS)",
+		Env: "KEYSTONE_SMS_URL", Doc: "URL of your webhook that sends codes by SMS. Also set KEYSTONE_SMS_SECRET. If the webhook runs on the same machine as the node, add its address to KEYSTONE_OUTBOUND_ALLOW (default: no SMS)",
 		Want: "a URL such as https://sms.example.com/keystone, or one with http:// on the same machine",
 		Set: func(c *Config, v string) error {
 			c.Node.SMS.URL = v
@@ -28,7 +28,7 @@ func smsURL() Setting {
 
 func smsSecret() Setting {
 	return Setting{
-		Env: "KEYSTONE_SMS_SECRET", Secret: true, Doc: "key that signs requests to the SMS webhook (Standard Webhooks): whsec_ and the output of openssl rand -base64 32",
+		Env: "KEYSTONE_SMS_SECRET", Secret: true, Doc: "key that signs requests to the SMS webhook (Standard Webhooks); write whsec_ followed by the output of openssl rand -base64 32",
 		Want: "whsec_ and 24 to 64 bytes in Base64",
 		Set: func(c *Config, v string) error {
 			c.Node.SMS.Secret = secret.NewText(v)

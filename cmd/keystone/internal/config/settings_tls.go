@@ -41,7 +41,7 @@ func tlsKeyPassword() Setting {
 
 func httpInsecure() Setting {
 	return Setting{
-		Flag: "http-insecure", Env: "KEYSTONE_HTTP_INSECURE", Std: "false", Doc: "allow other machines to reach the API without TLS, for a proxy that terminates TLS",
+		Flag: "http-insecure", Env: "KEYSTONE_HTTP_INSECURE", Std: "false", Doc: "allow other machines to reach the API without TLS; use this if a proxy in front of the node terminates TLS",
 		Want: "true or false",
 		Set:  boolean(func(c *Config) *bool { return &c.Insecure }),
 	}

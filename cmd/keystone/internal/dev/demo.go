@@ -37,7 +37,7 @@ func (d *Cluster) claimDemoPorts(o devOptions) error {
 	}
 	port := d.listenForDemo(&d.Demo, o.demoPort, last)
 	if port == 0 {
-		return fmt.Errorf("port %d, which is for the demo application, is in use: choose another one with --demo-port, or leave it out with --no-demo", o.demoPort)
+		return fmt.Errorf("port %d, which is for the demo application, is in use: choose another one with --demo-port, or start without the demo application with --no-demo", o.demoPort)
 	}
 	d.Demo.clientID, d.Demo.name, d.Demo.url = "demo-app", "Demo application", LocalURL(port)
 	if d.site == nil {
@@ -45,7 +45,7 @@ func (d *Cluster) claimDemoPorts(o devOptions) error {
 	}
 	app, next := &d.site.Demo, d.listenForDemo(&d.site.Demo, port+1, port+tries)
 	if next == 0 {
-		return fmt.Errorf("the ports after %d, of which the site's demo application needs one, are in use: choose others with --demo-port, or leave it out with --no-demo", port)
+		return fmt.Errorf("the site's demo application needs a port after %d, but those ports are in use: choose other ports with --demo-port, or start without the demo application with --no-demo", port)
 	}
 	app.clientID, app.name, app.url = "site-demo-app", "Demo application at the site", d.site.urlOf(next)
 	return nil

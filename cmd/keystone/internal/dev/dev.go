@@ -45,13 +45,14 @@ can sign in to. Prints their addresses and the administrator's password.
 If you kill a node, the others carry on. To start it again, send SIGHUP to keystone dev (kill -HUP).
 Ctrl-C stops everything. The next start continues with the same data. To start over, delete the data folder.
 
-In the same working directory, other commands find the cluster by themselves: keystone cluster status.
-Elsewhere, name the data folder with --data.
+Other commands, such as keystone cluster status, find the cluster automatically if you run them in the same working
+directory. In another directory, name the data folder with --data.
 
-With --site it also starts a site of one node, and enrolls it with a few people and a demo application of its own.
-keystone dev link cuts and restores the link between the two.
+With --site, the command also starts a site: a separate cluster of one node, which gets a few users from the main
+cluster and has its own demo application. To cut or restore the network link between the two clusters, run keystone dev
+link.
 
-This is for trying things and for tests: the passwords are in dev.json in the data folder.`,
+Use this command only for trying Keystone and for tests, because it stores the passwords in dev.json in the data folder.`,
 		Example: `  keystone dev
   keystone dev --data ./my-cluster --port 9000
   keystone dev --site
@@ -71,9 +72,9 @@ This is for trying things and for tests: the passwords are in dev.json in the da
 	f := cmd.Flags()
 	f.StringVar(&nodes, "nodes", "3", "number of nodes, 1 to 9")
 	f.StringVar(&port, "port", "8000", "HTTP port of the cluster; each node also gets one of the following ports")
-	f.StringVar(&demoPort, "demo-port", "8090", "HTTP port of the demo application; if it is in use, and you did not set it, the next free port is used")
+	f.StringVar(&demoPort, "demo-port", "8090", "HTTP port of the demo application; if the default port is in use, the next free port is used")
 	f.BoolVar(&o.noDemo, "no-demo", false, "leave the demo application out")
-	f.BoolVar(&o.site, "site", false, "also run a site that follows this cluster; later starts remember it, unless you pass --site=false")
+	f.BoolVar(&o.site, "site", false, "also run a site that gets its users from this cluster; later starts run the site too, until you pass --site=false")
 	f.StringVar(&o.data, "data", DefaultData, "folder for the data of all nodes")
 	f.BoolVar(&o.json, "json", false, "print one line of JSON when the nodes are ready, and everything else on standard error")
 	f.BoolVar(&o.noRateLimit, "no-rate-limit", false, "disable all rate limits")

@@ -65,7 +65,7 @@ func (f *fleet) start(i int) error {
 		return fmt.Errorf("the folder of %s cannot be made: %w: start with another --data", n.Name, err)
 	}
 	if err := node.WriteFile(node.SecretFile(folder), []byte(f.dev.secretOf(n)+"\n")); err != nil {
-		return fmt.Errorf("write the cluster secret of %s: %w", n.Name, err)
+		return fmt.Errorf("can't write the cluster secret of %s: %w", n.Name, err)
 	}
 	program, err := os.Executable()
 	if err != nil {

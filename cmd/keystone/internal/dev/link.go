@@ -83,12 +83,12 @@ func (l *siteLink) pass(to, from net.Conn) {
 func linkCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "link cut|restore", Short: "Cut or restore the link between keystone dev and its site",
-		Long:      "Cuts or restores the link of keystone dev --site. While it is cut, a relay drops every connection between the two, also after a restart.",
+		Long:      "Cuts or restores the link of keystone dev --site. While the link is cut, the cluster and its site cannot connect to each other. The link stays cut after a restart.",
 		Example:   "  keystone dev link cut\n  keystone dev link restore --data ./my-cluster",
 		ValidArgs: []string{"cut", "restore"},
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 || args[0] != "cut" && args[0] != "restore" {
-				return errors.New("say cut or restore")
+				return errors.New("name the action: cut or restore")
 			}
 			return nil
 		},

@@ -83,7 +83,7 @@ func (d *Cluster) Read() error {
 		return fmt.Errorf("the saved state of keystone dev cannot be read: %w: start with another --data", err)
 	}
 	if err := json.Unmarshal(text, d); err != nil || len(d.Nodes) == 0 {
-		return fmt.Errorf("%s is broken: put it back, or start with another --data", d.file())
+		return fmt.Errorf("%s is broken: restore the file from a copy, or start with another --data", d.file())
 	}
 	return nil
 }

@@ -36,11 +36,11 @@ func LoginCommand() *cobra.Command {
 	address, clientID := "", ""
 	cmd := &cobra.Command{
 		Use:   "login",
-		Short: "Sign in to a remote cluster, for commands with --url",
-		Long: `Sign in to a remote cluster. You confirm the sign-in in any browser. After that, commands with the same --url need no token.
-The login is kept in your configuration folder until keystone logout.
+		Short: "Sign in to a remote cluster, so that you can run commands with --url",
+		Long: `Signs you in to a remote cluster. You confirm the sign-in in any browser. After that, commands with the same --url need no token.
+The command saves your tokens in your configuration folder. They stay there until you run keystone logout.
 
-Before the first login, an operator creates the client on a node:
+Before anybody can use this command, an operator must create its OAuth client once, on the machine of a node:
   keystone client create ` + LoginClient + ` --name "Keystone command line" --public --trusted --grant-type device_code,refresh_token`,
 		Example: `  keystone login --url https://auth.example.org
   keystone user list --url https://auth.example.org`,
@@ -51,7 +51,7 @@ Before the first login, an operator creates the client on a node:
 	CAFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if address == "" {
-			return errors.New("say where to log in with --url, such as --url https://auth.example.org")
+			return errors.New("give the address of the cluster with --url, such as --url https://auth.example.org")
 		}
 		c, err := NodeElsewhere(cmd, address)
 		if err != nil {
@@ -114,7 +114,7 @@ func LogoutCommand() *cobra.Command {
 			return fmt.Errorf("the login cannot be removed: %w", err)
 		}
 		if ended != nil {
-			return fmt.Errorf("the login was removed from this machine, but the cluster could not be told: %w", ended)
+			return fmt.Errorf("the login was removed from this machine, but its session at the cluster could not be ended: %w", ended)
 		}
 		cli.Announce(cmd, "Logged out of %s.", address)
 		return nil
@@ -143,7 +143,7 @@ func savedToken(ctx context.Context, c *client.Client, address string) (string, 
 func loginFile(address string) (string, error) {
 	folder, err := os.UserConfigDir()
 	if err != nil {
-		return "", fmt.Errorf("there is no folder for logins: %w", err)
+		return "", fmt.Errorf("can't find your configuration folder, in which logins are saved: %w", err)
 	}
 	return filepath.Join(folder, "keystone", "logins", url.QueryEscape(strings.TrimRight(address, "/"))+".json"), nil
 }

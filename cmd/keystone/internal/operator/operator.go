@@ -32,7 +32,7 @@ const AskTimeout = time.Minute
 // Command gives a command the flags that say which node it asks, and as whom.
 func Command(cmd *cobra.Command) *cobra.Command {
 	config.AddFlags(cmd.Flags(), "config", "data")
-	cmd.Flags().String("url", "", "use the remote cluster at this address, such as https://auth.example.org; needs keystone login, or a token in "+cli.TokenVariable+" or --token-file")
+	cmd.Flags().String("url", "", "use the remote cluster at this address, such as https://auth.example.org. First run keystone login, or put an access token into "+cli.TokenVariable+" or --token-file")
 	cmd.Flags().String("token-file", "", "file with an access token for --url, or - for standard input")
 	CAFlag(cmd)
 	return cmd
@@ -107,7 +107,7 @@ func ClientWithToken(cmd *cobra.Command, url, file string) (*client.Client, erro
 	if file != "" {
 		text, err := cli.LineFrom(file, cmd.InOrStdin())
 		if err != nil {
-			return nil, fmt.Errorf("the token file: %w", err)
+			return nil, fmt.Errorf("can't use --token-file: %w", err)
 		}
 		token = text
 	}

@@ -33,7 +33,7 @@ func confirmation(done api.Effective) string {
 	if confirmed == all {
 		return "All nodes have confirmed."
 	}
-	return fmt.Sprintf("%s of %s nodes have confirmed. The others refuse requests until they catch up.", confirmed, all)
+	return fmt.Sprintf("%s of %s nodes have confirmed. The other nodes refuse requests until they have the change.", confirmed, all)
 }
 
 // printCachesAndSites names the services that have confirmed a revocation too, and the sites that have not.

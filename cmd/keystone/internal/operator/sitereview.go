@@ -53,7 +53,7 @@ func withSiteReview(ctx context.Context, cmd *cobra.Command, c *client.Client, u
 func printLastingLoss(w io.Writer, loss api.AccessLoss) (question string) {
 	if loss.DevicePasswords > 0 && loss.People > 1 {
 		fmt.Fprintf(w, "Device passwords that this change ends: %d. Undoing the change does not bring them back.\n", loss.DevicePasswords)
-		question = "their owners will have to create new ones"
+		question = "the owners of these device passwords will have to create new ones"
 	}
 	if PrintSiteLoss(w, loss) {
 		question = "the sites lose the access listed above with their next feed"

@@ -69,7 +69,7 @@ Run keystone login first. Your sign-in must be at most ten minutes old. Nobody c
 	}, func(ctx context.Context, cmd *cobra.Command, c *client.Client, _ []string) error {
 		added, err := c.AddSSHKey(ctx, api.SSHKeyRequest{Name: cmp.Or(name, key.Name()), PublicKey: iam.SSHKey{PublicKey: key.Marshal()}.Line()})
 		if address, _ := cmd.Flags().GetString("url"); client.CodeOf(err) == string(iam.InsufficientLogin) {
-			return fmt.Errorf("adding a key needs a full sign-in of the last ten minutes: sign in at %s/login?again=1, and run \"keystone login --url %s\" again",
+			return fmt.Errorf("to add a key, you must have completed a full sign-in within the last ten minutes: sign in at %s/login?again=1, and run \"keystone login --url %s\" again",
 				strings.TrimRight(address, "/"), address)
 		}
 		if err != nil {
@@ -85,7 +85,7 @@ Run keystone login first. Your sign-in must be at most ten minutes old. Nobody c
 			return err
 		}
 		if address, _ := cmd.Flags().GetString("url"); address == "" {
-			return errors.New("people add their own keys: run keystone login, and give the same --url here")
+			return errors.New("people add their own keys, so you must be signed in: run keystone login, and give the same --url here")
 		}
 		return nil
 	}

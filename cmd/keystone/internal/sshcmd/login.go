@@ -37,7 +37,7 @@ func loginCommand() *cobra.Command {
 		Long: `Get a short-lived SSH certificate. HOSTS is the client_id of a group of Linux hosts; your account page lists the groups that you can use.
 You approve the request in any browser. The command creates a new key in memory, and loads it with the certificate into your SSH agent.
 
-Where no agent runs, and on Windows, use --output FILE and then ssh -i FILE.`,
+If you have no SSH agent, or if you use Windows, add --output FILE, and then log in with ssh -i FILE.`,
 		Example: "  keystone ssh login servers --url https://auth.example.org\n  keystone ssh login servers --url https://auth.example.org --output ~/.ssh/keystone",
 	}))
 	output := cmd.Flags().String("output", "", "write the private key to this file, and the certificate to FILE-cert.pub, instead of using the agent")

@@ -26,7 +26,8 @@ func syncCommand() *cobra.Command {
 	cmd := urlFlags(&cobra.Command{
 		Use: "sync", Short: "Fetch the SSH authority and the revocation list on a Linux host", Args: cobra.NoArgs,
 		Long: `Fetch the SSH authority's public key and the revocation list, and save them as ` + authorityFile + ` and ` + revocationFile + `.
-Name these files in TrustedUserCAKeys and RevokedKeys of sshd, and run this command every minute. It needs no credentials.
+In the configuration of sshd, set TrustedUserCAKeys to the first file and RevokedKeys to the second. Run this command every
+minute. It needs no credentials.
 
 Each file is replaced atomically. If an answer is missing or damaged, the old files stay and the command fails.`,
 		Example: "  keystone ssh sync --url https://auth.example.org --dir /etc/ssh/keystone",
