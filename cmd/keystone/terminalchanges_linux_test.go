@@ -131,7 +131,6 @@ var changesAtTerminal = []struct{ line, want string }{
 	{"site disable-account ship7 mate", `Marked the account mate of the site ship7 to be disabled\.`},
 	{"site release-account ship7 mate", `Allowed the site ship7 to enable the account mate again\.`},
 	{"site end-credentials mira --yes", `Each site ends the credentials of mira with its next feed\.`},
-	{"site review --lift-all --yes", `Each site lifts the blocks with its next feed\.`},
 	{"site resume ship7", `Resumed the feeds of the site ship7\.`},
 	{"site retire ship7 --yes", `The site ship7 is retired\.`},
 	{"site exposed ship7 --reset --yes", `The passwords that the site ship7 may know no longer work\.`},
@@ -159,10 +158,10 @@ var (
 	}
 	// These print the same sentences for people and for scripts, so their own tests see them.
 	alwaysInSentences = []string{"debug profile", "dev", "init", "login", "secret rotate", "serve", "ssh login", "sync"}
-	// These need more than the table has: more nodes, a database, a browser, a second factor, or many seconds.
+	// These need more than the table has: more nodes, a database, a browser, a second factor, a restored center, or many seconds.
 	tooCostlyForTable = []string{
 		"cluster demote", "cluster promote", "cluster remove", "cluster transfer", "export", "migrate up", "migrate down",
-		"ssh certificate revoke", "user one-time-code", "user remove-factor", "docs",
+		"ssh certificate revoke", "user one-time-code", "user remove-factor", "site review", "docs",
 	}
 )
 
@@ -187,7 +186,7 @@ func TestEveryChangeSaysSo(t *testing.T) {
 	})
 }
 
-// startForTerminal starts a node that knows its own URL, and may send requests to this machine.
+// startForTerminal starts a node that knows its own URL, has a certificate authority, and may send requests to this machine.
 func startForTerminal(t *testing.T) *testcluster.Cluster {
 	t.Helper()
 	local, err := outbound.ParseRule("127.0.0.1")
@@ -196,6 +195,7 @@ func startForTerminal(t *testing.T) *testcluster.Cluster {
 	}
 	listen := testcluster.FreeAddress(t)
 	return testcluster.StartWith(t, 1, func(c *node.Config) {
+		testcluster.WithProtocols(c)
 		c.HTTP, c.Settings.URL, c.Outbound.Allow = listen, "http://"+listen, []outbound.Rule{local}
 	})
 }
@@ -204,6 +204,7 @@ func startForTerminal(t *testing.T) *testcluster.Cluster {
 func prepareChanges(t *testing.T, center *testcluster.Node) map[string]string {
 	t.Helper()
 	site, here := testcluster.Start(t, 1).Nodes[0], t.TempDir()
+	center.AuthorityPEM() // waits until there is an authority to replace
 	t.Chdir(here)
 	t.Setenv("XDG_CONFIG_HOME", here)
 	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Write([]byte("{}")) }))
