@@ -138,7 +138,7 @@ var changesAtTerminal = []struct{ line, want string }{
 	{"logout --url $OTHER", `Logged out of http`},
 	{"saml rotate", `Published the next SAML certificate\.`},
 	{"key rotate", `Created and published new signing keys\. They start to sign at .*│ (?P<ID>\S+) +│ \w+ +│ published`},
-	{"key withdraw $ID --yes", `Withdrew the signing key \S+\. The tokens that it signed are invalid\.`},
+	{"key withdraw --yes -- $ID", `Withdrew the signing key \S+\. The tokens that it signed are invalid\.`},
 	{"cluster revoke-all --reason drill --yes", `Revoked all tokens and sessions, and replaced the signing keys\.`},
 	{"upgrade finish --yes", `The cluster already uses command version `},
 	{"secret save cluster-secret", `Saved the cluster secret in cluster-secret\.`},

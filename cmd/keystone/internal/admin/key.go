@@ -36,7 +36,8 @@ func keyListCommand() *cobra.Command {
 }
 
 func keyPublicCommand() *cobra.Command {
-	return named("public", "KID", "Print a public key as PEM, for software that cannot read a JWKS", "  keystone key public 0192f0c17a3e7c44 > keystone.pem",
+	return named("public", "KID", "Print a public key as PEM, for software that cannot read a JWKS",
+		"  keystone key public 0192f0c17a3e7c44 > keystone.pem\n  keystone key public -- -TWuGtAxm1D71oX4   # put -- before a KID that begins with a hyphen",
 		func(ctx context.Context, cmd *cobra.Command, c *client.Client, kid string) error {
 			all, err := c.Keys(ctx)
 			if err != nil {
@@ -116,7 +117,7 @@ func keyWithdrawCommand() *cobra.Command {
 		Long: `Removes one signing key from all nodes at once. Its tokens become invalid, and applications get new ones with their
 refresh token or by requesting them again. If Keystone was signing with this key, it switches to the next published key,
 or creates a new key. Other keys and their tokens stay valid.`,
-		Example: "  keystone key withdraw 0192f0c17a3e7c44 --yes",
+		Example: "  keystone key withdraw 0192f0c17a3e7c44 --yes\n  keystone key withdraw --yes -- -TWuGtAxm1D71oX4   # put -- before a KID that begins with a hyphen",
 		Args:    cobra.ExactArgs(1),
 	}))
 	cli.Asking(cmd, func(*cobra.Command, []string) string {
