@@ -26,7 +26,7 @@ func (c *Client) ExportApps(ctx context.Context, fn func(api.ExportedApp) error)
 	return c.lines(ctx, base+"/admin/authenticator-apps", func(line []byte) error {
 		var app api.ExportedApp
 		if json.Unmarshal(line, &app) != nil {
-			return errors.New("an authenticator app of the export cannot be read") // the cause might quote it
+			return errors.New("the data of an authenticator app in the export cannot be read") // the cause might quote it
 		}
 		return fn(app)
 	})

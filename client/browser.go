@@ -46,7 +46,7 @@ func (c *Client) Authorize(ctx context.Context, request url.Values) (url.Values,
 	}
 	to, err := resp.Location()
 	if err != nil || to.Query().Get("iss") == "" {
-		return nil, errors.New("the authorization endpoint did not answer the application")
+		return nil, errors.New("the authorization endpoint did not redirect back to the application")
 	}
 	return to.Query(), nil
 }

@@ -126,7 +126,7 @@ func callerRefusal(err error) error {
 	case errors.Is(err, lease.ErrUnknownStream):
 		return iam.Errorf(iam.Conflict, "This node does not know this cache lease stream. Empty the cache and open a new stream. All requests of a stream must reach the same node.")
 	case errors.Is(err, lease.ErrUnsentNotice):
-		return iam.Invalid("ack", "must be the index of an earlier answer on this stream")
+		return iam.Invalid("ack", "must be the log index from an earlier response on this stream")
 	}
 	return err
 }

@@ -96,8 +96,8 @@ func (c *clockCheck) behind() error {
 }
 
 func errBehindState(by time.Duration) error {
-	return fmt.Errorf("the clock of this machine is %s behind the last change of the cluster: correct the clock, preferably with NTP. If the clock "+
-		"is already correct, wait until it has passed that change, or stop the node and run keystone cluster recover", by.Round(time.Second))
+	return fmt.Errorf("the clock of this machine is %s behind the last change of the cluster: correct the clock, preferably with NTP. If the clock is "+
+		"already correct, wait until it is past the time of that change, or stop the node and run keystone cluster recover", by.Round(time.Second))
 }
 
 // checkJump returns an error if the machine's clock, which shows day, has jumped too far ahead to be believed. Agreement

@@ -72,7 +72,7 @@ func (s *self) introduce(_ context.Context, from caller, g greeting) (introducti
 	}
 	forming := s.members.empty()
 	if forming && g.Name == s.config.Name && g.NodeID != s.nodeID {
-		err := fmt.Errorf("two nodes are called %s, this one and one that has just contacted it: give each its own name", g.Name)
+		err := fmt.Errorf("two nodes are called %s, this node and another node that has just contacted it: give each its own name", g.Name)
 		s.dispute.Store(&err)
 	}
 	if forming && len(g.List) > 0 && len(s.config.Initial) > 0 {
@@ -251,7 +251,7 @@ func (f *bootstrapper) fault(a found) error {
 	case i.Name == f.config.Name:
 		return fmt.Errorf("two nodes are called %s, this one and the one at %s: give each its own name", i.Name, a.peer.Address)
 	case a.peer.Name != "" && a.peer.Name != i.Name:
-		return fmt.Errorf("the node at %s is called %s, and the initial list calls it %s: correct one of them", a.peer.Address, i.Name, a.peer.Name)
+		return fmt.Errorf("the node at %s is called %s, and the initial list calls it %s: correct the node's name or the list", a.peer.Address, i.Name, a.peer.Name)
 	case i.ClusterID == "" && a.peer.Name != "":
 		return f.compareLists(i.Name, i.List)
 	}

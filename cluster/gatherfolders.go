@@ -51,7 +51,7 @@ func (g *Gathered) addSources(s Sources) error {
 }
 
 func (g *Gathered) otherCluster(source, clusterID string) error {
-	return fmt.Errorf("%s belongs to cluster %s, and this node to cluster %s: use only data of this node's cluster; nothing was changed", source, clusterID, g.ClusterID)
+	return fmt.Errorf("%s belongs to cluster %s, but this node belongs to cluster %s: use only data of this node's cluster; nothing was changed", source, clusterID, g.ClusterID)
 }
 
 // addNode adds a data folder and the damaged copies in it. The first one decides which cluster is meant.

@@ -94,7 +94,7 @@ func (n *Node) WithoutLease() (notice string, answers bool) {
 	case staleness < n.leases.link.allowance():
 		return "The network latency to the leader is high, so some answers are delayed. A longer KEYSTONE_LEASE avoids these delays.", true
 	case staleness < n.config.StaleReads:
-		return "This node cannot reach the leader. It refuses changes, and answers from data that may be out of date, as KEYSTONE_STALE_READS allows.", true
+		return "This node cannot reach the leader, so it refuses changes. Because KEYSTONE_STALE_READS allows it, the node still answers from data that may be out of date.", true
 	}
 	return "", false
 }

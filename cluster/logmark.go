@@ -80,7 +80,7 @@ func (m logMark) checkAgainst(written logMark) error {
 	case m.Transaction < written.Transaction:
 		return errors.New("its last writes are lost")
 	case m.Last < written.Last && (same || !written.Truncating):
-		return fmt.Errorf("it ends with entry %d, but had entries up to %d", m.Last, written.Last)
+		return fmt.Errorf("it ends with entry %d, but it previously had entries up to %d", m.Last, written.Last)
 	case same && (m.Last != written.Last || m.Count != written.Count):
 		return fmt.Errorf("it has %d entries, but had %d", m.Count, written.Count)
 	case same && now != before, now.Term < before.Term, now.VoteTerm < before.VoteTerm, candidateFixed && now.Candidate != before.Candidate:

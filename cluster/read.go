@@ -150,7 +150,7 @@ func (r *readers) ask(ctx context.Context, how manner) error {
 func (r *readers) refusal() error {
 	switch {
 	case r.leases.clockTrouble() != nil:
-		return iam.Unavailable(10*time.Second, "The clock of this node is wrong, so it cannot know what has expired: correct the clock, or ask another node.")
+		return iam.Unavailable(10*time.Second, "The clock of this node is wrong, so the node cannot tell which tokens have expired: correct the clock, or ask another node.")
 	case r.leases.disk.trouble() != nil:
 		return iam.Unavailable(10*time.Second, "The disk of this node is full, so the node has missed changes: free some space, or ask another node.")
 	}

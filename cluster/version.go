@@ -137,10 +137,10 @@ func (g *versionGate) heard(id raft.ServerID, knows, holds uint64) {
 func (g *versionGate) understands(newcomer joinRequest) error {
 	name := nameOf(newcomer.NodeID)
 	if used, knows := g.inUse(), max(1, newcomer.Commands); knows < used {
-		return iam.Errorf(iam.Conflict, "The cluster uses command version %d, but node %s supports only version %d: start it with the same release as the other nodes, %s.", used, name, knows, g.program)
+		return iam.Errorf(iam.Conflict, "The cluster uses command version %d, but node %s supports only version %d: start that node with the same release as the other nodes, %s.", used, name, knows, g.program)
 	}
 	if reads := max(1, newcomer.Format); reads < store.Format {
-		return iam.Errorf(iam.Conflict, "The cluster keeps its state in format %d, and node %s reads up to format %d: start it with the version of the other nodes, %s.", store.Format, name, reads, g.program)
+		return iam.Errorf(iam.Conflict, "The cluster keeps its state in format %d, but node %s can read only formats up to %d: start that node with the same release as the other nodes, %s.", store.Format, name, reads, g.program)
 	}
 	return nil
 }

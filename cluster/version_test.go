@@ -84,7 +84,7 @@ func TestMixedVersions(t *testing.T) {
 	}
 
 	old := startOf(t, cluster.Config{Name: "d", Bind: freeAddress(t), Join: []string{initial[0].Address}, Secret: clusterSecret}, 1)
-	if got := faultOf(t, old); !strings.Contains(got, "node d supports only version 1: start it with the same release as the other nodes") {
+	if got := faultOf(t, old); !strings.Contains(got, "node d supports only version 1: start that node with the same release as the other nodes") {
 		t.Errorf("a node that cannot apply the log gave up with %q", got)
 	}
 	nodes[2].stop()

@@ -144,7 +144,7 @@ func takeFromMembers(tx *store.Tx, m Meta, group iam.ID, change func()) error {
 	if slices.Contains(before, admin.ID) && hasAdmin(tx, iam.ID{}) {
 		if err := tx.Attempt(func() error {
 			if change(); !hasAdmin(tx, iam.ID{}) {
-				return iam.Errorf(iam.Conflict, "The last active administrator would lose the role admin, which they get through this group. Create another administrator first.")
+				return iam.Errorf(iam.Conflict, "The last active administrator gets the role admin through this group, and would lose that role. Create another administrator first.")
 			}
 			return nil
 		}); err != nil {

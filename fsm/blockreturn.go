@@ -80,7 +80,7 @@ func (*RestoreBlocks) event() Event { return Event{} }
 func (c *RestoreBlocks) Validate() error {
 	wrong := func(b iam.Block) bool { return b.User.IsZero() || len(b.Reason) > iam.MaxBlockReason }
 	if len(c.Reported.Blocks) > MaxRestoredBlocks || slices.ContainsFunc(c.Reported.Blocks, wrong) {
-		return iam.Errorf(iam.InvalidRequest, "The feed's list of blocked users is not valid: the list is too long, or an entry has no user or too long a reason.")
+		return iam.Errorf(iam.InvalidRequest, "The feed's list of blocked users is not valid. The list is too long, an entry names no user, or an entry's reason is too long.")
 	}
 	return nil
 }

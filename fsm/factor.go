@@ -92,7 +92,7 @@ func (c *AddFactor) apply(tx *store.Tx, m Meta) (any, error) {
 	case exists || taken:
 		return nil, iam.Errorf(iam.Conflict, "This passkey is set up already.")
 	case f.Kind == iam.FactorRecovery && !HasSecondFactor(&tx.Reader, f.User):
-		return nil, iam.Errorf(iam.Conflict, "Recovery codes replace a lost second factor, and this account has no second factor. Set up a second factor first.")
+		return nil, iam.Errorf(iam.Conflict, "Recovery codes are a backup for a second factor, but this account has no second factor. Set up a second factor first.")
 	case !c.codeHolds(tx, m, u):
 		return nil, iam.Invalid("code", "is wrong, was used already or has expired")
 	}

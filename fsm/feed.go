@@ -114,7 +114,7 @@ func (c *StageFeed) Validate() error {
 	p := c.Part
 	if c.Upload.IsZero() || p.Number < 0 || p.Number >= MaxFeedParts || len(p.Changes) > MaxFeedPartChanges ||
 		slices.ContainsFunc(p.Changes, func(change iam.FeedChange) bool { return !change.Storable() }) {
-		return iam.Errorf(iam.InternalError, "Each part of a feed needs the id of its upload, and must contain at most %d changes, all of them valid.", MaxFeedPartChanges)
+		return iam.Errorf(iam.InternalError, "Each part of a feed must have an upload id and no more than %d changes. Every change must be valid.", MaxFeedPartChanges)
 	}
 	return nil
 }
@@ -180,7 +180,7 @@ func (c *BeginFeed) Validate() error {
 	h := c.Head
 	dated := h.Mark.AsOf > 0 && h.ValidUntil > h.Mark.AsOf && h.ValidUntil.IsDate() && h.ValidUntil <= h.Mark.AsOf.Add(iam.MaxFeedAge)
 	if len(c.FeedKey) != ed25519.PublicKeySize || !dated || len(h.Name) > 255 || c.Parts < 0 || len(h.DisabledAccounts) > iam.MaxDisabledLocalAccounts {
-		return iam.Errorf(iam.InvalidRequest, "The feed's header is not valid: its key, its name, its validity period or its list of disabled accounts is missing or out of range.")
+		return iam.Errorf(iam.InvalidRequest, "The feed's header is not valid. One of these values is missing or out of range: the key, the name, the validity period, or the list of disabled accounts.")
 	}
 	return iam.CheckURL("link", c.Link)
 }
@@ -201,7 +201,7 @@ func CheckFeed(r *store.Reader, now iam.Time, h iam.FeedHead, join bool) error {
 	case h.ValidUntil <= now:
 		return iam.Errorf(iam.Conflict, "The feed expired on %s, and the clock of this site shows %s. Get a new feed from the center, or set the clock if it is wrong. Nothing was changed.", feedDate(h.ValidUntil), feedDate(now))
 	case r.RulesVersion() >= 5 && !h.Retired && (iam.FeedTerm{AsOf: h.Mark.AsOf}).ClockBehind(now):
-		return iam.Errorf(iam.Conflict, "The feed was made on %s, but the clock of this site shows %s. Set the clock that is wrong, here or at the center, and try again. Nothing was changed.", feedDate(h.Mark.AsOf), feedDate(now))
+		return iam.Errorf(iam.Conflict, "The feed was made on %s, but the clock of this site shows %s. Correct the clock here or at the center, and try again. Nothing was changed.", feedDate(h.Mark.AsOf), feedDate(now))
 	case settings.Algorithm == "HS256":
 		return errSharedKeyAtSite()
 	case settings.Version == 0:

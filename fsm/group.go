@@ -104,7 +104,7 @@ func checkGroup(tx *store.Tx, old, g iam.Group) error {
 		return iam.Errorf(iam.Conflict, "There are %d groups, which is the limit: delete some first.", iam.MaxGroups)
 	}
 	if old.ID.IsZero() && isUsedID(tx, g.ID) {
-		return iam.Errorf(iam.Conflict, "This id is already used by a role, or was used by a group that has been deleted.")
+		return iam.Errorf(iam.Conflict, "This id already belongs to a role or to a deleted group.")
 	}
 	if err := checkRoles(tx, g.Roles); err != nil || !lacks(old.Parents, g.Parents) {
 		return err

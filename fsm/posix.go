@@ -209,9 +209,9 @@ func checkPosixChoice(tx *store.Tx, owner posixOwner, choice iam.PosixChoice) er
 	case isNew && tx.SiteCount() > 0 && isOfSites:
 		return iam.Invalid(field, "must be below %d at a center, because sites assign the higher numbers", iam.FirstSitePosixNumber)
 	case choice.Name != "" && len(p.FormerNames) > iam.MaxPosixChanges:
-		return iam.Invalid("posix_name", "must be one of the earlier names of this %s, because it has reached the limit of %d name changes", owner.kind(), iam.MaxPosixChanges)
+		return iam.Invalid("posix_name", "must be a name that this %s had before, because it has reached the limit of %d name changes", owner.kind(), iam.MaxPosixChanges)
 	case len(p.FormerNumbers) > iam.MaxPosixChanges:
-		return iam.Invalid(field, "must be one of the earlier numbers of this %s, because it has reached the limit of %d number changes", owner.kind(), iam.MaxPosixChanges)
+		return iam.Invalid(field, "must be a UID or GID that this %s had before, because it has reached the limit of %d number changes", owner.kind(), iam.MaxPosixChanges)
 	}
 	return nil
 }

@@ -155,7 +155,7 @@ func (c *DeleteRole) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Errorf(iam.Conflict, "%s", m.wording("The roles admin, user and service, and the one that new users get, cannot be deleted.",
 			"The roles admin, user and service, and the default role for new users, cannot be deleted."))
 	case r.IsPermanent():
-		return nil, iam.Errorf(iam.Conflict, "The role %s is built in and can't be deleted. You can still create your own role with the same name, as long as the built-in role is unchanged and nobody has it.", r.Name)
+		return nil, iam.Errorf(iam.Conflict, "The role %s is built in and can't be deleted. If the built-in role is unchanged and assigned to nobody, you can still create your own role with the same name.", r.Name)
 	case len(tx.UsersWithRole(r.ID, 1)) > 0:
 		return nil, iam.Errorf(iam.Conflict, "The role is still in use.")
 	}

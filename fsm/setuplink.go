@@ -38,7 +38,7 @@ func (c *IssueSetupLink) Validate() error {
 		return iam.Errorf(iam.InternalError, "A link needs a user and a digest.")
 	}
 	if len(c.CodeDigest) > 0 && (len(c.CodeDigest) != sha256.Size || equal(c.CodeDigest, c.Digest) || c.Mailed) {
-		return iam.Errorf(iam.InternalError, "A short code needs its own digest. A link that is sent by email must not have a short code.")
+		return iam.Errorf(iam.InternalError, "The short code of a setup link needs its own digest. A link that is sent by email must not have a short code.")
 	}
 	return checkLinkLifetime(c.Seconds)
 }

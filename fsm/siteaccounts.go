@@ -67,9 +67,9 @@ func (c *DisableSiteAccount) checkAccount(s iam.Site, status iam.SiteStatus) err
 	case reported.First[i].Fed:
 		return iam.Errorf(iam.Conflict, "This account comes from the center. Disable it here with keystone user disable.")
 	case reported.IsLastFullAdministrator(c.Account, status.DisabledAccounts):
-		return iam.Errorf(iam.Conflict, "This is the last local administrator of %s. Have the site create another one and send a report, then try again.", s.Name)
+		return iam.Errorf(iam.Conflict, "This is the last local administrator of %s. Ask the site to create another administrator and to send a report. Then try again.", s.Name)
 	case len(status.DisabledAccounts) >= iam.MaxDisabledLocalAccounts:
-		return iam.Errorf(iam.Conflict, "The center has disabled %d accounts of %s, which is the limit. Run keystone site release-account for the accounts that the site has since deleted.", iam.MaxDisabledLocalAccounts, s.Name)
+		return iam.Errorf(iam.Conflict, "The center has disabled %d accounts of %s, which is the limit. If the site has deleted some of these accounts, run keystone site release-account for them.", iam.MaxDisabledLocalAccounts, s.Name)
 	}
 	return nil
 }
@@ -164,7 +164,7 @@ func checkFedUser(before *store.Reader, m Meta, old, u iam.User) error {
 		case slices.ContainsFunc(gives.Scopes(), before.RulesKeystone):
 			return iam.Errorf(iam.Conflict, "This account comes from the center, so only the center can make it an administrator of Keystone. At the center, use keystone site update --admin-group.")
 		case t.Until == 0 && len(g.ManagedBy) == 0:
-			return iam.Errorf(iam.Conflict, "This account comes from the center, so change its memberships at the center. This site can only add a membership that has an end time, or add the account to a group that has managers.")
+			return iam.Errorf(iam.Conflict, "This account comes from the center, so change its memberships at the center. This site can add only temporary memberships, and memberships in groups that have managers.")
 		}
 	}
 	return nil

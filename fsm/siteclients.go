@@ -32,7 +32,7 @@ func (*NoteSentKeys) event() Event { return Event{} }
 // Validate implements Command.
 func (c *NoteSentKeys) Validate() error {
 	if all := slices.Concat(c.Digests, c.AtSite); len(all) > MaxSentKeys || slices.ContainsFunc(all, func(d []byte) bool { return len(d) != sha256.Size }) {
-		return iam.Errorf(iam.InternalError, "At most %d digests of keys can be recorded at a time.", MaxSentKeys)
+		return iam.Errorf(iam.InternalError, "Keystone can record at most %d key digests at a time.", MaxSentKeys)
 	}
 	return nil
 }

@@ -157,7 +157,7 @@ func (c *ChoosePasswordForSites) apply(tx *store.Tx, m Meta) (any, error) {
 func CheckPasswordForSites(r *store.Reader, u iam.User) error {
 	switch {
 	case !access.SendsPasswordToSites(r, u):
-		return iam.Errorf(iam.Conflict, "You don't need a password for sites, because your account is not sent to any site that uses passwords.")
+		return iam.Errorf(iam.Conflict, "You don't need a password for sites, because your account is not copied to any site that uses passwords.")
 	case !access.ChoosesPasswordForSites(r, u):
 		return iam.Errorf(iam.Conflict, "You can choose a password for sites only if you sign in through OpenID Connect or SAML and have no Keystone password.")
 	}

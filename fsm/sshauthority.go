@@ -42,7 +42,7 @@ func (c *PutSSHAuthority) apply(tx *store.Tx, m Meta) (any, error) {
 	a := c.Authority
 	old, exists := tx.SSHAuthority()
 	if old.ID != c.Was {
-		return nil, iam.Errorf(iam.Conflict, "Somebody else changed the SSH authority at the same time. Try again.")
+		return nil, iam.Errorf(iam.Conflict, "Somebody else changed the SSH certificate authority at the same time. Try again.")
 	}
 	if exists {
 		a.Replaced = append([][]byte{old.PublicKey}, old.Replaced[:min(len(old.Replaced), iam.MaxReplacedSSHAuthorities-1)]...)

@@ -43,7 +43,7 @@ func (c *IssueSSHCertificate) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Errorf(iam.ExpiredToken, "The device code has expired, or was used before: run keystone ssh login again.")
 	}
 	if authority, _ := tx.SSHAuthority(); authority.ID != c.Authority {
-		return nil, iam.Unavailable(0, "The SSH authority was just replaced. Try again.")
+		return nil, iam.Unavailable(0, "The SSH certificate authority was just replaced. Try again.")
 	}
 	k, refusal := c.admitted(tx, m, request)
 	if refusal != nil {

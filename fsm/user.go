@@ -270,7 +270,7 @@ func keepAnAdmin(tx *store.Tx, old, u iam.User) error {
 	if !administersForGood(tx, old) || (administersForGood(tx, u) && !getsEnd) || hasAdmin(tx, old.ID) {
 		return nil
 	}
-	return iam.Errorf(iam.Conflict, "This is the last active administrator: create another one first, whose account does not expire.")
+	return iam.Errorf(iam.Conflict, "This is the last active administrator: first create another administrator whose account does not expire.")
 }
 
 // administers tells whether the user can undo what others did: as a superuser, or by the role.

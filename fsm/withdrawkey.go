@@ -37,7 +37,7 @@ func (c *WithdrawKey) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Errorf(iam.NotFound, "There is no such key.")
 	}
 	if _, exists := tx.Key(c.Next.ID); exists || !follows(c.Next, k) {
-		return nil, iam.Errorf(iam.Conflict, "The new signing key cannot replace the withdrawn key: it already exists, or it is a different kind of key.")
+		return nil, iam.Errorf(iam.Conflict, "The new signing key cannot replace the withdrawn key: the new key already exists, or the two keys are of different kinds.")
 	}
 	others := slices.DeleteFunc(tx.Keys(), func(other iam.Key) bool { return other.ID == k.ID || !follows(k, other) })
 	slices.SortFunc(others, func(a, b iam.Key) int { return int(min(max(a.SignFrom-b.SignFrom, -1), 1)) })

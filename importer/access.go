@@ -80,7 +80,7 @@ func (s *Source) gatesOf(ctx context.Context, conn *pgx.Conn, t *table) (gates [
 	for _, name := range slices.Sorted(maps.Keys(said)) {
 		a, ok := t.relation.find(name)
 		if !ok {
-			return nil, nil, fmt.Errorf("there is no column %s in the table %s, which the mapping names under access", name, t.relation.name)
+			return nil, nil, fmt.Errorf("there is no column %s in the table %s, although the mapping's access section names that column", name, t.relation.name)
 		}
 		g := gate{a, said[name]}
 		if g.means.Rule != accessIgnored {

@@ -331,7 +331,7 @@ func (s *Source) tableOf(shape *tableSpec, found *relation) (*table, error) {
 			t.columns = append(t.columns, name)
 			continue
 		case name != f.name && name != "":
-			return nil, fmt.Errorf("there is no column %s in the table %s, which the mapping names for %s.%s", name, found.name, shape.name, f.name)
+			return nil, fmt.Errorf("there is no column %s in the table %s, although the mapping names that column for %s.%s", name, found.name, shape.name, f.name)
 		}
 		if f.essential && shape.optional && !ok {
 			return nil, nil
@@ -370,7 +370,7 @@ func (s *Source) Remarks(o Options) (all []string) {
 	}
 	if t := s.tables[usersShape]; t != nil && !t.native() && (s.identity != "" || t.kind("id") != "text" && !strings.HasPrefix(t.kind("id"), "character")) {
 		all = append(all, fmt.Sprintf("Each user's ID is derived from their key in the database and the name of this import, %s. If you set --name, use the same "+
-			"one for keystone sync and keystone verify. The original keys are kept as external_id.", o.Name))
+			"name for keystone sync and keystone verify. The original keys are kept as external_id.", o.Name))
 	}
 	return all
 }

@@ -257,7 +257,7 @@ func (e *exporter) known(ctx context.Context) (index uint64, err error) {
 	case err != nil:
 		for _, t := range documented {
 			if !e.empty[t] {
-				return 0, &refusal{fmt.Sprintf("the table %s of this database has rows that no export wrote, and nothing was changed. Name an empty database, or add --overwrite to delete the rows that the cluster does not have", t.name)}
+				return 0, &refusal{fmt.Sprintf("the table %s of this database has rows that did not come from a Keystone export, so nothing was changed. Name an empty database, or add --overwrite to delete the rows that the cluster does not have", t.name)}
 			}
 		}
 	}

@@ -37,7 +37,7 @@ type Options struct {
 var ErrStopped = errors.New("the import was stopped: run it again to continue where it stopped")
 
 // errElsewhere says that the cursor is not where this run left it.
-var errElsewhere = errors.New("another import of the same source is running: wait until it ends, then run this one again to continue")
+var errElsewhere = errors.New("another import of the same source is running: wait until it ends, then run this command again to continue")
 
 // sendTimeout bounds how long one node may take for one batch.
 const sendTimeout = time.Minute

@@ -22,7 +22,7 @@ func (y *syncer) publish(ctx context.Context, conn *pgx.Conn) (changed bool, err
 		return false, err
 	}
 	list := strings.Join(missing, ", ")
-	incomplete := fmt.Errorf("the publication %s does not publish every change of %s: let its owner correct or drop it, or name another one with --publication", name, list)
+	incomplete := fmt.Errorf("the publication %s does not publish every change of %s: ask its owner to correct or drop it, or name another publication with --publication", name, list)
 	sql := fmt.Sprintf("CREATE PUBLICATION %s FOR TABLE %s WITH (publish_via_partition_root = true)", quoted(name), list)
 	switch {
 	case exists && name != DefaultPublication:

@@ -104,7 +104,7 @@ func (s *Source) fit(ctx context.Context, conn *pgx.Conn, sessions bool) (system
 	}
 	for _, t := range s.followed(sessions) {
 		if t.timed != "" {
-			return "", &unfit{fmt.Sprintf("%s.%s blocks users from or until a certain time, and logical replication does not report when that time is reached", t.relation.name, t.timed)}
+			return "", &unfit{fmt.Sprintf("%s.%s holds the time at which a user's block starts or ends, and logical replication does not report when that time is reached", t.relation.name, t.timed)}
 		}
 		if len(t.keys) > 0 {
 			return "", &unfit{"the key of " + t.relation.name + " has several columns"}

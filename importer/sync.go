@@ -230,7 +230,7 @@ func (y *syncer) run(ctx context.Context) error {
 		why = cannot.why
 	}
 	y.withdraw(ctx, y.o.Method != SyncPolling)
-	y.o.Say("Following by updated_at, every " + y.o.Every.String() + ": " + why + ". Deleted rows and changed links are found by comparing everything, every " + y.o.FullEvery.String() + ".")
+	y.o.Say("Following by updated_at, every " + y.o.Every.String() + ": " + why + ". To find deleted rows and changed assignments, Keystone compares all data every " + y.o.FullEvery.String() + ".")
 	return y.poll(ctx)
 }
 
@@ -361,7 +361,7 @@ type slotError struct{ why string }
 
 // Error implements error.
 func (e *slotError) Error() string {
-	return "the sync has stopped and dropped its slot, so that it does not fill the disk of the source: " + e.why + "; make sure that the cluster keeps up, then run keystone import and keystone sync again"
+	return "the sync has stopped and dropped its slot, so that the write-ahead log does not fill the disk of the source: " + e.why + "; make sure that the cluster keeps up, then run keystone import and keystone sync again"
 }
 
 // guard looks at the slot, and at the tables, which a migration may make unfit for publishing, until the context ends. A source that is away fills no disk; whoever follows it notices.

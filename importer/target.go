@@ -99,9 +99,9 @@ func refusalOf(e *pgconn.PgError, user string) error {
 	case "KS001":
 		return fmt.Errorf("holds rows in the table %s, which this command would delete: nothing was changed; add --drop-rows to delete them", e.Message)
 	case "23505", "23514", "23502", "23503":
-		return fmt.Errorf("has a constraint that one of the cluster's rows violates (%s of the table %s), and nothing was written: drop the constraint, or change the row", e.ConstraintName, e.TableName)
+		return fmt.Errorf("has a constraint (%s of the table %s) that is violated by one of the cluster's rows, and nothing was written: drop the constraint, or change the row", e.ConstraintName, e.TableName)
 	case "22001":
-		return errors.New("has a column that is too short for a value of the cluster, and nothing was written: name an empty database, or one with the documented schema")
+		return errors.New("has a column that is too short for one of the exported values, and nothing was written: name an empty database, or one with the documented schema")
 	}
 	return fmt.Errorf("answers with the error %s (%s), and nothing was written", e.Code, e.Message)
 }

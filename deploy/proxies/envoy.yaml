@@ -46,14 +46,14 @@ static_resources:
                           typed_per_filter_config:
                             app-1: {"@type": type.googleapis.com/envoy.config.route.v3.FilterConfig, config: {}}
                 http_filters:
-                  # Asks Keystone, only for the route that enables it.
+                  # This filter asks Keystone about requests, but only on routes that enable the filter.
                   - name: app-1
                     disabled: true
                     typed_config:
                       "@type": type.googleapis.com/envoy.extensions.filters.http.ext_authz.v3.ExtAuthz
                       transport_api_version: V3
                       failure_mode_allow: false
-                      # Keystone sees a visitor's identity headers, and refuses the request.
+                      # If a visitor sends identity headers, Keystone refuses the request.
                       allowed_headers:
                         patterns:
                           - exact: x-forwarded-for

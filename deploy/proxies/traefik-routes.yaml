@@ -47,7 +47,7 @@ http:
       tls: {}
 
   middlewares:
-    # Traefik writes X-Forwarded-For, and would pass on a visitor's Forwarded.
+    # Traefik sets X-Forwarded-For itself, but would pass on a Forwarded header from a visitor.
     keystone-headers:
       headers:
         customRequestHeaders: {Forwarded: "", Host: "auth.example.com"}
@@ -57,7 +57,7 @@ http:
     keystone-no-tunnel:
       headers:
         customRequestHeaders: {Upgrade: ""}
-    # The website trusts these headers, so a visitor may not send them. Keystone refuses all other spellings.
+    # The website trusts these headers, so a visitor may not send them. Keystone refuses requests with other spellings of these headers.
     app-1-clean:
       headers:
         customRequestHeaders:
@@ -77,7 +77,7 @@ http:
     app-1-sign-in:
       forwardAuth:
         address: http://127.0.0.1:8001/api/v1/auth/verify?application=app&mode=forward
-        # Safe only after app-1-clean. It keeps the visitor's address behind a tunnel or CDN.
+        # Safe only after app-1-clean. It preserves the visitor's address if Traefik is behind a tunnel or CDN.
         trustForwardHeader: true
         authResponseHeadersRegex: (?i)^x.auth.(subject|type|client.id|username|username.encoded|scope|roles|claim.*)$
 

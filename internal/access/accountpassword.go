@@ -47,7 +47,7 @@ func DescribePasswords(m Moment, u iam.User, client *iam.Client) string {
 	case !client.TakesDevicePasswords() && HasAuthenticatorApp(m.State, u.ID):
 		return "They sign in with their account password and the code from their authenticator app."
 	case !client.TakesDevicePasswords():
-		return "They can't sign in until they set up an authenticator app, because the application needs its code."
+		return "They can't sign in until they set up an authenticator app, because the application requires a code from that app."
 	case !byPassword(false):
 		return "They need a device password: the application doesn't accept their account password."
 	case client.Protocol == iam.ProtocolRADIUS && !byPassword(true):

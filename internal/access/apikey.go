@@ -101,7 +101,7 @@ func AdmitAPIKey(m Moment, k iam.APIKey) error {
 		return err
 	}
 	if m.settings().NoPersonalKeys {
-		return iam.Errorf(iam.Forbidden, "API keys of people are turned off (KEYSTONE_PERSONAL_API_KEYS).")
+		return iam.Errorf(iam.Forbidden, "Personal API keys are turned off (KEYSTONE_PERSONAL_API_KEYS).")
 	}
 	u, _ := m.State.User(k.Owner)
 	login := LoginOfAPIKey(WithRemainingFactors(m, k))

@@ -63,7 +63,7 @@ var clientEffects = []struct {
 	{"an LDAP or RADIUS client can check people's passwords and read their profiles", func(old, next *iam.Client) bool {
 		return old.Protocol != next.Protocol || old.Passwords != next.Passwords
 	}},
-	{"the radius settings and allowed_ips decide which networks and devices people reach, and what they may do there", func(old, next *iam.Client) bool {
+	{"the fields radius and allowed_ips control people's access to networks and devices", func(old, next *iam.Client) bool {
 		return !reflect.DeepEqual(old.RADIUS, next.RADIUS) || (next.Protocol == iam.ProtocolRADIUS && len(iam.Without(next.AllowedIPs, old.AllowedIPs)) > 0)
 	}},
 	{"the members of sudo_group become root on the client's Linux hosts, and the help desk can't manage their accounts", func(old, next *iam.Client) bool {
@@ -140,7 +140,7 @@ func givenToClient(a *Actor, t Target) *obstacle {
 	}
 	o := cmp.Or(a.cannotGive(how, gets), a.cannotOpenFirstParty(before, next), a.cannotAssociate(before, next), a.cannotLeaseCache(old, next))
 	if next.WaivesSecondFactor() && (reopened || !old.WaivesSecondFactor()) {
-		o = cmp.Or(o, a.lacksAny("with passwords set to alone, all users, including administrators, can sign in without their second factor"))
+		o = cmp.Or(o, a.lacksAny("the setting passwords: alone lets all users, including administrators, sign in without their second factor"))
 	}
 	if reopened || changesKeys(old, next) {
 		o = cmp.Or(o, a.cannotGetServiceRoles(next))
@@ -185,7 +185,7 @@ func (a *Actor) cannotOpenFirstParty(old, next iam.Client) *obstacle {
 		return nil
 	}
 	opened := old.ThirdParty || gainsTokenSource(old, next)
-	if o := a.lacksClientsOrUsers("a first-party application gets tokens with all the scopes of the people who use it"); opened && o != nil {
+	if o := a.lacksClientsOrUsers("a first-party application gets tokens with all of its users' scopes"); opened && o != nil {
 		o.remedy += " For a third-party application, set first_party to false."
 		return o
 	}
@@ -229,13 +229,13 @@ func (a *Actor) cannotReach(old, next iam.Client) *obstacle {
 	if len(services) > 0 && (len(tokenSources(next)) > 0 || takesPasswords) {
 		if o := a.lacksClientsOrUsers("the services in the client's audiences accept its tokens on behalf of its users"); o != nil {
 			if len(tokenSources(next)) == 0 {
-				o.remedy += " For a service, leave password out of grant_types."
+				o.remedy += " For a service, remove the grant type password from grant_types."
 			}
 			return o
 		}
 	}
 	if len(services) > 0 && len(next.Audiences) > 0 && !a.holds.Grants(iam.ScopeAdminClients) {
-		o := forbidden(iam.ScopeAdminClients, "a client gets and introspects tokens for the services in its audiences")
+		o := forbidden(iam.ScopeAdminClients, "a client can get and introspect tokens for every service that is listed in its audiences")
 		o.code = iam.InsufficientScope
 		return o
 	}

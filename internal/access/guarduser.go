@@ -20,7 +20,7 @@ func notOwnAccount(a *Actor, t Target) *obstacle {
 	if !a.is(t.user) {
 		return nil
 	}
-	return &obstacle{code: iam.Forbidden, because: "it is your own account", remedy: "Use your account page or /api/v1/users, which ask for your current password."}
+	return &obstacle{code: iam.Forbidden, because: "it is your own account", remedy: "Use your account page or /api/v1/users. Both ask for your current password."}
 }
 
 // notOwnTerms keeps administrators from lifting the limits that others have put on their account.
@@ -224,7 +224,7 @@ func (a *Actor) cannotSetAttributes(old, next iam.User) *obstacle {
 		value := next.Attributes[m.name]
 		removedFromOther := value == "" && !a.is(old)
 		if value != old.Attributes[m.name] && value != a.self.Attributes[m.name] && !removedFromOther {
-			return forbidden(setsAttributes, "the application %s grants access based on the attribute %s, so you can only give the value that you have yourself", m.client, m.name)
+			return forbidden(setsAttributes, "the application %s grants access based on the attribute %s, so you can set this attribute for a user only to the value that your own account has", m.client, m.name)
 		}
 	}
 	return nil

@@ -72,7 +72,7 @@ func managerDoesNotOutstay(a *Actor, t Target) *obstacle {
 	}
 	for _, m := range a.reachableGroups(t.group.ID) {
 		if slices.Contains(managers, m.ID) {
-			return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time, and its members would remain its managers after your time ends", remedy: remedy}
+			return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time, and the members would still manage the group after your time as manager ends", remedy: remedy}
 		}
 	}
 	return nil

@@ -47,7 +47,7 @@ func (d Decision) Reason(client *iam.Client) string {
 	switch d {
 	case Admitted:
 		if client.Restricted() {
-			return "The user has a role or is in a group that the application allows."
+			return "The application allows one of the user's roles or groups."
 		}
 		return "The application allows everybody."
 	case NotAssigned:
@@ -63,7 +63,7 @@ func (d Decision) Reason(client *iam.Client) string {
 	case FeedExpired:
 		return "This site's feed has expired, so users from the center can't sign in."
 	case ClockBehindFeed:
-		return "This site's clock shows a time before its feed was created, so users from the center can't sign in."
+		return "This site's clock is earlier than the creation time of the site's feed, so users from the center can't sign in."
 	}
 	var refusal *iam.Error
 	if errors.As(d.Refusal(iam.User{}), &refusal) {

@@ -72,7 +72,7 @@ func lapsedWayIn(r *store.Reader, u iam.User, client *iam.Client) string {
 		case MembershipProviderDisabled:
 			return what + " does not count while the identity provider " + p.Name + " is disabled."
 		default:
-			return what + " does not count, because the account is not linked to the identity provider that gave it."
+			return what + " does not count, because the account is not linked to the identity provider that granted it."
 		}
 	}
 	return ""

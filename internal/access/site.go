@@ -34,7 +34,7 @@ func AdmitByFeed(term iam.FeedTerm, now iam.Time) Decision {
 var siteRefusals = map[Decision]string{
 	UserBlocked:     "The account is blocked at this site: ask an administrator here.",
 	FeedExpired:     "This site's feed has expired, so its copy of the user accounts is too old to use. Ask an administrator to import a new feed or to extend the current one.",
-	ClockBehindFeed: "This site's clock shows a time before its copy of the user accounts (its feed) was created. Ask an administrator to correct the clock.",
+	ClockBehindFeed: "This site's clock is earlier than the creation time of its feed (its copy of the user accounts). Ask an administrator to correct the clock.",
 }
 
 // SiteRefusal is the refusal for a decision that only a site makes, and nil for all others.

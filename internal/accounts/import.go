@@ -66,7 +66,7 @@ func (s *Service) importPart(ctx context.Context, origin fsm.Origin, batch *fsm.
 // crash between two of them the batch comes again, and what is there already is the same.
 func (s *Service) importParts(ctx context.Context, origin fsm.Origin, batch *fsm.ImportBatch, dryRun bool) (out fsm.ImportOutcome, index uint64, err error) {
 	if batch.OnConflict == iam.ConflictFail {
-		return out, 0, iam.Errorf(iam.PayloadTooLarge, "A batch with on_conflict set to fail can have at most %d rows and 250 KiB, because it is imported in one step. Split the batch into smaller batches.", iam.MaxImportRows)
+		return out, 0, iam.Errorf(iam.PayloadTooLarge, "If on_conflict is \"fail\", a batch can have at most %d rows and 250 KiB, because it is imported in one step. Split the batch into smaller batches.", iam.MaxImportRows)
 	}
 	parts := batch.Split()
 	for i, part := range parts {

@@ -56,7 +56,7 @@ func userNamed(r *store.Reader, name string) (iam.User, error) {
 	if !held {
 		return iam.User{}, login.NoUser()
 	}
-	refusal := iam.Errorf(iam.NotFound, "This email address is not verified, so the account that has it may belong to somebody else. Check who owns the account, and use the username or ID.")
+	refusal := iam.Errorf(iam.NotFound, "This email address is not verified, so the account with this address may belong to somebody else. Check who owns the account, and use the username or ID.")
 	refusal.Cause = errUnprovenAddress
 	return iam.User{}, refusal
 }

@@ -34,5 +34,5 @@ func (s *Service) publicAddress() (string, error) {
 	if site := s.Login.Settings().Provider(); site != "" {
 		return site, nil
 	}
-	return "", iam.Errorf(iam.Conflict, "A link needs the public address of the cluster. Set it on any node: keystone settings set KEYSTONE_PUBLIC_URL=https://auth.example.com")
+	return "", iam.Errorf(iam.Conflict, "To create a link, Keystone needs the public address of the cluster. Set it on any node: keystone settings set KEYSTONE_PUBLIC_URL=https://auth.example.com")
 }

@@ -52,5 +52,5 @@ func (s *Service) endKeptPassword(ctx context.Context, t Target, user iam.User) 
 	if directory := s.Login.PasswordAt(user); directory != "" {
 		return true, iam.Errorf(iam.Conflict, "The password no longer works at sites, but it still works in %s: change it there.", directory)
 	}
-	return true, iam.Errorf(iam.Conflict, "This person needs no link: they can choose a new password for sites on their account page.")
+	return true, iam.Errorf(iam.Conflict, "This person needs no reset link: they can choose a new password for sites on their account page.")
 }

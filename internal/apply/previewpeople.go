@@ -121,7 +121,7 @@ func (p *peopleRehearsal) changeMembers(ctx context.Context, fork *resource.Serv
 		Remove []string `json:"remove"`
 	}
 	if !decodeChange(body, &c) || len(c.Add)+len(c.Remove) == 0 || len(c.Add)+len(c.Remove) > maxPreviewNames {
-		return iam.Invalid("change", "must name 1 to %d users in add or remove", maxPreviewNames)
+		return iam.Invalid("change", "must name 1 to %d users in the fields \"add\" and \"remove\"", maxPreviewNames)
 	}
 	change := accounts.MemberChange{By: p.by(), Origin: p.caller.Origin}
 	err := fork.State.Read(func(r *store.Reader) error {

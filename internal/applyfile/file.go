@@ -163,7 +163,7 @@ var slips = []struct {
 	{regexp.MustCompile(`(?m)^ *(-|[\w -]+:)?\x{a0}`), noBreakSpace},
 }
 
-const noBreakSpace = "has a no-break space, as from a web page: replace it with a plain one"
+const noBreakSpace = "has a no-break space, perhaps copied from a web page: replace it with an ordinary space"
 
 func syntaxProblem(text []byte, err error) *Problem {
 	lineAt := func(offset int) int { return 1 + bytes.Count(text[:max(offset, 0)], []byte("\n")) }

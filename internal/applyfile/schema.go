@@ -63,6 +63,6 @@ func settingsSchema() object {
 	}
 	return object{
 		"type": "object", "properties": members, "additionalProperties": false,
-		"description": "Settings of the cluster. Those that are left out stay as they are, and null restores the default.",
+		"description": "Settings of the cluster. If you leave a setting out, it keeps its value. The value null restores the default.",
 	}
 }

@@ -148,7 +148,7 @@ func openKey(under, label string, sealed []byte) *rsa.PrivateKey {
 
 func (s *Service) create(ctx context.Context, o fsm.Origin, was iam.ID) error {
 	if meta, err := s.Keys.State.Store.Meta(); err == nil && meta.Needs < storedSince { // or every handshake would generate keys that can't be stored
-		return iam.Unavailable(time.Minute, "The cluster can't create its certificate authority until all nodes are upgraded, and the upgrade is finished.")
+		return iam.Unavailable(time.Minute, "The cluster can't create its certificate authority until you have upgraded all nodes and finished the upgrade.")
 	}
 	under, err := s.Keys.Key(ctx, iam.DataKeyAuthority)
 	if err != nil {
@@ -212,7 +212,7 @@ func (s *Service) Replace(ctx context.Context, o fsm.Origin) error {
 		return err
 	}
 	if row.ID.IsZero() {
-		return iam.Errorf(iam.Conflict, "This cluster has no certificate authority of its own. It creates one only for an LDAP or RADIUS listener on a node without a certificate.")
+		return iam.Errorf(iam.Conflict, "This cluster has no certificate authority of its own. The cluster creates one only if a node serves LDAP or RADIUS and has no certificate.")
 	}
 	if err := s.create(ctx, o, row.ID); err != nil {
 		return err

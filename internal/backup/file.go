@@ -63,7 +63,7 @@ func fill(file *os.File, l Lock, fetch func(io.Writer) error) (Meta, error) {
 		return Meta{}, fmt.Errorf("the backup cannot be read back: %w", err)
 	}
 	if !bytes.Equal(written.Sum(nil), back.Sum(nil)) {
-		return Meta{}, errors.New("the backup file was read back and differs from the data that was written: the disk may be faulty, so use another disk")
+		return Meta{}, errors.New("the backup file does not contain the data that was just written to it: the disk may be faulty, so use another disk")
 	}
 	return u.Meta, nil
 }

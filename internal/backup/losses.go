@@ -62,7 +62,7 @@ func consequences(s *store.Store, foreign bool) (out Consequences, err error) {
 
 // credentialRemedies say what to do about the kinds of credentials that a restore does not keep.
 var credentialRemedies = map[iam.CredentialType]string{
-	iam.TypeAPIKey:         "Review them with keystone api-key suspended, because revoked keys may be among them. Then run keystone api-key resume with their IDs, or with --all.",
+	iam.TypeAPIKey:         "Some of these keys may have been revoked after the backup. To review the keys, run keystone api-key suspended. Then run keystone api-key resume with their IDs, or with --all.",
 	iam.TypeDevicePassword: "Review and resume them together with the API keys. To list them, run keystone api-key suspended.",
 	iam.TypeSSHCertificate: "Users run keystone ssh login again.",
 	iam.TypeSetupLink:      "Create new links with keystone user invite or keystone user reset-link.",
@@ -85,7 +85,7 @@ func issuedLosses(c store.Census) []Loss {
 		{"browser_session", "browser sessions", c.Browsers, Ended, signIn},
 		{"imported_session", "imported sessions", c.LegacySessions, Ended, signIn},
 		{"known_device", "remembered devices", c.KnownDevices, Ended, "Users are asked for their second factor again."},
-		{"device_request", "device sign-ins in progress", c.DeviceRequests, Ended, "Users start the sign-in on the device again."},
+		{"device_request", "device sign-ins in progress", c.DeviceRequests, Ended, "Users must start the sign-in on the device again."},
 		{"password_reset_link", "emailed password reset links", c.Tickets[iam.ResetPassword], Ended, `Users choose "Forgot password" again.`},
 		{"email_confirmation_link", "email confirmation links", c.Tickets[iam.VerifyEmail], Ended, "Users ask for a new link."},
 		{"email_change_link", "links to change an email address", c.Tickets[iam.ChangeEmail], Ended, "Users change their address again."},
@@ -96,8 +96,8 @@ func issuedLosses(c store.Census) []Loss {
 // hostReviews are what Linux hosts rely on, and what the state has as it was. It can't know what changed later.
 func hostReviews(c store.Census) []Loss {
 	return []Loss{
-		{"ssh_key", "SSH keys", c.SSHKeys, Review, "SSH keys that were removed after the backup work again. Remove each of them with keystone ssh key remove, or lock its owner down."},
-		{"posix_name", "POSIX names", c.PosixNames, Review, "The POSIX names of users and groups created after the backup are free again, but Linux hosts may still refer to them. Assign " +
+		{"ssh_key", "SSH keys", c.SSHKeys, Review, "If an SSH key was removed after the backup, that key works again. Remove each such key with keystone ssh key remove, or lock its owner down."},
+		{"posix_name", "POSIX names", c.PosixNames, Review, "Users and groups that were created after the backup are gone. Their POSIX names are free again, but Linux hosts may still refer to these names. Assign " +
 			"these names again with keystone user set-posix and keystone group update."},
 	}
 }
@@ -136,16 +136,16 @@ func sealedLosses(r *store.Reader, c store.Census) []Loss {
 	}
 	return []Loss{
 		{"mail_password", "password of the mail server", oneIf(settings.Mail.Password != ""), Lost, "Enter it again with keystone settings mail. No email is sent until then."},
-		{"authenticator_app", "authenticator apps", c.AuthenticatorApps, Lost, "Users sign in with a recovery code and set up the app again."},
+		{"authenticator_app", "authenticator apps", c.AuthenticatorApps, Lost, "Users must sign in with a recovery code and set up their authenticator app again."},
 		{"provider_secret", "secrets of identity providers", providers, Lost, "Enter each secret again; keystone provider list shows the providers."},
 		{"workload_bearer_token", "bearer tokens for the keys of workloads", bearerTokens, Lost, "Enter each token again with keystone client update --workload-bearer-token-file."},
 		{"radius_secret", "shared secrets of RADIUS clients", sharedSecrets, Lost, "Set each one again with keystone apply, or run keystone client rotate-secret and enter the new secret on the devices."},
-		{"wifi_password", "device passwords for Wi-Fi with PEAP", c.WiFiPasswords, Lost, "Users create new device passwords. Their old device passwords, if you resume them, work only with PAP and EAP-TTLS."},
+		{"wifi_password", "device passwords for Wi-Fi with PEAP", c.WiFiPasswords, Lost, "Users must create new device passwords. If you resume their old device passwords, those work only with PAP and EAP-TTLS."},
 		{"webhook_key", "webhook signing keys", webhooks, Lost, "Run keystone webhook rotate-key for each webhook, and give its receiver the new key."},
-		{"signal_authorization", "authorization headers for shared signals", receivers, Lost, "Each receiver must set the header of its stream again."},
+		{"signal_authorization", "authorization headers for shared signals", receivers, Lost, "Each receiver must set the authorization header of its stream again."},
 		{"saml_key", "SAML signing keys", len(r.SAMLKeys()), Lost, "Run keystone saml rotate, and give each SAML application the new certificate."},
-		{"authority_key", "certificate authority for LDAP and RADIUS", oneIf(hasAuthority), Lost, "The cluster creates a new authority. Give each application and device the output of keystone authority export."},
-		{"ssh_authority_key", "SSH authority", oneIf(hasSSHAuthority), Lost, "The cluster creates a new authority. Hosts that don't fetch its key themselves need the output of keystone ssh authority export."},
+		{"authority_key", "certificate authority for LDAP and RADIUS", oneIf(hasAuthority), Lost, "The cluster creates a new authority. Run keystone authority export, and give the output to each application and device."},
+		{"ssh_authority_key", "SSH authority", oneIf(hasSSHAuthority), Lost, "The cluster creates a new authority. If a host doesn't fetch the new key itself, give it the output of keystone ssh authority export."},
 		{"acme_account", "ACME account and certificates", len(r.ACMEItems("", 1)), Lost, "No action is needed: the nodes order new certificates."},
 		{"feed_key", "key that signs site feeds", oneIf(len(source.Sealed) > 0), Lost, "Run keystone site rotate-key, and have each site join again."},
 		{"site_key", "key of this site", oneIf(len(center.Keys.Sealed) > 0), Lost, "Run keystone site request, and enroll the site again."},

@@ -118,7 +118,7 @@ const (
 )
 
 // errForeign is of a file that is no backup at all.
-var errForeign = errors.New("it is not a Keystone backup: name a file that keystone backup create made")
+var errForeign = errors.New("it is not a Keystone backup: name a file that was written by keystone backup create")
 
 // NeedOf looks at the beginning of a backup file.
 func NeedOf(path string) (Need, error) {
@@ -241,7 +241,7 @@ func unseal(file *os.File, k Keys) (io.ReadCloser, error) {
 
 func decrypt(r io.Reader, k Keys, need Need) (io.Reader, error) {
 	if len(k.identities) == 0 {
-		return nil, errors.New("it is encrypted: give the passphrase or the identity that decrypts it")
+		return nil, errors.New("it is encrypted: give the passphrase or the identity (age private key) that decrypts it")
 	}
 	content, err := age.Decrypt(r, k.identities...)
 	var none *age.NoIdentityMatchError

@@ -60,7 +60,7 @@ func parse(data []byte, password string) (found []*x509.Certificate, err error) 
 			more, problem = parseDER(block.Bytes, password)
 		case "CERTIFICATE REQUEST", "NEW CERTIFICATE REQUEST":
 			if len(blocks(data)) == 1 {
-				problem = errors.New("a certificate signing request: use the file that the authority sent in return")
+				problem = errors.New("a certificate signing request: use the certificate that the authority issued for this request")
 			}
 		}
 		if found = append(found, more...); err == nil {

@@ -26,7 +26,7 @@ const (
 
 var criticalAtCenter = []text{
 	{
-		sitesExpired, critical, "Sites that refuse this cluster's users because their feed has expired: %d.",
+		sitesExpired, critical, "Sites that have an expired feed and therefore refuse this cluster's users: %d.",
 		"Send these sites a new feed, or repair their network link to the center. Retire sites that no longer exist.", "keystone site feed NAME", pageSiteFeeds + "#as-files",
 	},
 	{
@@ -41,20 +41,20 @@ var warningsAtCenter = []text{
 		"keystone site feed NAME", pageSiteFeeds + "#as-files",
 	},
 	{
-		sitesExposed, warning, "Recently retired sites that received hashes of passwords that are still in use: %d.",
+		sitesExposed, warning, "Recently retired sites that may still hold hashes of users' current passwords: %d.",
 		"Reset these passwords, unless you know that the sites' disks were erased.", "keystone site exposed NAME --reset", pageSiteRetiring,
 	},
 	{
 		siteLogsBroken, warning, "Sites whose audit log arrived with missing entries (a gap) or contradicting entries (a fork) in the last 30 days: %d.",
-		"Ask the sites' administrators for the cause. Restoring a site from a backup causes a fork. A gap appears when entries expire before the site has reported them.", "keystone site audit NAME", "operator/site-watch.html",
+		"Ask the sites' administrators for the cause. Restoring a site from a backup causes a fork. A gap appears if log entries expire before the site has reported them.", "keystone site audit NAME", "operator/site-watch.html",
 	},
 	{
-		clientKeysEnding, warning, "Clients that are sent to a site, so that their keys, certificates or workload identity will permanently stop working at this center: %d.",
+		clientKeysEnding, warning, "Clients whose keys, certificates or workload identity will permanently stop working at this center, because the clients are copied to a site: %d.",
 		"If one of these applications also signs in at the center, create a second client with different keys for use at the center. Do this before you finish the upgrade or send the next feed.",
 		"keystone client create CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
-		clientKeysRefused, warning, "Clients that this center refuses because their keys, certificates or workload identity were once sent to a site: %d.",
+		clientKeysRefused, warning, "Clients that this center refuses because their keys, certificates or workload identity were sent to a site in the past: %d.",
 		"Give each client new credentials that were never sent to a site, or disable the client.",
 		"keystone client update CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
@@ -65,8 +65,8 @@ var warningsAtCenter = []text{
 }
 
 var nextAtCenter = []text{{
-	sitesWithoutFactor, next, "Sites that get the password hashes of people who need no second factor: %d.",
-	"Require a second factor for the roles that these sites select, so that a thief can't use a site's password hashes to sign in here. Alternatively, stop sending password hashes to these sites.",
+	sitesWithoutFactor, next, "Sites that get the password hashes of users who can sign in without a second factor: %d.",
+	"Require a second factor for the roles whose users are copied to these sites. Then a thief can't use a site's password hashes to sign in here. Alternatively, stop sending password hashes to these sites.",
 	"keystone role update ROLE --second-factor", pageSiteRetiring,
 }}
 

@@ -11,7 +11,7 @@ const passwordAlone code = "password_alone"
 
 var passwordAloneText = text{
 	passwordAlone, warning, "LDAP or RADIUS applications that accept everybody's account password without a second factor (passwords: alone): %d.",
-	"A stolen password is enough to sign in to these applications. Have users create device passwords, then change the setting.",
+	"A stolen password is enough to sign in to these applications. Ask users to create device passwords. Then change each application's passwords setting.",
 	"keystone client update CLIENT_ID --passwords default", "guides/device-passwords.html",
 }
 

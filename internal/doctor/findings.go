@@ -93,10 +93,10 @@ var criticalTexts = []text{
 		"Close registration, or remove the administrative scopes from the role in DEFAULT_USER_ROLE.", closeSignUp, pageHardening,
 	},
 	{
-		applyFailed, critical, "This node could not apply the file in KEYSTONE_APPLY.", "Correct the lines that the node's log names. The node retries automatically.",
+		applyFailed, critical, "This node could not apply the file in KEYSTONE_APPLY.", "The node's log says which lines of the file are wrong. Correct those lines. The node retries automatically.",
 		"keystone apply -f FILE --dry-run", "operator/apply.html",
 	},
-	{mailToLog, critical, "Emails are written to the log, so anybody who reads it can reset passwords.", "Unset KEYSTONE_MAIL_TO_LOG and restart the node.", "", "operator/mail.html"},
+	{mailToLog, critical, "Emails are written to the log, so anybody who reads the log can reset passwords.", "Unset KEYSTONE_MAIL_TO_LOG and restart the node.", "", "operator/mail.html"},
 	{
 		verificationNoMail, critical, "People who register must confirm their address, but there is no mail server.",
 		"Connect a mail server, or close registration.", closeSignUp, "operator/mail.html",
@@ -112,7 +112,7 @@ var warningTexts = []text{
 		"keystone settings set KEYSTONE_CLIENT_REGISTRATION=token", pageSettings,
 	},
 	{
-		adminWithoutFactor, warning, "Administrators without a second factor: %d.", "Ask them to add a passkey or an authenticator app to their account, and require one for their role.",
+		adminWithoutFactor, warning, "Administrators without a second factor: %d.", "Ask them to add a passkey or an authenticator app to their account, and require a second factor for their role.",
 		"keystone role update admin --second-factor", "operator/users.html",
 	},
 	openedByHelpDeskText,
@@ -123,7 +123,7 @@ var warningTexts = []text{
 	},
 	{
 		peerCertificateEnding, warning, "SAML applications or providers whose certificates all expire within 30 days: %d.",
-		"Get new metadata from these applications or providers, and update it in Keystone before they change their keys.", "", "guides/saml.html",
+		"Before these applications or providers change their keys, get their new metadata and enter it in Keystone.", "", "guides/saml.html",
 	},
 	{
 		authorityEnding, warning, "Trusted certificate authorities that have expired, or expire within 30 days: %d.",
@@ -131,13 +131,13 @@ var warningTexts = []text{
 		"keystone settings authorities --file FILE", pageTLS,
 	},
 	{
-		issuerNoURL, warning, "Some tokens name an issuer that is not a URL, so services that find Keystone by its public URL refuse them.",
+		issuerNoURL, warning, "Some tokens name an issuer that is not a URL. A service refuses these tokens if it expects Keystone's public URL as the issuer.",
 		"Use the public URL as the issuer, unless services expect the current issuer. Changing the issuer invalidates all access tokens.",
 		"keystone settings unset JWT_ISSUER", "guides/check-tokens-offline.html",
 	},
 	{
 		noTLS, warning, "Other machines reach this node without TLS, so passwords and tokens can be intercepted.",
-		"Give the node a certificate, or name the proxy that terminates TLS in KEYSTONE_TRUSTED_PROXIES.", "", pageTLS,
+		"Give the node a certificate. If a proxy terminates TLS, add that proxy to KEYSTONE_TRUSTED_PROXIES instead.", "", pageTLS,
 	},
 	{noRedundancy, warning, "The cluster stops if one node fails. Nodes that vote: %d.", "Run three nodes.", "keystone cluster join-command", "operator/membership.html"},
 	{diskLow, warning, "Nodes with less than 1 GB of free disk space: %d.", "Free space, or keep fewer audit log entries.", showStatus, "operator/sizing.html"},
@@ -145,7 +145,7 @@ var warningTexts = []text{
 		damagedCopies, warning, "Nodes that found damaged data and set it aside: %d.", "Check their disks. When all nodes are ready, delete the damaged-* folders in their data folders.",
 		showStatus, "operator/recovery.html",
 	},
-	{mixedVersions, warning, "The nodes run different versions.", "Finish the upgrade. New features work once all nodes run the new version.", showStatus, "operator/upgrade.html"},
+	{mixedVersions, warning, "The nodes run different versions.", "Finish the upgrade. New features work only after all nodes run the new version.", showStatus, "operator/upgrade.html"},
 	{
 		upgradeHeld, warning, "Nodes that hold back the upgrade with KEYSTONE_HOLD_COMMAND_VERSION: %d.",
 		"New features and rules don't apply yet. Finish the upgrade, or go back to the previous release.", "keystone upgrade finish", "operator/upgrade.html",
@@ -175,7 +175,7 @@ var warningTexts = []text{
 var nextTexts = []text{
 	{noAdmin, next, "There is no administrator yet.", "Create an administrator, and sign in to the console.", "keystone admin create --username NAME --email ADDRESS", pageFirstHour},
 	{
-		noPublicURL, next, "Keystone does not know its own address, which applications and passkeys need.", "Set the address at which browsers reach the cluster.",
+		noPublicURL, next, "Keystone does not know its own address. Applications and passkeys need that address.", "Set the address at which browsers reach the cluster.",
 		"keystone settings set KEYSTONE_PUBLIC_URL=https://HOST", pageFirstHour,
 	},
 	{noApplication, next, "No application uses Keystone yet.", "Register your first application.", "keystone client create ID --name NAME --redirect-uri URL", pageApplication},

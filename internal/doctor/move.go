@@ -33,9 +33,9 @@ func PreviewMove(r *store.Reader, by iam.Permissions, now, next iam.Settings) []
 	if moves {
 		m.checkApplications(r)
 		m.checkPeers(r)
-		m.add("sign_in_again", "People may have to sign in again, and links in emails, setup links and bookmarks still lead to "+now.Provider()+".",
+		m.add("sign_in_again", "People may have to sign in again. Bookmarks, setup links and links in emails still lead to "+now.Provider()+".",
 			"Redirect the old address to the new one for a while.")
-		m.add("infrastructure", "DNS, TLS certificates and the proxy must serve the new address. Scripts and SCIM directories must call it.",
+		m.add("infrastructure", "DNS, TLS certificates and the proxy must serve the new address. Scripts and SCIM directories must call the new address.",
 			"Run keystone proxy config again. On each node, also update KEYSTONE_PUBLIC_URL and ALLOWED_HOSTS if they are set.")
 	}
 	return m.effects
@@ -79,10 +79,10 @@ func (m *move) checkPasskeys(r *store.Reader) {
 func (m *move) checkIssuer(moves bool) {
 	switch {
 	case m.now.Issuer != m.next.Issuer:
-		m.add("issuer_changes", "The issuer becomes "+m.next.Issuer+". Access tokens that name an old issuer are refused. Refresh tokens and API keys keep working.",
-			"Give the new issuer to services that check it, or that use it as their audience.")
+		m.add("issuer_changes", "The issuer becomes "+m.next.Issuer+". Keystone refuses access tokens that name an old issuer. Refresh tokens and API keys keep working.",
+			"Configure the new issuer in every service that checks the issuer or uses it as its audience.")
 	case moves && m.next.Issuer != m.next.Provider():
-		m.add("issuer_stays", "JWT_ISSUER stays "+m.next.Issuer+". Tokens from /api/v1/auth keep that issuer, while ID tokens and discovery name the new URL.",
+		m.add("issuer_stays", "JWT_ISSUER stays "+m.next.Issuer+". Tokens from /api/v1/auth keep that issuer, but ID tokens and the discovery document name the new URL.",
 			"To move the issuer too, run: keystone settings unset JWT_ISSUER")
 	}
 }

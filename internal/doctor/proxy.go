@@ -19,7 +19,7 @@ const (
 
 var addressTexts = []text{
 	{
-		proxyUntrusted, warning, "Proxies that forward requests but are not trusted: %d. All their visitors share one rate limit, so a few mistyped passwords can lock everybody out.",
+		proxyUntrusted, warning, "Proxies that forward requests but are not trusted: %d. All visitors behind such a proxy share one rate limit, so a few mistyped passwords can lock everybody out.",
 		"If these are your proxies, add them to KEYSTONE_TRUSTED_PROXIES on every node.", "", pageProxy + "#the-visitors-address",
 	},
 	{
@@ -28,7 +28,7 @@ var addressTexts = []text{
 		"keystone proxy config PROXY --behind NETWORK", pageProxy + "#the-visitors-address",
 	},
 	{
-		proxyForwarded, warning, "A sign-in was recorded without an address, because its headers Forwarded and X-Forwarded-For named different visitors.",
+		proxyForwarded, warning, "A sign-in was recorded without an address, because the request's headers Forwarded and X-Forwarded-For named different visitors.",
 		"Your proxy sets only one of these two headers. Configure the proxy to remove the other header from requests.", "keystone proxy config PROXY", pageProxy + "#the-visitors-address",
 	},
 	{

@@ -24,7 +24,7 @@ const UnconfirmedDisconnect = "unconfirmed_disconnect"
 
 var (
 	radiusUnconfirmedText = text{
-		radiusUnconfirmed, warning, "RADIUS connections that may still be open although the user's access has ended, because the device has not confirmed the disconnect in the last day: %d.",
+		radiusUnconfirmed, warning, "RADIUS connections that may still be open although the user's access has ended: %d. Their devices have not confirmed the disconnect in the last day.",
 		"End these connections on the devices, and turn on dynamic authorization (RFC 5176) there. If a device does not support dynamic authorization, set its client's disconnect port to none.",
 		"keystone client update CLIENT_ID --disconnect-port PORT", pageRADIUS,
 	}
@@ -49,7 +49,7 @@ var (
 	}
 	radiusAmbiguousText = text{
 		radiusAmbiguous, warning, "Devices that get no RADIUS answers because their network is listed in two clients: %d.",
-		"Remove the network from one of the clients, by listing only its other networks.", "keystone client update CLIENT_ID --allowed-ip NETWORK", pageRADIUS,
+		"Remove the network from one of the two clients. To do so, list only the networks that this client should keep.", "keystone client update CLIENT_ID --allowed-ip NETWORK", pageRADIUS,
 	}
 	radiusClientUnusableText = text{
 		radiusClientUnusable, warning, "Devices that get no RADIUS answers because their client is disabled or has no shared secret: %d.",
@@ -57,7 +57,7 @@ var (
 	}
 	radiusExceptionText = text{
 		radiusException, warning, "RADIUS clients that accept requests without a Message-Authenticator: %d.",
-		"Somebody on the network path may be able to forge answers to their devices. Update the devices, or use RadSec.",
+		"An attacker on the network may be able to forge RADIUS answers to these clients' devices. Update the devices, or use RadSec.",
 		"keystone client update CLIENT_ID --message-authenticator-optional=false", pageRADIUS,
 	}
 )

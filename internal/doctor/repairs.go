@@ -10,13 +10,13 @@ const (
 
 var warningsOfRepairs = []text{
 	{
-		backupsForeign, warning, "Backups in the backup folder that another cluster made, or that were made before a restore or recovery: %d.",
+		backupsForeign, warning, "Files in the backup folder that come from another cluster, or from before a restore or recovery: %d.",
 		"This cluster ignores these backups, and never deletes them. Give each cluster its own folder, and move or delete the files that you no longer need.",
 		"keystone backup list FOLDER", pageBackups,
 	},
 	{
 		backupsFuture, warning, "Backups that are dated in the future: %d.",
-		"Check the clock. If it is right, choose a backup to restore by the highest log index, not by the date.", "keystone backup list FOLDER", pageBackups,
+		"Check the clock. If the clock is right, don't rely on the dates when you restore: the newest backup is the one with the highest log index.", "keystone backup list FOLDER", pageBackups,
 	},
 	{
 		clockSetBack, warning, "The system clock of this node was set back, and the time that Keystone uses is still %s ahead of the system clock.",

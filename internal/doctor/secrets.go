@@ -9,7 +9,7 @@ const (
 
 var (
 	previousSecretInUseText = text{
-		previousSecretInUse, warning, "Hosts, LDAP applications and RADIUS devices that still use the secret from before a rotation: %d.",
+		previousSecretInUse, warning, "Hosts, LDAP applications and RADIUS devices that still use the old secret after a rotation: %d.",
 		"Give them the new secret before the old secret expires. On a Linux host, run install.sh again.", "", "operator/ldap-radius-listeners.html",
 	}
 	ldapWrongSecretText = text{

@@ -34,10 +34,10 @@ const (
 var criticalAtSite = []text{
 	{
 		feedExpired, critical, "The feed expired on %s, so users from the center can't sign in.",
-		"Import a new feed, restore the link, or ask the center for an extension code.", importFeed, "operator/site-deadline.html",
+		"Import a new feed, repair the network link to the center, or ask the center for an extension code.", importFeed, "operator/site-deadline.html",
 	},
 	{
-		clockBehindFeed, critical, "This site's clock shows a time before its feed was created (%s), so users from the center can't sign in.",
+		clockBehindFeed, critical, "This site's clock is earlier than the creation time of the site's feed (%s), so users from the center can't sign in.",
 		"Correct the clock of this site. If it is already correct, ask the center to correct its clock.", showSite, "operator/site-deadline.html#a-wrong-clock",
 	},
 	{
@@ -51,21 +51,21 @@ var criticalAtSite = []text{
 }
 
 var warningsAtSite = []text{
-	{feedEnding, warning, "More than half of the feed's lifetime has passed. It expires on %s.", "Import a new feed, or restore the link.", importFeed, pageSiteFeeds + "#as-files"},
+	{feedEnding, warning, "More than half of the feed's lifetime has passed. The feed expires on %s.", "Import a new feed, or repair the network link to the center.", importFeed, pageSiteFeeds + "#as-files"},
 	{
 		linkDown, warning, "The link to the center is down, so the center's revocations don't reach this site: %s",
-		"Check the network and the address of the center. Until then, carry feeds as files.", showSite, pageSiteFeeds + "#over-a-link",
+		"Check the network and the address of the center. Until the link works again, bring feeds to this site as files.", showSite, pageSiteFeeds + "#over-a-link",
 	},
 	{
 		siteRestored, warning, "This site was restored from a backup, so people who were removed or blocked after the backup may be able to sign in.",
-		"Import a new feed, which restores the blocks that this site had reported to the center. Then block or lock again any other users who were blocked or locked after the backup.", importFeed, pageSiteRecovery + "#after-a-restore-of-a-site",
+		"Import a new feed. The feed restores the blocks that this site had reported to the center. If other users were blocked or locked after the backup, block or lock them again.", importFeed, pageSiteRecovery + "#after-a-restore-of-a-site",
 	},
 	{
 		blocksToReview, warning, "People whom this site has blocked, because a restore of the center undid the revocation of their access: %d.",
 		"Ask the center whether each person should have access. Then unblock the person, or block them yourself to keep them out.", "keystone site blocks", pageSiteRecovery + "#after-a-restore-of-the-center",
 	},
 	{
-		clientsWithoutSecret, warning, "Applications of the center that have no secret here yet: %d.", "Create a secret for each application, and enter it in the application at this site.",
+		clientsWithoutSecret, warning, "Applications from the center that have no client secret at this site yet: %d.", "Create a secret for each application, and enter it in the application at this site.",
 		"keystone site secrets FOLDER", pageSiteEnroll + "#client-secrets",
 	},
 	{
@@ -74,7 +74,7 @@ var warningsAtSite = []text{
 	},
 	{
 		certificateBeforeEnd, warning, "The TLS certificate expires on %s, before the feed does.",
-		"Install a certificate that is valid for longer than the feed. While the site has no network connection, the certificate may not be renewed in time.", "", pageSiteEnroll + "#passkeys",
+		"Install a certificate that expires later than the feed. If the site has no network connection, renewing the certificate may fail.", "", pageSiteEnroll + "#passkeys",
 	},
 }
 
@@ -82,7 +82,7 @@ var warningsAtSite = []text{
 var remediesAtSite = map[code]string{
 	noApplication:         "Select applications for this site at the center, or register a local application here.",
 	noPeople:              "Select people for this site at the center, or create local accounts here.",
-	peerCertificateEnding: "Get new metadata from these applications or providers, and update it in Keystone before they change their keys. If an entry comes from the center, update it at the center.",
+	peerCertificateEnding: "Before these applications or providers change their keys, get their new metadata and enter it in Keystone. If an entry comes from the center, update it at the center.",
 	settingsIgnored:       "The cluster's settings apply, and the password rules come from the center. Remove the values from the configuration of the nodes.",
 }
 

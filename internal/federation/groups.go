@@ -24,7 +24,7 @@ const maxGroups = iam.MaxGroupsOfUser
 // A part of somebody's groups must not pass for all: another group may be the one that requires a second factor.
 var (
 	errManyGroups = errors.New("the person is in more than 1,000 groups: configure the provider to send only the groups that Keystone needs")
-	errGroupsLink = errors.New("the person is in more groups than Microsoft lists in a token: configure it to send only the groups that are assigned to the application")
+	errGroupsLink = errors.New("the person is in more groups than Microsoft lists in a token: configure Microsoft Entra to send only the groups that are assigned to the application")
 )
 
 // groupsNamed reads the keys of groups. One that is a DN is named by its first part.

@@ -142,7 +142,7 @@ func (s *Service) readSAML(ctx context.Context, p iam.Provider, callback, text s
 	case l.Status == saml.StatusRequestDenied:
 		return Answer{Error: denied}
 	case l.Status == saml.StatusInvalidNameIDPolicy:
-		err = errors.New("the identity provider sends no persistent name ID to Keystone: configure one at the provider, or map an attribute that identifies people to the claim sub")
+		err = errors.New("the identity provider sends no persistent name ID to Keystone: configure one at the provider, or map the claim sub to an attribute that identifies each person")
 	case l.Status != "":
 		err = errors.New("the provider has refused the login: " + statusWord(l.Status))
 	}
@@ -186,7 +186,7 @@ func (a *Assertion) identify(t Trip) (Identity, error) {
 	case a.Request != t.requestID():
 		return Identity{}, errors.New("the assertion belongs to another login: its InResponseTo does not match")
 	case t.Fresh && a.AuthTime < t.Began.Add(-skew):
-		return Identity{}, errors.New("the provider was asked to make the person sign in again, but did not")
+		return Identity{}, errors.New("Keystone asked the provider to make the person sign in again, but the provider did not do so")
 	}
 	return a.Identity, nil
 }
@@ -210,9 +210,9 @@ func samlIdentity(p iam.Provider, l saml.Login) (Identity, error) {
 	chosen := slices.ContainsFunc(p.SAML.Attributes, func(a iam.SAMLAttribute) bool { return a.Claim == "sub" })
 	switch {
 	case chosen && i.Subject == "":
-		return Identity{}, errors.New("the assertion lacks the attribute that identifies people")
+		return Identity{}, errors.New("the assertion lacks the attribute that identifies the person")
 	case !chosen && l.Subject.Format == saml.FormatTransient:
-		return Identity{}, errors.New("the identity provider sends a new name ID at each login: set the name ID format to persistent at the provider, or map an attribute that identifies people to the claim sub")
+		return Identity{}, errors.New("the identity provider sends a new name ID at each login: set the name ID format to persistent at the provider, or map the claim sub to an attribute that identifies each person")
 	case !chosen:
 		i.Subject = l.Subject.NameID
 	}

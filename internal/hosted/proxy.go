@@ -69,7 +69,7 @@ func (p *Proxied) FindSite() (found bool, err error) {
 	case len(sites) == 0 || !found && !p.Navigates:
 		return false, nil
 	case !found:
-		return false, iam.Errorf(iam.Forbidden, "The application has no redirect URI for this host and path. Add one that ends with %s.", signin.ProxyCallback).
+		return false, iam.Errorf(iam.Forbidden, "The application has no redirect URI for this host and path. Add a redirect URI that ends with %s.", signin.ProxyCallback).
 			WithSent("address", p.Host+p.path())
 	case access.AdmitToWebsite(p.App) != access.Admitted:
 		return false, iam.Errorf(iam.Forbidden, "An application behind a proxy must be first-party: set first_party (--first-party).")

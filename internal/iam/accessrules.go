@@ -192,7 +192,7 @@ func (c Claim) check() error {
 	case slices.Contains(reservedClaims, Fold(c.Name)):
 		return Invalid(field, "is reserved: choose another name")
 	case c.From == "" && c.Value == "" && len(c.When) == 0:
-		return Invalid(field, "must have one of the fields from, when or value")
+		return Invalid(field, "must have one of the fields \"from\", \"when\" or \"value\"")
 	case c.From != "" && !slices.Contains(ClaimSources, c.From) && !c.hasKeycloakSource() && !(isAttribute && attributeForm.MatchString(attribute)):
 		return Invalid(field, `must come from attributes.NAME, client_roles.CLIENT or one of %s; a fixed value is written {"value": "…"}`, strings.Join(ClaimSources, ", "))
 	case !slices.Contains([]string{"", ClaimString, ClaimList, ClaimBoolean, ClaimNumber}, c.Type):
@@ -200,7 +200,7 @@ func (c Claim) check() error {
 	}
 	for _, one := range c.When {
 		if one.Role.IsZero() == one.Group.IsZero() || one.Value == "" {
-			return Invalid(field, "must have a value, and either a role or a group, in each case under when")
+			return Invalid(field, "must have a value and either a role or a group in each entry of the list \"when\"")
 		}
 		if err := c.checkValue(field, one.Value); err != nil {
 			return err

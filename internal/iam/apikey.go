@@ -66,7 +66,7 @@ func (k APIKey) Lifetime(days int64) (time.Duration, error) {
 // Check refuses a name or a scope that no key can have.
 func (k APIKey) Check() error {
 	if k.Name == "" || strings.ContainsAny(k.Name, "\n\t") {
-		return Invalid("name", "must be one line that says what the key or password is for")
+		return Invalid("name", "must be one line of text that describes the purpose of the key or password")
 	}
 	if k.Device && (k.Service || len(k.Scope) > 0 || len(k.NTHash) > 200) {
 		return Errorf(InternalError, "A device password belongs to a person, and has no scopes.")

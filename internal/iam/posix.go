@@ -109,7 +109,7 @@ func PosixNumberField(isGroup bool) string {
 // PosixNumber refuses the numbers that hosts use for system accounts, such as 0 for root and 65534 for nobody, and then returns 0.
 func PosixNumber(field string, n int64) (uint32, error) {
 	if n < 1000 || (n >= 60000 && n <= 65535) || n > int64(LastPosixNumber) {
-		return 0, Invalid(field, "must be from 1000 to 59999 or from 65536 to %d, because hosts use the other numbers for system accounts", LastPosixNumber)
+		return 0, Invalid(field, "must be from 1000 to 59999 or from 65536 to %d, because Linux hosts use the other numbers for system accounts", LastPosixNumber)
 	}
 	return uint32(n), nil
 }

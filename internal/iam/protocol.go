@@ -72,7 +72,7 @@ func (c Client) checkProtocol() error {
 	return cmp.Or(
 		when(c.Protocol != ProtocolLDAP && c.Protocol != ProtocolRADIUS, "protocol", "must be ldap, radius or empty"),
 		when(c.Passwords != "" && !slices.Contains(PasswordModes, c.Passwords), "passwords", "must be default, device, with-code or alone"),
-		when(c.Passwords == PasswordsAlone && c.SecondFactor, "passwords", "can't be set to alone for a client that requires a second factor"),
+		when(c.Passwords == PasswordsAlone && c.SecondFactor, "passwords", "can't be \"alone\" for a client that requires a second factor"),
 		when(c.Type != Confidential, "client_type", "must be confidential for a client that uses LDAP or RADIUS"),
 		when(c.ThirdParty || c.Registrant != "", "first_party", "must be true for a client that uses LDAP or RADIUS, because such a client sees people's passwords"),
 		when(len(c.RedirectURIs) > 0, "redirect_uris", unlessOAuth),
@@ -80,6 +80,6 @@ func (c Client) checkProtocol() error {
 		when(len(c.Scopes) > 0, "scopes", unlessOAuth),
 		when(c.SAML != nil, "saml", unlessOAuth),
 		when(c.Trusted || c.CacheLease, "is_trusted", "and cache_lease must be false for a client that uses LDAP or RADIUS"),
-		when(c.AuthMethod() != AuthBasic, "protocol", "must be empty for a client that authenticates with keys, a certificate or a workload"),
+		when(c.AuthMethod() != AuthBasic, "protocol", "must be empty for a client that authenticates with keys, a certificate or a workload identity"),
 	)
 }

@@ -142,7 +142,7 @@ func (c Client) checkSAML() error {
 	case len(c.SAML.Certificates) > maxSAMLCertificates || slices.ContainsFunc(c.SAML.Certificates, func(der []byte) bool { return len(der) > maxCertificate }):
 		return Invalid("saml.certificates", "must be at most %d certificates, of at most %d bytes each", maxSAMLCertificates, maxCertificate)
 	case c.SAML.SignedRequests && len(c.SAML.Certificates) == 0:
-		return Invalid("saml.certificates", "must have the application's certificate if requests have to be signed")
+		return Invalid("saml.certificates", "must include the application's certificate if the application must sign its requests")
 	case c.SAML.NameID != "" && !slices.Contains(NameIDs, c.SAML.NameID):
 		return Invalid("saml.name_id", "must be one of %s", strings.Join(NameIDs, ", "))
 	case len(c.SAML.Attributes) > maxSAMLAttributes || !all(c.SAML.Attributes, SAMLAttribute.complete):

@@ -56,7 +56,7 @@ func (w *Workload) Identity() (parts []string) {
 }
 
 // DefaultAccountWarning is shown for a Workload that UsesDefaultAccount.
-const DefaultAccountWarning = "Every pod in that namespace that does not name a service account runs as the service account default, and so can act as this client. Give your pod its own service account."
+const DefaultAccountWarning = "Every pod in that namespace that does not name a service account runs as the service account \"default\". All such pods can act as this client. Give your pod its own service account."
 
 // UsesDefaultAccount tells whether the subject is the service account that Kubernetes gives to all pods of a namespace.
 func (w *Workload) UsesDefaultAccount() bool {

@@ -38,7 +38,7 @@ func (f *File) openJSONList() error {
 			login = login || field == fieldUsername || field == fieldEmail
 		}
 		if f.format == api.FormatJSON && !login && len(v) > len("{}") {
-			return &Error{Line: line, Reason: "the file is JSON, but Keystone can read only JSON exports of Keycloak or Auth0, and lists of objects with a username or an email: convert the file to CSV"}
+			return &Error{Line: line, Reason: "the file is JSON, but it is neither an export of Keycloak or Auth0 nor a list of objects with a username or an email: convert the file to CSV"}
 		}
 		return seen
 	})

@@ -32,13 +32,13 @@ func (f *File) parseAuthelia(text io.Reader, emit func(*row) error) error {
 	for pair := range slices.Chunk(top.Content, 2) {
 		if top.Kind == yaml.MappingNode && pair[0].Value == "users" {
 			if users != nil {
-				return &Error{Line: pair[0].Line, Reason: "the file has the key users twice: merge the two lists"}
+				return &Error{Line: pair[0].Line, Reason: "the file has the key \"users\" twice: merge the two lists"}
 			}
 			users = pair[1]
 		}
 	}
 	if users == nil || (users.Kind != yaml.MappingNode && len(users.Content) > 0) {
-		return &Error{Reason: "the file is YAML, but not an Authelia user file, which has a key users that maps each username to an account"}
+		return &Error{Reason: "the file is YAML, but not an Authelia user file. Such a file lists the accounts by username under the key \"users\""}
 	}
 	for pair := range slices.Chunk(users.Content, 2) {
 		r := &row{line: pair[0].Line, kind: kindUser}

@@ -182,13 +182,13 @@ func (t *table) row(cells []string, line int, ended bool) *row {
 	}
 	if len(cells) > width && slices.ContainsFunc(cells[width:], isFilled) {
 		if t.separator == "" {
-			r.refuse("", "has a value in a column without a header: name the column, or empty it")
+			r.refuse("", "has a value in a column without a header: name the column, or delete its values")
 		}
 		r.refuse("", fmt.Sprintf("has %d cells, and the header has %d: put quotation marks around a value with %q in it", len(cells), width, t.separator))
 		return r // its cells have shifted, so any of them may be the password
 	}
 	if len(cells) < width && !ended {
-		r.refuse("", "ends before its last column, at the end of the file, which may have been cut off")
+		r.refuse("", "ends before its last column. It is the last row, so the file may have been cut off")
 	}
 	values := make([]string, len(t.columns))
 	copy(values, cells)

@@ -75,7 +75,7 @@ func (k *realm) readClient(r *row, v jsontext.Value) {
 	r.readKeycloakAuthentication(from)
 	if len(from.Flows) > 0 {
 		c.Active = false
-		r.note("is_active", "the client has its own sign-in flow, which may keep people out: it is disabled until you have checked who may use it")
+		r.note("is_active", "the client has its own sign-in flow, which may keep people out: the client is disabled until you have checked who may use it")
 	}
 	r.readWebOrigins(from)
 	k.readTokenOptions(r, from)

@@ -153,7 +153,7 @@ func (f *File) role(r *row) *row {
 	name, reason := f.roleName(written)
 	if f.roles.byName[iam.Fold(name)] != nil {
 		name = fmt.Sprintf("%.40s-%.4s", name, strings.ReplaceAll(iam.DerivedID("role", key).String(), "-", ""))
-		reason = "would have the name of another role in the file, so it was renamed to " + name
+		reason = "would have the same name as another role in the file, so it was renamed to " + name
 	}
 	if reason != "" {
 		r.note("name", reason)

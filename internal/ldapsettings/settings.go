@@ -68,7 +68,7 @@ func (v values) gitea() api.LDAPApplication {
 
 func (v values) grafana() api.LDAPApplication {
 	q := strconv.Quote
-	return application("grafana", "Put these into [[servers]] in ldap.toml, and turn on [auth.ldap]. Save the authority's certificate as the file in root_ca_cert. "+
+	return application("grafana", "Put these into [[servers]] in ldap.toml, and turn on [auth.ldap]. Save the authority's certificate at the path given in root_ca_cert. "+
 		"Map groups to roles with [[servers.group_mappings]].",
 		"host", q(v.host), "port", v.port, "use_ssl", "true", "start_tls", v.byScheme("false", "true"), "root_ca_cert", q("/etc/grafana/keystone-ca.pem"),
 		"bind_dn", q(v.BindDN), "bind_password", q(api.LDAPSecretPlaceholder),
@@ -77,7 +77,7 @@ func (v values) grafana() api.LDAPApplication {
 }
 
 func (v values) jellyfin() api.LDAPApplication {
-	return application("jellyfin", "Enter these in the settings of the plugin LDAP Authentication. Save the authority's certificate as the file in LDAP Root CA Path. "+
+	return application("jellyfin", "Enter these in the settings of the plugin LDAP Authentication. Save the authority's certificate at the path given in the field LDAP Root CA Path. "+
 		"Leave Allow Password Change off, because the plugin doesn't send the old password.",
 		"LDAP Server", v.host, "LDAP Port", v.port, "Secure LDAP", v.byScheme("on", "off"), "StartTLS", v.byScheme("off", "on"),
 		"LDAP Root CA Path", "/etc/jellyfin/keystone-ca.pem",
@@ -90,7 +90,7 @@ func (v values) jellyfin() api.LDAPApplication {
 func (v values) nextcloud() api.LDAPApplication {
 	return application("nextcloud", "Run occ app:enable user_ldap and occ ldap:create-empty-config, which prints an ID such as s01. Then set each value with occ "+
 		"ldap:set-config s01 NAME 'VALUE'. Add the authority's certificate to the operating system's trust store. Nextcloud checks "+
-		"the same password again every few minutes, so the mode with-code does not work.",
+		"the same password again every few minutes, so you can't require an authenticator code with the password (the mode with-code).",
 		"ldapHost", v.scheme+"://"+net.JoinHostPort(v.host, v.port), "ldapPort", v.port, "ldapTLS", v.byScheme("0", "1"),
 		"ldapAgentName", v.BindDN, "ldapAgentPassword", api.LDAPSecretPlaceholder,
 		"ldapBase", v.BaseDN, "ldapBaseUsers", v.PeopleDN, "ldapBaseGroups", v.GroupsDN,
@@ -102,7 +102,7 @@ func (v values) nextcloud() api.LDAPApplication {
 }
 
 func (v values) proxmox() api.LDAPApplication {
-	return application("proxmox", "Save the authority's certificate as the file in capath. "+
+	return application("proxmox", "Save the authority's certificate at the path given in capath. "+
 		"Pass each value as --NAME VALUE to pveum realm add keystone --type ldap, then run pveum realm sync keystone. "+
 		"Proxmox skips groups whose names have characters other than A to Z, digits, dots, hyphens and underscores.",
 		"server1", v.host, "port", v.port, "mode", v.byScheme("ldaps", "ldap+starttls"), "verify", "1", "capath", "/etc/pve/keystone-ca.pem",

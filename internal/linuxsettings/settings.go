@@ -107,7 +107,7 @@ func warnings(c Cluster) []string {
 	for _, n := range c.Nodes {
 		switch {
 		case n.State != "alive":
-			all = append(all, fmt.Sprintf("The node %s does not answer, so these settings don't list it. Get them again when it is back.", n.Name))
+			all = append(all, fmt.Sprintf("The node %s does not answer, so these settings don't list it. Get the settings again when the node is back.", n.Name))
 		case len(n.LDAPURLs) == 0:
 			all = append(all, fmt.Sprintf("The node %s does not listen for LDAP. Set KEYSTONE_LDAPS=:636 on it, restart it, and get these settings again.", n.Name))
 		}

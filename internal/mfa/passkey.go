@@ -44,7 +44,7 @@ type UnknownPasskey string
 func (UnknownPasskey) Error() string { return "nobody has this passkey" }
 
 func refused(cause, detail error) error {
-	text := "The passkey was not accepted: use one that belongs to an account here, or log in with the password."
+	text := "The passkey was not accepted: use a passkey that is registered on this server, or log in with the password."
 	if errors.Is(cause, ErrPasskeyLate) {
 		text = "The passkey request has expired, or was started in another browser: start again."
 	}
@@ -212,7 +212,7 @@ func (p *Passkeys) RegisterFirst(ctx context.Context, user iam.ID, name string, 
 func (p *Passkeys) RegisterSole(ctx context.Context, user iam.ID, name string, answer []byte, bound string) (iam.Factor, fsm.Proof, error) {
 	f, proof, err := p.RegisterFirst(ctx, user, name, answer, bound)
 	if err == nil && !proof.Verified {
-		err = refused(ErrPasskeyInvalid, errors.New("the passkey did not verify its user with a PIN or biometrics, so it can't be used without a password"))
+		err = refused(ErrPasskeyInvalid, errors.New("the passkey did not verify its user with a PIN or biometrics, so the passkey can't be used without a password"))
 	}
 	return f, proof, err
 }

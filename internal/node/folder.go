@@ -117,7 +117,7 @@ func (f *folder) closeToOthers() {
 	}
 	err = os.Chmod(f.path, 0o700) //nolint:gosec // a folder needs the right to enter it
 	if err != nil && info.Mode().Perm()&0o007 != 0 {
-		f.warnings = append(f.warnings, fmt.Sprintf("every user of this machine may enter the data folder, which belongs to another user and has the mode %04o: the files in it are private, but you should run chmod o-rwx on the folder", info.Mode().Perm()))
+		f.warnings = append(f.warnings, fmt.Sprintf("the data folder belongs to another user and has the mode %04o, so every user of this machine may enter it. The files in it are private, but you should run chmod o-rwx on the folder", info.Mode().Perm()))
 	}
 }
 

@@ -156,7 +156,7 @@ func (f *folder) exchange(scratch string) (kept string, err error) {
 // openUsed opens the folder of a node that does not run.
 func openUsed(path string) (*folder, error) {
 	if !IsUsed(path) {
-		return nil, fmt.Errorf("no node was ever run on the folder %s: name the node's data folder with --data", path)
+		return nil, fmt.Errorf("no node has ever used the folder %s: name the node's data folder with --data", path)
 	}
 	return openFolder(path)
 }

@@ -60,7 +60,7 @@ func (s *Service) asserts(ctx context.Context, c *iam.Client, text string) (bool
 	case endOf(a) <= now:
 		wrong = "it has expired, has no exp, or was signed more than 10 minutes ago"
 	case endOf(a) > ahead+maxAssertion.Seconds():
-		wrong = "without iat, its exp must be at most 10 minutes ahead"
+		wrong = "it has no iat, so its exp must be at most 10 minutes in the future"
 	case a.ID == "" || len(a.ID) > 1024:
 		wrong = "its jti is missing or too long"
 	}

@@ -56,7 +56,7 @@ func (s *Service) source(ctx context.Context, r request) (*token.Claims, error) 
 	case err != nil && iam.CodeOf(err) != iam.InvalidToken:
 		return nil, err
 	case err != nil:
-		return nil, iam.Errorf(iam.InvalidRequest, "The subject_token has expired, was revoked, or is not for this client: its aud must be the client_id or one of the client's audiences.")
+		return nil, iam.Errorf(iam.InvalidRequest, "The subject_token has expired, was revoked, or is not for this client. The token's aud must be the client_id or one of the client's audiences.")
 	case claims.Type != token.TypeAccess || !claims.Proven || claims.SessionID.IsZero():
 		return nil, iam.Errorf(iam.InvalidRequest, "The subject_token must belong to a user. To get a token for itself, a service uses client_credentials.")
 	case len(claims.Sources) >= maxExchanges:

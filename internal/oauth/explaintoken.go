@@ -75,7 +75,7 @@ func (s *Service) verdictOn(m access.Moment, f view.Finding, reader *iam.Client,
 	case view.StageKey:
 		return verdictOnAPIKey(m, raw)
 	case view.StageEpoch:
-		return tokenVerdict{stage, "An administrator or a restore from a backup revoked all tokens after this token was issued.", remedyReplace}
+		return tokenVerdict{stage, "After this token was issued, all tokens were revoked by an administrator or by a restore from a backup.", remedyReplace}
 	case view.StageClient:
 		return verdictOnIssuingClient(m, f.Issued)
 	case view.StageToken:
@@ -98,20 +98,20 @@ func (s *Service) verdictOnFlaw(flaw token.Flaw, claims map[string]any) tokenVer
 	expires, _ := claims["exp"].(float64)
 	settings := s.View.Settings()
 	if epoch, _ := claims["epoch"].(float64); flaw == token.UnknownKey && settings.IsOwnAudience(issuer) && epoch < float64(s.View.Epoch().Number) {
-		return tokenVerdict{string(view.StageEpoch), "According to its claims, the token was issued before an administrator or a restore revoked all tokens and replaced the signing keys.", remedyReplace}
+		return tokenVerdict{string(view.StageEpoch), "The token's claims show that it is outdated. After it was issued, an administrator or a restore revoked all tokens and replaced the signing keys.", remedyReplace}
 	}
 	words := map[token.Flaw][2]string{
-		token.Malformed:      {"This is neither a JWT nor an API key.", "Check that you copied the whole token. A JWT has three parts with dots between them, and at most 8 KiB."},
+		token.Malformed:      {"This is neither a JWT nor an API key.", "Check that you copied the whole token. A JWT has three parts with dots between them, and is at most 8 KiB long."},
 		token.IsRefreshToken: {"This is a refresh token. It works only at the token endpoint.", "Send the access_token instead."},
 		token.NotAccessToken: {"Keystone signed this token, but it is an ID token or another token that gives no access.", "Send the access_token instead."},
 		token.UnknownKey: {
-			"The token was signed with a key that this cluster doesn't have. Another server issued it, or its key was withdrawn or removed.",
+			"The token was signed with a key that this cluster doesn't have. Another server issued the token, or the key was withdrawn or removed.",
 			fmt.Sprintf("Check where the token came from: it names the issuer %.100q.", issuer),
 		},
 		token.RetiredKey:     {"The key that signed the token is no longer in use.", remedyReplace},
 		token.WrongSignature: {"The signature doesn't match. The token was changed or cut short, or another server made it.", "Copy the token again, or get a new one."},
 		token.WrongIssuer: {
-			fmt.Sprintf("The token names the issuer %.100q, but this cluster is now %q.", issuer, cmp.Or(settings.Provider(), settings.Issuer)), remedyReplace,
+			fmt.Sprintf("The token names the issuer %.100q, but this cluster's issuer is now %q.", issuer, cmp.Or(settings.Provider(), settings.Issuer)), remedyReplace,
 		},
 		token.NotYetValid: {"The token's issue time is in the future, according to this node's clock.", "Compare the clocks of the nodes with: keystone doctor"},
 		token.Expired:     {"The token has expired. Its exp is " + dateOf(int64(expires)) + ", and it is now " + dateOf(s.Now().Unix()) + ".", remedyReplace},
@@ -248,7 +248,7 @@ func tokenNotes(f view.Finding, reader *iam.Client) []string {
 	lost := iam.Without(f.Issued.Scope, f.Worth.Scope)
 	note(len(f.Worth.Scope) == 0, "The token has no scopes. Any endpoint that requires a scope answers 403.")
 	note(len(lost) > 0, "The token was issued with scopes that its owner no longer has: "+strings.Join(lost, " ")+".")
-	note(f.Worth.KeyThumbprint != "", "The token is bound to a key. It must be sent as Authorization: DPoP, with a proof.")
+	note(f.Worth.KeyThumbprint != "", "The token is bound to a key. The token must be sent as Authorization: DPoP, with a proof.")
 	note(f.Worth.CertThumbprint != "", "The token is bound to a TLS client certificate, and works only on connections with that certificate.")
 	note(f.Worth.APIKey, "This is an API key. It works with introspection, but has no signature that a service could verify.")
 	return notes

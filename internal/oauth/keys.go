@@ -74,7 +74,7 @@ func (s *Service) nextKey(keys []iam.Key, alone bool) (iam.Key, error) {
 		// Every key is kept until what it signed has expired, so they must not be made faster than they sign.
 		keys = token.Usual(keys)
 		if waits(keys, now) {
-			return iam.Key{}, iam.Errorf(iam.Conflict, "A new key is already published, and will start to sign soon.")
+			return iam.Key{}, iam.Errorf(iam.Conflict, "A new key is already published, and Keystone will soon start to sign with it.")
 		}
 		signFrom = token.PlanRotation(keys, now, time.Duration(settings.KeyPublishSeconds)*time.Second)
 	}
@@ -114,7 +114,7 @@ func (s *Service) sharedKey(keys []iam.Key, now iam.Time) (iam.Key, error) {
 	}
 	key, err := token.ImportHS256([]byte(s.SharedKey.Reveal()), now, now, s.Seal)
 	if usual := token.Usual(keys); err == nil && len(usual) > 0 && usual[len(usual)-1].ID == key.ID {
-		err = iam.Errorf(iam.Conflict, "The key in this node's JWT_SECRET_KEY is already the signing key. Set the new key on every node first, and then rotate.")
+		err = iam.Errorf(iam.Conflict, "The key in this node's JWT_SECRET_KEY is already the signing key. Set a new JWT_SECRET_KEY on every node first, and then rotate.")
 	}
 	return key, err
 }

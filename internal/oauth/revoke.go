@@ -89,7 +89,7 @@ func (s *Service) MayIntrospect(c Caller) (*iam.Client, error) {
 			return client, nil
 		}
 	}
-	return nil, iam.Errorf(iam.Forbidden, "Only clients with a secret and callers with the scope admin:tokens can introspect tokens.")
+	return nil, iam.Errorf(iam.Forbidden, "To introspect tokens, the caller must be a client with a secret or have the scope admin:tokens.")
 }
 
 // Revoke takes a token back (RFC 7009 §2). What is no token, and what belongs to others, is passed

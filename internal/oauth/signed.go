@@ -58,7 +58,7 @@ func (s *Service) RequestObject(ctx context.Context, c *iam.Client, text string)
 	case a.ExpiresAt <= now || a.NotBefore > now+aheadOfTime.Seconds():
 		return nil, wrong("it has expired, or is not valid yet")
 	case a.NotBefore < now-maxObject.Seconds() || a.ExpiresAt > a.NotBefore+maxObject.Seconds():
-		return nil, wrong("it needs nbf and exp, which are at most an hour apart")
+		return nil, wrong("it needs nbf and exp, and they must be at most an hour apart")
 	case claims["request"] != nil || claims["request_uri"] != nil:
 		return nil, wrong("it must not contain another request")
 	}

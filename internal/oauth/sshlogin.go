@@ -23,7 +23,7 @@ func (s *Service) StartSSHLogin(ctx context.Context, o fsm.Origin, clientID stri
 		return Device{}, err
 	}
 	if !client.Linux || !client.Active {
-		return Device{}, iam.Errorf(iam.InvalidClient, "There is no enabled group of Linux hosts with this name. Your account page lists the groups that you can use, under SSH.")
+		return Device{}, iam.Errorf(iam.InvalidClient, "There is no enabled group of Linux hosts with this name. The SSH section of your account page lists the groups that you can use.")
 	}
 	return s.openDevice(ctx, o, iam.DeviceRequest{ClientID: client.ClientID}, sshLoginPurpose)
 }

@@ -21,7 +21,7 @@ func (r refusal) Error() string {
 	if r.stranger {
 		return fmt.Sprintf("%s has the address %s, which is %s: applications that register themselves must have a public address", r.host, r.address, r.why)
 	}
-	return fmt.Sprintf("%s has the address %s, which is %s: if Keystone may connect to it, add it to KEYSTONE_OUTBOUND_ALLOW", r.host, r.address, r.why)
+	return fmt.Sprintf("%s has the address %s, which is %s: to allow the connection, add it to KEYSTONE_OUTBOUND_ALLOW", r.host, r.address, r.why)
 }
 
 // refused are the networks that lead to the machine itself, to its neighbours, or to services that trust every program on it.

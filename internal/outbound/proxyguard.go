@@ -48,7 +48,7 @@ func (g guard) checkForProxy(ctx context.Context, address string) (string, error
 	case !g.Public:
 		return address, nil
 	case len(ips) == 0:
-		return "", errors.New("this node cannot resolve the host name, so it cannot check that its address is public")
+		return "", errors.New("this node cannot resolve the host name, so it cannot check that the host's address is public")
 	}
 	ipv4 := max(0, slices.IndexFunc(ips, func(ip netip.Addr) bool { return ip.Unmap().Is4() })) // which every proxy can reach
 	return netip.AddrPortFrom(ips[ipv4].Unmap(), uint16(port)).String(), nil

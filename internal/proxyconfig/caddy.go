@@ -49,7 +49,7 @@ func (w *writer) caddyNodes() {
 	lb_try_interval 20ms
 	lb_policy round_robin
 	header_up Host {{keystoneHost}}
-	# Caddy writes X-Forwarded-For, and would pass on a visitor's Forwarded.
+	# Caddy sets X-Forwarded-For itself, but would pass on a Forwarded header from a visitor.
 	header_up -Forwarded`)
 	w.writeIf(len(w.Behind) > 0, `
 	trusted_proxies {{behind}}`)
@@ -97,7 +97,7 @@ func (w *writer) caddyWebsite(s *site) {
 		w.caddyPreflights(s)
 	}
 	w.write(`
-			# The website trusts these headers, so a visitor may neither send nor remove them. Keystone refuses all other spellings.`)
+			# The website trusts these headers, so a visitor may neither send nor remove them. Keystone refuses requests with other spellings of these headers.`)
 	w.writeEach(removed, `
 			request_header -{{each}}`)
 	w.write(`
@@ -114,7 +114,7 @@ func (w *writer) caddyWebsite(s *site) {
 				header_up X-Forwarded-Host {{host}}
 				copy_headers {{headers}}
 			}
-			# For a header that Keystone did not send, as on open paths, older versions of Caddy copy their own placeholder.
+			# If Keystone omits a header, for example on open paths, older versions of Caddy send a placeholder as its value.
 			request_header * * ^.http\.reverse_proxy\.header\..*() $1
 			@{{id}}-open not header_regexp X-Auth-Subject .`)
 	w.writeEach(removed, `
@@ -133,7 +133,7 @@ func (w *writer) caddyWebsite(s *site) {
 
 func (w *writer) caddyPreflights(s *site) {
 	w.write(`
-			# Keystone answers CORS preflights of the client's other hosts. They have no cookie, and must not reach the website.
+			# Keystone answers CORS preflights from the client's other hosts. Preflights have no cookie, and must not reach the website.
 			@{{id}}-preflight {
 				method OPTIONS
 				header Access-Control-Request-Method *`)

@@ -112,14 +112,14 @@ func (w *writer) envoyFilters() {
 	for _, s := range w.Sites {
 		w.setSite(s)
 		w.write(`
-                  # Asks Keystone, only for the route that enables it.
+                  # This filter asks Keystone about requests, but only on routes that enable the filter.
                   - name: {{id}}
                     disabled: true
                     typed_config:
                       "@type": type.googleapis.com/envoy.extensions.filters.http.ext_authz.v3.ExtAuthz
                       transport_api_version: V3
                       failure_mode_allow: false
-                      # Keystone sees a visitor's identity headers, and refuses the request.
+                      # If a visitor sends identity headers, Keystone refuses the request.
                       allowed_headers:
                         patterns:
                           - exact: x-forwarded-for

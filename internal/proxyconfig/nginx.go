@@ -16,7 +16,7 @@ upstream {{name}} {`)
 	w.writeEach(w.nodeAddresses(), `
     server {{each}} max_fails=1 fail_timeout=2s;`)
 	w.write(`
-    # If all nodes have failed a moment ago, nginx still tries them.`)
+    # nginx still tries the nodes even if all of them failed a moment ago.`)
 	w.writeEach(w.nodeAddresses(), `
     server {{each}} max_fails=0 backup;`)
 	w.write(`
@@ -53,7 +53,7 @@ server {
 	if len(w.Behind) > 0 {
 		w.write(`
 
-    # The tunnel or CDN in front names the visitor.`)
+    # The tunnel or CDN in front of nginx reports the visitor's address.`)
 		w.writeEach(w.Behind, `
     set_real_ip_from {{each}};`)
 		w.write(`
@@ -92,7 +92,7 @@ func (w *writer) nginxKeystone() {
         proxy_next_upstream error timeout http_503 non_idempotent;`)
 	w.nginxToNodes()
 	w.write(`
-        # A site's poll waits 50 seconds, an import can take a minute, and a site's feed ten minutes.
+        # Some requests are slow: a site's poll waits 50 seconds, an import can take a minute, and creating a feed can take ten minutes.
         proxy_read_timeout 11m;
         client_max_body_size 32m;
         # Backups must not end up in temporary files.
@@ -134,7 +134,7 @@ func (w *writer) nginxWebsite(s *site) {
         proxy_set_header {{header}} $keystone_header_{{number}};`)
 	}
 	w.write(`
-        # Not $http_host: with it, a visitor could be checked for this website and reach another one on the same server.
+        # Don't use $http_host here. A visitor could then pass the check for this website but reach another website on the same server.
         proxy_set_header Host {{host}};
         proxy_set_header X-Forwarded-For $remote_addr;
         proxy_set_header X-Forwarded-Proto {{scheme}};
@@ -185,7 +185,7 @@ func (w *writer) nginxChecks(s *site) {
 	if len(s.Origins) > 0 {
 		w.write(`
 
-    # Keystone answers CORS preflights of the client's other hosts. They have no cookie, and must not reach the website.
+    # Keystone answers CORS preflights from the client's other hosts. Preflights have no cookie, and must not reach the website.
     location = /_keystone/{{id}}/preflight {
         internal;
         proxy_pass {{nodes}}/api/v1/auth/preflight?;

@@ -191,7 +191,7 @@ func (p *plan) addClient(c *iam.Client, httpPort int) error {
 		if at := slices.IndexFunc(h.Sites, func(s *site) bool { return s.Path == public.Path }); at >= 0 && h.Sites[at].ClientID == c.ClientID {
 			continue
 		} else if at >= 0 || h.Keystone && public.Path == p.Keystone.Path {
-			return iam.Errorf(iam.Conflict, "The client %q shares the address %s with another client or with Keystone. Give it its own host or path.", c.ClientID, public.Origin()+public.Path)
+			return iam.Errorf(iam.Conflict, "The client %q shares the address %s with another client or with Keystone. Give the client its own host or path.", c.ClientID, public.Origin()+public.Path)
 		}
 		s := &site{address: public, ID: slug(c.ClientID) + "-" + strconv.Itoa(len(p.Sites)+1), ClientID: c.ClientID, Headers: headers}
 		for _, origin := range signin.PageOrigins(c) {

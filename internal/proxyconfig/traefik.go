@@ -92,7 +92,7 @@ func (w *writer) traefikRouters(h *host) {
 		})
 		if len(s.Origins) > 0 {
 			w.traefikRouter(h, s.Path, traefikRouter{
-				comment: "Keystone answers CORS preflights of the client's other hosts. They have no cookie, and must not reach the website.",
+				comment: "Keystone answers CORS preflights from the client's other hosts. Preflights have no cookie, and must not reach the website.",
 				name:    "{{id}}-preflight", rank: 2, middlewares: "{{id}}-preflight-path, {{id}}-preflight-client, " + toNodes, service: "{{name}}",
 				rule: rule + " && Method(`OPTIONS`) && HeaderRegexp(`Origin`, `^{{anyOrigin}}$`) && HeaderRegexp(`Access-Control-Request-Method`, `.`)",
 			})
@@ -117,7 +117,7 @@ func (w *writer) traefikMiddlewares() {
 	w.write(`
 
   middlewares:
-    # Traefik writes X-Forwarded-For, and would pass on a visitor's Forwarded.
+    # Traefik sets X-Forwarded-For itself, but would pass on a Forwarded header from a visitor.
     {{name}}-headers:
       headers:
         customRequestHeaders: {Forwarded: "", Host: "{{keystoneHost}}"}
@@ -131,7 +131,7 @@ func (w *writer) traefikMiddlewares() {
 	for _, s := range w.Sites {
 		w.setSite(s)
 		w.write(`
-    # The website trusts these headers, so a visitor may not send them. Keystone refuses all other spellings.
+    # The website trusts these headers, so a visitor may not send them. Keystone refuses requests with other spellings of these headers.
     {{id}}-clean:
       headers:
         customRequestHeaders:
@@ -146,7 +146,7 @@ func (w *writer) traefikMiddlewares() {
     {{id}}-sign-in:
       forwardAuth:
         address: http://{{verify}}/api/v1/auth/verify?application={{client}}&mode=forward
-        # Safe only after {{id}}-clean. It keeps the visitor's address behind a tunnel or CDN.
+        # Safe only after {{id}}-clean. It preserves the visitor's address if Traefik is behind a tunnel or CDN.
         trustForwardHeader: true
         authResponseHeadersRegex: (?i)^x.auth.(subject|type|client.id|username|username.encoded|scope|roles|claim.*)$`)
 		w.writeIf(len(s.Origins) > 0, `

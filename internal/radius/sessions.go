@@ -223,7 +223,7 @@ func (s *Server) disconnect(ctx context.Context, one *session) (reason string) {
 	if client.DisconnectPort == 0 {
 		one.tries.Store(maxRetries)
 		one.failedAt.Store(0)
-		return "The client is set to send no Disconnect-Request."
+		return "Disconnect-Requests are turned off for this RADIUS client."
 	}
 	to := netip.AddrPortFrom(one.key.device, client.DisconnectPort)
 	reason, unknown := sendDisconnect(ctx, one.local, to, secrets, one.identifier)

@@ -44,7 +44,7 @@ func moveDirectory(p *iam.Provider, d *iam.Directory, r api.ProviderRequest) err
 	case p.Kind != iam.ProviderLDAP:
 		return nil
 	case len(addresses) > 0 && r.Issuer != "" && r.Issuer != addresses[0]:
-		return iam.Invalid("issuer", "must be left out, or be the same as the first entry in the field addresses")
+		return iam.Invalid("issuer", "must be left out, or be the same as the first entry in the field \"addresses\"")
 	}
 	if p.Issuer = cmp.Or(r.Issuer, p.Issuer); r.Addresses.Sent {
 		d.Fallbacks = nil

@@ -71,7 +71,7 @@ func permitForHolders(by iam.Permissions, old, next iam.Role, scopes scopeList) 
 	case next.Name != old.Name && !by.Grants(iam.ScopeAdminUsers):
 		return iam.Errorf(iam.Forbidden, "Renaming a role affects everybody who has it, so it needs both %s and %s.", iam.ScopeAdminRoles, iam.ScopeAdminUsers)
 	case old.Protected && !next.Protected && !by.Grants(iam.ScopeAdminUsers):
-		return iam.Errorf(iam.Forbidden, "Removing the protection of the role %s lets the help desk reset the sign-in of everybody with that role, so it needs both %s and %s.", old.Name, iam.ScopeAdminRoles, iam.ScopeAdminUsers)
+		return iam.Errorf(iam.Forbidden, "If the role %s is no longer protected, the help desk can reset the sign-in of everybody with that role. This change therefore needs both %s and %s.", old.Name, iam.ScopeAdminRoles, iam.ScopeAdminUsers)
 	case slices.ContainsFunc(iam.Without(scopes.names, scopes.was), iam.Administers) && !by.Grants(iam.ScopeAdminRoles):
 		return iam.Errorf(iam.InsufficientScope, "Adding administrative scopes to a role needs %s.", iam.ScopeAdminRoles)
 	case next.Name != old.Name || old.SecondFactor && !next.SecondFactor || next.DirectoryName != old.DirectoryName || next.ExternalID != old.ExternalID:

@@ -78,7 +78,7 @@ func (s *Service) confirmForSites(ctx context.Context, o fsm.Origin, version uin
 }
 
 func errSettingsNotShared() error {
-	return iam.Errorf(iam.Conflict, "The settings can be changed once every node runs this version of Keystone: finish the upgrade.")
+	return iam.Errorf(iam.Conflict, "You can change the settings only after every node runs this version of Keystone: finish the upgrade.")
 }
 
 // permitSettings refuses settings by which the caller would get or give rights that they do not hold.

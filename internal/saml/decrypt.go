@@ -38,7 +38,7 @@ const (
 var hashes = map[string]crypto.Hash{"": crypto.SHA1, "sha1": crypto.SHA1, "sha256": crypto.SHA256, "sha384": crypto.SHA384, "sha512": crypto.SHA512}
 
 // errDecrypt does not say more, so that nobody learns from it.
-var errDecrypt = refusal("The assertion cannot be decrypted. The identity provider must encrypt it with AES-GCM and RSA-OAEP, and with the certificate in Keystone's metadata.")
+var errDecrypt = refusal("The assertion cannot be decrypted. The identity provider must use AES-GCM, RSA-OAEP and the certificate in Keystone's metadata.")
 
 // decrypt puts the assertion in the place of an EncryptedAssertion, because it may use the namespaces that are declared around it.
 func decrypt(encrypted *etree.Element, keys []crypto.Decrypter) error {

@@ -90,9 +90,9 @@ var users = resourceType{
 		}},
 		{name: "displayName", kind: text, about: "The name that others see."},
 		{name: "locale", kind: text, about: "A language tag such as de-AT."},
-		{name: "active", kind: boolean, about: "Whether the person can sign in. Once a change to false is confirmed, no node accepts their tokens."},
-		{name: "emails", kind: complexed, about: "Only one address is stored: the primary one, otherwise the one of type work, otherwise the first.", multi: true, required: true, sub: labels("The address.", "work")},
-		{name: "phoneNumbers", kind: complexed, about: "Only the number of type mobile is stored. It must be in international format.", multi: true, sub: labels("The number.", mobile)},
+		{name: "active", kind: boolean, about: "Whether the person can sign in. After Keystone has confirmed a change to false, no node accepts the person's tokens."},
+		{name: "emails", kind: complexed, about: "Keystone stores only one address. It prefers the primary address, then the work address, then the first in the list.", multi: true, required: true, sub: labels("The address.", "work")},
+		{name: "phoneNumbers", kind: complexed, about: "Keystone stores only the mobile number. It must be in international format.", multi: true, sub: labels("The number.", mobile)},
 		{name: "groups", kind: complexed, about: "The person's groups and roles. To change them, update the group.", multi: true, readOnly: true, sub: []attribute{
 			{name: "value", kind: text, about: "The id of the role.", readOnly: true, exact: true},
 			{name: "display", kind: text, about: "Its name.", readOnly: true},
@@ -109,7 +109,7 @@ var groups = resourceType{
 	name: "Group", endpoint: "/Groups", schema: schemaGroup, about: "Groups and roles",
 	attributes: []attribute{
 		idAttribute, keyAttribute, metaAttribute,
-		{name: "displayName", kind: text, about: "The name in the directory. The role is named after it.", required: true, unique: true},
+		{name: "displayName", kind: text, about: "The group's name in the directory. Keystone derives the role's name from this name.", required: true, unique: true},
 		{name: "members", kind: complexed, about: "The people and groups that are members.", multi: true, sub: []attribute{
 			{name: "value", kind: text, about: "The id of the member.", exact: true},
 			{name: "display", kind: text, dropped: true},

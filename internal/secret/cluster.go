@@ -58,7 +58,7 @@ func ParseClusterSecret(text string) (ClusterSecret, error) {
 	body, found := strings.CutPrefix(text, clusterSecretPrefix)
 	switch {
 	case text == "":
-		return ClusterSecret{}, errors.New("the cluster secret is empty: it must be the text beginning with kss_ that the first node made")
+		return ClusterSecret{}, errors.New("the cluster secret is empty: it must be the text that the first node generated, which begins with kss_")
 	case !found:
 		return ClusterSecret{}, errors.New("the cluster secret does not begin with kss_: it must be the whole text that the first node made")
 	case len(text) < clusterSecretLength:

@@ -85,7 +85,7 @@ func (s *Service) Denied(r Request) *Answer {
 
 // WrongPerson is the answer when somebody else signed in than the application means.
 func (s *Service) WrongPerson(r Request) *Answer {
-	return s.Refused(r, iam.Errorf(loginRequired, "The person who signed in is not the one that the application expects."))
+	return s.Refused(r, iam.Errorf(loginRequired, "The application expects a different person than the one who signed in."))
 }
 
 // Progress is where a request stands.

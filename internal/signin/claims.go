@@ -26,14 +26,14 @@ func (r *Request) readClaims(text string) error {
 		IDToken  map[string]*wish `json:"id_token"`
 	}
 	if json.Unmarshal([]byte(text), &asked) != nil {
-		return invalid("The parameter claims is not the JSON that OpenID Connect Core §5.5 describes.")
+		return invalid("The claims parameter is not valid JSON in the format of OpenID Connect Core §5.5.")
 	}
 	r.Grant.UserinfoClaims, r.Grant.IDTokenClaims = known(asked.Userinfo), known(asked.IDToken)
 	if sub := asked.IDToken["sub"]; sub != nil && sub.Value != nil { // nobody else may be answered for (OpenID Connect Core §3.1.2.2)
 		id, _ := sub.Value.(string)
 		var err error
 		if r.Subject, err = iam.ParseID(id); err != nil || r.Subject.IsZero() {
-			return iam.Errorf(loginRequired, "The parameter claims asks for a sub that belongs to no user.")
+			return iam.Errorf(loginRequired, "The claims parameter asks for a sub that belongs to no user.")
 		}
 	}
 	if acr := asked.IDToken["acr"]; acr != nil {

@@ -201,7 +201,7 @@ func (s *Service) clientAt(ctx context.Context, id, uri string) (*iam.Client, er
 		err = invalid("The AssertionConsumerServiceURL is not registered for this application. It must match a registered URL exactly.").
 			Because(iam.CauseWrongRedirectURI).WithSent("AssertionConsumerServiceURL", uri)
 	case client.WildcardRedirects:
-		err = invalid("The redirect_uri is not registered for this client. It must equal a registered URI, or match a registered URI that ends with the wildcard /*. Its path must not contain .. or encoded slashes, and its query must not contain code or state.").
+		err = invalid("The redirect_uri is not registered for this client. It must equal a registered URI, or match a registered URI that ends with the wildcard /*. Its path must not contain '..' or encoded slashes, and its query must not have the parameters code or state.").
 			Because(iam.CauseWrongRedirectURI).WithSent("redirect_uri", uri)
 	default:
 		err = invalid("The redirect_uri is not registered for this client. It must match a registered URI exactly.").
@@ -221,7 +221,7 @@ func (s *Service) clientFor(ctx context.Context, r Request) (*iam.Client, error)
 func (r *Request) readResponse(client *iam.Client, p url.Values) error {
 	switch mode := p.Get("response_mode"); {
 	case p.Get("request") != "":
-		return iam.Errorf(requestNotSupported, "The parameter request is supported only for clients with jwks or jwks_uri: send the parameters directly.")
+		return iam.Errorf(requestNotSupported, "The parameter 'request' is supported only for clients with jwks or jwks_uri: send the parameters directly.")
 	case p.Get("request_uri") != "":
 		return iam.Errorf(requestURINotSupported, "The parameter request_uri is not supported: send the parameters directly.")
 	case p.Get("response_type") == "":
@@ -262,7 +262,7 @@ func (r *Request) readPrompt(client *iam.Client, p url.Values) error {
 	r.Select = slices.Contains(prompts, "select_account") || client.Impersonable(r.RedirectURI)
 	r.Ask = slices.Contains(prompts, "consent")
 	if r.Silent && len(prompts) > 1 {
-		return invalid("The prompt value none cannot be combined with other values.")
+		return invalid("The value prompt=none cannot be combined with other values.")
 	}
 	if text := p.Get("max_age"); text != "" {
 		seconds, err := strconv.ParseInt(text, 10, 32)
@@ -297,7 +297,7 @@ func (s *Service) readHint(r *Request, text string) error {
 		return iam.Errorf(loginRequired, "The id_token_hint cannot be verified. It may be too old, or from another issuer.")
 	}
 	if ok && !r.Subject.IsZero() && r.Subject != hint.Subject {
-		return invalid("The id_token_hint and the parameter claims refer to different people.")
+		return invalid("The id_token_hint and the claims parameter refer to different people.")
 	}
 	if ok {
 		r.Subject = hint.Subject

@@ -27,7 +27,7 @@ const (
 func (r Request) Next(browser *iam.Browser, missing, methods []string, now iam.Time) (Step, error) {
 	switch {
 	case browser == nil, !r.Subject.IsZero() && r.Subject != browser.UserID:
-		return r.show(LogIn, loginRequired, "Nobody is signed in, or the person who is signed in is not the one that the application asked for.")
+		return r.show(LogIn, loginRequired, "Nobody is signed in, or the application asked for a different person than the one who is signed in.")
 	case r.stale(*browser, now):
 		return r.show(LogIn, loginRequired, "The person must sign in again.")
 	case r.wantsMore(browser.ACR, methods):

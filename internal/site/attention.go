@@ -117,9 +117,9 @@ func (f *Fleet) warnings(s iam.Site) []string {
 		return all
 	}
 	if f.isOlder(s) {
-		all = append(all, "The site has not announced release 0.4.0 or later. Until it is upgraded, it keeps its own security settings, except for the "+
-			"password rules. It also gets no administrators from the center, accepts no extension codes, and ignores memberships that end "+
-			"before the account does.")
+		all = append(all, "The site has not announced release 0.4.0 or later. Until the site is upgraded, it keeps its own security settings, except for the "+
+			"password rules. The site also gets no administrators from the center and accepts no extension codes. It ignores memberships that end before "+
+			"the user's account expires.")
 	}
 	disabled := f.disabledClients(s)
 	for _, name := range slices.Sorted(maps.Keys(disabled)) {

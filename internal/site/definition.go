@@ -107,7 +107,7 @@ func bindSelection(r *store.Reader, s *iam.SiteSelection, spec api.SiteSpec) err
 	*s = withoutDeleted(r, *s)
 	for _, id := range s.Clients {
 		if c, _ := r.Client(id); c.Registrant != "" {
-			return iam.Invalid("clients", "must be created by an administrator, because a client that registered itself could change its own configuration, which the site trusts")
+			return iam.Invalid("clients", "must be created by an administrator, because the site trusts the client's configuration, and a client that registered itself can change that configuration")
 		}
 	}
 	return nil

@@ -71,7 +71,7 @@ func (l lossFinder) of(old, s iam.Site) (texts []string) {
 	say(old.AllRoles && !s.AllRoles, "People keep only the roles and groups that the site's selection or its applications use")
 	say(s.NoPasswords && !old.NoPasswords, "Passwords from the center stop working")
 	say(s.MaxAgeSeconds < old.MaxAgeSeconds, "Feeds expire sooner")
-	say(s.MaxExtensionSeconds < old.MaxExtensionSeconds, "The maximum time by which an extension code can extend a feed is shortened")
+	say(s.MaxExtensionSeconds < old.MaxExtensionSeconds, "Extension codes can extend a feed for a shorter time than before")
 	say(s.EmergencyExtensionSeconds < old.EmergencyExtensionSeconds, "The emergency extension is shortened or turned off")
 	stricter := requiredSecurity(l.after.r, s.Definition()).StricterThan(requiredSecurity(l.before.r, old.Definition()))
 	for _, name := range stricter.Names() {

@@ -98,7 +98,7 @@ func allowanceOf(s iam.Site, center keyPair) (a iam.FeedAllowance, err error) {
 // NewExtensionCode makes a code that moves a site's deadline by so many seconds, or with 0 by its maximum.
 func (c *Center) NewExtensionCode(ctx context.Context, by iam.Permissions, o fsm.Origin, ref string, seconds int64) (out api.ExtensionCode, err error) {
 	if !by.Grants(iam.ScopeReadUsers) {
-		return out, iam.Errorf(iam.InsufficientScope, "Creating an extension code also needs the scope %s, because the answer lists the people whom the site must block.", iam.ScopeReadUsers)
+		return out, iam.Errorf(iam.InsufficientScope, "Creating an extension code also needs the scope %s, because the response lists the people whom the site must block.", iam.ScopeReadUsers)
 	}
 	var site iam.Site
 	var source iam.FeedSource
@@ -133,7 +133,7 @@ func (c *Center) NewExtensionCode(ctx context.Context, by iam.Permissions, o fsm
 func checkExtension(r *store.Reader, s iam.Site, seconds int64) error {
 	switch {
 	case r.SiteFormat(s) < iam.FleetFormat:
-		return iam.Errorf(iam.Conflict, "The site %s runs Keystone 0.3.0, which accepts no extension codes. Send the site a new feed. If the site has been upgraded, import one of its reports first.", s.Name)
+		return iam.Errorf(iam.Conflict, "The site %s runs Keystone 0.3.0, which accepts no extension codes. Send the site a new feed. If the site has been upgraded, first import a new report from the site.", s.Name)
 	case s.MaxExtensionSeconds == 0:
 		return iam.Errorf(iam.Conflict, "The site %s allows no extension codes. To allow them from its next feed on, run: keystone site update %[1]s --max-extension 14d", s.Name)
 	case r.SiteStatus(s.ID).Deadline == 0:
@@ -169,7 +169,7 @@ func (f *Follower) ExtendByCode(ctx context.Context, o fsm.Origin, text string) 
 // ExtendInEmergency asks for an emergency extension, or confirms the request of another administrator.
 func (f *Follower) ExtendInEmergency(ctx context.Context, by iam.Permissions, o fsm.Origin) error {
 	if by.Person.IsZero() {
-		return iam.Errorf(iam.Forbidden, "An emergency extension needs two administrators who each sign in with their own account. Use the console, or run keystone login and add --url to this command.")
+		return iam.Errorf(iam.Forbidden, "An emergency extension needs two administrators who each sign in with their own account. Use the console. Alternatively, run keystone login, and then run this command with --url.")
 	}
 	_, err := f.State.Propose(ctx, o, &fsm.ExtendFeed{Administrator: by.Person})
 	return err

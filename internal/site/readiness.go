@@ -91,15 +91,15 @@ var advice = map[string]string{
 	api.NotReadyLeftDirectory:        "The LDAP directory no longer lets this person sign in.",
 	api.NotReadyProviderDisabled:     "The identity provider of this account is disabled, deleted or no longer linked.",
 	api.NotReadyUnconfirmed:          "This person has not confirmed their email address.",
-	api.NotReadyExpired:              "The account has expired, or the membership through which the site gets this account has ended.",
+	api.NotReadyExpired:              "The account has expired, or the person no longer has the role or group that the site selects.",
 	api.NotReadyBlocked:              "The site has blocked this person.",
 	api.NotReadyNeedsDirectorySignIn: "This person must sign in at the center once with their current directory password.",
 	api.NotReadyPasswordNotCached:    "The directory's passwords are not cached. Turn on cache_passwords for the provider, or create a reset link at the site.",
 	api.NotReadyNeedsChosenPassword:  "This person must choose a password for sites on their account page at the center.",
-	api.NotReadyWeakHash:             "The imported password hash is too weak to send to a site. This person must sign in at the center once, so that Keystone can store a stronger hash.",
+	api.NotReadyWeakHash:             "The imported password hash is too weak to send to a site. This person must sign in at the center one time, so that Keystone can store a stronger hash.",
 	api.NotReadyNoPassword:           "This person has no password or passkey that works at the site. Create a reset link at the site.",
 	api.NotReadyNeedsSetupCode:       "This person needs a second factor at the site. Create a setup code there.",
-	api.NotReadyNeedsFeed:            "The site does not have this account or its current password yet. Send it a new feed.",
+	api.NotReadyNeedsFeed:            "The site does not have this account or its current password yet. Send the site a new feed.",
 	api.NotReadyFeedExpired:          "The site's feed has expired. Send it a new one.",
 }
 

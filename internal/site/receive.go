@@ -76,7 +76,7 @@ func mayTake(by iam.Permissions, feed openedFeed, center iam.Center, named strin
 }
 
 func errForeignKey() error {
-	return refuseFile("The feed is not signed by the current key of this site's center. It comes from another center, or was made before the center " +
+	return refuseFile("The feed is not signed by the current key of this site's center. The feed comes from another center, or was made before the center " +
 		"replaced its key. If the center was set up again, run keystone site join with a new feed.")
 }
 
