@@ -70,7 +70,7 @@ func ParseWebhookSecret(text string) ([]byte, error) {
 	encoded, ok := strings.CutPrefix(typed.Line(text), "whsec_")
 	key, err := base64.StdEncoding.DecodeString(encoded)
 	if !ok || err != nil || len(key) < 24 || len(key) > 64 {
-		return nil, errors.New("not whsec_ and 24 to 64 bytes in Base64")
+		return nil, errors.New("the secret must be whsec_ followed by 24 to 64 bytes in Base64")
 	}
 	return key, nil
 }

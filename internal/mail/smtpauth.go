@@ -57,7 +57,7 @@ func (s SMTP) accessToken(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("the token endpoint answered with status %d: %.300q", refused.Response.StatusCode, strings.TrimSpace(said))
 	}
 	if err != nil {
-		return "", fmt.Errorf("there is no token: %w", outbound.Explain(err))
+		return "", fmt.Errorf("can't get an OAuth token for the mail server: %w", outbound.Explain(err))
 	}
 	kept.client, kept.secret, kept.token = s.OAuth, secret, token
 	return token.AccessToken, nil

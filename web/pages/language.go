@@ -136,7 +136,7 @@ func complete(file, above string, t, base reflect.Value, partial bool) (faults [
 			faults = append(faults, fmt.Errorf("%s: %s is missing", file, name))
 		}
 		if !missing && !slices.Equal(placeholders(field.String()), want) {
-			faults = append(faults, fmt.Errorf("%s: %s must hold %s and no other placeholders", file, name, strings.Join(want, " ")))
+			faults = append(faults, fmt.Errorf("%s: %s must contain %s and no other placeholders", file, name, strings.Join(want, " ")))
 			missing = true
 		}
 		if missing {

@@ -46,7 +46,7 @@ func TestMoreLanguages(t *testing.T) {
 	}
 	said := strings.Split(err.Error(), "\n")
 	for i, want := range []string{
-		"fr.json: Layout.ContinueTo must hold {app} and no other placeholders", "fr.json: SignIn.Forgot is missing",
+		"fr.json: Layout.ContinueTo must contain {app} and no other placeholders", "fr.json: SignIn.Forgot is missing",
 		"french.json: the name of the file must be a language tag, such as fr.json or pt-BR.json", "it.json: ",
 	} {
 		if i >= len(said) || !strings.HasPrefix(said[i], want) {

@@ -61,7 +61,7 @@ func ThemeFile(name string) (f web.File, known bool) {
 func parseColour(text string) (c colour, err error) {
 	n, err := strconv.ParseUint(text[min(1, len(text)):], 16, 32)
 	if err != nil || len(text) != 7 || text[0] != '#' {
-		return c, fmt.Errorf("the colour must have the form #rrggbb, such as #284ea7")
+		return c, fmt.Errorf("the color must have the form #rrggbb, such as #284ea7")
 	}
 	return colour{float64(n>>16) / 255, float64(n>>8&255) / 255, float64(n&255) / 255}, nil
 }

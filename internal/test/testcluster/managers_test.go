@@ -82,7 +82,7 @@ func TestGroupManagers(t *testing.T) {
 		bySAML := func(c *api.CreateClientRequest) { c.ClientType, c.GrantTypes, c.SAML = "public", nil, new(api.SAML) }
 		m := e.newVisitor(t, wayIn{register: bySAML}).newManagedTeam()
 		m.catchUp()
-		m.opens(authnRequest(t, m.name, "")).logIn(m.name).follow("denied-ask").submit("wanted", m.group).shows("is waiting for its managers")
+		m.opens(authnRequest(t, m.name, "")).logIn(m.name).follow("denied-ask").submit("wanted", m.group).shows("is waiting for the group’s managers")
 	})
 }
 
@@ -178,7 +178,7 @@ func checkRequestPages(m *managedTeam) {
 	m.catchUp()
 	b := m.opens(m.authorizeURL()).logIn(m.name).follow("denied-ask")
 	b.submit("wanted", m.group, "reason", strings.Repeat("x", 301)).shows(`id="reason-fault"`)
-	b.submit("wanted", m.group, "reason", "For the <release> notes").shows("is waiting for its managers")
+	b.submit("wanted", m.group, "reason", "For the <release> notes").shows("is waiting for the group’s managers")
 	asked := b.At.String()
 
 	lead := m.opens(issuer + "/account/groups").logIn(m.lead).shows("My groups (1)").shows("For the &lt;release&gt; notes")

@@ -124,7 +124,7 @@ function Majority() {
 	return waiting ? (
 		<Note tone="bad">
 			<strong>Keystone does not answer, or more than half of its nodes are down.</strong> What you see may be out of date, and nothing can be
-			changed. This page continues automatically.
+			changed. This page reconnects automatically.
 		</Note>
 	) : null;
 }

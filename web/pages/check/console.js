@@ -210,7 +210,7 @@ const tasks = {
 		got.length = 0;
 		await page.getByText("Send events again").click();
 		await page.getByRole("button", { name: "Send again" }).click();
-		await page.getByText("Keystone sends them now").waitFor();
+		await page.getByText("Keystone is now sending the events").waitFor();
 		for (let tries = 0; !got.join("").includes("user.created") && tries < 100; tries++) {
 			await page.waitForTimeout(100);
 		}
@@ -366,7 +366,7 @@ const tasks = {
 		const page = await open({ path: "/keys" });
 		page.quiet = true; // the console's own token is refused too, and it gets another one
 		await page.getByRole("button", { name: new RegExp(`^Withdraw .*${kid.slice(0, 8)}`) }).click();
-		await page.getByText("All its tokens are rejected immediately").waitFor();
+		await page.getByText("All tokens that it signed are rejected immediately, and another key").waitFor();
 		await page.getByRole("group").getByRole("button", { name: /^Withdraw/ }).click();
 		await page.getByText("All nodes have confirmed").waitFor();
 		const answer = await fetch(`${cluster.url}/api/v1/users/me`, { headers: { Authorization: `Bearer ${token}` } });

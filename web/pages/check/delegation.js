@@ -160,7 +160,7 @@ const steps = {
 		await colleague.fill("#reason", "I write the release notes.");
 		await look(colleague, "ask for access");
 		await colleague.click("#request-submit");
-		await colleague.getByText("is waiting for its managers").waitFor();
+		await colleague.getByText("is waiting for the group’s managers").waitFor();
 	},
 
 	async "the team lead approves the request, without JavaScript"() {
@@ -245,7 +245,7 @@ const steps = {
 		const page = await consoleOf("astrid", "/audit?search=access_request");
 		await page.getByText(/tariq approved the access request of colleague1 ?: group Wiki users for wiki until Ju\w \d+, 2099/).waitFor();
 		await page.goto(`${cluster.url}/console/audit?search=dana`);
-		await page.getByText(/tariq changed when a group or role of dana ends ?: group Wiki users until \w{3} \d/).waitFor();
+		await page.getByText(/tariq changed the end date of a group membership or role of dana ?: group Wiki users until \w{3} \d/).waitFor();
 		await look(page, "audit of temporary access");
 		await page.goto(`${cluster.url}/console/groups?open=${ids["Wiki users"]}&tab=managers`);
 		await page.getByText("No invitation is open").waitFor();

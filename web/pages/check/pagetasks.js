@@ -92,7 +92,7 @@ export const pageTasks = ({ open, read, create }) => ({
 		await page.getByLabel("Device code").check();
 		await save(page);
 		await openTab(page, "Tokens");
-		await page.getByRole("group", { name: "Scopes that it can ask people for" }).getByLabel("read:orders").check();
+		await page.getByRole("group", { name: "Scopes that the application can request" }).getByLabel("read:orders").check();
 		await save(page);
 		const client = await read("/api/v1/admin/clients/calendar");
 		expect("the client", `${client.require_pkce} ${client.grant_types} ${client.requestable_scopes}`, "false authorization_code,urn:ietf:params:oauth:grant-type:device_code read:orders");
@@ -172,7 +172,7 @@ export const pageTasks = ({ open, read, create }) => ({
 		const preview = page.getByRole("img", { name: "Preview of the sign-in page" });
 		await page.getByLabel("Name of your organization").fill("Harbor Works");
 		await page.getByLabel("Logo").setInputFiles({ name: "logo.png", mimeType: "image/png", buffer: await page.locator(".mark").screenshot() });
-		await page.getByLabel("A color of its own").check();
+		await page.getByLabel("Use a custom color").check();
 		await page.getByLabel("Color", { exact: true }).fill("#006644");
 		await page.waitForFunction(() => getComputedStyle(document.querySelector(".preview .primary")).backgroundColor === "rgb(0, 102, 68)" && document.querySelector(".preview canvas")?.height < 100);
 		await preview.getByText("Harbor Works").waitFor();

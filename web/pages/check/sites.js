@@ -169,7 +169,7 @@ const steps = {
 		await openTab(atCenter, "Blocks (1)");
 		await atCenter.getByRole("link", { name: "bruno" }).click();
 		await confirm(atCenter, "Disable");
-		await atCenter.getByText(/Pending at 1 site: ship7\. It takes effect there with the next feed, and at the latest on \w+ \d/).waitFor();
+		await atCenter.getByText(/Pending at 1 site: ship7\. The change takes effect at each site with its next feed, or at the latest on \w+ \d/).waitFor();
 		await go(atCenter, "Sites");
 		await atCenter.getByRole("row", { name: /ship7.* in 21 days 1 1 Active/ }).waitFor(); // the deadline includes 14 days for an extension code
 		await look("sites", atCenter);
@@ -242,7 +242,7 @@ const steps = {
 		await atCenter.getByRole("checkbox", { name: "Wiki", exact: true }).uncheck();
 		await button(atCenter, "Preview").click();
 		await atCenter.getByText("The application wiki is removed").waitFor();
-		await atCenter.getByLabel("Take this away from the sites").check();
+		await atCenter.getByLabel("Remove this access at the sites").check();
 		await look("profile", atCenter);
 		await button(atCenter, "Save").click();
 		await atCenter.getByText("Each site gets the change with its next feed").waitFor();

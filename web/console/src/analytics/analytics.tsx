@@ -35,7 +35,7 @@ export function Analytics() {
 							<Chart label="Sign-ins over time" series={["Signed in", "Failed"]} points={series(analytics, logins)} />
 						</section>
 						<div className="columns">
-							<One title="Active users" about={(most) => `${most} at most in one ${analytics.step}`} most analytics={analytics} of={(point) => point.active_users} />
+							<One title="Active users" about={(most) => `Peak: ${most} per ${analytics.step}`} most analytics={analytics} of={(point) => point.active_users} />
 							<One title="Tokens issued" about={(all) => `${all} to users`} analytics={analytics} of={(point) => point.tokens_issued} />
 						</div>
 						<Numbers {...analytics} />

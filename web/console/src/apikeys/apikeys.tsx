@@ -28,7 +28,7 @@ const createAction = (owner: Owner): Action => ({
 	fields: (
 		<>
 			<Field label="Name" name="name" required hint="What the key is for." autoFocus />
-			<Field label="Scopes" name="scopes" placeholder="read:orders" hint="Separated by spaces. The key's owner must have these scopes." />
+			<Field label="Scopes" name="scopes" placeholder="read:orders" hint="Separate the scopes with spaces. The key's owner must have these scopes." />
 			<Field label="Days until it expires" name="expires_in_days" type="number" min={1} max={730} defaultValue={90} />
 			{!owner.service && <Field label="Application" name="application" hint="Optional: the client ID of the application that the key is for. The key gets that application's audiences, access rules and claims." />}
 		</>
@@ -75,14 +75,14 @@ export function APIKeys({ of, ...owner }: Owner & { of: Schemas["User"] | Schema
 								{keys.map((key) => (
 									<li key={key.id}>
 										<span>
-											<bdi>{key.name}</bdi> <span className="quiet">{[key.suspended && "suspended until a full administrator resumes it under Backups", key.application, key.scopes.join(" "), `until ${exactly(key.expires_at)}`].filter(Boolean).join(" · ")}</span>
+											<bdi>{key.name}</bdi> <span className="quiet">{[key.suspended && "suspended until a full administrator resumes it on the Backups page", key.application, key.scopes.join(" "), `until ${exactly(key.expires_at)}`].filter(Boolean).join(" · ")}</span>
 										</span>
 										<Time at={key.last_used_at} empty="never used" />
 									</li>
 								))}
 							</ul>
 						) : (
-							<p className="quiet">No API keys yet. Scripts send an API key as a bearer token, and services check it by introspection.</p>
+							<p className="quiet">No API keys yet. A script sends an API key as a bearer token. Your services check the key by introspection.</p>
 						)}
 						<Actions actions={[allows(of, `create_${kind}_key`) && createAction(owner), keys.length > 0 && allows(of, `revoke_${kind}_key`) && revokeAction(owner, keys)]} />
 					</>

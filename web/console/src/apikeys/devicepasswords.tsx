@@ -11,7 +11,7 @@ import { Time, exactly } from "../ui/time";
 const createAction = (id: string): Action => ({
 	label: "Create a device password",
 	icon: Smartphone,
-	question: "Anybody who has the device password can sign in to one application as this person. People who need a second factor must create their device passwords themselves, on their account page.",
+	question: "Anybody who has the device password can sign in to one application as this person. If this person needs a second factor, they must create the device password themselves, on their account page.",
 	fields: (
 		<>
 			<Field label="Name of the device" name="name" required placeholder="Phone" autoFocus />
@@ -57,14 +57,14 @@ export function DevicePasswords({ user }: { user: Schemas["User"] }) {
 									<li key={one.id}>
 										<span>
 											<bdi>{one.name}</bdi>{" "}
-											<span className="quiet">{[one.suspended && "suspended until a full administrator resumes it under Backups", one.client_id, `until ${exactly(one.expires_at)}`].filter(Boolean).join(" · ")}</span>
+											<span className="quiet">{[one.suspended && "suspended until a full administrator resumes it on the Backups page", one.client_id, `until ${exactly(one.expires_at)}`].filter(Boolean).join(" · ")}</span>
 										</span>
 										<Time at={one.last_used} empty="never used" />
 									</li>
 								))}
 							</ul>
 						) : (
-							<p className="quiet">No device passwords yet. A device password signs one device in to Wi-Fi, or to another LDAP or RADIUS application.</p>
+							<p className="quiet">No device passwords yet. With a device password, one device can sign in to an LDAP or RADIUS application, such as Wi-Fi.</p>
 						)}
 						<Actions actions={[allows(user, "create_user_key") && createAction(user.id), all.length > 0 && allows(user, "revoke_user_key") && revokeAction(user.id, all)]} />
 					</>

@@ -108,7 +108,7 @@ function Export({ filters, searched }: { filters: Filters; searched: boolean }) 
 		download(await must(call.GET("/api/v1/admin/audit/export", { params: { query: filters }, parseAs: "blob" })), "keystone-audit", "jsonl");
 		return null;
 	};
-	const question = searched && "The export uses the filters, but ignores the search.";
+	const question = searched && "The export uses the filters, but ignores the search text.";
 	return (
 		<div className="stack">
 			<Actions actions={[{ label: "Export", icon: Download, question, run }]} />

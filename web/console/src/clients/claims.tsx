@@ -74,7 +74,7 @@ const replaced = <T extends { id: number }>(all: T[], id: number, changed?: Part
 function ClaimTable({ claims }: { claims?: Claims | null }) {
 	const [rows, setRows] = useState(() => rowsOf(claims));
 	return (
-		<FieldGroup<Claims> legend="Further claims" name="claims" put={(claims) => setRows(rowsOf(claims))} hint="Claims that this application gets about people, in addition to the standard claims.">
+		<FieldGroup<Claims> legend="Further claims" name="claims" put={(claims) => setRows(rowsOf(claims))} hint="This application gets these claims about each user, in addition to the standard claims.">
 			<input type="hidden" name="claims" value={JSON.stringify(rows)} />
 			{rows.map((row, i) => (
 				<ClaimFields key={row.id} row={row} number={i + 1} change={(changed) => setRows((rows) => replaced(rows, row.id, changed))} />
@@ -118,7 +118,7 @@ function ClaimFields({ row, number, change }: { row: Row; number: number; change
 				<Select label="Type" name="type" options={types} value={row.type} onChange={({ target }) => change({ type: target.value })} />
 			</div>
 			{(row.nested || row.name.includes(".")) && <Check label="Dots create nested objects" name="nested" checked={row.nested} onChange={({ target }) => change({ nested: target.checked })} />}
-			{row.cases.length > 0 && <p className="hint">These values override the claim's usual value. Only the first matching value is used, unless the claim's type is list.</p>}
+			{row.cases.length > 0 && <p className="hint">These values override the claim's usual value. A claim of the type “list” gets all matching values. Any other claim gets only the first matching value.</p>}
 			{row.cases.map((one, i) => (
 				<CaseFields key={one.id} one={one} number={i + 1} change={(changed) => change({ cases: replaced(row.cases, one.id, changed) })} />
 			))}

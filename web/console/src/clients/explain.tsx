@@ -19,7 +19,7 @@ export function ExplainCard({ user, client }: { user?: string; client?: string }
 	return (
 		<Card title="Explain access">
 			<Suggest label={user ? "Client ID of an application" : "Username or email"} source={user ? clientSource : userSource} value={other} change={(explain) => address.set({ explain }, true)} />
-			{other ? <Explanation user={user ?? other} client={client ?? other} /> : <p className="quiet">See whether somebody can sign in, why, and which claims the application gets.</p>}
+			{other ? <Explanation user={user ?? other} client={client ?? other} /> : <p className="quiet">Check whether a person can sign in to an application. You also see the reason, and the claims that the application gets.</p>}
 		</Card>
 	);
 }

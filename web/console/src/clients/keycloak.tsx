@@ -31,19 +31,19 @@ export default function ClientKeycloak({ client }: { client: Editable<Client> })
 		<EditCard title="For applications written for Keycloak" of={client} read={read}>
 			{(client) => (
 				<>
-					<Check label="Issue tokens like Keycloak's" name="keycloak_tokens" defaultChecked={client.keycloak_tokens ?? false} hint="Access tokens get realm_access, resource_access and azp, and keycloak-js can refresh them." />
-					<Picker legend="Roles in tokens" name="token_roles" source={roleSource} chosen={client.token_roles ?? []} hint="Only these roles appear in the application's tokens. Leave this empty for all roles." />
-					<Check label="An empty list means no roles" name="limit_roles" defaultChecked={client.limit_roles ?? false} />
+					<Check label="Issue tokens like Keycloak's" name="keycloak_tokens" defaultChecked={client.keycloak_tokens ?? false} hint="Access tokens get the claims realm_access, resource_access and azp. The keycloak-js library can refresh these tokens." />
+					<Picker legend="Roles in tokens" name="token_roles" source={roleSource} chosen={client.token_roles ?? []} hint="Only these roles appear in the application's tokens. Leave this empty to include all roles." />
+					<Check label="Include no roles if the list above is empty" name="limit_roles" defaultChecked={client.limit_roles ?? false} />
 					<Picker legend="Roles of its service account" name="service_roles" source={roleSource} chosen={client.service_roles ?? []} hint="These roles appear in the client's own service tokens. They do not give the client any scopes." />
 					<Lines
 						label="Role names"
 						name="role_names"
 						values={linesOf(client.role_names)}
 						placeholder="app-admin = admin"
-						hint="One role per line. For example, “refunds = refund @ shop” makes the role refunds appear as the role refund of the client shop. A role named shop:refund needs no line."
+						hint="One role per line. For example, with “refunds = refund @ shop”, tokens show the Keystone role “refunds” as the role “refund” of the client “shop”. A role named “shop:refund” appears that way automatically."
 					/>
 					<Several legend="Default scopes" name="default_scopes" chosen={client.default_scopes ?? []} options={defaultScopes} hint="These scopes are added to every sign-in request." />
-					<Lines label="Web origins" name="web_origins" values={client.web_origins ?? []} placeholder="https://shop.example" hint="Pages of these origins can ask for tokens with keycloak-js. One origin per line." />
+					<Lines label="Web origins" name="web_origins" values={client.web_origins ?? []} placeholder="https://shop.example" hint="Web pages at these origins can request tokens with keycloak-js. One origin per line." />
 				</>
 			)}
 		</EditCard>

@@ -42,7 +42,7 @@ export const kinds: Kind[] = [
 	},
 	{ id: "android", title: "Android app", about: "People sign in. The app uses Keystone's library for Kotlin.", ...installed },
 	{ id: "ios", title: "iOS app", about: "People sign in. The app uses Keystone's package for Swift.", ...installed },
-	{ id: "native", title: "Mobile or desktop app", about: "People sign in. The app is installed on their device, and uses another library.", ...installed },
+	{ id: "native", title: "Mobile or desktop app", about: "People sign in. The app is installed on their device, and does not use Keystone's libraries.", ...installed },
 	{
 		id: "saml",
 		title: "SAML application",
@@ -52,7 +52,7 @@ export const kinds: Kind[] = [
 	{
 		id: "ldap",
 		title: "LDAP application",
-		about: "People enter their password in the application, such as a NAS or a hypervisor. The application checks it with an LDAP server.",
+		about: "An application, such as a NAS or a hypervisor, asks people for their password and checks the password over LDAP.",
 		icon: FolderTree,
 		settings: { client_type: "confidential", grant_types: [], require_pkce: false, protocol: "ldap" },
 	},

@@ -95,7 +95,7 @@ function Details({ kind, back, done }: { kind: Kind; back: () => void; done: (cl
 				label="Client ID"
 				name="client_id"
 				required
-				hint={`No spaces. ${protocol ? "Commands and settings use it" : "Developers put it into their settings"}, and it can't be changed later.`}
+				hint={`No spaces. ${protocol ? "Commands and settings use this ID" : "Developers enter this ID in the application's settings"}. You can't change the ID later.`}
 				value={id ?? idFrom(name)}
 				onChange={(event) => setID(event.target.value)}
 			/>

@@ -53,7 +53,7 @@ export default function ClientPasskeys({ client }: { client: Editable<Client> })
 			{(row) => (
 				<>
 					<Note tone="warn">
-						<p>An app that you list here can request any user's passkey and sign in as that user, so adding an app needs all administrative rights. Apps that sign in through the system browser don't need this.</p>
+						<p>An app that you list here can request any user's passkey and sign in as that user. You therefore need all administrative rights to add an app. You don't need to list apps that sign in through the system browser.</p>
 					</Note>
 					<AppLines
 						legend="Android apps"
@@ -71,7 +71,7 @@ export default function ClientPasskeys({ client }: { client: Editable<Client> })
 						apps={row.apple_apps}
 						write={(app) => [`${app.team_id}.${app.bundle_id}`]}
 					/>
-					<Lines label="Other websites" name="passkey_origins" values={row.passkey_origins ?? []} placeholder="https://example.de" hint="Websites outside the passkey domain where people can add a passkey. One per line." />
+					<Lines label="Other websites" name="passkey_origins" values={row.passkey_origins ?? []} placeholder="https://example.de" hint="People can add a passkey on these websites, although the websites are outside the passkey domain. One website per line." />
 				</>
 			)}
 		</EditCard>

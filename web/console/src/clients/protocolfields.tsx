@@ -8,14 +8,14 @@ type Attribute = Schemas["RADIUSAttribute"];
 type RADIUS = Client["radius"];
 
 export function passwordModes(protocol?: string): [value: string, label: string][] {
-	const usual = "Device passwords, and the account password of people without a second factor";
+	const usual = "Device passwords. People without a second factor can also use their account password";
 	const others: [string, string][] = [
 		["device", "Device passwords only"],
 		["with-code", "The account password, followed by an authenticator code"],
 		["alone", "Everybody's account password, without a second factor (unsafe)"],
 	];
 	// Without a choice, a sign-in by EAP accepts only device passwords.
-	return protocol === "radius" ? [["", "Device passwords. Except for Wi-Fi, people without a second factor can also use their account password"], ["default", usual], ...others] : [["", usual], ...others];
+	return protocol === "radius" ? [["", "Device passwords. People without a second factor can also use their account password, but not for Wi-Fi"], ["default", usual], ...others] : [["", usual], ...others];
 }
 
 // modeOf is the value of passwordModes that a client has.
@@ -95,7 +95,7 @@ function Attributes({ start, put }: { start: Attribute[]; put: (radius: RADIUS) 
 	const [rows, setRows] = useState(start.map((row, key) => ({ key, row })));
 	const add = () => setRows([...rows, { key: (rows.at(-1)?.key ?? 0) + 1, row: {} }]);
 	return (
-		<FieldGroup<RADIUS> legend="VLANs and attributes" name="radius" put={put} hint="A person gets the first VLAN in the list that applies to them. If an attribute is listed for several of their groups, they get the values for the first of these groups.">
+		<FieldGroup<RADIUS> legend="VLANs and attributes" name="radius" put={put} hint="A person gets the first VLAN in the list that applies to them. If several of the person's groups have the same attribute, the values of the first such group are used.">
 			{rows.map(({ key, row }, i) => (
 				<AttributeRow key={key} row={row} number={i + 1} remove={() => setRows(rows.filter((other) => other.key !== key))} />
 			))}
@@ -123,7 +123,7 @@ function RADIUSFields({ start }: { start: RADIUS }) {
 						label="Accept requests without a Message-Authenticator"
 						name="message_authenticator_optional"
 						defaultChecked={radius?.message_authenticator_optional}
-						hint="Only for devices that can't send a Message-Authenticator, such as older versions of pam_radius. This makes it easier to forge answers."
+						hint="Turn this on only for devices that can't send a Message-Authenticator, such as older versions of pam_radius. Attackers can then forge RADIUS responses more easily."
 					/>
 					<Lines label="Certificates of RadSec devices" name="certificates" values={radius?.certificates} hint="SHA-256 fingerprints, one per line." />
 				</div>
@@ -140,7 +140,7 @@ function LinuxFields({ client }: { client?: Client }) {
 				name="sudo_group"
 				defaultValue={client?.sudo_group ?? ""}
 				placeholder="Nobody"
-				hint="The group's members can become root on these hosts, provided that they are allowed to log in there. The help desk can't change their accounts."
+				hint="The group's members can become root on these hosts, provided that they are allowed to log in there. The help desk can't change the members' accounts."
 			/>
 			<Field
 				label="Lifetime of SSH certificates (seconds)"
@@ -150,7 +150,7 @@ function LinuxFields({ client }: { client?: Client }) {
 				max={86400}
 				defaultValue={client?.access_token_lifetime || undefined}
 				placeholder="28800"
-				hint="Leave this empty for 8 hours."
+				hint="The default is 8 hours."
 			/>
 		</>
 	);

@@ -93,9 +93,9 @@ function LinuxValues({ client }: { client: Client }) {
 								<p>{warning}</p>
 							</Note>
 						))}
-						<Snippet label="Write the files to a folder (on a node, or with --url after keystone login)" text={`keystone client linux ${id} --output ${id}-setup`} />
+						<Snippet label="Write the files to a folder (run this on a node, or run “keystone login” first and add --url)" text={`keystone client linux ${id} --output ${id}-setup`} />
 						<Snippet label="Copy the folder to each host, and run these commands there" text={`sudo apt install sssd-ldap libnss-sss libpam-sss openssh-server curl\nsudo ${id}-setup/install.sh`} />
-						<p className="quiet">The script asks for the client's secret, and puts it in place of CLIENT_SECRET in sssd.conf.</p>
+						<p className="quiet">The script asks for the client's secret, and replaces CLIENT_SECRET in sssd.conf with that secret.</p>
 						<Select label="Show a file" name="file" options={files.map(({ path }): [string, string] => [path, path])} value={chosen} onChange={(event) => choose(event.target.value)} />
 						{file && <Snippet label={file.purpose} text={file.content} />}
 					</>
@@ -120,7 +120,7 @@ function RADIUSValues({ client, listeners }: { client: Client; listeners: Schema
 				]}
 			/>
 			<p className="quiet">
-				Add the other nodes as further servers.{" "}
+				Add the other Keystone nodes as additional RADIUS servers.{" "}
 				{!client.radius?.no_disconnect && `Turn on dynamic authorization (CoA) on port ${client.radius?.disconnect_port ?? 3799} of the devices, so that Keystone can disconnect people who lose access. `}
 				People find their own settings under Wi-Fi on their account page.
 			</p>
@@ -135,7 +135,7 @@ const replaceAuthority: Action = {
 	question: "Create a new certificate authority? Do this only if its keys may have been stolen. All LDAP applications, Linux hosts, RadSec devices and Wi-Fi devices will need the new certificate before they can connect again.",
 	run: async () => {
 		await must(call.POST("/api/v1/admin/listeners/replace-authority"));
-		return <Note tone="good">The authority is replaced. Download its certificate, and install it everywhere.</Note>;
+		return <Note tone="good">The authority is replaced. Download the new certificate, and install it everywhere.</Note>;
 	},
 };
 

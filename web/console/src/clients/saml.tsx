@@ -71,7 +71,7 @@ export function SAMLValues() {
 	const may = useMay();
 	const query = api.useQuery("get", "/api/v1/admin/saml", {}, { enabled: may("read:keys") });
 	if (!may("read:keys")) {
-		return <p className="quiet">Ask an administrator who can see the signing keys for the values to enter in the application.</p>;
+		return <p className="quiet">You need permission to see the signing keys. Ask another administrator for the values that you must enter in the application.</p>;
 	}
 	return (
 		<section aria-labelledby="saml">
@@ -148,7 +148,7 @@ function flatten(client: Editable<Client>): Editable<Flat> {
 function MissingAttributes({ client }: { client: Client }) {
 	const sent = { ...(client.saml?.attributes ?? usualAttributes), ...client.claims };
 	const missing = client.saml?.required_attributes?.filter((name) => !Object.hasOwn(sent, name)) ?? [];
-	return missing.length > 0 && <Note tone="warn">The application requires attributes that it doesn’t get: {missing.join(", ")}. Add them here or as claims.</Note>;
+	return missing.length > 0 && <Note tone="warn">Keystone doesn’t send these attributes, which the application requires: {missing.join(", ")}. Add them here or as claims.</Note>;
 }
 
 // SAMLSettings are how an application uses SAML.
@@ -159,7 +159,7 @@ export function SAMLSettings({ client }: { client: Editable<Client> }) {
 				<>
 					<Lines label="Assertion consumer service (ACS)" name="redirect_uris" values={saml.redirect_uris} hint="People return here after signing in. One address per line." />
 					<InsecureRedirects checked={saml.allow_insecure_redirects} />
-					<Select label="Name ID" name="name_id" options={nameIDs} defaultValue={saml.name_id} hint="How users are identified to the application. After a change, it may treat existing users as new ones." />
+					<Select label="Name ID" name="name_id" options={nameIDs} defaultValue={saml.name_id} hint="The application identifies users by this value. If you change this setting, the application may treat existing users as new users." />
 					<Pairs
 						legend="Attributes"
 						name="attributes"
@@ -182,10 +182,10 @@ export function SAMLSettings({ client }: { client: Editable<Client> }) {
 							]}
 						/>
 					</div>
-					<Field label="Its address for responses" name="logout_response_uri" type="url" defaultValue={saml.logout_response_uri} hint="Only if the application receives logout responses at a different address." />
+					<Field label="Its address for responses" name="logout_response_uri" type="url" defaultValue={saml.logout_response_uri} hint="Fill this in only if the application receives logout responses at a different address." />
 					<Lines label="Certificates of the application" name="certificates" values={saml.certificates} hint="In PEM format. Keystone uses these certificates to verify the application's signed requests." />
 					<Check label="Requests must be signed" name="require_signed_requests" defaultChecked={saml.require_signed_requests} />
-					<Check label="Sign-in can begin at Keystone" name="idp_initiated" defaultChecked={saml.idp_initiated} hint="People can start from “My applications”. Use this for applications that send no requests, such as the AWS console." />
+					<Check label="Sign-in can begin at Keystone" name="idp_initiated" defaultChecked={saml.idp_initiated} hint="People can start from “My applications”. Use this for applications that send no SAML requests, such as the AWS console." />
 				</>
 			)}
 		</EditCard>

@@ -55,7 +55,7 @@ export function Security({ client }: { client: Editable<Client> }) {
 function SecurityFields({ client }: { client: Client }) {
 	return (
 		<>
-			<Lines label="Allowed networks" name="allowed_ips" values={client.allowed_ips} placeholder="10.0.0.0/8" hint="The client can authenticate only from these networks. This does not limit browsers or API keys. Leave this empty to allow all." />
+			<Lines label="Allowed networks" name="allowed_ips" values={client.allowed_ips} placeholder="10.0.0.0/8" hint="The client can authenticate only from these networks. The restriction does not apply to browsers or API keys. Leave this empty to allow all networks." />
 			<div className="pair">
 				<Field label="Requests per minute" name="rate_limit_per_minute" type="number" min={0} defaultValue={client.rate_limit_per_minute} hint="0: no separate limit" />
 				<Field label="Requests per hour" name="rate_limit_per_hour" type="number" min={0} defaultValue={client.rate_limit_per_hour} hint="0: no separate limit" />
@@ -84,7 +84,7 @@ function SecurityFields({ client }: { client: Client }) {
 						name="tls_client_auth_name"
 						defaultValue={client.tls_client_auth_name}
 						placeholder="DNS:billing.internal"
-						hint="Use this if an authority in KEYSTONE_MTLS_CA issues the client's certificates."
+						hint="Use this if the client's certificates come from a certificate authority that is listed in KEYSTONE_MTLS_CA."
 					/>
 					<Lines
 						label="Thumbprints of its certificates"

@@ -40,9 +40,9 @@ const grantTypes: { value: Client["grant_types"][number]; label: string; about: 
 	{ value: "authorization_code", label: "Authorization code", about: "People sign in on Keystone's pages." },
 	{ value: "refresh_token", label: "Refresh token", about: "They stay signed in." },
 	{ value: "client_credentials", label: "Client credentials", about: "The client gets tokens in its own name." },
-	{ value: "urn:ietf:params:oauth:grant-type:device_code", label: "Device code", about: "For TVs and command lines: people confirm in a browser elsewhere." },
-	{ value: "urn:ietf:params:oauth:grant-type:token-exchange", label: "Token exchange", about: "A service calls another one for a person." },
-	{ value: "password", label: "Password", about: "The application sees people's passwords. Only for older programs." },
+	{ value: "urn:ietf:params:oauth:grant-type:device_code", label: "Device code", about: "For TVs and command-line tools. People confirm the sign-in in a separate browser." },
+	{ value: "urn:ietf:params:oauth:grant-type:token-exchange", label: "Token exchange", about: "A service calls another service on behalf of a user." },
+	{ value: "password", label: "Password", about: "The application sees people's passwords. Use this only for older programs." },
 ];
 
 export function InsecureRedirects({ checked }: { checked?: boolean | null }) {
@@ -50,7 +50,7 @@ export function InsecureRedirects({ checked }: { checked?: boolean | null }) {
 }
 
 export function OpenPaths({ paths }: { paths?: string[] | null }) {
-	return <Lines label="Open paths" name="open_paths" values={paths ?? []} placeholder="/api/" hint="Everybody can reach these paths without signing in. One path per line. A slash at the end includes everything below it." />;
+	return <Lines label="Open paths" name="open_paths" values={paths ?? []} placeholder="/api/" hint="Everybody can reach these paths without signing in. One path per line. If a path ends with a slash, all paths below it are open too." />;
 }
 
 const readSignIn = (entered: Entered) => ({
@@ -118,10 +118,10 @@ export function Tokens({ client }: { client: Editable<Client> }) {
 					{!client.first_party && (
 						<>
 							<input type="hidden" name="asks" />
-							<Picker legend="Scopes that it can ask people for" name="requestable_scopes" source={scopeSource} chosen={client.requestable_scopes} hint="Beside those of OpenID Connect." />
+							<Picker legend="Scopes that the application can request" name="requestable_scopes" source={scopeSource} chosen={client.requestable_scopes} hint="The application can also request the standard OpenID Connect scopes." />
 						</>
 					)}
-					<Lines label="Audiences" name="audiences" values={client.audiences} hint="The services that accept this client's tokens. Leave this empty for Keystone itself." />
+					<Lines label="Audiences" name="audiences" values={client.audiences} hint="The services that accept this client's tokens. If you leave this empty, the audience is Keystone itself." />
 					{client.client_type !== "public" && (
 						<>
 							<input type="hidden" name="has_cache_lease" />
@@ -130,7 +130,7 @@ export function Tokens({ client }: { client: Editable<Client> }) {
 								name="cache_lease"
 								defaultChecked={client.cache_lease ?? false}
 								disabled={!mayLease && !client.cache_lease}
-								hint="Revocations still take effect at once, but can wait up to a second for a service that does not respond. Turning this on needs admin:cluster."
+								hint="Revocations still take effect at once. If a service does not respond, a revocation can take up to a second. You need the scope admin:cluster to turn this on."
 							/>
 						</>
 					)}

@@ -50,12 +50,12 @@ export function ClientWorkload({ client }: { client: Editable<Client> }) {
 				<>
 					<p className="quiet">A pod or CI job can authenticate with the token that its platform gave it. The client's secret then stops working. To go back to a secret, clear the issuer and the subject.</p>
 					{/^system:serviceaccount:.*:default$/.test(workload?.subject ?? "") && (
-						<Note tone="warn">Pods without a service account of their own use the account named default, so all such pods in that namespace can act as this client. Give the pod its own service account.</Note>
+						<Note tone="warn">A pod without its own service account uses the account “default”. Every such pod in the namespace could act as this client. Give your pod its own service account.</Note>
 					)}
 					<Field label="Issuer" name="workload.issuer" defaultValue={workload?.issuer} placeholder="https://kubernetes.default.svc.cluster.local" hint="The iss claim of the platform's tokens." />
 					<Field label="Subject" name="workload.subject" defaultValue={workload?.subject} placeholder="system:serviceaccount:shop:billing" hint="Their exact sub claim." />
 					<Lines label="Required claims" name="workload.claims" values={Object.entries(workload?.claims ?? {}).map((pair) => pair.join("="))} placeholder="ref=refs/heads/main" hint="Optional. One per line." />
-					<p className="quiet">Keystone finds the platform's public keys by discovery. Fill in the following fields only if that doesn't work on your network.</p>
+					<p className="quiet">Keystone finds the platform's public keys through OpenID Connect discovery. Fill in the following fields only if discovery doesn't work on your network.</p>
 					<Field label="Address of the platform's keys" name="workload.jwks_uri" type="url" defaultValue={workload?.jwks_uri} placeholder="https://10.0.0.1:6443/openid/v1/jwks" />
 					<Lines label="Certificate authority of that server" name="workload.ca" values={workload?.ca ? [workload.ca] : []} placeholder="-----BEGIN CERTIFICATE-----" />
 					<Field label="Bearer token for that server" name="workload.bearer_token" type="password" autoComplete="off" hint={workload?.has_bearer_token ? "A token is stored. Leave this empty to keep it." : undefined} />

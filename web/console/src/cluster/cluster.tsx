@@ -35,7 +35,7 @@ export function ClusterScreen() {
 								<h2 id="join">Add a node</h2>
 							</header>
 							<div className="body stack">
-								<p>Run this on any node. It prints the command for the new machine, which contains a secret, so it is not shown here.</p>
+								<p>Run this command on any node. It prints a second command, which you run on the new machine. The second command contains a secret, so the console does not show it.</p>
 								<Snippet label="On a node" text="keystone cluster join-command" />
 							</div>
 						</section>
@@ -57,7 +57,7 @@ function NodeCard({ node, cluster }: { node: Node; cluster: Cluster }) {
 			</header>
 			<div className="body stack">
 				{node.trouble && <Note tone="warn">{node.trouble}</Note>}
-				{node.damaged_copies && <Note tone="warn">This node found damaged data. Check its disk. When all nodes are ready, delete {node.damaged_copies.join(", ")} from its data folder.</Note>}
+				{node.damaged_copies && <Note tone="warn">This node found damaged data. Check the node's disk. When all nodes are ready, delete {node.damaged_copies.join(", ")} from this node's data folder.</Note>}
 				<Facts
 					facts={[
 						["API", node.http],
@@ -65,7 +65,7 @@ function NodeCard({ node, cluster }: { node: Node; cluster: Cluster }) {
 						["Version", node.version],
 						["Held at", !!node.hold_commands && `command version ${node.hold_commands}`],
 						["Started", node.started_at && <Time key="started" at={node.started_at} />],
-						["Lease", node.state === "alive" && (node.has_lease ? "Valid" : "None: the node can't answer")],
+						["Lease", node.state === "alive" && (node.has_lease ? "Valid" : "None, so the node can't answer requests")],
 						["Free disk", node.disk_free_bytes > 0 && bytes(node.disk_free_bytes)],
 						["Log", node.state === "alive" && `entry ${count.format(node.applied_index)}${node.lag > 0 ? `, ${count.format(node.lag)} behind` : ""}`],
 						["State", cluster.nodes.length > 1 && node.agrees !== null && (node.agrees ? "the same as on the other nodes" : "differs from the other nodes")],
@@ -115,7 +115,7 @@ function actionsOf(node: Node): Action[] {
 			label: "Remove",
 			icon: Unplug,
 			danger: true,
-			question: `Remove ${node.name} from the cluster? To come back, it has to join with an empty data folder.`,
+			question: `Remove ${node.name} from the cluster? The node can rejoin only with an empty data folder.`,
 			run: async () => {
 				await must(call.DELETE("/api/v1/admin/cluster/nodes/{id}", path));
 				return null;
@@ -134,7 +134,7 @@ function HeldUpgrade({ cluster }: { cluster: Cluster }) {
 		question: "Finish the upgrade? After this, the previous release can no longer open the data.",
 		run: async () => {
 			const { commands } = await must(call.POST("/api/v1/admin/cluster/finish-upgrade"));
-			return <Note tone="good">The cluster now uses command version {commands}.</Note>;
+			return <Note tone="good">The upgrade is finished. The cluster now uses command version {commands}.</Note>;
 		},
 	};
 	return (
@@ -144,8 +144,7 @@ function HeldUpgrade({ cluster }: { cluster: Cluster }) {
 			</header>
 			<div className="body stack">
 				<p>
-					The cluster stays at command version {cluster.commands}, so you can still go back to the previous release. New features and rules apply once you
-					finish the upgrade.
+					The cluster still uses the previous release's rules (command version {cluster.commands}), so you can go back to that release. New features and rules apply after you finish the upgrade.
 				</p>
 				{may("admin:cluster") && <Actions actions={[finish]} />}
 			</div>

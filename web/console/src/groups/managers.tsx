@@ -31,9 +31,9 @@ export function Managers({ group }: { group: Editable<Group> }) {
 							name="managed_by"
 							source={groupSource}
 							chosen={group.managed_by}
-							hint="Members of the groups that you choose here can add, remove and invite this group's members, on their own account page. This is not possible if this group gives administrative or support rights."
+							hint="Choose the groups whose members manage this group. Managers can add, remove and invite members on their own account page. A group that gives administrative or support rights can't be managed this way."
 						/>
-						<Check label="Allow access requests" name="allow_requests" defaultChecked={group.allow_requests} hint="If this group gives access to an application, people whom that application refuses can ask to join the group." />
+						<Check label="Allow access requests" name="allow_requests" defaultChecked={group.allow_requests} hint="If an application is limited to this group, people without access can ask to join the group." />
 					</>
 				)}
 			</EditCard>
@@ -101,7 +101,7 @@ function Requests({ group }: { group: Group }) {
 							</div>
 						))}
 						{requests.length === 0 && <p className="quiet">No requests are waiting.</p>}
-						{more && <p className="quiet">More requests appear when these are answered.</p>}
+						{more && <p className="quiet">More requests appear after you have answered these.</p>}
 					</>
 				)}
 			</Loaded>
@@ -118,7 +118,7 @@ const inviteAction = (group: Group): Action => ({
 			<Lifetime invitation />
 			<Field label="Number of people" name="max_uses" type="number" min={1} max={1000} defaultValue={1} required />
 			<Field label="Access ends" name="until" type="datetime-local" hint="The memberships and the new accounts end at this time. Leave this empty for no end date." />
-			<Field label="Note" name="note" maxLength={100} hint="Who the invitation is for. Guests don't see this note." />
+			<Field label="Note" name="note" maxLength={100} hint="Note who the invitation is for. Guests don't see this note." />
 			<Picker legend="Further groups" name="groups" source={groupSource} except={group.name} />
 		</>
 	),

@@ -45,7 +45,7 @@ export function Members({ group }: { group: Group }) {
 		fields: (
 			<>
 				<Picker legend="People" name="add" source={localUserSource} />
-				<Field label="Until" name="until" type="datetime-local" hint="Leave this empty for no end date. For people who are members already, this replaces their end date." />
+				<Field label="Until" name="until" type="datetime-local" hint="Leave this empty for no end date. If a person is already a member, this value replaces their current end date." />
 			</>
 		),
 		loss: (entered) => (entered.all("add").length > 0 ? { kind: "members", name: group.id, change: { add: entered.all("add") } } : undefined), // its roles may keep them from sites
@@ -55,13 +55,13 @@ export function Members({ group }: { group: Group }) {
 		label: "Remove from the group",
 		icon: UserMinus,
 		danger: true,
-		question: `Remove ${listed(marked.map(nameOf))} from ${group.name}? Their tokens are revoked for applications that they can no longer use.`,
+		question: `Remove ${listed(marked.map(nameOf))} from ${group.name}? If they lose access to an application, their tokens for that application are revoked.`,
 		loss: { kind: "members", name: group.id, change: { remove: marked.map(({ id }) => id) } },
 		run: () => changeMembers(group.id, { remove: marked.map(({ id }) => id) }).finally(() => choose([])),
 	};
 	return (
 		<Card title="Members" aside={<Link href={`/users?group=${encodeURIComponent(group.name)}`}>Show in the list of users</Link>}>
-			{group.provider && <Note>The identity provider {group.provider} decides who is a member, each time somebody signs in.</Note>}
+			{group.provider && <Note>The identity provider {group.provider} decides who is a member. A person's membership is updated each time they sign in.</Note>}
 			{changes && <Actions actions={[allows(group, "add_members") && add, marked.length > 0 && remove]} />}
 			<input type="search" className="short" aria-label="Search members" placeholder="Search members" value={text} onChange={(event) => setText(event.target.value)} />
 			<Loaded query={query} size="6rem">

@@ -28,7 +28,7 @@ export function GroupPage({ id, close }: { id: string; close: () => void }) {
 	const about = group && [group.description, `Direct members: ${membersOf(group)}`, group.parents.length > 0 && `Inside ${group.parents.join(", ")}`].filter(Boolean).join(" · ");
 	return (
 		<Page list="Groups" title={group?.name ?? "Group"} about={group && <>{about} <Origin of={group} /></>}>
-			{group?.fed && <FedNote what="group" path={`/groups?search=${encodeURIComponent(group.name)}`}>You can add local accounts to it here.</FedNote>}
+			{group?.fed && <FedNote what="group" path={`/groups?search=${encodeURIComponent(group.name)}`}>You can add this site's local accounts to the group.</FedNote>}
 			<Loaded query={query} size="30rem">
 				{({ row, version }) => {
 					const group: Editable<Group> = {
@@ -66,7 +66,7 @@ function Rights({ group }: { group: Editable<Group> }) {
 			<EditCard title="Roles and nesting" of={group} read={(entered) => ({ roles: entered.all("roles"), parents: entered.all("parents") })}>
 				{(group) => (
 					<>
-						<Picker legend="Roles" name="roles" source={roleSource} chosen={group.roles} hint="Every member has these roles, including the members of groups inside this one." />
+						<Picker legend="Roles" name="roles" source={roleSource} chosen={group.roles} hint="All members of this group and of its subgroups have these roles." />
 						<Parents group={group} />
 					</>
 				)}
@@ -99,8 +99,8 @@ function Posix({ group }: { group: Editable<Group> }) {
 		<EditCard title="Linux group" of={group} read={(entered) => ({ posix_name: entered.text("posix_name"), gid_number: entered.number("gid_number") })}>
 			{(group) => (
 				<>
-					<Field label="POSIX name" name="posix_name" defaultValue={group.posix_name} maxLength={32} required hint="On Linux hosts, the members get access to the files and sudo rules that belong to this group name and number." />
-					<Field label="Group number (gid)" name="gid_number" type="number" min={1000} defaultValue={group.gid_number} required hint="Existing files keep the old number." />
+					<Field label="POSIX name" name="posix_name" defaultValue={group.posix_name} maxLength={32} required hint="On Linux hosts, the members get access to all files and sudo rules that use this group name or GID." />
+					<Field label="Group number (gid)" name="gid_number" type="number" min={1000} defaultValue={group.gid_number} required hint="Existing files keep the old GID." />
 				</>
 			)}
 		</EditCard>
@@ -125,18 +125,18 @@ function Settings({ group, close }: { group: Editable<Group>; close: () => void 
 			<EditCard title="Settings" of={group} read={(entered) => ({ ...readSettings(entered), ...(allows(group.row, "administer_group") && { protected: entered.checked("protected") }) })}>
 				{(group) => (
 					<>
-						<Field label="Name" name="name" defaultValue={group.name} readOnly={!allows(group, "administer_group")} required hint="Applications that read the groups claim see this name." />
+						<Field label="Name" name="name" defaultValue={group.name} readOnly={!allows(group, "administer_group")} required hint="Applications see this name in the “groups” claim." />
 						<Field label="Description" name="description" defaultValue={group.description} />
-						<Check label="Protected" name="protected" defaultChecked={group.protected} disabled={!allows(group, "administer_group")} hint="The help desk can't change the accounts of its members and managers. Groups with administrative roles are always protected." />
-						<Field label="Identity provider" name="provider" defaultValue={group.provider} readOnly={!allows(group, "administer_group")} hint="The name of the identity provider that manages the members. Leave this empty if administrators or SCIM manage them." />
-						<Field label="Its name there" name="external_id" defaultValue={group.external_id} hint="A value of the provider's groups claim, or a DN." />
+						<Check label="Protected" name="protected" defaultChecked={group.protected} disabled={!allows(group, "administer_group")} hint="The help desk can't change the accounts of this group's members and managers. Groups with administrative roles are always protected." />
+						<Field label="Identity provider" name="provider" defaultValue={group.provider} readOnly={!allows(group, "administer_group")} hint="The name of the identity provider that manages the members. Leave this empty if administrators or SCIM manage the members." />
+						<Field label="Its name there" name="external_id" defaultValue={group.external_id} hint="The group's name in the provider's “groups” claim, or the group's DN in the directory." />
 					</>
 				)}
 			</EditCard>
 			{group.row.posix_name && <Posix group={{ ...group, allowed: allows(group.row, "change_group_posix") && !group.row.fed }} />}
 			{allows(group.row, "delete_group") && !group.row.fed && (
 				<Card title="Delete this group">
-					<p>The members keep their accounts, and lose the roles and applications that the group gave them. You can't delete a group that an application uses, or that contains other groups.</p>
+					<p>The members keep their accounts, and lose the roles and applications that the group gave them. You can't delete a group if an application uses it or if it has subgroups.</p>
 					<Actions actions={[{ label: "Delete", icon: Trash2, danger: true, question: <>Delete {group.row.name} for good?<WhoLoses kind="group" name={group.row.id} delete /></>, run: remove }]} />
 				</Card>
 			)}

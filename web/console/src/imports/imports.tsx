@@ -47,7 +47,7 @@ export function Imports() {
 												{
 													label: "Restart",
 													icon: RotateCcw,
-													question: `Restart the import ${run.source}? Imported data stays, and is compared with the source again.`,
+													question: `Restart the import ${run.source}? Keystone keeps the imported data, and compares it with the source again.`,
 													run: async () => {
 														await must(call.DELETE("/api/v1/admin/imports/{id}", { params: { path: { id: run.source } } }));
 														return <Note tone="good">The next run of {run.source} begins from the start.</Note>;
@@ -62,7 +62,7 @@ export function Imports() {
 					) : (
 						<div className="card">
 							<Empty title="Nothing was imported yet">
-								<p>The command line imports larger files too, and users, roles and clients from PostgreSQL.</p>
+								<p>On the command line, you can import larger files. You can also import users, roles and clients from PostgreSQL there.</p>
 								<Snippet label="On the command line" text="keystone import --help" />
 							</Empty>
 						</div>

@@ -8,7 +8,7 @@ import { Lifetime, LinkTable } from "../users/links";
 export const inviteImported = (id: string): Action => ({
 	label: "Invite its people",
 	icon: Link2,
-	question: "Create a link for everybody who can't sign in yet and has no link. To print or mail invitations, select the people under Users instead.",
+	question: "Create an invitation link for each person who can't sign in yet and doesn't have a link. To print or mail invitations, select the people under Users instead.",
 	fields: <Lifetime invitation />,
 	run: async (entered) => {
 		const links: Schemas["ImportInvitation"][] = [];
@@ -27,7 +27,7 @@ export const inviteImported = (id: string): Action => ({
 		return (
 			<div className="fields">
 				{failure !== undefined && <Trouble error={failure} />}
-				{links.length > 0 ? <LinkTable links={links} /> : failure === undefined && <Note>Everybody can sign in or has a link already.</Note>}
+				{links.length > 0 ? <LinkTable links={links} /> : failure === undefined && <Note>Everybody can already sign in, or already has an invitation link.</Note>}
 			</div>
 		);
 	},

@@ -48,7 +48,7 @@ export function UploadCard() {
 					label="File"
 					name="content"
 					type="file"
-					hint="CSV, Excel, LDIF, htpasswd, or a file of Keycloak, Auth0 or Authelia, up to 16 MB. You see a preview first."
+					hint="CSV, Excel, LDIF, htpasswd, or a file from Keycloak, Auth0 or Authelia, up to 16 MB. You see a preview first."
 					onClick={({ currentTarget }) => {
 						currentTarget.value = ""; // so that the same file, corrected, counts as a change
 						setLast(undefined);
@@ -66,7 +66,7 @@ export function UploadCard() {
 			{sending.isError && <Trouble error={sending.error} again={() => preview(file, options)} />}
 			{file && !imported && (unknownStatus || options.ignore_unknown_status) && (
 				<Check
-					label="Ignore columns that may say who is disabled"
+					label="Ignore columns that might mark people as disabled"
 					name="ignore_unknown_status"
 					hint="If such a column marks a person as disabled, that person is still imported as enabled. In the preview, you can set the meaning of each column instead."
 					checked={options.ignore_unknown_status ?? false}
@@ -87,7 +87,7 @@ export function UploadCard() {
 			{report && <Outcome report={report} />}
 			{file && report?.earlier_import && (
 				<Note tone="warn">
-					This file seems to be a copy of one that was imported before. It updates those people only if you import it under the same name.{" "}
+					This file seems to be a copy of one that was imported before. To update the people from that import, you must use the same import name.{" "}
 					<button type="button" onClick={() => preview(file, { ...options, name: report.earlier_import })}>
 						Use the name {report.earlier_import}
 					</button>
@@ -111,7 +111,7 @@ function Outcome({ report }: { report: Schemas["ImportFileReport"] }) {
 	}
 	return report.finished ? (
 		<Note tone="good">
-			The file is imported. {report.without_password > 0 ? <Link href="/users?state=no-password">Select the people without a password, and invite them</Link> : <Link href="/users">Show the users</Link>}
+			The file is imported. {report.without_password > 0 ? <Link href="/users?state=no-password">Select and invite the people who have no password</Link> : <Link href="/users">Show the users</Link>}
 		</Note>
 	) : (
 		<Note tone="warn">The import stopped before the end of the file.</Note>
@@ -145,7 +145,7 @@ function OptionFields({ options, report, change }: { options: Options; report?: 
 				<summary>More options</summary>
 				<div className="fields pair">
 					<Select label="If a name is taken" name="on_conflict" options={conflicts} value={options.on_conflict ?? "skip"} onChange={({ target }) => change({ on_conflict: target.value as Options["on_conflict"] })} />
-					<Field label="Name of the import" key={options.name} defaultValue={options.name} placeholder={report?.source} hint="A file updates only people who were imported under the same name." {...typed("name")} />
+					<Field label="Name of the import" key={options.name} defaultValue={options.name} placeholder={report?.source} hint="An import updates existing people only if they came from an import with the same name." {...typed("name")} />
 					<Field label="Encoding" placeholder={report?.encoding} hint="If letters look wrong, enter the file's encoding, such as windows-1251 or shift_jis." {...typed("encoding")} />
 				</div>
 			</details>

@@ -20,9 +20,9 @@ function explain(key: Key): string {
 		case "published":
 			return `Services can already fetch this key. It starts signing on ${exactly(key.sign_from)}.`;
 		case "signing":
-			return `Signs new tokens since ${exactly(key.sign_from)}.`;
+			return `This key has signed new tokens since ${exactly(key.sign_from)}.`;
 		case "retired":
-			return key.verify_until ? `No longer signs. Its tokens are valid until ${exactly(key.verify_until)}.` : "No longer signs.";
+			return key.verify_until ? `This key no longer signs tokens. The tokens that it signed are valid until ${exactly(key.verify_until)}.` : "No longer signs.";
 	}
 }
 
@@ -32,9 +32,9 @@ function loss(key: Key): string {
 		case "published":
 			return `Withdraw the key ${key.kid}? It has not signed any tokens yet. The current key stays in use.`;
 		case "signing":
-			return `Withdraw the key ${key.kid}? All its tokens are rejected immediately, and another key replaces it. Applications must request new tokens.`;
+			return `Withdraw the key ${key.kid}? All tokens that it signed are rejected immediately, and another key takes over. Applications must request new tokens.`;
 		case "retired":
-			return `Withdraw the key ${key.kid}? Its tokens are rejected immediately.`;
+			return `Withdraw the key ${key.kid}? All tokens that it signed are rejected immediately.`;
 	}
 }
 
@@ -48,9 +48,9 @@ export function Keys() {
 	const rotate = async (immediately: boolean) => {
 		const key = await must(call.POST("/api/v1/admin/keys/rotate", { body: { immediately } }));
 		return immediately ? (
-			<Receipt effective={key.effective}>The new key is in use. Tokens of the old keys are rejected.</Receipt>
+			<Receipt effective={key.effective}>The new key is in use. Tokens signed with the old keys are rejected.</Receipt>
 		) : (
-			<Note tone="good">A new key is published. It signs from {exactly(key.sign_from)}.</Note>
+			<Note tone="good">A new key is published. It starts signing tokens on {exactly(key.sign_from)}.</Note>
 		);
 	};
 	return (
@@ -83,7 +83,7 @@ export function Keys() {
 						<h2 id="withdraw">Withdraw one key</h2>
 					</header>
 					<div className="body stack">
-						<p>Use this to stop accepting the tokens of one key. The other keys and their tokens remain valid. This is not enough after a leak, because an attacker who could read one key could read all keys. In that case, choose “Replace immediately” below.</p>
+						<p>Use this to reject all tokens that one key has signed. The other keys and their tokens remain valid. Withdrawing one key is not enough after a leak, because an attacker who could read one key could read all keys. In that case, choose “Replace immediately” below.</p>
 						<Actions actions={query.data.keys.map((key) => ({ label: `Withdraw ${key.algorithm} ${key.kid.slice(0, 8)}`, icon: KeyRound, danger: true, question: loss(key), run: () => withdraw(key) }))} />
 					</div>
 				</section>
@@ -94,7 +94,7 @@ export function Keys() {
 						<h2 id="rotate">Replace the key</h2>
 					</header>
 					<div className="body stack">
-						<p>Keystone replaces the key automatically. A new key is published before it signs, so that services have time to fetch it.</p>
+						<p>Keystone replaces the key automatically. Keystone publishes each new key before using it, so that services have time to fetch the key.</p>
 						<Actions
 							actions={[
 								{ label: "Publish a new key", icon: RefreshCw, question: "Publish a new key now? Nobody has to sign in again.", run: () => rotate(false) },

@@ -15,8 +15,8 @@ export function Overview() {
 				<h1>Overview</h1>
 			</header>
 			{!may("read:cluster") && !may("read:audit") && (
-				<Empty title="The console has no screen for your roles">
-					<p>Use your permissions through the command line or the API, or ask an administrator for more.</p>
+				<Empty title="Your roles don't give you access to any console screen">
+					<p>Use your permissions through the command line or the API, or ask an administrator for more permissions.</p>
 				</Empty>
 			)}
 			{may("read:cluster") && <Findings />}

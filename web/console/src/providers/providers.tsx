@@ -80,8 +80,8 @@ function NewProvider({ close, created }: { close: () => void; created: (provider
 			send={(entered) => must(call.POST("/api/v1/admin/providers", { body: { kind, issuer: entered.text("issuer") || undefined, ...settings(entered), name: entered.text("name") || kind } }))}
 		>
 			<Select label="Provider" name="kind" options={kinds} value={kind} onChange={(event) => setKind(event.target.value as Provider["kind"])} />
-			{unnamed && <Field label="Name" name="name" required placeholder="acme" hint="Part of the redirect URI." />}
-			{issuers[kind] && <Field label="Issuer" name="issuer" type="url" required={kind === "oidc"} placeholder={issuers[kind]} hint={kind === "oidc" ? "Enter it exactly as the provider shows it." : "Leave this empty unless you know the value."} />}
+			{unnamed && <Field label="Name" name="name" required placeholder="acme" hint="This name becomes part of the redirect URI." />}
+			{issuers[kind] && <Field label="Issuer" name="issuer" type="url" required={kind === "oidc"} placeholder={issuers[kind]} hint={kind === "oidc" ? "Enter it exactly as the provider shows it." : "Fill this in only if you use your own server or tenant of this provider."} />}
 			<Settings key={kind} kind={kind} title={unnamed ? "" : (kinds.find(([value]) => value === kind)?.[1] ?? "")} />
 		</Form>
 	);
@@ -96,7 +96,7 @@ const issuers: Partial<Record<Provider["kind"], string>> = {
 
 // SignUp is on at first for an organization's own provider. At a public service it would let everybody in.
 function SignUp({ provider, own }: { provider?: Provider; own: boolean }) {
-	return <Check label="Create accounts for new people" name="sign_up" defaultChecked={provider?.sign_up ?? own} hint="This applies even if registration is closed. If this is off, only people who have an account can sign in." />;
+	return <Check label="Create accounts for new people" name="sign_up" defaultChecked={provider?.sign_up ?? own} hint="Accounts are created even if registration is closed. If this option is off, only people who have an account can sign in." />;
 }
 
 // Settings are the fields that can be changed later.
@@ -116,11 +116,11 @@ function Settings({ kind, title, provider }: { kind: Provider["kind"]; title: st
 				<Field label="Client secret" name="client_secret" type="password" hint={provider?.has_client_secret ? "Leave this empty to keep the secret." : undefined} />
 			)}
 			{(kind === "google" || kind === "microsoft") && (
-				<Lines label="Organizations" name="organizations" values={provider?.organizations} hint={kind === "google" ? "Domains of Google Workspace that can sign in. Leave this empty to allow everybody." : "IDs of the tenants that can sign in. Leave this empty to allow everybody."} />
+				<Lines label="Organizations" name="organizations" values={provider?.organizations} hint={kind === "google" ? "Only people from these Google Workspace domains can sign in. Leave this empty to allow everybody." : "Enter tenant IDs. Only people from these tenants can sign in. Leave this empty to allow everybody."} />
 			)}
 			<SignUp provider={provider} own={kind === "oidc"} />
-			<Check label="Trust its second factor" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="If this is off, people who have a second factor in Keystone are asked for it too." />
-			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email} hint="Turn this on only if the provider controls its users’ email addresses, but doesn’t mark them as verified." />
+			<Check label="Trust its second factor" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="If this option is off, Keystone also asks people for the second factor that they have set up in Keystone." />
+			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email} hint="Turn this on only if the provider controls its users’ email addresses but doesn’t mark the addresses as verified." />
 			<GroupSettings provider={provider} claim="Claim that lists the groups" />
 		</>
 	);
@@ -129,7 +129,7 @@ function Settings({ kind, title, provider }: { kind: Provider["kind"]; title: st
 function GroupSettings({ provider, claim }: { provider?: Provider; claim?: string }) {
 	return (
 		<>
-			<Check label="Take over people's groups" name="sync_groups" defaultChecked={provider?.sync_groups} hint="Groups are created as needed, and their members are updated each time somebody signs in." />
+			<Check label="Take over people's groups" name="sync_groups" defaultChecked={provider?.sync_groups} hint="Keystone creates the groups as needed, and updates a person's memberships each time that person signs in." />
 			{claim && <Field label={claim} name="groups_claim" defaultValue={provider?.groups_claim} placeholder="groups" />}
 		</>
 	);
@@ -140,15 +140,15 @@ function DirectorySettings({ title, provider }: { title: string; provider?: Prov
 	return (
 		<>
 			<Field label="Title" name="title" required defaultValue={provider?.title ?? title} />
-			<Lines label="Servers" name="addresses" values={provider?.addresses} placeholder="ldaps://ldap.example.org" hint="One per line: ldaps://, or ldap:// for StartTLS. If a server fails, the next one is tried." />
-			<Field label="Search account" name="client_id" required defaultValue={provider?.client_id} placeholder="cn=keystone,dc=example,dc=org" hint="The DN of an account that may search people and groups." />
+			<Lines label="Servers" name="addresses" values={provider?.addresses} placeholder="ldaps://ldap.example.org" hint="One address per line. Begin it with ldaps://, or with ldap:// to use StartTLS. If a server fails, the next one is tried." />
+			<Field label="Search account" name="client_id" required defaultValue={provider?.client_id} placeholder="cn=keystone,dc=example,dc=org" hint="The DN of an account that is allowed to search the directory for people and groups." />
 			<Field label="Its password" name="client_secret" type="password" required={!provider} hint={provider && "Leave this empty to keep the password."} />
 			<Field label="Base DN" name="base_dn" required defaultValue={provider?.base_dn} placeholder="dc=example,dc=org" />
 			<Field label="Base DN of groups" name="group_base_dn" defaultValue={provider?.group_base_dn} hint="Leave this empty if groups are below the base DN too." />
 			<Field label="Filter" name="user_filter" defaultValue={provider?.user_filter} placeholder="(objectClass=person)" hint="Only people who match this filter can sign in. Leave this empty to allow everybody." />
 			<Lines label="Roles for groups" name="group_roles" values={provider?.group_roles} hint="One per line, such as editor=cn=editors,dc=example,dc=org." />
 			<GroupSettings provider={provider} />
-			<Check label="Cache passwords for sites" name="cache_passwords" defaultChecked={provider?.cache_passwords} hint="Stores a hash of the directory password at each sign-in, so that the person can sign in at sites too. This applies only to people whose accounts are sent to a site, and the hash is used only at sites." />
+			<Check label="Cache passwords for sites" name="cache_passwords" defaultChecked={provider?.cache_passwords} hint="Stores a hash of the directory password at each sign-in, so that the person can sign in at sites too. Keystone does this only for users whose accounts are copied to a site. The hash is used only at sites." />
 			<SignUp provider={provider} own />
 		</>
 	);
@@ -167,10 +167,10 @@ function SAMLSettings({ provider }: { provider?: Provider }) {
 			/>
 			<Lines label="Attributes" name="saml_attributes" values={provider?.saml_attributes} hint="Needed only if the provider's attributes have unusual names. One per line, such as workEmail=email." />
 			<SignUp provider={provider} own />
-			<Check label="Trust its second factor" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="If this is off, people who have a second factor in Keystone are asked for it too." />
-			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email ?? true} hint="Turn this on only if the provider controls its users’ email addresses. The option is needed to create accounts, and to sign in to accounts that SCIM has created." />
-			<Check label="Sign people out there too" name="saml_sign_out" defaultChecked={provider?.saml_sign_out} hint="When people sign out of Keystone, they are also signed out of the provider. This can sign them out of other applications." />
-			<Check label="Encrypt assertions" name="saml_encryption" defaultChecked={provider?.saml_encryption} hint="The provider must read Keystone’s metadata again, and use AES-GCM." />
+			<Check label="Trust its second factor" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="If this option is off, Keystone also asks people for the second factor that they have set up in Keystone." />
+			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email ?? true} hint="Turn this on only if the provider controls its users’ email addresses. Without this option, the provider can’t create accounts, and people can’t use it to sign in to accounts that SCIM created." />
+			<Check label="Sign people out there too" name="saml_sign_out" defaultChecked={provider?.saml_sign_out} hint="When people sign out of Keystone, they are also signed out of the provider. The provider may then sign them out of other applications too." />
+			<Check label="Encrypt assertions" name="saml_encryption" defaultChecked={provider?.saml_encryption} hint="After you turn this on, the provider must reload Keystone’s metadata. The provider must encrypt with AES-GCM." />
 			<GroupSettings provider={provider} claim="Attribute that lists the groups" />
 		</>
 	);
@@ -266,7 +266,7 @@ function ProviderSheet({ id, close }: { id: string; close: () => void }) {
 								label: "Delete",
 								icon: Trash2,
 								danger: true,
-								question: <>Delete {provider.title}? Nobody can sign in with it anymore. Accounts are kept, and lose the groups and roles that it gave them.<WhoLoses kind="provider" name={provider.name} delete /></>,
+								question: <>Delete {provider.title}? Nobody can sign in with it anymore. People keep their accounts, but lose the groups and roles that came from this provider.<WhoLoses kind="provider" name={provider.name} delete /></>,
 								run: async () => {
 									await must(call.DELETE("/api/v1/admin/providers/{id}", path));
 									close();

@@ -58,7 +58,7 @@ export function Permissions({ scopes, chosen, change }: Choice) {
 		<fieldset className="several" name="scopes">
 			<legend>Permissions (scopes)</legend>
 			<p className="hint">
-				Something is missing?{" "}
+				Is a permission missing?{" "}
 				<a href={`${base}/console/scopes?open=new`} target="_blank" rel="noreferrer">
 					New scope
 				</a>

@@ -107,7 +107,7 @@ function RoleSheet({ id, close }: { id: string; close: () => void }) {
 				{(start) => (
 					<>
 						<p>
-							{start.row.user_count === 0 ? "Nobody has this role yet. Give it to a user or a group on their page." : <Link href={`/users?role=${encodeURIComponent(start.row.name)}`}>{people(start.row.user_count)} with this role</Link>}
+							{start.row.user_count === 0 ? "Nobody has this role yet. To assign the role, open the page of a user or a group." : <Link href={`/users?role=${encodeURIComponent(start.row.name)}`}>{people(start.row.user_count)} with this role</Link>}
 						</p>
 						{start.row.fed || !may("write:roles") ? <RoleFacts role={start.row} /> : <EditRole start={start} close={close} />}
 					</>
@@ -174,9 +174,9 @@ function RoleFields({ role }: { role?: Role }) {
 	const list = new Intl.ListFormat("en");
 	return (
 		<>
-			<Field label="Name" name="name" defaultValue={role?.name} required hint="No spaces, such as order-clerk." />
+			<Field label="Name" name="name" defaultValue={role?.name} required hint="Use a name without spaces, such as order-clerk." />
 			<Field label="Description" name="description" defaultValue={role?.description} />
-			<Check label="People with this role need a second factor" name="second_factor" defaultChecked={role?.second_factor} hint="People without a second factor set one up the next time they sign in." />
+			<Check label="People with this role need a second factor" name="second_factor" defaultChecked={role?.second_factor} hint="People who have no second factor must set one up the next time they sign in." />
 			<Check label="Protected" name="protected" defaultChecked={role?.protected} hint="The help desk can't change the accounts of people with this role. Roles with administrative scopes are always protected." />
 			{scopes ? <Permissions scopes={scopes} chosen={chosen} change={choose} /> : chosen.map((name) => <input key={name} type="hidden" name="scopes" value={name} />)}
 			{holders > 0 && gained.length + lost.length > 0 && (

@@ -45,7 +45,7 @@ export function Scopes() {
 			/>
 			{open === "new" && may("write:scopes") && (
 				<Sheet title="New scope" close={close}>
-					<p className="quiet">A scope is one permission, such as read:orders. Your services look for it in tokens. People get it through a role.</p>
+					<p className="quiet">A scope is one permission, such as read:orders. Your services check which scopes a token has. People get scopes through roles.</p>
 					<ScopeForm close={close} />
 				</Sheet>
 			)}
@@ -58,7 +58,7 @@ const deleteScopes = (scopes: Scope[]): Action => ({
 	label: "Delete",
 	icon: Trash2,
 	danger: true,
-	question: `Delete ${listed(scopes.map(({ name }) => name))}? A scope that a role or client has is not deleted.`,
+	question: `Delete ${listed(scopes.map(({ name }) => name))}? Scopes that still belong to a role or client will not be deleted.`,
 	run: () => eachRow(scopes, ({ name }) => name, "Deleted", ({ id }) => must(call.DELETE("/api/v1/admin/scopes/{id}", { params: { path: { id } } }))),
 });
 
@@ -153,7 +153,7 @@ function Holders({ scope }: { scope: string }) {
 					))}
 				</ul>
 			) : (
-				<p className="quiet">Nobody yet. Give it to a role or to a client.</p>
+				<p className="quiet">Nobody has this scope yet. Add it to a role or a client.</p>
 			)}
 		</section>
 	);

@@ -33,7 +33,7 @@ export function GracePeriod({ value, until }: { value: string; until: string }) 
 					name={from}
 					options={options}
 					defaultValue={running ? until : value === "required" ? "" : inDays(14)}
-					hint="Until then, people can sign in as before, and are asked to set up a second factor."
+					hint="Until this date, people can sign in as before, and Keystone asks them to set up a second factor."
 				/>
 			)}
 			<p>

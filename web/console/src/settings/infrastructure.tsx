@@ -42,7 +42,7 @@ function Part({ title, about, overridden, fields, read, removal, test }: PartPro
 				return (
 					<Card title={title} narrow>
 						<p className="quiet">{about}</p>
-						{overridden?.(now) && <Note>Node {now.node} has its own setting for this in its configuration, and uses that instead.</Note>}
+						{overridden?.(now) && <Note>Node {now.node} ignores these values, because its own configuration overrides them.</Note>}
 						<Form
 							key={String(!remove)}
 							submit="Save"
@@ -88,7 +88,7 @@ export function MailServer() {
 	return (
 		<Part
 			title="Mail server"
-			about="Keystone works without a mail server. With one, it can email invitations, reset links, codes and security notices."
+			about="Keystone works without a mail server. If you add a mail server, Keystone can email invitations, reset links, codes and security notices."
 			overridden={(now) => now.node_has_mail}
 			fields={({ mail }) => (
 				<>
@@ -131,7 +131,7 @@ export function BackupSchedule() {
 	return (
 		<Part
 			title="Backup schedule"
-			about="The leader writes encrypted backups into a folder. The first backup is made at once."
+			about="The leader node writes encrypted backups into a folder. The first backup is made at once."
 			overridden={(now) => now.node_has_backups}
 			fields={({ backups }) => (
 				<>
@@ -161,7 +161,7 @@ export function Authorities() {
 	return (
 		<Part
 			title="Trusted certificate authorities"
-			about="For mail servers, directories, identity providers, applications and webhooks whose certificates come from your own authority."
+			about="Add your own certificate authorities here. Keystone then trusts their certificates when it connects to mail servers, directories, identity providers, applications and webhooks."
 			fields={({ authorities, authorities_pem }) => (
 				<>
 					{authorities.map(({ sha256, subject, expires_at }) => (

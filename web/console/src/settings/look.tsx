@@ -56,7 +56,7 @@ export function LookForm({ look, application, save }: { look: Look; application?
 						</button>
 					</div>
 				)}
-				<Check label="A color of its own" name="own-color" checked={draft.color !== ""} onChange={({ target }) => change({ color: target.checked ? look.color || usualColor : "" })} />
+				<Check label="Use a custom color" name="own-color" checked={draft.color !== ""} onChange={({ target }) => change({ color: target.checked ? look.color || usualColor : "" })} />
 				{draft.color && <Field label="Color" name="color" type="color" value={draft.color} hint="Keystone adjusts the color if text on it would be hard to read." onChange={({ target }) => change({ color: target.value })} />}
 				{saved && <Note tone="good">Saved. People see the change the next time they sign in.</Note>}
 			</Form>

@@ -13,7 +13,7 @@ export function AddressField({ name, value }: { name: string; value: string }) {
 	const [previewed, setPreviewed] = useState<string>();
 	return (
 		<>
-			<Field label="Value" name={name} value={typed} onChange={(event) => setTyped(event.target.value)} hint="A change affects applications and passkeys. Preview it before you save." />
+			<Field label="Value" name={name} value={typed} onChange={(event) => setTyped(event.target.value)} hint="Changing this value affects applications and passkeys. Preview the effects before you save." />
 			<div className="buttons">
 				<button type="button" disabled={typed === value} onClick={() => setPreviewed(typed)}>
 					Preview

@@ -25,7 +25,7 @@ export function SiteAccounts({ site }: { site: Schemas["Site"] }) {
 		label: "Disable an account",
 		icon: UserX,
 		danger: true,
-		question: `The next feed disables the account at ${site.name}, unless it is the last local administrator.`,
+		question: `${site.name} disables the account when it imports its next feed, unless the account is the site's last local administrator.`,
 		fields: choose(local),
 		run: async (entered) => {
 			const { effective } = await must(call.POST("/api/v1/admin/sites/{id}/accounts/disable", { params, body: { account: entered.text("account") } }));
@@ -47,7 +47,7 @@ export function SiteAccounts({ site }: { site: Schemas["Site"] }) {
 			<Loaded query={query} size="6rem">
 				{({ accounts, total, reported_at: at }) => (
 					<>
-						<p>{at ? `As the site reported them on ${dated(at)}.` : "No report has listed accounts yet. A site on Keystone 0.3.0 reports none."}</p>
+						<p>{at ? `The site reported these accounts on ${dated(at)}.` : "The site has not reported any accounts yet. Sites that run Keystone 0.3.0 don't report their accounts."}</p>
 						<ul className="lines roomy">
 							{accounts.map((one) => (
 								<AccountLine key={one.id} account={one} />

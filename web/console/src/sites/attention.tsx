@@ -15,13 +15,13 @@ export interface Concern {
 export const reasons: Record<string, Concern> = {
 	paused: { label: "Paused", tone: "bad", advice: "This cluster was restored from a backup, so feeds to the site are paused. Repeat any revocations that were made after the backup, then resume the site." },
 	expired: { label: "Expired", tone: "bad", advice: "The site refuses users from the center until it gets a new feed or an extension." },
-	unconfirmed: { label: "May have expired", tone: "bad", advice: "The last feed that the site confirmed has expired. The site has not reported importing a newer feed." },
+	unconfirmed: { label: "May have expired", tone: "bad", advice: "The site's last confirmed feed has expired, and the site has not reported that it imported a newer feed." },
 	audit_fork: { label: "Audit fork", tone: "bad", advice: "The site's audit log contradicts its earlier reports. Ask the site's administrator whether the site was restored from a backup." },
-	ending: { label: "Past half time", tone: "warn", advice: "More than half of the lifetime of the site's feed has passed. Check the site's link to this center, or import a new feed file at the site." },
+	ending: { label: "Past half time", tone: "warn", advice: "The site's feed is more than halfway to its expiry. Check the site's connection to this center, or import a new feed file at the site." },
 	no_feed: { label: "No feed yet", tone: "warn", advice: "Download the first feed, and take it to the site." },
-	disabled_applications: { label: "Applications disabled", tone: "warn", advice: "Some applications are disabled at the site, because the site lacks a variable that they need or cannot enforce one of their restrictions." },
+	disabled_applications: { label: "Applications disabled", tone: "warn", advice: "Some applications are disabled at the site. Either they need a variable that the site doesn't have, or the site cannot enforce one of their restrictions." },
 	missing_secrets: { label: "Secrets missing", tone: "warn", advice: "Some applications have no secret at the site yet, so they don't work there. Run this at the site: keystone site secrets FOLDER" },
-	audit_gap: { label: "Audit gap", tone: "warn", advice: "Entries of its audit log are missing." },
+	audit_gap: { label: "Audit gap", tone: "warn", advice: "Some entries of the site's audit log are missing." },
 	older_release: { label: "Older release", tone: "warn", advice: "Upgrade the site." },
 };
 

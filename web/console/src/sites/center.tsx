@@ -43,7 +43,7 @@ const columns: Column<Site>[] = [
 export const importReport: Action = {
 	label: "Import a report",
 	icon: Upload,
-	question: "A site's report says which feed the site has imported and which users it has blocked, and contains its audit log. Importing a report does not change any account.",
+	question: "A site's report says which feed the site has imported and which users the site has blocked. The report also contains the site's audit log. Importing a report does not change any account.",
 	fields: <FileField label="Report file" />,
 	run: async (entered) => {
 		const site = await must(call.POST("/api/v1/admin/site-reports", { body: { content: await contentOf(entered) } }));
@@ -58,7 +58,7 @@ export const importReport: Action = {
 const rotateKey: Action = {
 	label: "Replace the key",
 	icon: RefreshCw,
-	question: "Sign feeds with a new key? Sites accept the new key automatically with their next feed, because it is signed with the old key.",
+	question: "Sign feeds with a new key? The old key signs the new key, so sites accept the new key automatically with their next feed.",
 	run: async () => {
 		const { fingerprint } = await must(call.POST("/api/v1/admin/site-key/rotate"));
 		return <Note tone="good">The key is replaced. The new fingerprint is {fingerprint}.</Note>;
@@ -110,7 +110,7 @@ export function Center({ requested }: { requested: boolean }) {
 							<ProfileList manages={manages} />
 							{manages && (
 								<Card title="Reports">
-									<p>A site with a link sends its reports automatically. For other sites, import their report files here.</p>
+									<p>A site that is connected to this center sends its reports automatically. For other sites, import their report files here.</p>
 									<Actions actions={[importReport]} />
 								</Card>
 							)}
@@ -142,8 +142,7 @@ function Introduction({ manages, requested }: { manages: boolean; requested: boo
 			<div className="card">
 				<Empty title="There are no sites yet">
 					<p className="measure">
-						A site is a separate cluster, such as on a ship or in a shop, where people can sign in for days without a network connection. It gets selected people and applications from a center,
-						in a signed feed that comes over the network or as a file.
+						A site is a separate cluster, such as on a ship or in a shop, where people can sign in for days without a network connection. Your main cluster, called the center, sends the site a signed copy of selected users and applications. This copy is called a feed, and travels over the network or as a file.
 					</p>
 					{manages && (
 						<div className="buttons">

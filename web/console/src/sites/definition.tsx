@@ -41,12 +41,12 @@ export const readLimits = (entered: Entered): Limits => ({
 export function SelectedFields({ chosen }: { chosen?: Selected }) {
 	return (
 		<>
-			<Picker legend="Groups" name="groups" source={groupSource} chosen={chosen?.groups} hint="Members of these groups get an account at the site. Keystone administrators are never sent to a site." />
-			<Picker legend="Roles" name="roles" source={roleSource} chosen={chosen?.roles} hint="Users with one of these roles are sent too." />
+			<Picker legend="Groups" name="groups" source={groupSource} chosen={chosen?.groups} hint="Members of these groups get an account at the site. The accounts of Keystone administrators are never copied to a site." />
+			<Picker legend="Roles" name="roles" source={roleSource} chosen={chosen?.roles} hint="Users with one of these roles also get an account at the site." />
 			<Picker legend="Applications" name="clients" source={clientSource} chosen={chosen?.clients} hint="Applications are sent without their secrets. The site creates its own secrets." />
 			<details open={Boolean(chosen?.admin_groups.length)}>
 				<summary>Administrators of the site</summary>
-				<Picker legend="Admin groups" name="admin_groups" source={groupSource} chosen={chosen?.admin_groups} hint="Members of these groups become administrators of the site. They must also be selected by one of the groups or roles that are sent to the site." />
+				<Picker legend="Admin groups" name="admin_groups" source={groupSource} chosen={chosen?.admin_groups} hint="Members of these groups become administrators of the site. They also need an account at the site, through one of the groups or roles that you have selected." />
 			</details>
 		</>
 	);
@@ -59,7 +59,7 @@ export function LimitFields({ limits }: { limits?: Limits }) {
 	return (
 		<>
 			<div className="pair">
-				<Field label="Maximum age" name="max_age" type="number" min={0} step="any" required defaultValue={age / unit} hint="How long the site works without a new feed. It is also the longest time that a revocation can take to reach the site." />
+				<Field label="Maximum age" name="max_age" type="number" min={0} step="any" required defaultValue={age / unit} hint="How long the site keeps working without a new feed. A revocation can take up to this long to reach the site." />
 				<Select
 					label="Unit"
 					name="unit"
@@ -71,11 +71,11 @@ export function LimitFields({ limits }: { limits?: Limits }) {
 				/>
 			</div>
 			<div className="pair">
-				<Field label="Days by extension code" name="max_extension" {...days} defaultValue={(limits?.max_extension ?? 14 * day) / day} hint="The maximum time by which an extension code from the center can extend a feed. Enter 0 to allow no codes." />
-				<Field label="Days in an emergency" name="emergency_extension" {...days} defaultValue={(limits?.emergency_extension ?? 0) / day} hint="The maximum time by which two site administrators together can extend an expired feed. Enter 0 to turn this off." />
+				<Field label="Days by extension code" name="max_extension" {...days} defaultValue={(limits?.max_extension ?? 14 * day) / day} hint="An extension code from the center can keep a feed valid for up to this much longer. Enter 0 to turn extension codes off." />
+				<Field label="Days in an emergency" name="emergency_extension" {...days} defaultValue={(limits?.emergency_extension ?? 0) / day} hint="Two site administrators together can extend an expired feed by up to this much time. Enter 0 to turn this off." />
 			</div>
 			<Check label="Send no password hashes" name="no_passwords" defaultChecked={limits?.no_passwords} hint="People sign in with a passkey, or with a password that only the site has." />
-			<Check label="People keep all their roles and groups" name="all_roles" defaultChecked={limits?.all_roles} hint="If this is off, people keep only the roles and groups that are selected here or that the site's applications need." />
+			<Check label="People keep all their roles and groups" name="all_roles" defaultChecked={limits?.all_roles} hint="If this option is off, a person's role or group is copied only if you selected it here, or if one of the site's applications needs it." />
 			<Lines label="Security settings" name="settings" values={pairLines(limits?.settings)} placeholder="MAX_LOGIN_ATTEMPTS=3" hint="One setting on each line. The site uses these values instead of this cluster's values." />
 		</>
 	);

@@ -23,7 +23,7 @@ export function Enrollment() {
 	const [joined, setJoined] = useState<Feed>();
 	const again = !joined && query.data && hasJoined(query.data);
 	return (
-		<Page list="Sites" title={again ? "Join a center again" : "Make this cluster a site"} about="A site keeps its own accounts, keys and sessions, and gets more people and applications from the center.">
+		<Page list="Sites" title={again ? "Join a center again" : "Make this cluster a site"} about="A site keeps its own accounts, keys and sessions, and gets additional users and applications from the center (your main cluster).">
 			{joined ? (
 				<Outcome>
 					<Note tone="good">
@@ -66,7 +66,7 @@ function Request({ made }: { made: boolean }) {
 								</button>
 							</div>
 							<Fingerprint of="site" text={fingerprint} />
-							<p className="hint">The center shows this fingerprint too. Compare the two fingerprints with the center's administrator, for example by phone. Don't use the same channel as for the request.</p>
+							<p className="hint">The center shows this fingerprint too. Compare the two fingerprints with the center's administrator, for example by phone. Don't compare them over the channel that you used to send the request.</p>
 						</Outcome>
 					)}
 				</Loaded>
@@ -108,14 +108,14 @@ function Join({ done }: { done: (feed: Feed) => void }) {
 						done={done}
 						send={(entered) => must(call.POST("/api/v1/admin/center/feed", { body: { content: checked.content, fingerprint: entered.text("fingerprint"), offline: entered.checked("offline") } }))}
 					>
-						<Field label="Fingerprint of the center" name="fingerprint" required pattern=".*\S.*" hint="Enter the fingerprint that the center's administrator gave you. Don't copy the fingerprint shown above, because it comes from the feed file, which could be forged." />
+						<Field label="Fingerprint of the center" name="fingerprint" required pattern=".*\S.*" hint="Enter the fingerprint that the center's administrator gave you. Don't copy the fingerprint shown above. That fingerprint comes from the feed file, and the file could be forged." />
 						<Check label="This site has no link to the center" name="offline" hint="You then transfer feeds and reports as files. You can change that later." />
-						<p>Joining turns registration off, and the center's password rules apply here. A local account is renamed if an account from the center has the same name.</p>
+						<p>After this cluster joins, registration is turned off and the center's password rules apply here. A local account is renamed if an account from the center has the same name.</p>
 					</Form>
 				</Outcome>
 			) : (
 				<Form submit="Check the feed" send={check} done={setChecked}>
-					<FileField label="Feed file" hint="You see which center signed the feed before anything changes." />
+					<FileField label="Feed file" hint="Before anything changes, Keystone shows you which center signed the feed." />
 				</Form>
 			)}
 		</Card>

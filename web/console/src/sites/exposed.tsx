@@ -29,8 +29,8 @@ export function Exposed({ site }: { site: Site }) {
 	const due = query.hasNextPage || listed.some((person) => person.needs_reset);
 	return (
 		<Card title="Passwords sent to this site">
-			<p>Anybody who steals the site's machines can guess these passwords from their hashes, and try them here. {!retired && "If that happens, retire the site, and then reset them here."}</p>
-			{restored && <Note tone="warn">This center was restored from a backup. People who were first sent to the site after that backup are not listed.</Note>}
+			<p>Anybody who steals the site's machines can try to crack the password hashes there, and then use the passwords at this center. {!retired && "If the machines are stolen, retire the site, and then reset the passwords here."}</p>
+			{restored && <Note tone="warn">This center was restored from a backup. The list omits people whose accounts were first copied to the site after the backup was made.</Note>}
 			{retired && resets && <Actions actions={[due && resetAll(site)]} />}
 			<Loaded query={query} size="6rem">
 				{() =>
@@ -61,7 +61,7 @@ const resetAll = (site: Site): Action => ({
 	label: "Reset the passwords",
 	icon: KeyRound,
 	danger: true,
-	question: `Reset every password that ${site.name} may have seen, and sign these people out? You get a link for each person, with which they choose a new password. Stay on this page until you have saved the links.`,
+	question: `${site.name} may know these people's passwords. Reset all these passwords, and sign the people out? You get one link for each person, which lets that person choose a new password. Stay on this page until you have saved the links.`,
 	run: async () => {
 		const part = (cursor?: string) => must(call.POST("/api/v1/admin/sites/{id}/exposed/reset", { params: { path: { id: site.id } }, body: { cursor } }));
 		const touched: Person[] = [];
@@ -97,7 +97,7 @@ function ResetLinks({ site, touched }: { site: Site; touched: Person[] }) {
 					<ul>
 						{failed.map(({ id, username, problem, needs_reset: stillWorks }) => (
 							<li key={id}>
-								{username}: {problem} {stillWorks ? "The old password still works." : "The old password has ended."}
+								{username}: {problem} {stillWorks ? "The old password still works." : "The old password no longer works."}
 							</li>
 						))}
 					</ul>

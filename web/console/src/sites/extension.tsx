@@ -25,7 +25,7 @@ export const extensionCode = (site: Schemas["Site"]): Action => ({
 		return (
 			<Note tone="good">
 				<p>
-					This code extends the feed of {site.name} by {duration(made.duration)}. An administrator there enters it under Sites, or with: keystone site extend
+					This code extends the feed of {site.name} by {duration(made.duration)}. An administrator of the site enters the code on the Sites page, or runs: keystone site extend
 				</p>
 				<Secret text={made.code} label="Extension code" />
 				<Revocations made={made} />
@@ -42,7 +42,7 @@ function Revocations({ made: { revocations, revocation_count: total } }: { made:
 	}
 	return (
 		<>
-			<p>The site has not confirmed these revocations. Read this list to the site's administrator too, so that they can block these people.</p>
+			<p>The site has not confirmed these revocations. Read this list to the site's administrator too, who can then block these people at the site.</p>
 			<ul className="lines">
 				{revocations.map(({ id, kind, name, change }) => (
 					<li key={id}>
@@ -61,13 +61,13 @@ function Revocations({ made: { revocations, revocation_count: total } }: { made:
 
 function extended(status: Status) {
 	forget(); // a token from after the deadline opens almost nothing
-	return <Note tone="good">The feed is valid until {exactly(status.valid_until ?? "")}. Block the people whose access the center has revoked since its last feed.</Note>;
+	return <Note tone="good">The feed is valid until {exactly(status.valid_until ?? "")}. If the center has revoked anybody's access since the last feed, block those people here.</Note>;
 }
 
 const enterCode: Action = {
 	label: "Enter an extension code",
 	icon: CalendarPlus,
-	question: "Ask the center for a code, and for the list of people whose access it has revoked since the last feed.",
+	question: "Ask the center's administrator for an extension code. Also ask whose access the center has revoked since the last feed.",
 	fields: <Field label="Extension code" name="code" required autoComplete="off" spellCheck={false} placeholder="XXXX-XXXX-XXXX-XXXX-XXXX-XXXX" autoFocus />,
 	run: async (entered) => extended(await must(call.POST("/api/v1/admin/center/extension", { body: { code: entered.text("code") } }))),
 };
@@ -76,7 +76,7 @@ const emergency = ({ emergency_extension: seconds, emergency_requested_by: first
 	label: first ? "Confirm the emergency extension" : "Request an emergency extension",
 	icon: Siren,
 	danger: true,
-	question: `Extend the feed by ${duration(seconds)} without the center? People whom the center has disabled since the last feed can then sign in again. Two administrators must confirm the extension, and it can be used only once for each feed.`,
+	question: `Extend the feed by ${duration(seconds)} without the center? If the center has disabled people since the last feed, they can then sign in here again. Two administrators must confirm the extension. Each feed can be extended this way only once.`,
 	run: async () => {
 		const status = await must(call.POST("/api/v1/admin/center/emergency-extension"));
 		return status.extensions.emergency_used ? extended(status) : <Note>A second administrator must now sign in and confirm on this page, within an hour.</Note>;
@@ -94,7 +94,7 @@ export function Extensions({ status, manages }: { status: Status; manages: boole
 			<Facts
 				facts={[
 					["Extension code", takesCode ? `Up to ${duration(left.max_extension)}` : without(left.code_used)],
-					["Emergency extension", takesEmergency ? `${duration(left.emergency_extension)}, once the feed has expired` : without(left.emergency_used)],
+					["Emergency extension", takesEmergency ? `${duration(left.emergency_extension)}, available after the feed has expired` : without(left.emergency_used)],
 					["Requested by", left.emergency_requested_by],
 				]}
 			/>

@@ -13,7 +13,7 @@ export function Holdings({ id }: { id: string }) {
 	const lines = (data?.clients ?? []).flatMap(({ client_id: name, keys, addresses, other_addresses: others }) => [
 		...(keys ? [`${name} loses its keys and certificates, and needs new ones to work at other sites.`] : []),
 		...(addresses.length > 0 ? [`${name} loses these addresses: ${addresses.join(", ")}`] : []),
-		...(others.length > 0 ? [`${name} keeps these redirect URIs, so remove any that lead to the site: ${others.join(", ")}`] : []),
+		...(others.length > 0 ? [`${name} keeps these redirect URIs, so remove any URI that points to the site: ${others.join(", ")}`] : []),
 	]);
 	return (
 		lines.length > 0 && (
@@ -34,6 +34,6 @@ export const downloadLastFeed = (site: Site): Action => ({
 	run: async () => {
 		const file = await must(call.POST("/api/v1/admin/sites/{id}/last-feed", { params: { path: { id: site.id } } }));
 		saveSiteFile(file);
-		return <Note tone="good">Your browser saves {file.file_name}. When {site.name} imports it, the site deletes all data from the center.</Note>;
+		return <Note tone="good">Your browser saves {file.file_name}. When {site.name} imports this file, the site deletes all data that it received from the center.</Note>;
 	},
 });

@@ -65,8 +65,8 @@ function Concerns({ site }: { site: Site }) {
 	if (site.retired_at) {
 		return (
 			<Note>
-				This site was retired on {exactly(site.retired_at)}. If it may be in the wrong hands,{" "}
-				{resets ? <Link href={address.link({ tab: "passwords" })}>reset the passwords that were sent to it</Link> : "have an administrator reset the passwords that were sent to it"}.
+				This site was retired on {exactly(site.retired_at)}. If the site's machines may be in the wrong hands,{" "}
+				{resets ? <Link href={address.link({ tab: "passwords" })}>reset the passwords that were sent to the site</Link> : "have an administrator reset the passwords that were sent to the site"}.
 			</Note>
 		);
 	}
@@ -93,14 +93,14 @@ const downloadFeed = (site: Site): Action => ({
 		return (
 			<Note tone="good">
 				<p>
-					Your browser saves {file.file_name}. It has {people(file.people ?? 0)}, is valid until {exactly(file.valid_until ?? "")}, and only {site.name} can read it.
+					Your browser saves {file.file_name}. This feed contains {people(file.people ?? 0)} and is valid until {exactly(file.valid_until ?? "")}. Only {site.name} can read the file.
 				</p>
 				{site.last_contact ? (
-					<p>Import it at the site under Sites, or with: keystone site import {file.file_name}</p>
+					<p>At the site, import the file on the Sites page, or run: keystone site import {file.file_name}</p>
 				) : (
 					<>
-						<p>The site joins with this file under Sites, or with: keystone site join {file.file_name}</p>
-						<p>Tell its administrator this fingerprint, separately from the file.</p>
+						<p>To join, the site's administrator uploads this file on the Sites page, or runs: keystone site join {file.file_name}</p>
+						<p>Give this fingerprint to the site's administrator, separately from the file.</p>
 						<Fingerprint of="center" text={file.fingerprint ?? ""} />
 					</>
 				)}
@@ -112,7 +112,7 @@ const downloadFeed = (site: Site): Action => ({
 const resume = (site: Site): Action => ({
 	label: "Resume",
 	icon: CirclePlay,
-	question: `Send feeds to ${site.name} again? First make sure that the site was not retired after the backup was made, and that you have repeated all revocations made since then.`,
+	question: `Send feeds to ${site.name} again? First make sure that nobody retired the site after the backup was made. Also repeat all revocations that were made after the backup.`,
 	run: async () => <Receipt effective={(await must(call.POST("/api/v1/admin/sites/{id}/resume", pathOf(site.id)))).effective}>{site.name} gets feeds again.</Receipt>,
 });
 
@@ -120,7 +120,7 @@ const retire = (site: Site): Action => ({
 	label: "Retire",
 	icon: PowerOff,
 	danger: true,
-	question: `Retire ${site.name} permanently? It gets no more feeds, so ${people(site.people)} would lose access there. If it has a link, it deletes all data from the center. Otherwise, people can sign in there until its feed expires.`,
+	question: `Retire ${site.name} permanently? It gets no more feeds, so ${people(site.people)} would lose access there. If the site is connected to the center, the site deletes all data that it received from the center. Otherwise, people can sign in there until its feed expires.`,
 	fields: (
 		<>
 			<Holdings id={site.id} />
@@ -135,7 +135,7 @@ const retire = (site: Site): Action => ({
 		const admitsUntil = deadline && Date.parse(deadline) > Date.now() && exactly(deadline);
 		return (
 			<Note tone={admitsUntil ? "warn" : "good"}>
-				{site.name} is retired. {admitsUntil && `If the site can't reach the center, users from the center can still sign in there, until ${admitsUntil} at the latest.`}
+				{site.name} is retired. {admitsUntil && `If the site can't reach the center, users from the center can still sign in at the site, until ${admitsUntil} at the latest.`}
 			</Note>
 		);
 	},
@@ -156,7 +156,7 @@ function Overview({ site }: { site: Site }) {
 						["Version", site.version],
 					]}
 				/>
-				<p className="hint">A revocation takes effect at the site when the site imports its next feed, or at the latest when its current feed expires. It is listed as pending until a report from the site confirms it.</p>
+				<p className="hint">A revocation takes effect at the site when the site imports its next feed, or at the latest when its current feed expires. The revocation is listed as pending until the site confirms it in a report.</p>
 			</Card>
 			<Card title="What travels">
 				<Facts
@@ -186,7 +186,7 @@ function Overview({ site }: { site: Site }) {
 function Blocks({ site: { blocks = [], block_count: total } }: { site: Site }) {
 	return (
 		<Card title="Blocks">
-			<p>A block stops a person from signing in at that site only, and only that site can lift it. Open the person's page to decide whether to disable them everywhere.</p>
+			<p>A block stops a person from signing in at that site only, and only that site can lift the block. To disable the person everywhere, open the person's page.</p>
 			<BlockList blocks={blocks} />
 			{total > blocks.length && <p className="quiet">The site has {count.format(total - blocks.length)} more.</p>}
 		</Card>

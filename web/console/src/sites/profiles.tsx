@@ -26,7 +26,7 @@ export function ProfileList({ manages }: { manages: boolean }) {
 	const profiles = useProfiles() ?? [];
 	return (
 		<Card title="Profiles">
-			<p>A profile defines many sites at once. A change to the profile applies to all of them.</p>
+			<p>A profile holds settings that many sites share. A change to the profile applies to all these sites.</p>
 			{profiles.length > 0 && (
 				<ul className="lines roomy">
 					{profiles.map(({ id, name, site_count: sites }) => (
@@ -150,7 +150,7 @@ function EditProfile({ start, done }: { start: Versioned<Profile>; done: (saved?
 							<p key={text}>{text}</p>
 						))}
 						<Form submit="Save" send={(entered) => save({ ...shown.spec, drop_people: entered.checked("drop_people") })}>
-							{shown.losses.length > 0 && <Check label="Take this away from the sites" name="drop_people" required />}
+							{shown.losses.length > 0 && <Check label="Remove this access at the sites" name="drop_people" required />}
 						</Form>
 					</Outcome>
 				) : (

@@ -26,7 +26,7 @@ export function Readiness({ id }: { id: string }) {
 				{() => (
 					<>
 						<p>
-							{count.format(ready)} of {people(ready + notReady)} could sign in at this site. {notReady > 0 && "Help the others while the site can still get feeds, because most fixes reach the site only with its next feed."}
+							{count.format(ready)} of {people(ready + notReady)} could sign in at this site. {notReady > 0 && "Fix the other people's accounts before the site goes offline, because most fixes reach the site only with its next feed."}
 						</p>
 						<ul className="lines roomy">
 							{listed.map((person) => (
@@ -49,7 +49,7 @@ const endCredentials = (user: User): Action => ({
 	label: "End credentials at sites",
 	icon: KeyRound,
 	danger: true,
-	question: `Sign ${user.username} out at all sites, and revoke the passwords, second factors, API keys, device passwords and links that work only there? Nothing changes at the center.`,
+	question: `Sign ${user.username} out at all sites, and revoke the credentials that work only at sites? These credentials are passwords, second factors, API keys, device passwords and links. Nothing changes at the center.`,
 	run: async () => {
 		await must(call.DELETE("/api/v1/admin/users/{id}/site-credentials", { params: { path: { id: user.id } } }));
 		return <Note tone="good">Each site revokes these credentials when it imports its next feed.</Note>;

@@ -32,12 +32,12 @@ export function Review({ manages }: { manages: boolean }) {
 						<span>
 							{username ? <Link href={`/users?open=${id}`}>{username}</Link> : `${id} (no account here)`} <span className="quiet">{sites.join(", ")}</span>
 						</span>
-						{lifted ? <Badge tone="good">Lifted with the next feed</Badge> : manages && username && <Actions actions={[lift("Lift", `Let ${username} into all sites again?`, { users: [id] })]} />}
+						{lifted ? <Badge tone="good">Lifted with the next feed</Badge> : manages && username && <Actions actions={[lift("Lift", `Allow ${username} to sign in at all sites again?`, { users: [id] })]} />}
 					</li>
 				))}
 			</ul>
 			{manages && data.people.some((person) => !person.lifted) && (
-				<Actions actions={[lift("Lift for everybody", "Lift all blocks that sites set after the restore, including blocks that no site has reported yet? Blocks set by a site's administrators stay.", { everybody: true })]} />
+				<Actions actions={[lift("Lift for everybody", "Lift all blocks that the restore caused at sites? This includes blocks that no site has reported yet. If a site's administrator has blocked somebody, that block stays.", { everybody: true })]} />
 			)}
 		</Card>
 	);

@@ -123,7 +123,7 @@ function Selection({ site, save }: { site?: Site; save: (spec: Spec) => Promise<
 						</Form>
 					</Outcome>
 				) : (
-					<p className="quiet">Choose Preview to see who and what would be sent. You can {site ? "save" : "add the site"} then.</p>
+					<p className="quiet">Choose Preview to see which users and applications the site would get. After that, you can {site ? "save" : "add the site"}.</p>
 				)}
 			</Card>
 		</div>
@@ -139,7 +139,7 @@ function RequestFields() {
 	};
 	return (
 		<>
-			<Lines label="Request of the site" name="request" placeholder="keystone-site-request.…" hint="The site creates the request in its console under Sites, or with: keystone site request" />
+			<Lines label="Request of the site" name="request" placeholder="keystone-site-request.…" hint="The site's administrator creates the request on the Sites page of the site's console, or runs: keystone site request" />
 			<Field label="Or choose its file" name="request_file" type="file" onChange={load} />
 		</>
 	);
@@ -152,7 +152,7 @@ function SelectionFields({ site }: { site?: Site }) {
 	return (
 		<>
 			<Field label="Name" name="name" defaultValue={site?.name} required maxLength={50} placeholder="ship7" hint="Lower-case letters, digits, dots, hyphens and underscores." />
-			<Field label="Address" name="url" type="url" defaultValue={site?.url} required={Boolean(site)} hint={`Where people sign in at the site.${site ? "" : " Leave this empty to use the address in the request."}`} />
+			<Field label="Address" name="url" type="url" defaultValue={site?.url} required={Boolean(site)} hint={`The address at which people sign in at the site.${site ? "" : " Leave this empty to use the address in the request."}`} />
 			{names.length > 0 && (
 				<Select
 					label="Profile"
@@ -165,7 +165,7 @@ function SelectionFields({ site }: { site?: Site }) {
 			)}
 			<SelectedFields key={String(own === site)} chosen={own} />
 			{!profile && <LimitFields limits={site} />}
-			<Lines label="Variables" name="variables" values={pairLines(site?.variables)} placeholder="domain=ship7.example.com" hint="One on each line, for application addresses such as https://wiki.{site.domain}/callback." />
+			<Lines label="Variables" name="variables" values={pairLines(site?.variables)} placeholder="domain=ship7.example.com" hint="One variable per line. You can use variables in application addresses, such as https://wiki.{site.domain}/callback." />
 		</>
 	);
 }

@@ -17,11 +17,11 @@ import type { Status } from "./origin";
 import { BlockList, ShowMore, byCursor, dated, people } from "./parts";
 
 const verdicts: Record<string, [tone: Tone, title: string, meaning: string]> = {
-	applying: ["plain", "The first feed is being applied.", "Users from the center can sign in once the feed is applied."],
+	applying: ["plain", "The first feed is being applied.", "Users from the center can sign in after the feed has been applied."],
 	valid: ["good", "The feed is valid.", "Users from the center can sign in until the feed expires."],
 	ending: ["warn", "More than half of the feed's lifetime has passed.", "Get a new feed before it expires, or users from the center will be refused."],
 	expired: ["bad", "The feed has expired.", "Users from the center are refused until you import a new feed or extend this one. Local accounts keep working."],
-	clock_behind: ["bad", "This site's clock shows a time before the date of its feed.", "Users from the center are refused until you correct the clock."],
+	clock_behind: ["bad", "This site's clock shows a time that is earlier than the feed's creation time.", "Users from the center are refused until you correct the clock."],
 	retired: ["bad", "The center has retired this site.", "All data from the center is removed. Local accounts keep working."],
 };
 
@@ -40,7 +40,7 @@ export function ThisSite({ status }: { status: Status }) {
 			</Note>
 			{status.restored && (
 				<Note tone="warn">
-					<strong>This site was restored from a backup.</strong> Import a new feed. Then block again everybody who was blocked after the backup was made.
+					<strong>This site was restored from a backup.</strong> Import a new feed. If you blocked people after the backup was made, block them again.
 				</Note>
 			)}
 			{status.clients_without_secret.length > 0 && <AwaitingSecrets clients={status.clients_without_secret} />}
@@ -69,7 +69,7 @@ export function FeedOutcome({ feed }: { feed: Schemas["FeedImport"] }) {
 		<Note>This site has that feed already. Nothing was changed.</Note>
 	) : (
 		<Note tone="good">
-			The feed is applied: {count.format(feed.added)} added, {count.format(feed.changed)} changed, {count.format(feed.removed)} removed. It has {people(feed.people)}, and is valid until {exactly(feed.valid_until)}.
+			The feed is applied: {count.format(feed.added)} added, {count.format(feed.changed)} changed, {count.format(feed.removed)} removed. The feed contains {people(feed.people)} and is valid until {exactly(feed.valid_until)}.
 		</Note>
 	);
 }
@@ -77,7 +77,7 @@ export function FeedOutcome({ feed }: { feed: Schemas["FeedImport"] }) {
 const importFeed: Action = {
 	label: "Import a feed",
 	icon: Upload,
-	question: "The center creates the feed on the page of this site, or with: keystone site feed",
+	question: "To create the feed, the center's administrator opens this site's page in the center's console, or runs: keystone site feed",
 	fields: <FileField label="Feed file" hint="Nothing changes if the file is damaged, outdated or meant for another site." />,
 	run: async (entered) => {
 		const feed = await must(call.POST("/api/v1/admin/center/feed", { body: { content: await contentOf(entered) } }));
@@ -95,9 +95,9 @@ const downloadReport: Action = {
 		return (
 			<Note tone="good">
 				<p>
-					Your browser saves {file.file_name}. This report tells the center which feed the site has and which users are blocked here, and contains {counted(file.audit_events ?? 0, "audit entry", "audit entries")}. Only the center can read it.
+					Your browser saves {file.file_name}. This report tells the center which feed the site has and which users are blocked here. The report also contains {counted(file.audit_events ?? 0, "audit entry", "audit entries")}. Only the center can read the report.
 				</p>
-				<p>Import it at the center under Sites, or with: keystone site import {file.file_name}</p>
+				<p>At the center, import the file on the Sites page, or run: keystone site import {file.file_name}</p>
 			</Note>
 		);
 	},
@@ -109,14 +109,14 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 	const change: Action = {
 		label: status.link ? "Change the link" : "Turn the link on",
 		icon: Link2,
-		question: "The site asks this address for feeds, and sends its reports there.",
+		question: "The site fetches feeds from this address, and sends its reports to the same address.",
 		fields: <Field label="Address of the center" name="link" type="url" required defaultValue={status.link || status.center_url} autoFocus />,
 		run: async (entered) => <Note tone="good">The site now asks {(await setLink(entered.text("link"))).link}.</Note>,
 	};
 	const turnOff: Action = {
 		label: "Turn the link off",
 		icon: Link2Off,
-		question: "Stop fetching feeds from the center? The center's revocations then take effect here only when somebody imports a feed, or the current feed expires.",
+		question: "Stop fetching feeds from the center? The center's revocations then take effect here only when somebody imports a feed or when the current feed expires.",
 		run: async () => {
 			await setLink("");
 			return <Note tone="good">The link is off.</Note>;
@@ -126,13 +126,13 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 		<Card title="Center">
 			{status.link_problem && (
 				<Note tone="warn">
-					<strong>The link is down, and the site keeps trying:</strong> {status.link_problem}
+					<strong>The site can't reach the center, and keeps trying:</strong> {status.link_problem}
 				</Note>
 			)}
 			<Facts
 				facts={[
 					["Address", status.center_url],
-					["Link", status.link || "Off: feeds and reports are carried as files"],
+					["Link", status.link || "Off. You transfer feeds and reports as files"],
 					["Center's fingerprint", status.center_fingerprint],
 					["Site's fingerprint", status.fingerprint],
 				]}
@@ -141,7 +141,7 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 				<>
 					<Actions actions={[change, status.link !== "" && turnOff]} />
 					<p className="hint">
-						If the center was set up again, <Link href="/sites?open=join">join it again</Link>.
+						If the center was reinstalled, <Link href="/sites?open=join">join it again</Link>.
 					</p>
 				</>
 			)}
@@ -176,13 +176,13 @@ function Blocks() {
 	const lift: Action = { // here too, because a block outlasts the account and its page
 		label: "Lift a block",
 		icon: UserCheck,
-		question: "Let somebody into this site again?",
+		question: "Allow somebody to sign in at this site again?",
 		fields: <Select label="Person" name="user" options={liftable.map((block) => [block.user_id, block.username || block.user_id])} autoFocus />,
 		run: async (entered) => <Receipt effective={(await liftBlock(entered.text("user"))).effective}>The block is lifted.</Receipt>,
 	};
 	return (
 		<Card title="Blocks">
-			<p>Block somebody to keep them out of this site at once. New feeds do not lift a block. The center sees the block in the next report.</p>
+			<p>A block immediately stops a person from signing in at this site. New feeds do not lift a block. The center sees the block in the next report.</p>
 			<Loaded query={query} size="2.5rem">
 				{() => <BlockList blocks={blocks} />}
 			</Loaded>

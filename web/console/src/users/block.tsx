@@ -15,7 +15,7 @@ export const liftBlock = (id: string) => must(call.DELETE("/api/v1/admin/users/{
 export const liftAction = (user: User): Action => ({
 	label: "Lift block",
 	icon: UserCheck,
-	question: `Let ${nameOf(user)} into this site again?`,
+	question: `Allow ${nameOf(user)} to sign in at this site again?`,
 	run: async () => <Receipt effective={(await liftBlock(user.id)).effective}>The block is lifted.</Receipt>,
 });
 
@@ -25,7 +25,7 @@ export const blockAction = (user: User): Action => ({
 	danger: true,
 	question: `Sign ${nameOf(user)} out, and block them from signing in at this site? New feeds do not lift the block.`,
 	loss: { kind: "user", name: user.id, action: "block" },
-	fields: <Field label="Reason" name="reason" maxLength={200} hint="Optional. The center sees it." autoFocus />,
+	fields: <Field label="Reason" name="reason" maxLength={200} hint="Optional. The reason is reported to the center." autoFocus />,
 	run: async (entered) => {
 		const { effective, unconfirmed_devices } = await must(call.POST("/api/v1/admin/users/{id}/block", { params: { path: { id: user.id } }, body: { reason: entered.text("reason") } }));
 		return (
@@ -40,13 +40,13 @@ export const blockAction = (user: User): Action => ({
 export const setupCodeAction = (user: User): Action => ({
 	label: "Create a setup code",
 	icon: Ticket,
-	question: `Make sure that the request really comes from ${nameOf(user)}. The code replaces an earlier one.`,
+	question: `Make sure that the request really comes from ${nameOf(user)}. The new code replaces any earlier code.`,
 	run: async () => {
 		const { code, expires_at: until } = await must(call.POST("/api/v1/admin/users/{id}/setup-code", { params: { path: { id: user.id } } }));
 		return (
 			<Note tone="good">
 				<p>
-					{nameOf(user)} enters this code after the password. It is shown only now, and works once until {exactly(until)}.
+					{nameOf(user)} enters this code after the password. The code is shown only now. It can be used once, until {exactly(until)}.
 				</p>
 				<Secret text={code} label="Setup code" />
 			</Note>

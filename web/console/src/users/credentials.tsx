@@ -22,7 +22,7 @@ export const Temporary = ({ checked }: { checked?: boolean }) => (
 );
 
 export const Expiry = ({ at }: { at?: string | null }) => (
-	<Field label="The account expires" name="expires_at" type="datetime-local" defaultValue={localTime(at)} hint="Leave this empty for no expiry. The account's sessions and tokens end at that time too." />
+	<Field label="The account expires" name="expires_at" type="datetime-local" defaultValue={localTime(at)} hint="Leave this empty for no expiry. When the account expires, its sessions and tokens end too." />
 );
 
 // The field has no seconds, so a time that nobody has touched stays as it is.
@@ -56,7 +56,7 @@ export function Credentials({ user }: { user: Editable<User> }) {
 						<>
 							{!user.fed && <Expiry at={user.expires_at} />}
 							{!user.no_password && <Temporary checked={user.must_change_password} />}
-							{!user.fed && <Field label="Who checks the password" name="owner" defaultValue={user.owner} readOnly={!allows(row, "change_owner")} hint="Enter local, or ldap:NAME for an LDAP directory. A change removes the password and ends all sessions." />}
+							{!user.fed && <Field label="Who checks the password" name="owner" defaultValue={user.owner} readOnly={!allows(row, "change_owner")} hint="Enter “local” if Keystone checks the password, or “ldap:NAME” if an LDAP directory does. Changing this value removes the password and ends all sessions." />}
 						</>
 					)}
 				</EditCard>
@@ -110,13 +110,13 @@ function Password({ user }: { user: User }) {
 		<Card title="Password">
 			<p>
 				{directory ? `The directory ${directory} checks the password.` : `${name} has ${user.no_password ? "no" : user.site_password ? "a site" : "a"} password.`}{" "}
-				{user.fed && `${user.site_password ? "It" : "A password that is set here"} works only at this site, until the password changes at the center. `}
-				{linked ? `There is an unused link, which is valid until ${exactly(linked)}.` : !directory && allows(user, "create_setup_link") && "With a link, they choose a password themselves."}
-				{user.setup_link_delivery && (user.setup_link_delivery === "failed" ? " Its email was not sent: create a new link." : " Its email has not been sent yet.")}
+				{user.fed && `${user.site_password ? "It" : "A password that you set here"} works only at this site, until the password changes at the center. `}
+				{linked ? `There is an unused link, which is valid until ${exactly(linked)}.` : !directory && allows(user, "create_setup_link") && "You can create a link that lets them choose their own password."}
+				{user.setup_link_delivery && (user.setup_link_delivery === "failed" ? " The email with the link was not sent. Create a new link." : " The email with the link has not been sent yet.")}
 			</p>
 			{!directory && !allows(user, "set_password") && !allows(user, "create_setup_link") && (
 				<p className="quiet">
-					{isSelf ? "Change your own password on your account page." : `You can't reset this password. That requires admin:users, and all the roles and groups that ${name} has. Ask another administrator.`}
+					{isSelf ? "Change your own password on your account page." : `You can't reset this password. You would need the scope admin:users, and also every role and group that ${name} has. Ask another administrator.`}
 				</p>
 			)}
 			{!directory && (
@@ -136,7 +136,7 @@ function Factors({ user }: { user: User }) {
 		label: "Remove all",
 		icon: Smartphone,
 		danger: true,
-		question: `Remove all second factors of ${name}? Use this if they have lost them. All sessions end, and ${user.fed ? "they may need a setup code" : "the password is enough"} to sign in.`,
+		question: `Remove all second factors of ${name}? Use this if the person has lost their second factors. All sessions end, and ${user.fed ? "they may need a setup code" : "the password is enough"} to sign in.`,
 		loss: { kind: "user", name: user.id, action: "remove_factors" },
 		run: async () => {
 			const { effective } = await must(call.DELETE("/api/v1/admin/users/{id}/factors", path));
@@ -147,7 +147,7 @@ function Factors({ user }: { user: User }) {
 		label: "Remove one",
 		icon: Trash2,
 		danger: true,
-		question: `Remove one second factor of ${name}? Sessions that were started with it end.`,
+		question: `Remove one second factor of ${name}? This also ends the sessions that were started with that factor.`,
 		fields: <Select label="Factor" name="factor" options={factors.map((factor) => [factor.id, `${kinds[factor.kind] ?? factor.kind}: ${factor.name ?? factor.phone ?? `added ${exactly(factor.created_at)}`}`])} />,
 		run: async (entered) => {
 			const { effective } = await must(call.DELETE("/api/v1/admin/users/{id}/factors/{factor_id}", { params: { path: { id: user.id, factor_id: entered.text("factor") } } }));
@@ -173,7 +173,7 @@ function Factors({ user }: { user: User }) {
 						) : (
 							<p className="quiet">None.</p>
 						)}
-						{user.needs_setup_code && <Note tone="warn">{name} needs a second factor, and can set one up at this site only with a setup code.</Note>}
+						{user.needs_setup_code && <Note tone="warn">{name} needs a second factor. To set one up at this site, they need a setup code.</Note>}
 						<Actions
 							actions={[
 								user.needs_setup_code && user.is_active && !user.blocked && allows(user, "create_setup_code") && setupCodeAction(user),

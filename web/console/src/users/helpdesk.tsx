@@ -16,14 +16,14 @@ const lifetimes = [1, 4, 24].map((hours): [string, string] => [String(hours * 36
 export const oneTimeCodeAction = (user: User): Action => ({
 	label: "Create a one-time code",
 	icon: Ticket,
-	question: `Make sure that the request really comes from ${nameOf(user)}. The code replaces their second factor for one sign-in. Their factors stay.`,
+	question: `Make sure that the request really comes from ${nameOf(user)}. The code replaces their second factor for one sign-in. Their second factors are not removed.`,
 	fields: <Select label="Valid for" name="expires_in" options={lifetimes} autoFocus />,
 	run: async (entered) => {
 		const { code, expires_at: until } = await must(call.POST("/api/v1/admin/users/{id}/one-time-code", { ...pathOf(user), body: { expires_in: entered.number("expires_in") } }));
 		return (
 			<Note tone="good">
 				<p>
-					{nameOf(user)} enters the password, chooses “Use a code from the help desk” and enters this code. It is shown only now, and works once until {exactly(until)}.
+					{nameOf(user)} enters the password, chooses “Use a code from the help desk” and enters this code. The code is shown only now. It can be used once, until {exactly(until)}.
 				</p>
 				<Secret text={code} label="One-time code" />
 			</Note>
@@ -46,7 +46,7 @@ export const offboardAction = (user: User): Action => ({
 	label: "Off-board",
 	icon: DoorOpen,
 	danger: true,
-	question: `Off-board ${nameOf(user)}? The account is disabled, and loses everything that is listed here. Enabling the account again does not restore any of it.`,
+	question: `Off-board ${nameOf(user)}? Keystone disables the account and removes everything that is listed here. Enabling the account again does not restore these items.`,
 	fields: <Preview user={user} />,
 	run: async () => {
 		const ended = await must(call.POST("/api/v1/admin/users/{id}/offboard", pathOf(user)));
@@ -88,7 +88,7 @@ function Ended({ of }: { of: Schemas["Offboarding"] }) {
 			/>
 			{ownSessions.length > 0 && <Note tone="warn">These applications may keep a session of their own, so check them too: {joined(ownSessions)}.</Note>}
 			{of.made_for_others.length > 0 && (
-				<Note tone="warn">These credentials were made for others and still work, so review them: {joined(of.made_for_others.map((one) => `${titleOf(one)} of ${partyName(one.owner)}`))}.</Note>
+				<Note tone="warn">This person created credentials for others. Review these credentials, because they still work: {joined(of.made_for_others.map((one) => `${titleOf(one)} of ${partyName(one.owner)}`))}.</Note>
 			)}
 		</>
 	);

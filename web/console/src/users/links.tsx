@@ -49,7 +49,7 @@ export const linkAction = (user: User): Action => ({
 export const inviteAction = (users: User[]): Action => ({
 	label: "Invite",
 	icon: Link2,
-	question: `Create an invitation for ${listed(users.map(nameOf))}. It replaces an earlier one.`,
+	question: `Create an invitation for ${listed(users.map(nameOf))}. A new invitation replaces any earlier invitation.`,
 	fields: linkFields(users),
 	run: async (entered) => {
 		const links: Issued[] = [];
@@ -104,7 +104,7 @@ export function IssuedLink({ link }: { link: Issued }) {
 	return (
 		<Note tone="good">
 			<p>
-				Give this link to {nameOf(user)} in a safe way. It is shown only now, and works once until {exactly(link.expires_at)}.
+				Give this link to {nameOf(user)} in a safe way. The link is shown only now. It can be used once, until {exactly(link.expires_at)}.
 			</p>
 			<Secret text={url} label="Link" />
 			<TypedCode of={link} />
@@ -151,7 +151,7 @@ function Print({ links }: { links: Issued[] }) {
 			<p>
 				For {nameOf(link.user)}. Your username is <strong>{link.username}</strong>.
 			</p>
-			<p>Scan the QR code, or open the link below. It works once, until {exactly(link.expires_at)}. Don't show it to anybody else.</p>
+			<p>Scan the QR code, or open the link below. The invitation can be used once, until {exactly(link.expires_at)}. Don't show it to anybody else.</p>
 			<QRCode svg={link.qr_svg} />
 			<code>{link.url}</code>
 			<TypedCode of={link} />

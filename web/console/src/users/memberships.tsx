@@ -15,8 +15,8 @@ const sources: Record<string, string> = { administrator: "an administrator", sci
 
 const suspended: Record<string, string> = {
 	ended: "has ended",
-	provider_disabled: "does not count while the provider is turned off",
-	not_linked: "does not count, because the account is not linked to the provider",
+	provider_disabled: "has no effect, because the provider is turned off",
+	not_linked: "has no effect, because the account is not linked to the provider",
 };
 
 // termsOf says who gave a membership, until when, and why it does not count.
@@ -34,7 +34,7 @@ function EndFields({ memberships }: { memberships: Membership[] }) {
 	return (
 		<>
 			<Select label="Membership" name="membership" options={labels.map((label) => [label, label])} value={chosen} onChange={({ target }) => choose(target.value)} />
-			<Field key={chosen} label="Ends" name="until" type="datetime-local" defaultValue={localTime(until)} hint="Leave this empty for a membership without an end." />
+			<Field key={chosen} label="Ends" name="until" type="datetime-local" defaultValue={localTime(until)} hint="Leave this empty for a permanent membership." />
 		</>
 	);
 }
@@ -74,7 +74,7 @@ export function Memberships({ user }: { user: User }) {
 				<p className="quiet">None.</p>
 			)}
 			{allows(user, "administer_user") && !user.fed && editable.length > 0 && (
-				<Actions actions={[{ label: "Set an end", icon: Timer, question: "When a membership ends, the person loses its roles and applications.", fields: <EndFields memberships={editable} />, loss: lossAtEnd, run: setEnd }]} />
+				<Actions actions={[{ label: "Set an end", icon: Timer, question: "When a membership ends, the person loses the roles and applications that came with the membership.", fields: <EndFields memberships={editable} />, loss: lossAtEnd, run: setEnd }]} />
 			)}
 		</Card>
 	);

@@ -43,7 +43,7 @@ async function create(entered: Entered): Promise<Made> {
 		const access = (
 			<Note tone="good">
 				<p>
-					<strong>{user.username}</strong> can sign in now. Send this password to them in a safe way. It is not shown again.
+					<strong>{user.username}</strong> can sign in now. Send this password to them in a safe way. The password is not shown again.
 				</p>
 				<Secret text={password} label="Password" />
 			</Note>
@@ -56,7 +56,7 @@ async function create(entered: Entered): Promise<Made> {
 		const access = (
 			<>
 				<Trouble error={error} />
-				<p>The account has no invitation yet. Create a link on its page, under Credentials.</p>
+				<p>The account has no invitation yet. To create an invitation link, open the account's page and go to Credentials.</p>
 			</>
 		);
 		return { user, access };
@@ -106,11 +106,11 @@ function NewUserFields() {
 				<Field label="Last name" name="last_name" />
 			</div>
 			<Field label="Email" name="email" type="email" hint={mail ? "Optional. Keystone sends a link to confirm the address." : "Optional. No mail server is set up, so nothing is sent to this address."} value={email} onChange={(event) => setEmail(event.target.value)} />
-			{email && <Check label="The email address is confirmed" name="is_verified" hint={mail ? "You know that the address belongs to this person, so no link is sent." : "You know that the address belongs to this person. Many applications need a confirmed address."} />}
+			{email && <Check label="The email address is confirmed" name="is_verified" hint={mail ? "Choose this if you know that the address belongs to this person. Keystone then sends no confirmation link." : "Choose this if you know that the address belongs to this person. Many applications need a confirmed address."} />}
 			<Field label="Username" name="username" required hint="No spaces. The person signs in with this name." value={username ?? email.split("@")[0]} onChange={(event) => setUsername(event.target.value)} />
 			{administers && (
 				<FieldGroup legend="How they get in" name="entry">
-					<Check type="radio" name="entry" value="link" label="With an invitation" hint="You get a link, with which they choose a password or a passkey." checked={invited} onChange={() => invite(true)} />
+					<Check type="radio" name="entry" value="link" label="With an invitation" hint="You get a link that lets the person choose a password or a passkey." checked={invited} onChange={() => invite(true)} />
 					<Check type="radio" name="entry" value="password" label="With a password from you" checked={!invited} onChange={() => invite(false)} />
 				</FieldGroup>
 			)}

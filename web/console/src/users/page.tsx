@@ -46,10 +46,10 @@ export function UserPage({ id, close }: { id: string; close: () => void }) {
 					};
 					return (
 						<>
-							{user.fed && <FedNote what="account" path={`/users?open=${user.id}`}>Blocks, sessions, a site password and second factors are managed at this site.</FedNote>}
+							{user.fed && <FedNote what="account" path={`/users?open=${user.id}`}>At this site, you can manage the user's blocks, sessions, site password and second factors.</FedNote>}
 							{may("support:users") && !may("admin:users") && user.protected_because && (
 								<Note tone="warn">
-									The help desk can't change the account of {nameOf(user)}, who {user.protected_because}. Ask an administrator.
+									The help desk can't change the account of {nameOf(user)}, because this person {user.protected_because}. Ask an administrator.
 								</Note>
 							)}
 							<UserActions user={user} close={close} />

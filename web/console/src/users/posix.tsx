@@ -11,12 +11,12 @@ import type { User } from "./users";
 const changeAction = (user: User): Action => ({
 	label: "Change name or numbers",
 	icon: SquareTerminal,
-	question: "On Linux hosts, this person gets access to the files and sudo rules that belong to the new name and numbers. Existing files keep the old numbers, and the home directory changes with the name.",
+	question: "On Linux hosts, this person gets access to all files and sudo rules that use the new name, UID or GID. Existing files keep the old UID and GID. A new name also changes the home directory.",
 	fields: (
 		<>
-			<Field label="POSIX name" name="posix_name" defaultValue={user.posix_name} maxLength={32} required hint="Lowercase letters, digits, dots, hyphens and underscores. A name that ever belonged to another user is refused." />
+			<Field label="POSIX name" name="posix_name" defaultValue={user.posix_name} maxLength={32} required hint="Lowercase letters, digits, dots, hyphens and underscores. You can't use a name that another user has or once had." />
 			<Field label="User number (uid)" name="uid_number" type="number" min={1000} defaultValue={user.uid_number} required />
-			<Field label="Primary group number (gid)" name="gid_number" type="number" min={1000} defaultValue={user.gid_number} required hint="The number of a Keystone group applies only while the person is a member." />
+			<Field label="Primary group number (gid)" name="gid_number" type="number" min={1000} defaultValue={user.gid_number} required hint="If this GID belongs to a Keystone group, the GID is used only as long as the person is a member of that group." />
 		</>
 	),
 	run: async (entered) => {

@@ -76,7 +76,7 @@ function ProfileFields({ user }: { user: User }) {
 			</div>
 			<Check label="The number is confirmed" name="phone_verified" {...box("phone")} />
 			<Lines label="About" name="bio" values={[user.bio]} />
-			<Pairs legend="Attributes" name="attributes" values={user.attributes} columns={["Attribute", "Value"]} add="Add an attribute" hint="Custom fields, such as a department. The person can't change them. An application that gets such a field as a claim may use it to grant access." />
+			<Pairs legend="Attributes" name="attributes" values={user.attributes} columns={["Attribute", "Value"]} add="Add an attribute" hint="Custom fields, such as a department. The person can't change them. Applications can receive these fields as claims, and might grant access based on them." />
 		</>
 	);
 }

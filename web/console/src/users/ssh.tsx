@@ -23,7 +23,7 @@ const revokeCertificate = (id: string, certificates: Schemas["SSHCertificate"][]
 	label: "Revoke a certificate",
 	icon: Ban,
 	danger: true,
-	question: "Revoke an SSH certificate? Hosts refuse it once they have fetched the revocation list. Open SSH sessions continue.",
+	question: "Revoke an SSH certificate? Hosts refuse the certificate after they have fetched the revocation list. Open SSH sessions continue.",
 	fields: <Select label="Certificate" name="certificate" options={certificates.map((one) => [one.id, `Serial ${one.serial} for ${one.client_id}, issued ${exactly(one.created_at)}`])} />,
 	run: async (entered) => {
 		const path = { id, certificate_id: entered.text("certificate") };
@@ -64,7 +64,7 @@ export function SSHCredentials({ user }: { user: Schemas["User"] }) {
 								))}
 							</ul>
 						) : (
-							<p className="quiet">None. People add keys on their account page, or get a certificate with keystone ssh login.</p>
+							<p className="quiet">None. People add keys on their account page, or run “keystone ssh login” to get a certificate.</p>
 						)}
 						<Actions actions={[mayEnd && keys.length > 0 && removeKey(user.id, keys), mayEnd && certificates.length > 0 && revokeCertificate(user.id, certificates)]} />
 					</>

@@ -87,7 +87,7 @@ function Fields({ hook }: { hook?: Webhook }) {
 		<>
 			<Field label="Address" name="url" type="url" required defaultValue={hook?.url} placeholder="https://siem.example.com/keystone" hint="For a syslog server, enter an address such as syslog+tls://logs.example.com:6514 or syslog+tcp://10.0.0.5:514." />
 			<Field label="Name" name="title" defaultValue={hook?.title} />
-			<Lines label="Events" name="events" values={hook?.events} placeholder="user.*" hint="One type per line, such as user.created, or user.* for all that begin with user. Leave this empty for all events." />
+			<Lines label="Events" name="events" values={hook?.events} placeholder="user.*" hint="One event type per line, such as “user.created”. Enter “user.*” for all types that begin with “user”. Leave this empty to send all events." />
 		</>
 	);
 }
@@ -122,7 +122,7 @@ function NewSecret({ secret, children }: { secret: string; children?: string }) 
 	return (
 		<Note tone="good">
 			<p>
-				The receiver <a href={`${base}/docs/guide/guides/webhooks.html`}>checks signatures</a> with this secret. It is shown only now. {children}
+				The receiver <a href={`${base}/docs/guide/guides/webhooks.html`}>checks signatures</a> with this secret. The secret is shown only now. {children}
 			</p>
 			<Secret text={secret} label="Secret" />
 		</Note>
@@ -166,12 +166,12 @@ function Details({ hook }: { hook: Webhook }) {
 	return (
 		<>
 			{hook.state === "behind" && (
-				<Note tone="bad">Events could not be delivered for a week, and the oldest have been deleted. Resume the webhook to send the remaining events.</Note>
+				<Note tone="bad">Events could not be delivered for a week, and the oldest events have been deleted. Resume the webhook to send the remaining events.</Note>
 			)}
 			{hook.state === "active" && hook.failing_since && (
 				<Note tone="warn">
 					{hook.failing_status ? `The receiver has answered with status ${hook.failing_status}` : "The receiver has not answered"} since {exactly(hook.failing_since)}.
-					Keystone tries again for a week, and nothing is lost until then.
+					Keystone keeps trying for a week. No events are lost during that week.
 				</Note>
 			)}
 			<Facts
@@ -210,7 +210,7 @@ function Replay({ id }: { id: string }) {
 						["168", "The last 7 days"],
 					]}
 				/>
-				{sent && <Note tone="good">Keystone sends them now, in order.</Note>}
+				{sent && <Note tone="good">Keystone is now sending the events, in their original order.</Note>}
 			</Form>
 		</details>
 	);
