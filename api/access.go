@@ -10,7 +10,7 @@ type Browser struct {
 	CreatedAt    time.Time `json:"created_at"`
 	LastActivity time.Time `json:"last_activity"`
 	ExpiresAt    time.Time `json:"expires_at"`
-	// Whether this is the browser in which the user signed in to the application that makes the request.
+	// Whether the user signed in to the calling application with this browser.
 	Current bool `json:"current"`
 }
 

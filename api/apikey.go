@@ -6,7 +6,7 @@ import "time"
 type APIKeyRequest struct { //nolint:revive // a Key signs tokens
 	// Name says what the key is for.
 	Name string `json:"name"`
-	// The scopes that the key grants. The key's owner must have these scopes. Scopes for Keystone's own API are not allowed.
+	// The scopes that the key grants. The key's owner must have these scopes. The key can't have scopes for Keystone's own API.
 	Scopes []string `json:"scopes,omitzero"`
 	// ExpiresInDays is from 1 to 730. The default is 90.
 	ExpiresInDays int64 `json:"expires_in_days,omitzero"`
@@ -15,7 +15,7 @@ type APIKeyRequest struct { //nolint:revive // a Key signs tokens
 	Application string `json:"application,omitzero"`
 }
 
-// APIKey is a long-lived secret that scripts send as a bearer token. Services check it by introspection or forward authentication.
+// APIKey is a long-lived secret that scripts send as a bearer token. Services check the key by introspection or forward authentication.
 type APIKey struct { //nolint:revive // a Key signs tokens
 	ID          string     `json:"id"`
 	Name        string     `json:"name"`
@@ -25,7 +25,7 @@ type APIKey struct { //nolint:revive // a Key signs tokens
 	CreatedAt   time.Time  `json:"created_at"`
 	ExpiresAt   time.Time  `json:"expires_at"`
 	LastUsedAt  *time.Time `json:"last_used_at"` // When the key was last used, to within a few minutes. Null if it was never used.
-	// Whether a restore or a recovery has suspended the key. It doesn't work until an administrator resumes it.
+	// Whether a restore or a recovery has suspended the key. A suspended key doesn't work until an administrator resumes it.
 	Suspended bool `json:"suspended,omitzero"`
 }
 

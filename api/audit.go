@@ -4,16 +4,17 @@ import "time"
 
 // AuditEvent is one entry of the audit log. Its hash is the SHA-256 of these values, in this order: the line "keystone audit entry v1",
 // sequence, time (in microseconds since 1970), type, actor, target, result, reason, ip_address, user_agent, request_id, count,
-// previous_hash, and session_id if there is one. Numbers are encoded as 8 bytes, the most significant first. Texts, the previous hash (32
-// bytes) and the session (16 bytes) are each preceded by their length as a number. The hash covers no other field.
+// previous_hash, and session_id if there is one. Numbers are encoded as 8 bytes, with the most significant byte first. Each text, the
+// previous hash (32 bytes) and the session ID (16 bytes) are preceded by their length, which is encoded like the other numbers. The hash
+// covers no other field.
 type AuditEvent struct {
 	Sequence     uint64    `json:"sequence"`
 	Hash         string    `json:"hash"`          // The hash of this event, in hexadecimal.
 	PreviousHash string    `json:"previous_hash"` // The hash of the previous event. All zeroes for the first event.
 	Time         time.Time `json:"time"`
 	Type         string    `json:"type"` // The type of the event, such as user.created.
-	// Who caused the event: a user ID, a client_id, "operator" or "system". A client_id gets the prefix "client:" if it looks like a user ID
-	// or one of those two words. Empty if the caller was not authenticated.
+	// Who caused the event: a user ID, a client_id, "operator" or "system". If a client_id could be mistaken for a user ID, for "operator"
+	// or for "system", it gets the prefix "client:". Empty if the caller was not authenticated.
 	Actor      string `json:"actor"`
 	ActorName  string `json:"actor_name,omitzero"`  // The name of the user or client, if it still exists.
 	Target     string `json:"target"`               // The user or resource that the event is about.
@@ -28,13 +29,16 @@ type AuditEvent struct {
 	// How many identical refused requests are combined in this one event. Absent if there was only one.
 	Count uint64 `json:"count,omitzero"`
 
-	ClientID string `json:"client_id,omitzero"` // The application at which the user signed in, had the session, or was refused.
-	UserID   string `json:"user_id,omitzero"`   // The ID of the user who signed in, had the session, or was refused. Absent if the user is not known.
-	Username string `json:"username,omitzero"`  // The username that belongs to user_id, if the account still exists.
+	// The application that the sign-in, session or refusal belongs to.
+	ClientID string `json:"client_id,omitzero"`
+	// The ID of the user that the sign-in, session or refusal belongs to. Absent if the user is not known.
+	UserID   string `json:"user_id,omitzero"`
+	Username string `json:"username,omitzero"` // The username that belongs to user_id, if the account still exists.
 	// The actual reason why the request was refused, such as wrong_password. The caller may have been given a less specific error.
-	Cause       string `json:"cause,omitzero"`
-	Explanation string `json:"explanation,omitzero"` // A sentence that explains the field cause.
-	// If the event combines several refused requests, the IDs of up to 20 more of these requests, separated by spaces.
+	Cause string `json:"cause,omitzero"`
+	// A sentence that explains the value of `cause`.
+	Explanation string `json:"explanation,omitzero"`
+	// The IDs of up to 20 other refused requests that are combined in this event, separated by spaces.
 	OtherRequestIDs string `json:"other_request_ids,omitzero"`
 	// Whether the event only continues or repeats another event, such as a token refresh or the exchange of an authorization code.
 	Routine bool `json:"routine,omitzero"`
@@ -42,37 +46,40 @@ type AuditEvent struct {
 	// The site that reported the event to this center. The sequence number and hashes then belong to that site's log. Absent if the event
 	// happened here.
 	Site string `json:"site,omitzero"`
-	// Set to `gap` if events of that site are missing before this event, or to `fork` if this event contradicts the site's earlier events.
+	// The value is `gap` if some of the site's events are missing before this event. It is `fork` if this event contradicts the site's
+	// earlier events.
 	SiteBreak string `json:"site_break,omitzero"`
 }
 
 // LiveEvent is one message of a stream of events.
 type LiveEvent struct {
-	Sequence uint64      `json:"sequence"`       // The current position in the stream. When you reconnect, send it in the parameter `after`.
+	// The current position in the stream. When you reconnect, send this value in the parameter `after`.
+	Sequence uint64      `json:"sequence"`
 	Event    *AuditEvent `json:"event,omitzero"` // The event. Absent in messages that only keep the stream alive.
-	// Whether the client has missed more events than the stream can send again. Read the missing events from the audit log.
+	// Whether the client has missed so many events that the stream can't resend them all. Read the missing events from the audit log.
 	Partial bool `json:"partial,omitzero"`
 }
 
-// AuditEvents is one page of the audit log, the newest first unless another order is asked for.
+// AuditEvents is one page of the audit log. By default, the newest event comes first.
 type AuditEvents struct {
 	Events []AuditEvent `json:"events"`
-	// Whether the search stopped before the end of the log. If so, total counts the events found so far, and next_cursor continues the
-	// search.
+	// Whether the search stopped before the end of the log. If so, `total` counts only the events that were found so far. Send
+	// `next_cursor` to continue the search.
 	Partial bool `json:"partial,omitzero"`
 	Page
 }
 
-// AuditCheckpoint is a signed statement of the hash of one audit event. The signature is Ed25519. It covers, in this order: the line
-// "keystone audit checkpoint v1", sequence, hash (as 32 bytes), time (in microseconds since 1970), and 1 if removed is true or else 0.
-// Numbers are encoded as 8 bytes, the most significant first.
+// AuditCheckpoint is a signed statement of the hash of one audit event. The signature uses Ed25519 and covers these values, in this order:
+// the line "keystone audit checkpoint v1", sequence, hash (as 32 bytes), time (in microseconds since 1970), and `removed` (1 for true, 0
+// for false). Numbers are encoded as 8 bytes, with the most significant byte first.
 type AuditCheckpoint struct {
-	Sequence  uint64    `json:"sequence"`
-	Hash      string    `json:"hash"`
-	Time      time.Time `json:"time"`
-	Removed   bool      `json:"removed"`   // Whether the events up to this checkpoint were removed, because they were too old or too many.
-	PublicKey string    `json:"key"`       // The public key, in hexadecimal.
-	Signature string    `json:"signature"` // The signature, in hexadecimal.
+	Sequence uint64    `json:"sequence"`
+	Hash     string    `json:"hash"`
+	Time     time.Time `json:"time"`
+	// Whether the events up to this checkpoint were removed, because they were too old or the log had too many events.
+	Removed   bool   `json:"removed"`
+	PublicKey string `json:"key"`       // The public key, in hexadecimal.
+	Signature string `json:"signature"` // The signature, in hexadecimal.
 }
 
 // AuditCheckpoints holds the signed checkpoints for verifying the audit log.

@@ -8,7 +8,7 @@ const (
 
 // BackupRequest asks for an encrypted backup.
 type BackupRequest struct {
-	// The passphrase that encrypts the backup. It needs at least 20 characters, because anybody who has the file can try any number of
-	// guesses.
+	// The passphrase that encrypts the backup. The passphrase needs at least 20 characters, because anybody who has the file can keep
+	// guessing without a limit.
 	Passphrase string `json:"passphrase"`
 }

@@ -5,24 +5,25 @@ const HeaderCacheStream = "Keystone-Cache-Stream"
 
 // CacheLeaseRequest opens, polls or closes the stream of revocation notices for a service that caches introspection results.
 type CacheLeaseRequest struct {
-	// The name of the calling process: 1 to 100 letters, digits, dots, underscores, colons and hyphens. Send it to open a stream.
+	// The name of the calling process: 1 to 100 letters, digits, dots, underscores, colons and hyphens. Send this field to open a stream.
 	Caller string `json:"caller,omitzero"`
-	Stream string `json:"stream,omitzero"` // the stream to poll or release
-	// The index from the last response that the caller has applied to its cache. Sending it acknowledges the revocation notices in that
-	// response.
+	// The stream to poll or close.
+	Stream string `json:"stream,omitzero"`
+	// Acknowledges the revocation notices in an earlier response. Apply the notices to your cache, and then send the `index` of that
+	// response here.
 	Ack uint64 `json:"ack,omitzero"`
 	// Set to true when the caller has stopped using its cache, so that revocations no longer wait for the caller.
 	Release bool `json:"release,omitzero"`
 }
 
-// CacheLease is the response to a service that caches introspection results. It lists the revocation notices that the service has not
-// acknowledged yet, and may renew the service's permission (lease) to use its cache.
+// CacheLease is the response to a service that caches introspection results. The response lists the revocation notices that the service
+// has not acknowledged yet. The response may also renew the service's lease, which is its permission to use the cache.
 type CacheLease struct {
 	Stream string `json:"stream"`
 	// The sequence number of the last revocation notice. Each node numbers its own notices, so this is not a Raft log index.
 	Index uint64 `json:"index"`
-	// How many milliseconds the caller may answer from its cache, counted from when it sent the request. The caller must apply the notices
-	// first. 0 means that the lease is not renewed.
+	// How many milliseconds the caller may answer from its cache, counted from when the caller sent the request. The caller must first
+	// apply the revocation notices to its cache. 0 means that the lease is not renewed.
 	LeaseMs int64    `json:"lease_ms"`
 	Tags    []string `json:"tags,omitzero"`  // The caller must remove every cached answer that has one of these tags.
 	Clear   bool     `json:"clear,omitzero"` // Whether the caller must empty its whole cache.
@@ -31,8 +32,8 @@ type CacheLease struct {
 // CacheTerms says how the results of a batch introspection may be cached.
 type CacheTerms struct {
 	Stream string `json:"stream"`
-	// The index of the last revocation notice that these results reflect. Do not cache the results if you have already received a later
-	// notice.
+	// The index of the last revocation notice that Keystone took into account for these results. Do not cache the results if you have
+	// already received a later notice.
 	Index   uint64       `json:"index"`
 	Entries []CacheEntry `json:"entries"` // One cache entry for each result.
 }
@@ -40,11 +41,11 @@ type CacheTerms struct {
 // CacheEntry says how one result may be cached.
 type CacheEntry struct {
 	Tags []string `json:"tags,omitzero"` // Opaque tags that identify the result's token, session, user and client.
-	// How many milliseconds the result may be cached, counted from when the request was sent. 0 means that it must not be cached.
+	// How many milliseconds the result may be cached, counted from when the request was sent. 0 means that the result must not be cached.
 	TTLMs int64 `json:"ttl_ms"`
 }
 
-// SlowCaller is a service with a cache lease that was late in acknowledging a revocation notice during the last ten minutes.
+// SlowCaller is a service that caches introspection results, and that acknowledged a revocation notice late within the last ten minutes.
 type SlowCaller struct {
 	ClientID string `json:"client_id"`
 	Caller   string `json:"caller"`  // The name that the service sent when it opened its stream of revocation notices.

@@ -14,7 +14,7 @@ const (
 	FeedRetired     = "retired"
 )
 
-// SiteStatus is the state of a site's feed and of its link to the center.
+// SiteStatus is the state of a site's feed and of its connection to the center.
 type SiteStatus struct {
 	// State is none, requested, applying, valid, ending, expired, clock_behind or retired.
 	State       string `json:"state"`
@@ -25,7 +25,7 @@ type SiteStatus struct {
 	CenterURL         string `json:"center_url"`
 	// The URL from which the site fetches feeds. Empty if feeds are imported as files.
 	Link string `json:"link"`
-	// LinkProblem is why the link is down. Empty while it works.
+	// LinkProblem is why the connection to the center is down. Empty if the connection works.
 	LinkProblem string `json:"link_problem"`
 
 	AsOf       *time.Time `json:"as_of"` // the date of the feed
@@ -44,7 +44,7 @@ type SiteStatus struct {
 	Extensions FeedExtensions `json:"extensions"`
 }
 
-// SiteEnrollment is the request with which a cluster asks a center to add it as a site. It contains no secret.
+// SiteEnrollment is a cluster's request to become a site of a center. The request contains no secret.
 type SiteEnrollment struct {
 	Request     string `json:"request"`
 	Fingerprint string `json:"fingerprint"` // The fingerprint of the request, which the center shows too.
@@ -59,11 +59,11 @@ type SiteLinkRequest struct {
 // FeedRequest imports a feed at a site.
 type FeedRequest struct {
 	Content []byte `json:"content"` // the file
-	// The center's fingerprint, which you get from its administrator. If it is set, the cluster joins that center.
+	// The center's fingerprint, which you get from its administrator. If you set this field, this cluster joins that center as a site.
 	Fingerprint string `json:"fingerprint,omitzero"`
-	// Whether the site that is joining imports its feeds as files, without a network connection to the center.
+	// Whether the new site will import its feeds as files, without a network connection to the center.
 	Offline bool `json:"offline,omitzero"`
-	// Whether to only check the file without importing it. The check accepts a signature from any center.
+	// Whether to only check the file without importing it. This check accepts a feed regardless of which center signed it.
 	DryRun bool `json:"dry_run,omitzero"`
 }
 
@@ -93,10 +93,12 @@ type SiteBlocks struct {
 
 // BlockRequest blocks a user at this site.
 type BlockRequest struct {
-	Reason string `json:"reason,omitzero"` // The reason for the block, at most 200 bytes. It is reported to the center.
+	// The reason for the block, at most 200 bytes. The site reports the reason to the center.
+	Reason string `json:"reason,omitzero"`
 }
 
-// SetupCode lets a user from the center who has no second factor set one up at a site. The user needs both the code and their password.
+// SetupCode is a code for setting up a second factor at a site. It is for users from the center who have no second factor yet. The user
+// needs both the code and their password.
 type SetupCode struct {
 	Username  string    `json:"username"`
 	Code      string    `json:"code"` // shown only once

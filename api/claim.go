@@ -5,27 +5,28 @@ import (
 	"encoding/json"
 )
 
-// Claim defines the value of a custom claim for an application. As a shorthand, you can write a string instead of an object: the string
-// is then the field `from`.
+// Claim defines the value of a custom claim for an application. As a shorthand, you can write a string instead of an object. Keystone uses
+// that string as the value of `from`.
 type Claim struct {
 	// Where the value comes from: attributes.NAME, id, roles, groups, realm_roles, client_roles.CLIENT, direct_groups, direct_group_names, or a standard claim such as email or preferred_username.
 	From string `json:"from,omitzero"`
-	// Values for people with a certain role or in a certain group. They override the field `from`. Only the first matching entry is used,
-	// unless the claim's type is list.
+	// Values for people with a certain role or in a certain group. These values override the field `from`. Only the first matching entry
+	// is used, unless the claim's type is list.
 	When []ClaimCase `json:"when,omitzero"`
 	// The default value, used if the fields `from` and `when` give no value. If both fields are absent, the claim always has this value.
 	Value string `json:"value,omitzero"`
 	// The JSON type of the claim: string, list, boolean or number. The default is list for roles and groups, otherwise string.
 	Type string `json:"type,omitzero"`
-	// Whether dots in the name create nested objects, as in realm_access.roles.
+	// Whether dots in the claim's name create nested objects, as in realm_access.roles.
 	Nested bool `json:"nested,omitzero"`
 }
 
 // ClaimCase is the value of a claim for the holders of a role, or for the members of a group.
 type ClaimCase struct {
-	Role  string `json:"role,omitzero"`  // The name of the role.
-	Group string `json:"group,omitzero"` // The name of the group. Members of groups inside it count too.
-	Value string `json:"value"`          // The value of the claim for these people.
+	Role string `json:"role,omitzero"` // The name of the role.
+	// The name of the group. Members of its nested groups count too.
+	Group string `json:"group,omitzero"`
+	Value string `json:"value"` // The value of the claim for these people.
 }
 
 // claimObject is a Claim without its methods.

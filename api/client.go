@@ -4,10 +4,12 @@ import "time"
 
 // CreateClientRequest creates a client.
 type CreateClientRequest struct {
-	ClientID    string `json:"client_id,omitzero"` // The client's ID. If it is absent, one is generated.
+	// The client's ID. If this field is absent, Keystone generates a value.
+	ClientID    string `json:"client_id,omitzero"`
 	Name        string `json:"name"`
 	Description string `json:"description,omitzero"`
-	// A secret created with `keystone secret generate client` or `keystone secret generate radius`. If it is absent, a secret is generated.
+	// A secret created with `keystone secret generate client` or `keystone secret generate radius`. If this field is absent, Keystone
+	// generates a secret.
 	ClientSecret         string   `json:"client_secret,omitzero"`
 	ClientType           string   `json:"client_type,omitzero"` // "confidential", which is the default, or "public"
 	IsActive             *bool    `json:"is_active,omitzero"`   // Whether the client is enabled. The default is true.
@@ -16,7 +18,7 @@ type CreateClientRequest struct {
 	Audiences            []string `json:"audiences,omitzero"`
 	AccessTokenLifetime  int64    `json:"access_token_lifetime,omitzero"`  // The lifetime of access tokens in seconds, from 60 to 86400. The default is the cluster's setting.
 	RefreshTokenLifetime int64    `json:"refresh_token_lifetime,omitzero"` // The lifetime of refresh tokens in seconds. The default is the cluster's setting.
-	// The type in the header of the client's tokens: "at+jwt" or "jwt". The default is the cluster's setting.
+	// The `typ` header of the client's tokens: "at+jwt" or "jwt". The default is the cluster's setting.
 	TokenFormat string `json:"token_format,omitzero"`
 	// The signature algorithm of the client's tokens: "ES256", "EdDSA", "RS256" or "PS256". The default is the cluster's setting.
 	TokenAlgorithm     string `json:"token_algorithm,omitzero"`
@@ -30,8 +32,8 @@ type CreateClientRequest struct {
 	SignIn
 	SAML *SAML `json:"saml,omitzero"` // The client's SAML settings. Absent if it does not use SAML.
 
-	// The values that an application needs for OpenID Connect, as lines for an environment file. They include the secret when it is shown.
-	// Absent in lists, and for clients that don't use OpenID Connect.
+	// The values that an application needs for OpenID Connect, as lines for an environment file. The lines include the client secret only
+	// if this response shows the secret. Absent in lists, and for clients that don't use OpenID Connect.
 	Environment []string `json:"environment,omitzero"`
 
 	ClientOptions
@@ -41,28 +43,31 @@ type CreateClientRequest struct {
 type Client struct {
 	ClientID string `json:"client_id"`
 	// The client's secret. It is shown only once, when it is created, and is not stored.
-	ClientSecret         string     `json:"client_secret,omitzero"`
-	Name                 string     `json:"name"`
-	Description          string     `json:"description"`
-	ClientType           string     `json:"client_type"`
-	IsActive             bool       `json:"is_active"`
-	IsTrusted            bool       `json:"is_trusted"`
-	Scopes               []string   `json:"scopes"`
-	Audiences            []string   `json:"audiences"`
-	AccessTokenLifetime  int64      `json:"access_token_lifetime"`
-	RefreshTokenLifetime int64      `json:"refresh_token_lifetime"`
-	TokenFormat          string     `json:"token_format"`          // The type in the header of the client's tokens. Empty means the cluster's setting.
-	TokenAlgorithm       string     `json:"token_algorithm"`       // The signature algorithm of the client's tokens. Empty means the cluster's setting.
-	RateLimitPerMinute   int64      `json:"rate_limit_per_minute"` // Maximum requests a minute. 0 means no separate limit.
-	RateLimitPerHour     int64      `json:"rate_limit_per_hour"`
-	AllowedIPs           []string   `json:"allowed_ips"`
-	ContactEmail         string     `json:"contact_email"`
-	WebsiteURL           string     `json:"website_url"`
-	WebhookURL           string     `json:"webhook_url"`
-	LastUsed             *time.Time `json:"last_used"`
-	TotalRequests        int64      `json:"total_requests"`
+	ClientSecret         string   `json:"client_secret,omitzero"`
+	Name                 string   `json:"name"`
+	Description          string   `json:"description"`
+	ClientType           string   `json:"client_type"`
+	IsActive             bool     `json:"is_active"`
+	IsTrusted            bool     `json:"is_trusted"`
+	Scopes               []string `json:"scopes"`
+	Audiences            []string `json:"audiences"`
+	AccessTokenLifetime  int64    `json:"access_token_lifetime"`
+	RefreshTokenLifetime int64    `json:"refresh_token_lifetime"`
+	// The `typ` header of the client's tokens. Empty means the cluster's setting.
+	TokenFormat    string `json:"token_format"`
+	TokenAlgorithm string `json:"token_algorithm"` // The signature algorithm of the client's tokens. Empty means the cluster's setting.
+	// The maximum number of requests per minute. 0 means no separate limit.
+	RateLimitPerMinute int64      `json:"rate_limit_per_minute"`
+	RateLimitPerHour   int64      `json:"rate_limit_per_hour"`
+	AllowedIPs         []string   `json:"allowed_ips"`
+	ContactEmail       string     `json:"contact_email"`
+	WebsiteURL         string     `json:"website_url"`
+	WebhookURL         string     `json:"webhook_url"`
+	LastUsed           *time.Time `json:"last_used"`
+	TotalRequests      int64      `json:"total_requests"`
 
-	// CacheLeaseSuspendedUntil is set while cache_lease is suspended, because the client's services have delayed revocations repeatedly.
+	// CacheLeaseSuspendedUntil says when the client's services may cache introspection results again. Keystone suspends the option
+	// cache_lease if these services delay revocations repeatedly. The field is set only during a suspension.
 	CacheLeaseSuspendedUntil *time.Time `json:"cache_lease_suspended_until,omitzero"`
 
 	RedirectURIs             []string `json:"redirect_uris"`
@@ -84,8 +89,8 @@ type Client struct {
 
 	SAML *SAML `json:"saml,omitzero"` // The client's SAML settings. Absent if it does not use SAML.
 
-	// The values that an application needs for OpenID Connect, as lines for an environment file. They include the secret when it is shown.
-	// Absent in lists, and for clients that don't use OpenID Connect.
+	// The values that an application needs for OpenID Connect, as lines for an environment file. The lines include the client secret only
+	// if this response shows the secret. Absent in lists, and for clients that don't use OpenID Connect.
 	Environment []string `json:"environment,omitzero"`
 
 	CreatedAt time.Time `json:"created_at"`

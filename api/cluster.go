@@ -10,27 +10,29 @@ type Health struct {
 	Role         string `json:"role"`   // The node's role: leader, follower, candidate, nonvoter or forming.
 	Leader       string `json:"leader"` // The name of the leader. Empty if no leader is known.
 	AppliedIndex uint64 `json:"applied_index"`
-	// A problem that needs attention although the node can answer, such as full disks.
+	// A problem, such as full disks, that needs attention but does not stop the node from answering.
 	Notice string `json:"notice,omitempty"`
 }
 
 // Cluster is the status of all nodes, as seen by the node that answers.
 type Cluster struct {
 	// True if the answering node cannot reach a leader that has a majority. The response may then be out of date. In that case the node
-	// checks only the signature and expiry of your access token, so it may miss a very recent revocation.
+	// checks only the signature and expiry of your access token, so the node may accept a token that was revoked very recently.
 	Stale     bool   `json:"stale"`
 	ReadOnly  bool   `json:"read_only"` // Whether the cluster refuses all changes because its disks are full.
 	ClusterID string `json:"cluster_id"`
 	Leader    string `json:"leader"`
 	Term      uint64 `json:"term"`
-	// The command version that the cluster uses. Nodes that support only an earlier version cannot join.
+	// The command version that the cluster uses: the version of the rules by which all nodes apply changes. Nodes that support only an
+	// earlier version cannot join.
 	Commands uint64 `json:"commands"`
 	Mixed    bool   `json:"mixed"` // Whether the nodes that answer run different versions, as during an upgrade.
-	// Whether a node's configuration delays the switch to a newer command version, so that the cluster can still return to the previous
-	// release.
+	// Whether a node's configuration keeps the cluster from finishing an upgrade. Until the upgrade is finished, the cluster can still
+	// return to the previous release.
 	Held  bool   `json:"held,omitempty"`
 	Nodes []Node `json:"nodes"`
-	// The current epoch: the period since all tokens were last revoked, for example by a restore. Absent if that has never happened.
+	// The current epoch: the period since all tokens were last revoked, for example by a restore. Absent if the cluster has never revoked
+	// all tokens.
 	Epoch *Epoch `json:"epoch,omitzero"`
 	// Whether all data is encrypted with the answering node's current cluster secret. If so, older cluster secrets are no longer needed.
 	SecretSettled bool `json:"secret_settled"`
@@ -65,8 +67,9 @@ type TransferRequest struct {
 
 // FinishedUpgrade is the result of finishing an upgrade.
 type FinishedUpgrade struct {
-	Commands uint64 `json:"commands"` // the command version that the cluster uses now
-	Changed  bool   `json:"changed"`  // false if the cluster used this version already
+	// The command version that the cluster uses now: the version of the rules by which all nodes apply changes.
+	Commands uint64 `json:"commands"`
+	Changed  bool   `json:"changed"` // false if the cluster used this version already
 }
 
 // Leadership names the leader.
@@ -76,16 +79,19 @@ type Leadership struct {
 
 // Node is one member of the cluster.
 type Node struct {
-	Name     string `json:"name"`
-	ID       string `json:"id"`
-	Address  string `json:"address"` // The address of the node's cluster port.
-	HTTP     string `json:"http"`
-	Role     string `json:"role"`
-	State    string `json:"state"` // The node's state: alive, dead or unknown.
-	Version  string `json:"version"`
-	Commands uint64 `json:"commands"` // The highest command version that the node supports. 0 if it does not answer.
-	Format   uint64 `json:"format"`   // The newest format of state files that the node can read. 0 if it does not answer.
-	// The node's KEYSTONE_HOLD_COMMAND_VERSION. The cluster does not switch to a higher command version automatically.
+	Name    string `json:"name"`
+	ID      string `json:"id"`
+	Address string `json:"address"` // The address of the node's cluster port.
+	HTTP    string `json:"http"`
+	Role    string `json:"role"`
+	State   string `json:"state"` // The node's state: alive, dead or unknown.
+	Version string `json:"version"`
+	// The highest command version (version of the rules for applying changes) that the node supports. 0 if the node does not answer.
+	Commands uint64 `json:"commands"`
+	// The newest format of state files that the node can read. 0 if the node does not answer.
+	Format uint64 `json:"format"`
+	// The node's KEYSTONE_HOLD_COMMAND_VERSION. The cluster does not automatically upgrade its command version (its rules for applying
+	// changes) beyond this number.
 	HoldCommands uint64 `json:"hold_commands,omitempty"`
 	AppliedIndex uint64 `json:"applied_index"`
 	Lag          uint64 `json:"lag"` // How many log entries the node is behind the leader.
@@ -95,10 +101,11 @@ type Node struct {
 	// Whether this node's data matches the answering node's data, compared by state hash. Null if the two nodes have no hash for the same log
 	// index.
 	Agrees *bool `json:"agrees"`
-	// Fingerprints of the cluster secrets that the node accepts, starting with the secret that it uses. A fingerprint reveals nothing about
-	// its secret.
+	// Fingerprints of the cluster secrets that the node accepts, starting with the secret that the node uses. A fingerprint reveals
+	// nothing about its secret.
 	Secrets []string `json:"secrets,omitzero"`
-	// The names of settings whose value in the node's configuration differs from the cluster's. The cluster's values apply.
+	// The names of settings that have one value in the node's configuration and another in the cluster. The node uses the cluster's
+	// values.
 	OtherSettings []string `json:"other_settings,omitzero"`
 	// Whether the node has a lease from the leader, which allows it to answer from its own copy of the data. Without a lease, the node
 	// refuses requests that a revocation could affect.
@@ -111,9 +118,9 @@ type Node struct {
 	DamagedCopies []string `json:"damaged_copies,omitempty"`
 	// LDAPURLs are the addresses at which the node answers LDAP.
 	LDAPURLs []string `json:"ldap_urls,omitempty"`
-	// Callers is how many services cache introspection answers under a lease from this node.
+	// Callers is how many services have this node's permission (a lease) to cache introspection results.
 	Callers int `json:"callers,omitempty"`
-	// The services with a cache lease that have recently delayed revocations on this node, at most 20.
+	// Up to 20 services that cache introspection results and have recently delayed revocations on this node.
 	SlowCallers []SlowCaller `json:"slow_callers,omitempty"`
 }
 

@@ -3,8 +3,8 @@ package api
 import "time"
 
 // Configuration describes how a cluster is set up. Each entry describes a whole resource, so a field that you leave out is reset to its
-// default. The exceptions are secrets, is_active, enabled and the keys of directories, which keep their values. If a whole list is
-// absent, resources of that kind are not changed.
+// default. Secrets, the keys of directories, and the fields `is_active` and `enabled` are exceptions: they keep their values. If a whole
+// list is absent, resources of that kind are not changed.
 type Configuration struct {
 	// The cluster's settings, by name. A setting that is left out stays as it is, and null restores the default.
 	Settings map[string]*string `json:"settings,omitzero"`
@@ -51,8 +51,8 @@ type ApplyRequest struct {
 	Configuration Configuration `json:"configuration"`
 	// Whether to only check the configuration, and report what would change.
 	DryRun bool `json:"dry_run,omitzero"`
-	// Whether to delete resources that are missing from the configuration's lists. Built-in resources are never deleted, nor are resources
-	// that a directory or an import manages.
+	// Whether to delete resources that are missing from the configuration's lists. Keystone never deletes built-in resources, or resources
+	// that are managed by a directory or an import.
 	Prune bool `json:"prune,omitzero"`
 }
 
@@ -63,7 +63,8 @@ const (
 	ActionDelete = "delete"
 )
 
-// Applied lists the changes made by applying a configuration, or the changes that a dry run would make. It contains no secrets.
+// Applied lists the changes that Keystone made to match a configuration. After a dry run, it lists the changes that Keystone would make.
+// The list contains no secrets.
 type Applied struct {
 	// Whether this was a dry run, which changes nothing.
 	DryRun bool `json:"dry_run"`
@@ -92,9 +93,9 @@ type AppliedChange struct {
 // ChangedMember is a field of a resource, or a setting, whose value changes.
 type ChangedMember struct {
 	Name string `json:"name"`
-	// The old value, as JSON. Absent if it is the default or a secret.
+	// The old value, as JSON. Absent if the value is the default or a secret.
 	From string `json:"from,omitzero"`
-	// The new value, as JSON. Absent if it is the default or a secret.
+	// The new value, as JSON. Absent if the value is the default or a secret.
 	To string `json:"to,omitzero"`
 }
 
@@ -109,42 +110,45 @@ type AccessLoss struct {
 	Rights int `json:"rights"`
 	// How many people can no longer sign in with each identity provider, by name.
 	Providers map[string]int `json:"providers"`
-	// For each site by name, how many people are removed from it.
+	// For each site, by name, how many people are removed from that site.
 	Sites map[string]int `json:"sites,omitempty"`
 	// For each site, by name, how many people keep their account there but lose roles, scopes or groups.
 	SiteRights map[string]int `json:"site_rights,omitempty"`
-	// Applications and other items, apart from people, that the change removes from sites.
+	// The applications and other items that the change removes from sites. People are not listed here.
 	SiteLosses []SiteLoss `json:"site_losses,omitzero"`
 	// How many people can no longer sign in at all.
 	SignIn int `json:"sign_in,omitzero"`
-	// How many API keys of people stop working.
+	// How many personal API keys stop working.
 	APIKeys int `json:"api_keys,omitzero"`
 	// How many device passwords stop working.
 	DevicePasswords int `json:"device_passwords,omitzero"`
-	// How many people have no second factor and would have to set one up. They count in the field people only if they also lose access.
+	// How many people have no second factor and would have to set one up. The field `people` includes them only if they also lose access.
 	SecondFactor int `json:"second_factor,omitzero"`
-	// How many people are signed out of at least one browser or application. They count in the field people only if they also lose access.
+	// How many people are signed out of at least one browser or application. The field `people` includes them only if they also lose
+	// access.
 	SignedOut int `json:"signed_out,omitzero"`
 	// The usernames of up to 20 people who are affected in any of these ways. Only for callers who may read users.
 	Usernames []string `json:"usernames,omitzero"`
 	// Whether the caller is among the affected people.
 	AffectsCaller bool `json:"affects_caller,omitzero"`
-	// How many of the resources named in the request could not be changed. The other numbers in the response leave them out.
+	// How many of the resources named in the request could not be changed. The other numbers in the response do not include these
+	// resources.
 	Refused int `json:"refused,omitzero"`
-	// The access that people lose later, if the change sets or shortens a grace period for second factors.
+	// The access that people lose when the grace period for setting up a second factor ends. This applies if the change sets or shortens
+	// that period.
 	AfterGracePeriod *GracePeriodLoss `json:"after_grace_period,omitzero"`
 	// Whether there were too many people to check them all. The numbers are then lower bounds.
 	Partial bool `json:"partial"`
 }
 
-// GracePeriodLoss counts the people who will lose access when the grace period for second factors ends. They keep their access if they
-// set up a second factor and sign in with it before then.
+// GracePeriodLoss counts the people who will lose access when the grace period for second factors ends. They keep their access if they set
+// up a second factor and sign in with that factor before the period ends.
 type GracePeriodLoss struct {
 	// When the grace period ends.
 	At time.Time `json:"at"`
 	// How many people have no second factor yet.
 	SecondFactor int `json:"second_factor"`
-	// How many API keys of people stop working.
+	// How many personal API keys stop working.
 	APIKeys int `json:"api_keys"`
 	// How many device passwords stop working.
 	DevicePasswords int `json:"device_passwords,omitzero"`

@@ -2,7 +2,8 @@ package api
 
 import "time"
 
-// Credential is something with which a person or a client proves who they are. It never includes the secret.
+// Credential describes a password, key or other means by which a person or a client authenticates. The description never includes the
+// secret.
 type Credential struct {
 	// Type is password, site_password, passkey, authenticator_app, recovery_codes, email_codes, sms_codes, connected_account,
 	// setup_link, setup_code, one_time_code, group_invitation, api_key, device_password or client_secret. Later releases may add types.
@@ -14,7 +15,7 @@ type Credential struct {
 	Owner CredentialParty `json:"owner"`
 	// The user or client that created the credential. Absent if the owner created it, or if the creator is not known.
 	MadeBy *CredentialParty `json:"made_by,omitzero"`
-	// Whether the credential is revoked when the user or client that created it is locked down.
+	// Whether Keystone revokes this credential if its creator (a user or client) is locked down.
 	EndsWithMaker bool       `json:"ends_with_maker"`
 	Suspended     bool       `json:"suspended,omitzero"` // Whether the credential is suspended, so that it does not work at present.
 	CreatedAt     *time.Time `json:"created_at"`         // When the credential was created. Null if that is not known.
@@ -32,10 +33,11 @@ type CredentialParty struct {
 // Credentials lists the credentials of a user or a client, and the credentials that they have created for others.
 type Credentials struct {
 	Credentials []Credential `json:"credentials"`
-	// Up to 1,000 credentials that this user or client created for others. Credentials that would keep working after a lock-down of their
-	// creator are listed first.
+	// Up to 1,000 credentials that this user or client created for others. The list begins with the credentials that would keep working if
+	// their creator were locked down.
 	MadeForOthers []Credential `json:"made_for_others"`
-	Truncated     bool         `json:"truncated,omitzero"` // Whether the list of credentials created for others is incomplete, because there are more than 1,000.
+	// Whether the list `made_for_others` is incomplete, because there are more than 1,000.
+	Truncated bool `json:"truncated,omitzero"`
 }
 
 // MadeCredentials lists the credentials that a locked-down user or client had created for others. Credentials with ends_with_maker set to
@@ -51,7 +53,7 @@ type SuspendedAPIKeys struct {
 	Warning string       `json:"warning,omitzero"` // A warning to show before anybody resumes keys.
 }
 
-// SuspendedAPIKeysRequest chooses suspended keys. Set either the field ids or the field all.
+// SuspendedAPIKeysRequest chooses suspended keys. Set either `ids` or `all`.
 type SuspendedAPIKeysRequest struct {
 	IDs []string `json:"ids,omitzero"` // The IDs of suspended keys.
 	All bool     `json:"all,omitzero"` // all suspended keys

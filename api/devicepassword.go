@@ -2,7 +2,8 @@ package api
 
 import "time"
 
-// DevicePasswordRequest asks for a password with which one of a person's devices signs in to one LDAP or RADIUS application.
+// DevicePasswordRequest asks for a device password. With this password, one device of a person can sign in to one LDAP or RADIUS
+// application.
 type DevicePasswordRequest struct {
 	Name     string `json:"name"`      // The name of the device, such as Phone.
 	ClientID string `json:"client_id"` // The client_id of the application.
@@ -21,7 +22,7 @@ type DevicePassword struct {
 	ExpiresAt time.Time `json:"expires_at"` // When the device password expires.
 	// When the device password was last used, to within an hour. Absent if it was never used.
 	LastUsed time.Time `json:"last_used,omitzero"`
-	// Whether a restore or a recovery has suspended the device password. It doesn't work until the operator resumes it.
+	// Whether a restore or a recovery has suspended the device password. A suspended password doesn't work until the operator resumes it.
 	Suspended bool `json:"suspended,omitzero"`
 }
 

@@ -11,7 +11,7 @@ const (
 
 // Checkup lists the problems and next steps that `keystone doctor` reports.
 type Checkup struct {
-	// The findings, the most urgent first. Empty: there is nothing to do.
+	// The findings, the most urgent first. An empty list means that there is nothing to do.
 	Findings []Finding `json:"findings"`
 	// The node that answered. Findings about TLS and mail describe the configuration of this node.
 	Node string `json:"node"`
@@ -21,7 +21,8 @@ type Checkup struct {
 
 // Finding is a warning, or something to do next.
 type Finding struct {
-	// The code of the finding, such as `backup_missing`. A code never changes its meaning, and occurs at most once in a response.
+	// The code of the finding, such as `backup_missing`. A code never changes its meaning. No two findings in a response have the same
+	// code.
 	Code string `json:"code"`
 	// `critical`: something is broken, or is about to break. `warning`: a risk. `next`: a step in setting the cluster up.
 	Severity string `json:"severity"`
@@ -31,7 +32,7 @@ type Finding struct {
 	Remedy string `json:"remedy"`
 	// A command that helps to solve the problem. Words in capitals are placeholders, unless they are the name of a setting.
 	Command string `json:"command,omitzero"`
-	// Up to 20 names of the users, clients, nodes or webhooks concerned, if the caller may read them.
+	// The names of up to 20 affected users, clients, nodes or webhooks. Included only if the caller may read these resources.
 	Subjects []string `json:"subjects,omitzero"`
 	// The path of the manual page about this finding. Every node serves the manual.
 	Manual string `json:"manual"`

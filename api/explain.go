@@ -17,7 +17,7 @@ type AccessExplanation struct {
 	Remedy string `json:"remedy,omitzero"`
 	// Whether the application is limited to some roles and groups.
 	Restricted bool `json:"restricted"`
-	// How the person gets each role and group that the application allows.
+	// For each role or group that gives access to the application, how the person got that role or group.
 	Paths []AccessPath `json:"paths"`
 	// Whether the application requires a second factor.
 	SecondFactorRequired bool `json:"second_factor_required"`
@@ -26,8 +26,9 @@ type AccessExplanation struct {
 	Roles           []string `json:"roles"`  // All roles that the person has, including through groups.
 	Groups          []string `json:"groups"` // All groups that the person is in, including through nested groups.
 	Scopes          []string `json:"scopes"` // The scopes for which the claims are shown.
-	// The claims that the application gets, by destination: access_token, id_token and userinfo, or saml, or ldap. Introspection and proxy
-	// headers match the access token. Empty if the person is refused.
+	// The claims that the application gets, grouped by where they appear. An OAuth application has the keys access_token, id_token and
+	// userinfo. Other applications have the key saml or ldap. Introspection and proxy headers have the same claims as the access token.
+	// Empty if the person is refused.
 	Claims map[string]map[string]any `json:"claims"`
 }
 
@@ -55,8 +56,8 @@ type AccessReport struct {
 	// Whether the application is limited to some roles and groups.
 	Restricted bool         `json:"restricted"`
 	Users      []AccessUser `json:"users"`
-	// People who were given access locally by a site: the site's local accounts, and users from the center. They are listed only on the last
-	// page.
+	// The people who got their access from a site's own administrators. They can be local accounts of the site, or users from the center.
+	// They are listed only on the last page.
 	SiteUsers []SiteAccessUser `json:"site_users,omitzero"`
 	// The cursor for the next page, or null on the last page. A page can be short or empty even if more pages follow.
 	NextCursor *string `json:"next_cursor"`
@@ -70,6 +71,6 @@ type AccessUser struct {
 	FullName string `json:"full_name"`
 	// Whether the person has set up a second factor.
 	HasSecondFactor bool `json:"has_second_factor"`
-	// How the person gets each role and group that the application allows.
+	// For each role or group that gives access to the application, how the person got that role or group.
 	Paths []AccessPath `json:"paths"`
 }

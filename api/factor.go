@@ -4,13 +4,15 @@ import "time"
 
 // Factor is a second factor: a way to prove who you are in addition to the password.
 type Factor struct {
-	ID         string     `json:"id"`
-	Kind       string     `json:"kind"` // One of totp (an authenticator app), passkey, email, sms or recovery_codes.
-	Name       string     `json:"name,omitzero"`
-	CreatedAt  time.Time  `json:"created_at"`
-	LastUsedAt *time.Time `json:"last_used_at,omitzero"` // When the factor was last used. Absent if it never was.
-	CodesLeft  *int       `json:"codes_left,omitzero"`   // The number of unused codes, for recovery_codes.
-	Phone      string     `json:"phone,omitzero"`        // The phone number, partly hidden. Only for the kind sms.
+	ID        string    `json:"id"`
+	Kind      string    `json:"kind"` // One of totp (an authenticator app), passkey, email, sms or recovery_codes.
+	Name      string    `json:"name,omitzero"`
+	CreatedAt time.Time `json:"created_at"`
+	// When the factor was last used. Absent if the factor was never used.
+	LastUsedAt *time.Time `json:"last_used_at,omitzero"`
+	CodesLeft  *int       `json:"codes_left,omitzero"` // The number of unused codes, for recovery_codes.
+	// The phone number, partly hidden. Present only if `kind` is `sms`.
+	Phone string `json:"phone,omitzero"`
 }
 
 // Factors are all factors of a person, the oldest first.
@@ -28,8 +30,9 @@ type NewTOTP struct {
 
 // ConfirmTOTPRequest confirms that an authenticator app works.
 type ConfirmTOTPRequest struct {
-	Code string `json:"code"`          // The code that the app shows now.
-	Name string `json:"name,omitzero"` // A name to tell this app from others.
+	Code string `json:"code"` // The code that the app shows now.
+	// A name that distinguishes this app from the user's other apps.
+	Name string `json:"name,omitzero"`
 }
 
 // FactorAdded is a factor that was set up.
@@ -55,7 +58,7 @@ type SendCodeRequest struct {
 type CodeSent struct {
 	SentTo    string    `json:"sent_to"` // the address or phone number, partly hidden
 	ExpiresAt time.Time `json:"expires_at"`
-	// Either sent, or queued if the mail server has not accepted the email yet. Keystone keeps trying to send a queued email.
+	// The value is `sent`, or `queued` if the mail server has not accepted the email yet. Keystone keeps trying to send a queued email.
 	Delivery string `json:"delivery,omitzero"`
 }
 

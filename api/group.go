@@ -15,9 +15,9 @@ type Group struct {
 	ExternalID string `json:"external_id"`
 	// Whether the group is protected: the help desk can't change the accounts of its members and managers.
 	Protected bool `json:"protected"`
-	// Names of the groups whose members may add and remove the members of this one.
+	// The names of the groups that manage this group. Their members may add people to this group and remove people from it.
 	ManagedBy []string `json:"managed_by"`
-	// Whether people who are refused by an application can ask this group's managers to add them to the group.
+	// Whether people can ask this group's managers for membership after an application has refused them.
 	AllowRequests bool `json:"allow_requests"`
 	// The number of direct members. Counting stops at 10000.
 	MemberCount int       `json:"member_count"`
@@ -50,26 +50,28 @@ type GroupSpec struct {
 	ExternalID Patch[string] `json:"external_id,omitzero"`
 	// Whether the group is protected: the help desk can't change the accounts of its members and managers.
 	Protected Patch[bool] `json:"protected,omitzero"`
-	// Names of the groups whose members may add and remove the members of this one.
+	// The names of the groups that manage this group. Their members may add people to this group and remove people from it.
 	ManagedBy Patch[[]string] `json:"managed_by,omitzero"`
-	// Whether people who are refused by an application can ask this group's managers to add them to the group.
+	// Whether people can ask this group's managers for membership after an application has refused them.
 	AllowRequests Patch[bool] `json:"allow_requests,omitzero"`
-	// The name of the group on Linux hosts. It must never have belonged to another group. Setting it needs all administrative scopes.
+	// The name of the group on Linux hosts. You can't use a value that another group has or ever had. To set this field, you need all
+	// administrative scopes.
 	PosixName Patch[string] `json:"posix_name,omitzero"`
-	// The group's number (GID) on Linux hosts, from 1000 to 59999 or from 65536 to 2147352574. It must never have belonged to another group.
-	// Setting it needs all administrative scopes. Null leaves the number unchanged, as it does for posix_name.
+	// The group's number (GID) on Linux hosts, from 1000 to 59999 or from 65536 to 2147352574. You can't use a value that another group
+	// has or ever had. To set this field, you need all administrative scopes. Null leaves the value unchanged, both here and in
+	// posix_name.
 	GIDNumber Patch[*int64] `json:"gid_number,omitzero"`
 }
 
 // MaxMemberChanges is how many people one MembersRequest can name.
 const MaxMemberChanges = 1000
 
-// MembersRequest adds people to a group and removes others. Each is an id, a username or an email address.
+// MembersRequest adds people to a group and removes others. Identify each person by ID, username or email address.
 type MembersRequest struct {
 	Add    []string `json:"add,omitzero"`
 	Remove []string `json:"remove,omitzero"`
-	// When the memberships end for the people listed in `add`, including people who are already members. If the field is absent, the
-	// memberships do not end.
+	// When the people listed in `add` lose their membership. This time also applies to listed people who are already members. If the field
+	// is absent, the memberships do not end.
 	Until *time.Time `json:"until,omitzero"`
 }
 
@@ -107,10 +109,10 @@ type ImportGroup struct {
 	Provider    string   `json:"provider,omitempty"`    // name of the identity provider that decides who is a member
 	ExternalID  string   `json:"external_id,omitempty"` // The group's identifier in the other system, or in the directory that provisions it.
 	Protected   bool     `json:"protected,omitempty"`   // Whether the group is protected: the help desk can't change the accounts of its members and managers.
-	// The IDs, in the source system, of the groups that manage this group. IDs are used instead of names, because these groups can come later
-	// in the import.
+	// The IDs, in the source system, of the groups that manage this group. This field uses IDs instead of names, because the managing
+	// groups may be imported after this group.
 	ManagerIDs []string `json:"manager_ids,omitempty"`
-	// Whether people who are refused by an application can ask this group's managers to add them to the group.
+	// Whether people can ask this group's managers for membership after an application has refused them.
 	AllowRequests bool      `json:"allow_requests,omitempty"`
 	Provisioned   bool      `json:"provisioned,omitempty"` // Whether a directory created the group through SCIM.
 	CreatedAt     time.Time `json:"created_at,omitzero"`

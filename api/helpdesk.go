@@ -20,8 +20,8 @@ type UsableApplication struct {
 	Name     string `json:"name"`
 	// The roles and groups that give access to the application. Empty if the application allows everybody.
 	Paths []AccessPath `json:"paths"`
-	// Whether signing out of Keystone also ends access to the application. This is true if Keystone notifies the application of sign-outs, or
-	// checks each of its requests. If false, the application may keep its own session.
+	// Whether signing out of Keystone also ends access to the application. The value is true if Keystone notifies the application of
+	// sign-outs, or if Keystone checks each request to the application. If false, the application may keep its own session.
 	FollowsSignOut bool `json:"follows_sign_out"`
 }
 
@@ -41,7 +41,7 @@ type Offboarding struct {
 	WasActive bool `json:"was_active"`
 	// Whether the person was a superuser before the off-boarding.
 	WasSuperuser bool `json:"was_superuser,omitzero"`
-	// The applications whose rules allowed the person, up to 1,000.
+	// Up to 1,000 applications that the person was allowed to use.
 	Applications []UsableApplication `json:"applications"`
 	Groups       []string            `json:"groups"`   // names of the groups that the person leaves
 	Roles        []string            `json:"roles"`    // names of the roles that the person loses; the default role stays
@@ -49,10 +49,11 @@ type Offboarding struct {
 	Consents     int                 `json:"consents"` // How many applications lose the consent that the person had given them.
 	// The password, second factors, API keys, links and codes that are removed.
 	Credentials []Credential `json:"credentials"`
-	// The person's connected accounts at identity providers. They stay connected, so that the person cannot use them to sign up again.
+	// The person's connected accounts at identity providers. These accounts stay connected, so that the person cannot use them to sign up
+	// again.
 	Kept []Credential `json:"kept"`
-	// Up to 1,000 credentials that the person created for others. The person may still know their secrets, so review them.
+	// Up to 1,000 credentials that the person created for others. Review these credentials, because the person may still know the secrets.
 	MadeForOthers []Credential `json:"made_for_others"`
-	// The RADIUS devices that may still have the person connected. Absent if there are none, and in a preview.
+	// The RADIUS devices to which the person may still be connected. Absent if there are none, and in a preview.
 	UnconfirmedDevices *[]UnconfirmedDevice `json:"unconfirmed_devices,omitempty"`
 }

@@ -13,14 +13,15 @@ const (
 // scopes by name, because their IDs may differ in this cluster. Existing rows with the same ID are replaced.
 type ImportRequest struct {
 	Source string `json:"source"` // The name of the import, under which the cluster stores the cursor.
-	// The cursor that the caller expects the cluster to have. If the cluster has a different cursor, another import is running.
+	// The import's current cursor (its stored position), as far as the caller knows. If the cluster has stored a different cursor, another
+	// import is running.
 	After      string `json:"after"`
 	Cursor     string `json:"cursor"`      // The cursor to store with this batch.
 	OnConflict string `json:"on_conflict"` // How to handle a conflict with an existing name: skip, rename or fail.
-	// Whether to only report the changes that the batch would make, regardless of the cursor. A dry run does not see rows that other batches
-	// would import.
+	// Whether to only report the changes that the batch would make. A dry run ignores the cursor. A dry run does not see rows that other
+	// batches would import.
 	DryRun bool `json:"dry_run,omitempty"`
-	// Whether to keep the existing rate limits of clients, and give new clients none.
+	// Whether to ignore the rate limits in the batch. Existing clients then keep their limits, and new clients get no limits of their own.
 	IgnoreRateLimits bool `json:"ignore_rate_limits,omitempty"`
 	// Set this field if the source, such as a file, contains only some of the users or only some of their fields.
 	Partial *ImportPartial `json:"partial,omitempty"`
@@ -61,11 +62,12 @@ type ImportRole struct {
 
 // ImportUser is a user of another system.
 type ImportUser struct {
-	ID           string `json:"id"`
-	ExternalID   string `json:"external_id,omitempty"` // The user's identifier in the other system. Only needed if that identifier is not a UUID.
-	Username     string `json:"username"`
-	Email        string `json:"email"`         // The user's email address. Empty if the user has none.
-	PasswordHash string `json:"password_hash"` // The password hash from the other system. If its format is unknown, the password must be reset.
+	ID         string `json:"id"`
+	ExternalID string `json:"external_id,omitempty"` // The user's identifier in the other system. Only needed if that identifier is not a UUID.
+	Username   string `json:"username"`
+	Email      string `json:"email"` // The user's email address. Empty if the user has none.
+	// The password hash from the other system. If Keystone doesn't know the hash format, the user's password must be reset.
+	PasswordHash string `json:"password_hash"`
 	ProfileChange
 	Active            bool      `json:"is_active"`
 	Verified          bool      `json:"is_verified"`
@@ -88,8 +90,8 @@ type ImportUser struct {
 	// The names of the groups that the user is a direct member of. The user's groups in Keystone stay as they are until the source changes
 	// this list.
 	Groups []string `json:"groups,omitzero"`
-	// Who assigned each of the user's roles and groups, and when each assignment ends. A role or group that is not listed counts as assigned
-	// by the import, or by the group's identity provider if it has one.
+	// Who assigned each of the user's roles and groups, and when each assignment ends. By default, Keystone records the import as the
+	// source of a role or group. For a group that has an identity provider, the default source is that provider.
 	Memberships []ImportMembership `json:"memberships,omitzero"`
 	// The user's SSH public keys at the source. Keys that were added in Keystone stay.
 	SSHKeys []ImportSSHKey `json:"ssh_keys,omitempty"`
@@ -101,8 +103,9 @@ type ImportUser struct {
 type ImportIdentity struct {
 	// The provider's name in Keystone, or a name that begins with the provider's kind, such as google_oauth2.
 	Provider string `json:"provider"`
-	Subject  string `json:"subject"`            // The user's ID at the provider. For Microsoft, this is the object ID (oid).
-	Account  string `json:"account,omitempty"`  // The name that the user knows the account by, such as an email address.
+	Subject  string `json:"subject"` // The user's ID at the provider. For Microsoft, this is the object ID (oid).
+	// The account's name as the user sees it at the provider, such as an email address.
+	Account  string `json:"account,omitempty"`
 	Verbatim bool   `json:"verbatim,omitempty"` // Whether provider and subject are given exactly as Keystone stores them, as in an export.
 }
 
@@ -110,7 +113,7 @@ type ImportIdentity struct {
 type ImportApp struct {
 	Secret   string `json:"secret"`
 	Encoding string `json:"encoding,omitempty"` // The encoding of the secret: base32 (the default), hex, or text as in Keycloak.
-	// The type of the app, which must be totp (the default). An app of the type hotp is not imported, and the result has a note about it.
+	// The type of the app, which must be totp (the default). Keystone skips an app of the type `hotp`, and adds a note to the result.
 	Type      string `json:"type,omitempty"`
 	Algorithm string `json:"algorithm,omitempty"` // SHA1 (the default), SHA256 or SHA512
 	Digits    int64  `json:"digits,omitempty"`    // The number of digits in a code: 6 (the default) to 8.
@@ -153,7 +156,7 @@ type ImportClient struct {
 	ClientDetails
 }
 
-// ImportSession is a still valid refresh token from the system that you are migrating from. If the cluster is set to accept that system's
+// ImportSession is a refresh token that your previous system issued and that is still valid. If the cluster is set to accept that system's
 // tokens, the first use of the refresh token creates a Keystone session.
 type ImportSession struct {
 	ID        string    `json:"id"`
@@ -221,7 +224,7 @@ type Imports struct {
 	Imports []ImportState `json:"imports"`
 }
 
-// ImportedRows lists the IDs of imported rows. A later batch from the same source is allowed to delete these rows.
+// ImportedRows lists the identifiers of imported rows. A later batch from the same source is allowed to delete these rows.
 type ImportedRows struct {
 	IDs  []string `json:"ids"`
 	Next string   `json:"next,omitempty"` // To get more links, send this value in the field `after`. Absent if there are no more.

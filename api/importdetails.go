@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// RoleDetails holds the extra fields of a role in a Keystone export, beyond the documented import format.
+// RoleDetails holds the fields that a Keystone export adds to the documented import format of a role.
 type RoleDetails struct {
 	SecondFactor  bool   `json:"second_factor,omitempty"`  // Whether people with this role need a second factor.
 	DirectoryName string `json:"directory_name,omitempty"` // The name of the group in the directory that provisions the role.
@@ -11,11 +11,11 @@ type RoleDetails struct {
 	BuiltIn       bool   `json:"built_in,omitempty"`       // Whether this is one of Keystone's built-in roles, support or audit-reader.
 }
 
-// UserDetails holds the extra fields of a user in a Keystone export, beyond the documented import format.
+// UserDetails holds the fields that a Keystone export adds to the documented import format of a user.
 type UserDetails struct {
 	PreviousHashes []string `json:"previous_hashes,omitempty"` // The hashes of up to 24 earlier passwords, latest first.
 	MustConfirm    bool     `json:"must_confirm,omitempty"`    // the user cannot sign in until the email address is confirmed
-	// When the email address was confirmed, if that happened in a browser where the user was not signed in.
+	// When the email address was confirmed. Set only if the user confirmed the address in a browser without being signed in there.
 	ConfirmedApart  time.Time `json:"confirmed_apart,omitzero"`
 	DirectoryName   string    `json:"directory_name,omitempty"`   // The userName in the directory that provisions the user.
 	OwningDirectory string    `json:"owning_directory,omitempty"` // name of the LDAP provider that owns the account
@@ -27,12 +27,13 @@ type UserDetails struct {
 	ExpiresAt          time.Time `json:"expires_at,omitzero"`            // when the account stops working
 }
 
-// ClientDetails holds the extra fields of a client in a Keystone export, beyond the documented import format.
+// ClientDetails holds the fields that a Keystone export adds to the documented import format of a client.
 type ClientDetails struct {
-	Audiences           []string  `json:"audiences,omitempty"`
-	TokenFormat         string    `json:"token_format,omitempty"`
-	TokenAlgorithm      string    `json:"token_algorithm,omitempty"`
-	PreviousSecretHash  string    `json:"previous_secret_hash,omitempty"` // The hash of the secret from before the last rotation.
+	Audiences      []string `json:"audiences,omitempty"`
+	TokenFormat    string   `json:"token_format,omitempty"`
+	TokenAlgorithm string   `json:"token_algorithm,omitempty"`
+	// The hash of the secret that the client had before its secret was last replaced.
+	PreviousSecretHash  string    `json:"previous_secret_hash,omitempty"`
 	PreviousSecretUntil time.Time `json:"previous_secret_until,omitzero"` // When the previous secret expires.
 	// How the client registered itself: `registration` for dynamic client registration, or `document` for a client ID metadata document.
 	// Absent if an administrator created the client.
@@ -56,15 +57,18 @@ type ClientDetails struct {
 
 	AllowInsecureRedirects bool `json:"allow_insecure_redirects,omitempty"` // Whether the client's redirect and logout URIs may use http:// with any host.
 
-	OpenPaths []string `json:"open_paths,omitempty"` // Paths of a website behind a proxy that need no sign-in.
+	// For a website behind a proxy, the paths that need no sign-in.
+	OpenPaths []string `json:"open_paths,omitempty"`
 
-	CacheLease bool `json:"cache_lease,omitempty"` // Whether the client's services may cache introspection answers under a lease.
+	// Whether the client's services may cache introspection results. Revocations then wait until these caches are updated.
+	CacheLease bool `json:"cache_lease,omitempty"`
 
 	// The value is "ldap" or "radius" for an application that uses one of these protocols instead of tokens.
 	Protocol  string `json:"protocol,omitempty"`
 	Passwords string `json:"passwords,omitempty"` // Which passwords an LDAP or RADIUS client accepts.
 
-	Linux bool `json:"linux,omitempty"` // Whether the client is a group of Linux hosts.
+	// Whether this client represents a set of Linux hosts.
+	Linux bool `json:"linux,omitempty"`
 	// The group whose members may use sudo on the Linux hosts. The client is not imported if the group does not exist.
 	SudoGroup string `json:"sudo_group,omitempty"`
 
@@ -73,14 +77,16 @@ type ClientDetails struct {
 	// The Kubernetes pod or CI job that authenticates as this client. The bearer token in these settings is never exported or imported.
 	Workload *Workload `json:"workload,omitempty"`
 
-	AllowWildcardRedirects bool                `json:"allow_wildcard_redirects,omitempty"` // Whether the client's redirect and logout URIs may end with /*.
-	WebOrigins             []string            `json:"web_origins,omitempty"`              // Origins of web pages that can call the OAuth endpoints with credentials.
-	DefaultScopes          []string            `json:"default_scopes,omitempty"`           // Scopes that are added to every sign-in request.
-	KeycloakTokens         bool                `json:"keycloak_tokens,omitempty"`          // Whether the client's tokens have Keycloak's claims.
-	LimitRoles             bool                `json:"limit_roles,omitempty"`              // Whether the client gets only the roles in token_roles, even if that list is empty.
-	TokenRoles             []string            `json:"token_roles,omitempty"`              // If set, only the roles with these names appear in the client's tokens and claims.
-	ServiceRoles           []string            `json:"service_roles,omitempty"`            // The names of the roles in the client's own service tokens.
-	RoleNames              map[string]RoleName `json:"role_names,omitempty"`               // The names of roles in Keycloak's claims.
+	AllowWildcardRedirects bool     `json:"allow_wildcard_redirects,omitempty"` // Whether the client's redirect and logout URIs may end with /*.
+	WebOrigins             []string `json:"web_origins,omitempty"`              // Origins of web pages that can call the OAuth endpoints with credentials.
+	DefaultScopes          []string `json:"default_scopes,omitempty"`           // Scopes that are added to every sign-in request.
+	// Whether the client's tokens have Keycloak-compatible claims.
+	KeycloakTokens bool     `json:"keycloak_tokens,omitempty"`
+	LimitRoles     bool     `json:"limit_roles,omitempty"`   // Whether the client gets only the roles in token_roles, even if that list is empty.
+	TokenRoles     []string `json:"token_roles,omitempty"`   // If set, only the roles with these names appear in the client's tokens and claims.
+	ServiceRoles   []string `json:"service_roles,omitempty"` // The names of the roles in the client's own service tokens.
+	// The names under which roles appear in Keycloak-compatible claims.
+	RoleNames map[string]RoleName `json:"role_names,omitempty"`
 }
 
 // ImportSAML is the stored registration of an application that uses SAML.

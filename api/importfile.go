@@ -20,16 +20,16 @@ const (
 	MaxImportFileRows  = 100_000
 )
 
-// ImportPartial marks a batch whose source has only part of the data, so that the import removes nothing else. The batch cannot change a
-// user or client that this import did not create, even if the ID is the same. An existing role or group with the same name, in any letter
-// case, stays unchanged. Users also get the default role.
+// ImportPartial says that a batch's source has only part of the data. The import then does not remove data that the source lacks. The
+// batch can change only users and clients that this import created, even if another user or client has a matching ID. If a role or group
+// with the same name already exists, in any letter case, it stays unchanged. Users also get the default role.
 type ImportPartial struct {
 	// The user fields that the source has, such as email or attributes.NAME. Other fields keep their values.
 	Fields []string `json:"fields"`
 	// Whether the source includes each group's roles and parent groups. If so, the import updates the groups that it has created.
 	DefinesGroups bool `json:"defines_groups,omitempty"`
-	// The number of source rows that were left out of this batch because they could not be read. They are added to the import's count of
-	// refused rows.
+	// The number of source rows that were left out of this batch because they could not be read. Keystone adds this number to the import's
+	// count of refused rows.
 	Refused int `json:"refused,omitempty"`
 }
 
@@ -42,15 +42,17 @@ type ImportFileRequest struct {
 	// from the realm.
 	Name       string `json:"name,omitempty"`
 	OnConflict string `json:"on_conflict,omitempty"` // How to handle a conflict with an existing name: skip (the default), rename or fail.
-	// The character encoding of the file, such as windows-1251 or shift_jis. Needed only if it is neither Unicode nor Windows-1252.
+	// The character encoding of the file, such as windows-1251 or shift_jis. Needed only if the encoding is neither Unicode nor
+	// Windows-1252.
 	Encoding string `json:"encoding,omitempty"`
-	// Overrides the detected meaning of CSV columns. It maps a header to one of the fields in the report, to attributes.NAME, or to "" to
-	// ignore the column. In LDIF, JSON and YAML files, it names the fields that say whether an account is enabled.
+	// Overrides the detected meaning of CSV columns. Each key is a column header. Its value is one of the fields that the import report
+	// lists, or attributes.NAME, or "" to ignore the column. For LDIF, JSON and YAML files, use this map to name the fields that say
+	// whether an account is enabled.
 	Columns map[string]string `json:"columns,omitempty"`
 	// Whether to import the file even if an unknown column or attribute might mark accounts as disabled, locked or expired. By default such a
 	// file is refused. You can also map the column in the field `columns`.
 	IgnoreUnknownStatus bool `json:"ignore_unknown_status,omitempty"`
-	// VerifyAddresses marks every email address in the file as verified, whatever the file says. Use it if your organization has
+	// VerifyAddresses marks every email address in the file as verified, whatever the file says. Use this option if your organization has
 	// assigned these addresses.
 	VerifyAddresses bool `json:"verify_addresses,omitempty"`
 }
@@ -64,15 +66,15 @@ type ImportFileReport struct {
 	// Whether an earlier run had already imported the beginning of this file. Those rows are not counted here.
 	Resumed  bool `json:"resumed"`
 	Finished bool `json:"finished"`
-	// The name of an earlier import, if this file seems to be a copy of that import's file. For example, "people (1).csv" looks like a copy
-	// of "people.csv". To update the people of the earlier import, import the file under the earlier import's name.
+	// If this file looks like a copy of a file that was imported earlier, the name of that earlier import. For example, "people (1).csv"
+	// looks like a copy of "people.csv". To update the people of the earlier import, import the file under the earlier import's name.
 	EarlierImport string `json:"earlier_import,omitempty"`
 	// The columns of a CSV file. The possible meanings of a column are listed in `fields`.
 	Columns []ImportColumn `json:"columns,omitempty"`
 	Fields  []string       `json:"fields,omitempty"`
 	Counts  []ImportCounts `json:"counts"`
 	People  []ImportPerson `json:"people"` // The first 20 people, as they were read.
-	// The rows that were refused, or imported with changes: at most 1000 of each, sorted by line.
+	// Up to 1000 rows that were refused and up to 1000 rows that were imported with changes, sorted by line.
 	Notes        []ImportFileNote `json:"notes"`
 	NotesLeftOut int              `json:"notes_left_out"`
 	// WithoutPassword counts the people for whom the file has no usable password hash.
@@ -126,9 +128,10 @@ type ImportLeftBehind struct {
 	Count int    `json:"count"`
 }
 
-// ImportInvitationsRequest asks for invitation links for the people of an import who cannot sign in yet.
+// ImportInvitationsRequest asks for invitation links for imported people who cannot sign in yet.
 type ImportInvitationsRequest struct {
-	After     string `json:"after,omitempty"`     // The value of next in the previous response.
+	// The value of `next` in the previous response.
+	After     string `json:"after,omitempty"`
 	ExpiresIn int64  `json:"expires_in,omitzero"` // For how many seconds the links work. The default is 7 days.
 }
 

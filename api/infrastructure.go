@@ -6,7 +6,8 @@ import "time"
 type Infrastructure struct {
 	Mail    *MailServer     `json:"mail,omitzero"`    // The mail server. Absent if none is set.
 	Backups *BackupSchedule `json:"backups,omitzero"` // The backup schedule. Absent if none is set.
-	// The certificate authorities that Keystone trusts for outgoing connections, in addition to those of each node.
+	// The certificate authorities that Keystone trusts for outgoing connections, in addition to the authorities that each node already
+	// trusts.
 	Authorities    []Authority `json:"authorities"`
 	AuthoritiesPEM string      `json:"authorities_pem"` // The certificates of these authorities, in PEM.
 
@@ -32,20 +33,21 @@ type MailServer struct {
 // MailServerRequest sets the mail server.
 type MailServerRequest struct {
 	MailServer
-	// The password for the mail server. It is never returned. You can leave it out to keep the stored password, as long as host, port,
-	// username and the OAuth client stay the same.
+	// The password for the mail server. It is never returned. Leave this field out to keep the stored password. That works only if host,
+	// port, username and the OAuth client stay the same.
 	Password string `json:"password,omitzero"`
 }
 
 // BackupSchedule says where and how often the leader makes backups.
 type BackupSchedule struct {
-	Folder       string   `json:"folder"`                 // The absolute path of the backup folder. It must exist on every node.
-	Recipients   []string `json:"recipients"`             // The age public keys (age1…) for which backups are encrypted.
+	Folder string `json:"folder"` // The absolute path of the backup folder. It must exist on every node.
+	// The public keys for which backups are encrypted. They use the format of the encryption tool `age`, and begin with age1.
+	Recipients   []string `json:"recipients"`
 	EveryMinutes int      `json:"every_minutes,omitzero"` // The number of minutes between backups. The default is one day.
 	Keep         int      `json:"keep,omitzero"`          // how many backups are kept; default: 14
 }
 
-// Authority is the certificate of a trusted authority.
+// Authority is the certificate of a trusted certificate authority.
 type Authority struct {
 	Subject   string    `json:"subject"`    // its distinguished name
 	SHA256    string    `json:"sha256"`     // fingerprint, in hexadecimal
@@ -53,7 +55,7 @@ type Authority struct {
 }
 
 // InfrastructureChange changes the mail server, the backup schedule or the trusted certificate authorities. Each field that you send
-// replaces that setting, and null removes it.
+// replaces the current setting. Send null to remove a setting.
 type InfrastructureChange struct {
 	Mail           Patch[*MailServerRequest] `json:"mail,omitzero"`            // the mail server
 	Backups        Patch[*BackupSchedule]    `json:"backups,omitzero"`         // the backup schedule
@@ -67,7 +69,8 @@ type MailTestRequest struct {
 
 // ConnectionTestRequest asks for a TLS handshake with a server.
 type ConnectionTestRequest struct {
-	Server string `json:"server"` // A host:port, a host on port 443, or an https:// or ldaps:// URL.
+	// The server to test: host:port, a host name alone (for port 443), or an https:// or ldaps:// URL.
+	Server string `json:"server"`
 }
 
 // InfrastructureTest is the result of a test on one node.

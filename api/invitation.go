@@ -4,15 +4,16 @@ import "time"
 
 // GroupInvitationRequest creates an invitation to join groups. People can accept it with a new account or an existing one.
 type GroupInvitationRequest struct {
-	Groups []string `json:"groups"`        // names of 1 to 20 groups
-	Note   string   `json:"note,omitzero"` // A note about who or what the invitation is for. Managers see it, but guests do not.
+	Groups []string `json:"groups"` // names of 1 to 20 groups
+	// A note about who or what the invitation is for. Group managers see the note, but the invited people do not.
+	Note string `json:"note,omitzero"`
 	// How many people can use the invitation, from 1 to 1000. The default is 1.
 	MaxUses int `json:"max_uses,omitzero"`
-	// For how many seconds the invitation can be used, from 60 seconds to 30 days. The default is 7 days. The invitation expires no later
-	// than the time in the field until.
+	// For how many seconds the invitation can be used, from 60 seconds to 30 days. The default is 7 days. If `until` is earlier, the
+	// invitation expires at that time instead.
 	ExpiresIn int64 `json:"expires_in,omitzero"`
-	// When the group memberships from this invitation end. Accounts that were created with the invitation expire at the same time. Absent if
-	// there is no end date.
+	// The time at which people who accepted this invitation lose their group memberships. Accounts that were created with the invitation
+	// expire at the same time. Absent if there is no end date.
 	Until *time.Time `json:"until,omitzero"`
 }
 
@@ -26,8 +27,8 @@ type GroupInvitation struct {
 	Uses      int       `json:"uses"` // How many people have used the invitation.
 	CreatedAt time.Time `json:"created_at"`
 	ExpiresAt time.Time `json:"expires_at"`
-	// When the group memberships from this invitation end. Accounts that were created with the invitation expire at the same time. Absent if
-	// there is no end date.
+	// The time at which people who accepted this invitation lose their group memberships. Accounts that were created with the invitation
+	// expire at the same time. Absent if there is no end date.
 	Until *time.Time `json:"until,omitzero"`
 
 	URL     string `json:"url,omitzero"`      // the link, shown only when the invitation is created
@@ -36,16 +37,18 @@ type GroupInvitation struct {
 	CodeURL string `json:"code_url,omitzero"` // the page on which the code is typed
 }
 
-// GroupInvitations are the invitations to groups that the caller may see, oldest first.
+// GroupInvitations lists the group invitations that the caller may see, oldest first.
 type GroupInvitations struct {
 	Invitations []GroupInvitation `json:"invitations"`
 }
 
-// NewAccessRequest asks the managers of a group for a membership. It needs an application, a group or both.
+// NewAccessRequest asks the managers of a group for a membership. The request must name an application, a group or both.
 type NewAccessRequest struct {
 	Application string `json:"application,omitzero"` // The client_id of the application that you want access to.
-	Group       string `json:"group,omitzero"`       // The group's name. It is needed if several groups give access to the application.
-	Reason      string `json:"reason,omitzero"`      // The reason for the request, at most 300 characters. The managers see it.
+	// The group's name. This field is required if several groups give access to the application.
+	Group string `json:"group,omitzero"`
+	// The reason for the request, at most 300 characters. The group's managers see the reason.
+	Reason string `json:"reason,omitzero"`
 }
 
 // The states of an AccessRequest. An approved request is deleted.
@@ -65,7 +68,7 @@ type AccessRequest struct {
 	Reason      string    `json:"reason"`
 	State       string    `json:"state"` // waiting or declined
 	CreatedAt   time.Time `json:"created_at"`
-	// For a pending request, when it expires. For a declined request, when the person can ask again.
+	// If the request is pending, the time at which it expires. If the request was declined, the time from which the person can ask again.
 	ExpiresAt time.Time `json:"expires_at"`
 	// MayApprove says that the caller may approve the request. Only in responses of the administration API.
 	MayApprove bool `json:"may_approve,omitzero"`
@@ -82,6 +85,6 @@ type AccessRequests struct {
 
 // AccessApproval approves an access request.
 type AccessApproval struct {
-	// When the membership ends. Absent: it has no end.
+	// When the membership ends. If this field is absent, the membership does not end.
 	Until *time.Time `json:"until,omitzero"`
 }

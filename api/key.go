@@ -8,7 +8,7 @@ type Key struct {
 	Algorithm string    `json:"algorithm"`
 	Created   time.Time `json:"created"`
 	SignFrom  time.Time `json:"sign_from"`
-	// When the key is deleted. Null while that is not known.
+	// When Keystone will delete the key. Null if that time is not known yet.
 	VerifyUntil *time.Time `json:"verify_until"`
 	// The state of the key: "published" (not used for signing yet), "signing", or "retired" (used only to verify existing tokens).
 	Status string `json:"status"`

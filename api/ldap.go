@@ -5,13 +5,14 @@ const LDAPSecretPlaceholder = "CLIENT_SECRET"
 
 // LDAPSettings are the values that an application needs to use Keystone's LDAP server.
 type LDAPSettings struct {
-	// The LDAP URLs of the node that answers. An ldap:// URL needs StartTLS. Empty if the node has no LDAP listener.
-	URLs       []string `json:"urls"`
-	BaseDN     string   `json:"base_dn"`     // The base DN of the directory tree that the application sees.
-	BindDN     string   `json:"bind_dn"`     // The name with which the application binds. Its password is the client's secret.
-	PeopleDN   string   `json:"people_dn"`   // The base of searches for people.
-	GroupsDN   string   `json:"groups_dn"`   // The base of searches for groups.
-	UserFilter string   `json:"user_filter"` // Finds all people.
+	// The LDAP addresses of the node that answers. An ldap:// URL needs StartTLS. Empty if the node has no LDAP listener.
+	URLs   []string `json:"urls"`
+	BaseDN string   `json:"base_dn"` // The base DN of the directory tree that the application sees.
+	// The DN with which the application binds. The bind password is the client's secret.
+	BindDN     string `json:"bind_dn"`
+	PeopleDN   string `json:"people_dn"`   // The base of searches for people.
+	GroupsDN   string `json:"groups_dn"`   // The base of searches for groups.
+	UserFilter string `json:"user_filter"` // Finds all people.
 	// The search filter for signing in. The application replaces %s with the username or email address that the person typed.
 	LoginFilter string `json:"login_filter"`
 	GroupFilter string `json:"group_filter"` // Finds all groups.

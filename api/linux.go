@@ -4,13 +4,14 @@ package api
 type LinuxSettings struct {
 	// The files to install. In sssd.conf, replace CLIENT_SECRET with the client's secret, which Keystone does not store.
 	Files []HostFile `json:"files"`
-	// A shell script that installs the files and asks for the secret. Save each file under its full path inside the script's folder.
+	// A shell script that installs the files and asks for the secret. Save the files in the folder of the script, each in subfolders that
+	// match its full path.
 	InstallScript string   `json:"install_script"`
 	LDAPURLs      []string `json:"ldap_urls"` // The addresses of all nodes, as sssd.conf lists them.
 	Warnings      []string `json:"warnings"`  // One explanation for each node that is missing from ldap_urls.
 }
 
-// HostFile is one file for a Linux host. It belongs to root.
+// HostFile is one file to install on a Linux host. The file's owner is root.
 type HostFile struct {
 	Path    string `json:"path"`    // The path of the file on the host.
 	Mode    string `json:"mode"`    // The file's permissions, in octal digits.

@@ -2,10 +2,14 @@ package api
 
 // Listeners says how LDAP and RADIUS clients reach the node that answers, and how they check its certificate.
 type Listeners struct {
-	LDAP   string `json:"ldap,omitzero"`   // The URL for LDAP with StartTLS. Absent: KEYSTONE_LDAP is not set.
-	LDAPS  string `json:"ldaps,omitzero"`  // The URL for LDAP over TLS. Absent: KEYSTONE_LDAPS is not set.
-	RADIUS string `json:"radius,omitzero"` // The host and UDP port for RADIUS. Absent: KEYSTONE_RADIUS is not set.
-	RadSec string `json:"radsec,omitzero"` // The host and port for RADIUS over TLS. Absent: KEYSTONE_RADSEC is not set.
+	// The URL for LDAP with StartTLS. Absent if KEYSTONE_LDAP is not set.
+	LDAP string `json:"ldap,omitzero"`
+	// The URL for LDAP over TLS. Absent if KEYSTONE_LDAPS is not set.
+	LDAPS string `json:"ldaps,omitzero"`
+	// The host and UDP port for RADIUS. Absent if KEYSTONE_RADIUS is not set.
+	RADIUS string `json:"radius,omitzero"`
+	// The host and port for RADIUS over TLS. Absent if KEYSTONE_RADSEC is not set.
+	RadSec string `json:"radsec,omitzero"`
 	// The name that phones and laptops expect in the certificate of a Wi-Fi network.
 	ServerName string `json:"server_name,omitzero"`
 	// The certificate authority that clients must trust, in PEM. Absent if the node needs no certificate, or doesn't know which authority

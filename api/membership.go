@@ -4,8 +4,9 @@ import "time"
 
 // Membership says who assigned a group or role directly to a user, and when the assignment ends.
 type Membership struct {
-	Group string `json:"group,omitzero"` // The name of the group. Either group or role is set.
-	Role  string `json:"role,omitzero"`  // the name
+	// The name of the group. Each entry has either the field `group` or the field `role`.
+	Group string `json:"group,omitzero"`
+	Role  string `json:"role,omitzero"` // the name
 	MembershipTerms
 }
 
@@ -23,29 +24,32 @@ type MembershipTerms struct {
 
 // ImportMembership says who assigned a group or role to an imported user, and when the assignment ends.
 type ImportMembership struct {
-	Group    string    `json:"group,omitempty"`    // The name of the group. Either group or role is set.
-	Role     string    `json:"role,omitempty"`     // the name
-	Source   string    `json:"source,omitempty"`   // Who assigned the group or role: administrator, scim, import or provider.
-	Provider string    `json:"provider,omitempty"` // the name of the identity provider, if the source is provider
-	Until    time.Time `json:"until,omitzero"`     // when the membership ends
+	// The name of the group. Each entry has either the field `group` or the field `role`.
+	Group  string `json:"group,omitempty"`
+	Role   string `json:"role,omitempty"`   // the name
+	Source string `json:"source,omitempty"` // Who assigned the group or role: administrator, scim, import or provider.
+	// The name of the identity provider, if `source` is `provider`.
+	Provider string    `json:"provider,omitempty"`
+	Until    time.Time `json:"until,omitzero"` // when the membership ends
 }
 
 // AccessPreviewRequest describes a change to preview without making it.
 type AccessPreviewRequest struct {
-	// The kind of resource: client, group, members, provider, role, scope, settings, site, site_profile or user. For the kind members, put
-	// the group in the field name, and the lists add and remove in the field change.
+	// The kind of resource: client, group, members, provider, role, scope, settings, site, site_profile or user. If the kind is `members`,
+	// set `name` to the group, and put the lists `add` and `remove` into the field `change`.
 	Kind string `json:"kind"`
 	// The ID or name of the resource, as in its API path. Not needed for the settings.
 	Name string `json:"name,omitzero"`
-	// Up to 1,000 IDs or names, to preview the same change for each of these resources. Send this field instead of the field name.
+	// Up to 1,000 IDs or names, to preview the same change for each of these resources. Send either this field or the field `name`.
 	Names []string `json:"names,omitzero"`
-	// An action on a user to preview, sent instead of the field change: end_sessions, lock, lock_down, block, set_password or remove_factors.
+	// The action to preview for a user: `end_sessions`, `lock`, `lock_down`, `block`, `set_password` or `remove_factors`. Send either this
+	// field or the field `change`.
 	Action string `json:"action,omitzero"`
-	// The body of the PATCH request to preview. For users, it can have is_active, is_superuser, roles, groups, expires_at, add_roles and
-	// remove_roles.
+	// The body of the PATCH request to preview. For a user, the body can have the fields is_active, is_superuser, roles, groups,
+	// expires_at, add_roles and remove_roles.
 	Change map[string]any `json:"change,omitzero"`
-	// Set to true if you need only the effects on sites and device passwords. If the cluster uses no sites, LDAP or RADIUS, it then answers
-	// at once without checking anything.
+	// Set to true if you need only the effects on sites and device passwords. If the cluster uses no sites, LDAP or RADIUS, Keystone then
+	// answers immediately without checking anything.
 	SitesOnly bool `json:"sites_only,omitzero"`
 	// Whether to preview deleting the resource instead of changing it.
 	Delete bool `json:"delete,omitzero"`

@@ -8,6 +8,7 @@ type PasskeyOptions struct {
 
 // NewPasskeyRequest adds a passkey that was made from PasskeyOptions.
 type NewPasskeyRequest struct {
-	Name       string         `json:"name"`       // A name to tell this passkey from others.
+	// A name that distinguishes this passkey from the user's other passkeys.
+	Name       string         `json:"name"`
 	Credential map[string]any `json:"credential"` // The result of PublicKeyCredential.toJSON.
 }

@@ -8,21 +8,24 @@ type UpdateProfileRequest struct {
 	// address is verified.
 	Email *string `json:"email,omitzero"`
 	ProfileChange
-	// The account's password, which proves that the owner is the one who changes the email address.
+	// The account's password. It proves that the request to change the email address comes from the account's owner.
 	CurrentPassword string `json:"current_password,omitzero"`
 }
 
 // UpdateUserRequest changes a user's account. Fields that are absent stay as they are.
 type UpdateUserRequest struct {
 	Username *string `json:"username,omitzero"`
-	Email    *string `json:"email,omitzero"` // The email address. A new one must be verified again, unless is_verified is set. Empty removes it.
+	// The email address. A new address must be verified, unless you also set is_verified. An empty value removes the address.
+	Email *string `json:"email,omitzero"`
 	ProfileChange
-	IsActive    *bool     `json:"is_active,omitzero"`
-	IsVerified  *bool     `json:"is_verified,omitzero"`
-	IsSuperuser *bool     `json:"is_superuser,omitzero"` // Only superusers and the operator can set it.
-	Roles       *[]string `json:"roles,omitzero"`        // The names of all of the user's roles. Replaces the current list.
-	Groups      *[]string `json:"groups,omitzero"`       // The names of all groups that the user is a direct member of. Replaces the current list.
-	// Where the password is kept: local, or ldap:NAME for an LDAP provider. A change removes the password and ends all sessions.
+	IsActive   *bool `json:"is_active,omitzero"`
+	IsVerified *bool `json:"is_verified,omitzero"`
+	// Whether the user has every scope. Only superusers and the operator can set this field.
+	IsSuperuser *bool     `json:"is_superuser,omitzero"`
+	Roles       *[]string `json:"roles,omitzero"`  // The names of all of the user's roles. Replaces the current list.
+	Groups      *[]string `json:"groups,omitzero"` // The names of all groups that the user is a direct member of. Replaces the current list.
+	// Where the password is kept: local, or ldap:NAME for an LDAP provider. Changing this field removes the user's password and ends all
+	// of the user's sessions.
 	Owner *string `json:"owner,omitzero"`
 	// When each of the user's roles ends, by role name. Null means never. Roles that are left out keep their end time.
 	RoleEnds *map[string]*time.Time `json:"role_ends,omitzero"`
@@ -69,7 +72,8 @@ type ConfirmEmailRequest struct {
 
 // SetPasswordRequest gives somebody another password.
 type SetPasswordRequest struct {
-	NewPassword string `json:"new_password,omitzero"` // The new password. If it is absent, one is generated.
+	// The new password. If this field is absent, Keystone generates a value.
+	NewPassword string `json:"new_password,omitzero"`
 	// MustChangePassword makes the password temporary: the person has to choose another one on the sign-in page.
 	MustChangePassword bool `json:"must_change_password,omitzero"`
 }

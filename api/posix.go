@@ -1,27 +1,29 @@
 package api
 
-// Posix holds the name and numbers of a user or a group on Linux hosts. All users and groups have them once the cluster has an LDAP
-// client.
+// Posix holds the name and numeric IDs of a user or a group on Linux hosts. If the cluster has an LDAP client, every user and group has
+// these values.
 type Posix struct {
-	PosixName string `json:"posix_name,omitzero"` // the name on Linux hosts, which stays when the user or group is renamed
+	// The name on Linux hosts. Renaming the user or group in Keystone does not change this name.
+	PosixName string `json:"posix_name,omitzero"`
 	UIDNumber int64  `json:"uid_number,omitzero"` // the number of a user
-	GIDNumber int64  `json:"gid_number,omitzero"` // the number of a group, or of a user's primary group
+	// The GID of a group, or the GID of a user's primary group.
+	GIDNumber int64 `json:"gid_number,omitzero"`
 }
 
-// PosixRequest changes a user's name and numbers on Linux hosts. Fields that are left out stay as they are.
+// PosixRequest changes a user's name, UID and GID on Linux hosts. Fields that are left out stay as they are.
 type PosixRequest struct {
-	// The user's name on Linux hosts: at most 32 lowercase letters, digits, dots, hyphens or underscores. It must never have belonged to
-	// another user.
+	// The user's name on Linux hosts: at most 32 lowercase letters, digits, dots, hyphens or underscores. You can't use a value that
+	// another user has or ever had.
 	PosixName *string `json:"posix_name,omitzero"`
-	// The user's number, from 1000 to 59999 or from 65536 to 2147352574. It must never have belonged to another user.
+	// The user's UID, from 1000 to 59999 or from 65536 to 2147352574. You can't use a value that another user has or ever had.
 	UIDNumber *int64 `json:"uid_number,omitzero"`
-	// The number (GID) of the user's primary group. If it is the number of a Keystone group, it applies only while the user is a member of
-	// that group. The default is 1879048192.
+	// The GID of the user's primary group. If this GID belongs to a Keystone group, that group is the user's primary group only as long as
+	// the user is a member. The default is 1879048192.
 	GIDNumber *int64 `json:"gid_number,omitzero"`
 }
 
-// ImportFormerPosix lists the former POSIX names and numbers of a user or group that was changed or deleted. The cluster never assigns
-// them to anybody else.
+// ImportFormerPosix lists the POSIX names and IDs that a user or group had before it was changed or deleted. The cluster never assigns
+// these values to anybody else.
 type ImportFormerPosix struct {
 	ID      string `json:"id"`                 // The ID of the user or group, which need not exist.
 	IsGroup bool   `json:"is_group,omitempty"` // Whether the owner is a group.

@@ -6,7 +6,7 @@ import "time"
 type Problem struct {
 	// The error code, such as invalid_grant. A code never changes its meaning.
 	Code string `json:"error"`
-	// Description is a sentence for people.
+	// Description describes the error in a human-readable sentence.
 	Description string    `json:"error_description"`
 	Timestamp   time.Time `json:"timestamp"`
 	Path        string    `json:"path,omitzero"` // The path of the request. Absent if the request could not be read.
@@ -18,10 +18,10 @@ type Problem struct {
 	RetryAfter int64 `json:"retry_after,omitzero"`
 	// LockedUntil is when the account can log in again, for account_locked.
 	LockedUntil *time.Time `json:"locked_until,omitzero"`
-	// The token with which to continue the sign-in within five minutes. Only for second_factor_required.
+	// The token for the second step of the sign-in. It is valid for five minutes. Only for the error second_factor_required.
 	MFAToken string `json:"mfa_token,omitzero"`
-	// The second factors with which the sign-in can continue: otp, recovery_code, email or sms. Codes by email and SMS must be requested
-	// first. Passkeys work only on the sign-in page.
+	// The second factors that the user can use to finish signing in: otp, recovery_code, email or sms. Codes by email and SMS must be
+	// requested first. Passkeys work only on the sign-in page.
 	Methods []string `json:"methods,omitzero"`
 }
 
@@ -36,14 +36,14 @@ type Message struct {
 	Message string `json:"message"`
 }
 
-// Effective confirms that a revocation is in force on all nodes. This includes nodes that have not confirmed the change, because such a
-// node must ask the leader before it answers any request.
+// Effective confirms that a revocation is in force on all nodes. The revocation is in force even on a node that has not confirmed it,
+// because such a node must ask the leader before answering any request.
 type Effective struct {
 	Index    uint64  `json:"index"`     // The position of the change in the Raft log. Every later response reflects the change.
 	Nodes    string  `json:"nodes"`     // How many nodes have confirmed the change, out of all nodes, such as 3/3.
 	WaitedMs float64 `json:"waited_ms"` // Milliseconds from the change until it was in force on all nodes.
-	// How many services cache introspection answers under a lease. None of them accepts the revoked access any more. Absent if there are
-	// none.
+	// How many services currently have permission (a lease) to cache introspection results. None of these services accepts the revoked
+	// tokens any more. Absent if no service has a lease.
 	Callers int `json:"callers,omitzero"`
 	// The sites where the revocation is not in force yet. Absent if there are none.
 	PendingSites *PendingSites `json:"pending_sites,omitzero"`

@@ -12,7 +12,7 @@ type Profile struct {
 	Attributes    map[string]string `json:"attributes,omitempty"` // Custom attributes. Absent if there are none.
 }
 
-// ProfileChange changes a person's profile. Fields that are absent stay as they are, or are empty in a new account.
+// ProfileChange changes a person's profile. Fields that you leave out keep their values. In a new account, they are empty.
 type ProfileChange struct {
 	FirstName     *string            `json:"first_name,omitzero"`
 	LastName      *string            `json:"last_name,omitzero"`

@@ -73,7 +73,8 @@ type PatchClientRequest struct {
 
 // RotateSecretRequest gives a client a new secret.
 type RotateSecretRequest struct {
-	ClientSecret string `json:"client_secret,omitzero"` // The new secret, in the same format as for a new client. If it is absent, one is generated.
+	// The new secret, in the same format as for a new client. If this field is absent, Keystone generates a value.
+	ClientSecret string `json:"client_secret,omitzero"`
 	GraceSeconds int64  `json:"grace_seconds,omitzero"` // How many seconds the old secret keeps working, 0 to 2592000.
 }
 
@@ -88,9 +89,10 @@ type RoleRequest struct {
 	Name        string   `json:"name"`
 	Description string   `json:"description,omitzero"`
 	Scopes      []string `json:"scopes,omitzero"` // names
-	// Whether people with this role need a second factor to sign in. If the field is left out, it stays as it is.
+	// Whether people with this role need a second factor to sign in. If you leave this field out, it keeps its value.
 	SecondFactor *bool `json:"second_factor,omitzero"`
-	// Whether the role is protected: the help desk can't change the accounts of people who have it. If it is left out, it stays as it is.
+	// Whether the role is protected: the help desk can't change the accounts of people who have it. If you leave this field out, it keeps
+	// its value.
 	Protected *bool `json:"protected,omitzero"`
 }
 

@@ -25,11 +25,11 @@ type Provider struct {
 	SignUp     bool `json:"sign_up"`
 	TrustMFA   bool `json:"trust_mfa"`
 	TrustEmail bool `json:"trust_email"`
-	// The servers of an LDAP directory, in the order in which Keystone tries them. The first server is also the value of the field `issuer`.
+	// The servers of an LDAP directory, in the order in which Keystone tries them. The field `issuer` has the address of the first server.
 	Addresses []string `json:"addresses"`
-	// The base DN of people in an LDAP directory.
+	// The base DN under which Keystone searches for people in an LDAP directory.
 	BaseDN string `json:"base_dn"`
-	// The base DN of groups in an LDAP directory. Empty means base_dn.
+	// The base DN under which Keystone searches for groups in an LDAP directory. Empty means base_dn.
 	GroupBaseDN string `json:"group_base_dn"`
 	// An additional LDAP filter that people must match.
 	UserFilter string `json:"user_filter"`
@@ -75,18 +75,18 @@ type ProviderSettings struct {
 	Organizations Patch[[]string] `json:"organizations,omitzero"`
 	// Whether an account is created for people who sign in and don't have one yet, even if registration is closed.
 	SignUp Patch[bool] `json:"sign_up,omitzero"`
-	// Whether a second factor that was used at the provider counts in Keystone. If false, people who have a second factor in Keystone must
-	// use that factor too.
+	// Whether Keystone accepts the provider's check of a second factor. If false, people who have a second factor in Keystone must also
+	// use that factor.
 	TrustMFA Patch[bool] `json:"trust_mfa,omitzero"`
 	// Whether email addresses count as verified even if the provider does not mark them as verified.
 	TrustEmail Patch[bool] `json:"trust_email,omitzero"`
 	Enabled    Patch[bool] `json:"enabled,omitzero"`
-	// Up to five servers of an LDAP directory that all have the same data. If one server fails, Keystone tries the next. The first server
-	// becomes the value of `issuer`. If the field is null, Keystone uses only the server in `issuer`.
+	// Up to five servers of one LDAP directory. All of them must have the same data. If one server fails, Keystone tries the next. The
+	// first server becomes the value of `issuer`. If the field is null, Keystone uses only the server in `issuer`.
 	Addresses Patch[[]string] `json:"addresses,omitzero"`
-	// The base DN of people in an LDAP directory.
+	// The base DN under which Keystone searches for people in an LDAP directory.
 	BaseDN Patch[string] `json:"base_dn,omitzero"`
-	// The base DN of groups in an LDAP directory. Null means base_dn.
+	// The base DN under which Keystone searches for groups in an LDAP directory. Null means base_dn.
 	GroupBaseDN Patch[string] `json:"group_base_dn,omitzero"`
 	// An additional LDAP filter that people must match.
 	UserFilter Patch[string] `json:"user_filter,omitzero"`
@@ -95,15 +95,15 @@ type ProviderSettings struct {
 	// Whether Keystone copies each person's groups from the identity provider. Missing groups are created, and the person's memberships are
 	// updated at each sign-in.
 	SyncGroups Patch[bool] `json:"sync_groups,omitzero"`
-	// Whether to store a hash of a user's directory password at each sign-in. This applies only to users whose accounts are sent to a site,
-	// and the hash is used only at sites.
+	// Whether to store a hash of a user's directory password at each sign-in. This applies only to users whose accounts are copied to a
+	// site, and the hash is used only at sites.
 	CachePasswords Patch[bool] `json:"cache_passwords,omitzero"`
 	// The claim or SAML attribute that lists a person's groups. If it is null, Keystone reads "groups".
 	GroupsClaim Patch[string] `json:"groups_claim,omitzero"`
 	// The metadata of a SAML identity provider, as a URL or as the XML document.
 	SAMLMetadata Patch[string] `json:"saml_metadata,omitzero"`
-	// Maps attributes of a SAML identity provider that have unusual names to claims. Each entry is ATTRIBUTE=CLAIM, where the claim is sub,
-	// email, preferred_username, given_name, family_name or name.
+	// Tells Keystone which claim each SAML attribute supplies, if the identity provider uses unusual attribute names. Each entry is
+	// ATTRIBUTE=CLAIM, where the claim is sub, email, preferred_username, given_name, family_name or name.
 	SAMLAttributes Patch[[]string] `json:"saml_attributes,omitzero"`
 	// Whether people who sign out of Keystone are also signed out of the SAML identity provider. This signs them out of the provider's other
 	// applications too.

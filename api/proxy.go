@@ -1,6 +1,6 @@
 package api
 
-// ProxyOptions say which configuration of a reverse proxy to write. Only Proxy is required.
+// ProxyOptions say which configuration of a reverse proxy to write. Only the kind of proxy is required.
 type ProxyOptions struct {
 	Proxy   string   // nginx, caddy, traefik or envoy
 	Clients []string // client_ids of the websites to protect

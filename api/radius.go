@@ -2,13 +2,14 @@ package api
 
 // RADIUSOptions are the settings of a client whose protocol is radius.
 type RADIUSOptions struct {
-	// The attributes that are sent to the device in an Access-Accept. A person gets the first VLAN in the list that applies to them. If
-	// another attribute is listed for several of the person's groups, the person gets the values for the first of these groups.
+	// The attributes that are sent to the device in an Access-Accept. A person gets the first VLAN in the list that applies to them. Any
+	// other attribute may be listed for several of the person's groups. The person then gets only the values for the first of these
+	// groups.
 	Attributes []RADIUSAttribute `json:"attributes,omitempty"`
-	// Whether to accept password requests without a Message-Authenticator, which older versions of pam_radius send. This weakens the
-	// protocol.
+	// Whether to accept password requests that have no Message-Authenticator. Older versions of pam_radius send such requests. Accepting
+	// them weakens the protocol.
 	MessageAuthenticatorOptional bool `json:"message_authenticator_optional,omitzero"`
-	// The UDP port on which the devices listen for Disconnect-Request. Absent: 3799.
+	// The UDP port on which the devices listen for Disconnect-Request. The default is 3799.
 	DisconnectPort int64 `json:"disconnect_port,omitzero"`
 	// Set to true to send no Disconnect-Request when a person's access ends.
 	NoDisconnect bool `json:"no_disconnect,omitzero"`
@@ -18,11 +19,14 @@ type RADIUSOptions struct {
 
 // RADIUSAttribute is a VLAN, or an attribute with its value.
 type RADIUSAttribute struct {
-	Group     string `json:"group,omitzero"`     // The group whose members get the attribute. If it is absent, everybody gets it.
+	// The group whose members get the attribute. If this field is absent, everybody gets the attribute.
+	Group     string `json:"group,omitzero"`
 	VLAN      int64  `json:"vlan,omitzero"`      // The VLAN ID, from 1 to 4094.
 	Attribute string `json:"attribute,omitzero"` // The attribute's number, written as TYPE or VENDOR.TYPE.
-	Text      string `json:"text,omitzero"`      // the value of an attribute that is a text
-	Integer   *int64 `json:"integer,omitzero"`   // the value of an attribute that is a number
+	// The attribute's value, if it is text.
+	Text string `json:"text,omitzero"`
+	// The attribute's value, if it is a number.
+	Integer *int64 `json:"integer,omitzero"`
 }
 
 // UnconfirmedDevice is an access point, gateway or switch that has not confirmed that it disconnected a person.

@@ -3,7 +3,7 @@ package api
 // ClientMetadata is the metadata that an application sends when it registers (RFC 7591 §2).
 type ClientMetadata struct {
 	ClientID string `json:"client_id,omitzero"` // The client's ID. Send it only when you change a registration.
-	// The name that people see when they are asked whether the application may have access.
+	// The application's name, which people see on the consent page.
 	Name         string   `json:"client_name,omitzero"`
 	URI          string   `json:"client_uri,omitzero"` // the application's website
 	RedirectURIs []string `json:"redirect_uris,omitzero"`
@@ -13,7 +13,7 @@ type ClientMetadata struct {
 	// allow.
 	GrantTypes    []string `json:"grant_types,omitzero"`
 	ResponseTypes []string `json:"response_types,omitzero"`
-	// The scopes that the application may request. The server decides them, and ignores the value that is sent.
+	// The scopes that the application may request. Keystone chooses these scopes itself, and ignores the value in the request.
 	Scope                 string   `json:"scope,omitzero"`
 	JWKS                  KeySet   `json:"jwks,omitzero"`
 	JWKSURI               string   `json:"jwks_uri,omitzero"`

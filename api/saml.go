@@ -2,12 +2,14 @@ package api
 
 import "time"
 
-// SAML says how an application signs people in by SAML 2.0. Its entity ID is its client_id, and its redirect_uris are its assertion
-// consumer services.
+// SAML says how an application signs people in by SAML 2.0. The client_id is the application's entity ID, and the redirect_uris are its
+// assertion consumer services.
 type SAML struct {
-	// The application's metadata as XML. It supplies all fields that the request leaves out. It is never returned.
+	// The application's metadata as XML. Keystone fills in all fields that you leave out from this metadata. The metadata is never
+	// returned.
 	Metadata string `json:"metadata,omitzero"`
-	// The URL of the application's metadata, instead of metadata. It is read once, and never returned.
+	// The URL of the application's metadata. Send either this field or the field `metadata`. Keystone fetches the URL only once, and never
+	// returns it.
 	MetadataURL string `json:"metadata_url,omitzero"`
 	// The URL of the application's single logout service.
 	LogoutURI string `json:"logout_uri,omitzero"`
@@ -15,8 +17,8 @@ type SAML struct {
 	LogoutBinding string `json:"logout_binding,omitzero"`
 	// The X.509 certificates, in PEM, for verifying the application's signed requests.
 	Certificates []string `json:"certificates,omitzero"`
-	// How users are identified to the application: "persistent", "email", "username" or "transient". The default is the format that it
-	// requests, or else "persistent".
+	// How users are identified to the application: "persistent", "email", "username" or "transient". The default is the format that the
+	// application requests, or "persistent" if it requests none.
 	NameID string `json:"name_id,omitzero"`
 	// The attributes that the application gets, each with the claim that supplies its value. The default is email, name, given_name,
 	// family_name and preferred_username.
@@ -25,8 +27,8 @@ type SAML struct {
 	RequireSignedRequests bool `json:"require_signed_requests,omitzero"`
 	// Whether a sign-in can begin at Keystone, at /saml/sso?client_id=ENTITY_ID, without a request of the application.
 	IDPInitiated bool `json:"idp_initiated,omitzero"`
-	// The application's assertion consumer service URLs, by the index that its requests use. A URL is used only if it is also listed in
-	// redirect_uris.
+	// The application's assertion consumer service URLs. Each is listed under the index by which the application's requests refer to it. A
+	// URL is used only if it is also listed in redirect_uris.
 	ACSIndexes map[string]string `json:"acs_indexes,omitzero"`
 	// The attributes that the application's metadata marks as required. If Keystone has no value for one of them, define it in the field
 	// `attributes` or in the client's claims.
@@ -51,13 +53,13 @@ type SAMLCertificate struct {
 	Fingerprint string    `json:"fingerprint"` // SHA-256
 	SignFrom    time.Time `json:"sign_from"`
 	ExpiresAt   time.Time `json:"expires_at"`
-	// The value is "signing" if Keystone signs with the certificate's key, or "published" if it does not use the key yet.
+	// The value is "signing" if Keystone signs with the certificate's key, or "published" if Keystone does not use the key yet.
 	Status string `json:"status"`
 }
 
 // RotateSAMLRequest announces the next SAML certificate.
 type RotateSAMLRequest struct {
-	// When the next certificate's key starts to sign, at most a year from now. The default is in 30 days. If the next certificate is already
-	// published, only its date changes.
+	// When Keystone starts signing with the next certificate's key. The time must be within a year, and defaults to 30 days from now. If
+	// the next certificate is already published, the request changes only this time.
 	SignFrom time.Time `json:"sign_from,omitzero"`
 }

@@ -3,7 +3,7 @@ package api
 // ClusterSettings are the settings that all nodes share.
 type ClusterSettings struct {
 	Settings []ClusterSetting `json:"settings"`
-	// Whether the settings can be changed. It is false while some nodes run an older release that has no shared settings.
+	// Whether the settings can be changed. The value is false as long as some nodes run an older release that has no shared settings.
 	Changeable bool `json:"changeable"`
 }
 
@@ -13,7 +13,7 @@ type ClusterSetting struct {
 	Value       string `json:"value"`
 	Default     string `json:"default"`
 	Description string `json:"description"`
-	// The value in the configuration of the answering node, if one is set. It is only used to create a new cluster.
+	// The value in the configuration of the answering node, if one is set. Keystone uses this value only when it creates a new cluster.
 	Configured *string `json:"configured,omitzero"`
 }
 

@@ -13,6 +13,7 @@ type SettingEffect struct {
 	Summary string `json:"summary"` // A sentence that describes the effect.
 	Remedy  string `json:"remedy"`  // Advice on how to deal with this effect.
 	Blocks  bool   `json:"blocks"`  // Whether the change is refused until this problem is solved.
-	// Up to 10,000 names of the users, clients, identity providers or sites concerned, if the caller may read them.
+	// The names of up to 10,000 affected users, clients, identity providers or sites. Included only if the caller may read these
+	// resources.
 	Subjects []string `json:"subjects,omitzero"`
 }

@@ -12,17 +12,19 @@ const (
 type SetupLinkRequest struct {
 	// ExpiresIn is how many seconds the link works, from 60 to 30 days. The default is 7 days for an invitation and 24 hours for a reset.
 	ExpiresIn int64 `json:"expires_in,omitzero"`
-	// SendEmail sends the link to the user's address instead of returning it. Using the link then verifies the address.
+	// SendEmail sends the link to the user's address instead of returning it. When the user uses the mailed link, Keystone marks the
+	// address as verified.
 	SendEmail bool `json:"send_email,omitzero"`
 }
 
 // SetupLink is an invitation link or a password reset link. It is shown only once, because only its hash is stored.
 type SetupLink struct {
-	Purpose   string    `json:"purpose"`          // invitation or reset
-	Username  string    `json:"username"`         // The username with which the person signs in afterwards.
-	URL       string    `json:"url,omitzero"`     // The link. Absent if it was mailed.
-	QRCode    string    `json:"qr_svg,omitzero"`  // the URL as a QR code, an SVG document; absent if the link was mailed
-	SentTo    string    `json:"sent_to,omitzero"` // the email address to which the link is sent; the field delivery says whether the email was sent
+	Purpose  string `json:"purpose"`         // invitation or reset
+	Username string `json:"username"`        // The username with which the person signs in afterwards.
+	URL      string `json:"url,omitzero"`    // The link. Absent if it was mailed.
+	QRCode   string `json:"qr_svg,omitzero"` // the URL as a QR code, an SVG document; absent if the link was mailed
+	// the email address to which the link is sent. The field `delivery` says whether the email was sent
+	SentTo    string    `json:"sent_to,omitzero"`
 	ExpiresAt time.Time `json:"expires_at"`
 	// Delivery is the state of the email: sent, queued or failed. Absent if the link was not mailed.
 	Delivery string `json:"delivery,omitzero"`
@@ -41,7 +43,7 @@ const (
 	DeliveryFailed = "failed" // nobody tries any more
 )
 
-// UnsentEmail is an email with a link or a code that somebody still needs.
+// UnsentEmail is an email that has not reached the mail server. It contains a link or a code that somebody still needs.
 type UnsentEmail struct {
 	UserID   string `json:"user_id"`
 	Username string `json:"username"`

@@ -6,63 +6,64 @@ import "time"
 type SiteSpec struct {
 	// Name has 1 to 50 lower-case letters, digits, dots, hyphens and underscores.
 	Name Patch[string] `json:"name,omitzero"`
-	// The output of keystone site request at the site. Only for a new site.
+	// The output of the command `keystone site request`, which you run at the site. Send this field only when you add a site.
 	Request string `json:"request,omitzero"`
 	// The URL at which people sign in at the site. The default is the URL in the site's request.
 	URL Patch[string] `json:"url,omitzero"`
-	// Users with one of these roles are sent to the site. Keystone administrators are never sent.
+	// The accounts of users with one of these roles are copied to the site. The accounts of Keystone administrators are never copied.
 	Roles Patch[[]string] `json:"roles,omitzero"`
-	// The members of these groups are sent to the site. Keystone administrators are never sent.
+	// The accounts of these groups' members are copied to the site. The accounts of Keystone administrators are never copied.
 	Groups  Patch[[]string] `json:"groups,omitzero"`
 	Clients Patch[[]string] `json:"clients,omitzero"` // The client_id of each application that is sent to the site.
-	// Whether to send all of each person's roles and groups. By default, a role or group is sent only if it selects people for the site, or
-	// if one of the site's clients uses it.
+	// Whether to send all of each person's roles and groups. By default, the site gets only the roles and groups that are used to select
+	// its people, or that one of its clients uses.
 	AllRoles Patch[bool] `json:"all_roles,omitzero"`
 	// Set to true to send no password hashes to the site. People then sign in with a passkey, or with a password that is stored only at the
 	// site.
 	NoPasswords Patch[bool] `json:"no_passwords,omitzero"`
 	// How many seconds a feed is valid: one hour to 365 days. The default is 14 days.
 	MaxAge Patch[int64] `json:"max_age,omitzero"`
-	// The groups whose members become administrators of the site. This field does not send anybody to the site: the members must also be
-	// selected by the field `roles` or `groups`.
+	// The groups whose members become administrators of the site. This field alone does not copy any account to the site. The members must
+	// also be selected by the field `roles` or `groups`.
 	AdminGroups Patch[[]string] `json:"admin_groups,omitzero"`
-	// The maximum number of seconds by which an extension code can extend a feed: 0, or one hour to 90 days. A new site has 14 days, and null
-	// means 0.
+	// The maximum number of seconds by which an extension code can extend a feed: 0, or one hour to 90 days. For a new site, the default
+	// is 14 days. Null means 0.
 	MaxExtension Patch[int64] `json:"max_extension,omitzero"`
 	// The maximum number of seconds by which two site administrators can extend an expired feed: 0, or one hour to 90 days. The default is 0.
 	EmergencyExtension Patch[int64] `json:"emergency_extension,omitzero"`
 	// Security settings, by name, that the site gets instead of the center's values.
 	Settings Patch[map[string]string] `json:"settings,omitzero"`
 	// The profile that the site uses. The site's own roles, groups, clients and admin_groups are added to the profile's lists. All other
-	// limits come from the profile. If you remove the profile from a site, the site keeps its current definition.
+	// limits come from the profile. If you stop using a profile for a site, the site keeps the values that it has now.
 	Profile Patch[string] `json:"profile,omitzero"`
-	// Values that replace {site.NAME} in the addresses of clients. Every site also has the variables name and host. A change replaces all
-	// variables.
+	// Values that replace {site.NAME} in the addresses of clients. Every site also has the variables name and host. If you send this
+	// field, it replaces all variables.
 	Variables Patch[map[string]string] `json:"variables,omitzero"`
 	// Set to true to confirm a change that removes many people from the site: 20 or more, or more than half of its people.
 	DropPeople bool `json:"drop_people,omitzero"`
 }
 
-// SitePreviewRequest asks which users and applications would be sent to a site.
+// SitePreviewRequest asks which user accounts and applications would be copied to a site.
 type SitePreviewRequest struct {
 	Site string `json:"site,omitzero"` // the name of a site that exists; empty for a new one
 	SiteSpec
 }
 
-// SitePreview lists the users and applications that are sent to a site.
+// SitePreview lists the user accounts and applications that are copied to a site.
 type SitePreview struct {
-	URL         string `json:"url"`
-	Fingerprint string `json:"fingerprint"` // The fingerprint of the site's keys. Compare it with the one that the site shows.
+	URL string `json:"url"`
+	// The fingerprint of the site's keys. Compare this value with the fingerprint that the site shows.
+	Fingerprint string `json:"fingerprint"`
 	// All people whose accounts are sent to the site.
 	People SomePeople `json:"people"`
-	// The people for whom neither a password hash nor a passkey is sent. They need a reset link at the site.
+	// The people whose accounts reach the site without a password hash or a passkey. They need a reset link at the site.
 	WithoutCredentials SomePeople `json:"without_credentials"`
 	// The people who need a second factor but have no passkey that works at the site. To sign in there, they need a setup code from a site
 	// administrator.
 	NeedSetupCode SomePeople `json:"need_setup_code"`
-	// The people who match the selection but are not sent to the site, because they are Keystone administrators.
+	// The Keystone administrators who match the selection. Their accounts are not copied to the site.
 	Administrators SomePeople `json:"administrators"`
-	// The people whom the site has now, and who would be removed from it by the change.
+	// The people whose accounts the change would remove from the site.
 	Dropped SomePeople `json:"dropped"`
 	// Whether the change must be confirmed with drop_people.
 	NeedsConfirmation bool `json:"needs_confirmation"`
@@ -73,13 +74,13 @@ type SitePreview struct {
 	Groups         []string `json:"groups"`
 	Clients        []string `json:"clients"`
 	Scopes         []string `json:"scopes"`
-	// Applications and other items, apart from people, that the change removes from the site.
+	// The applications and other items that the change removes from the site. People are not listed here.
 	Losses []string `json:"losses"`
 	// Problems that the site would have, such as an application that needs a variable which is not set.
 	Warnings []string `json:"warnings"`
 }
 
-// SomePeople is a number of people, with the names of the first 100.
+// SomePeople counts a set of people, and lists the names of the first 100.
 type SomePeople struct {
 	Count     int      `json:"count"`
 	Usernames []string `json:"usernames"`
@@ -95,7 +96,8 @@ const (
 	SiteUnconfirmed = "unconfirmed"
 )
 
-// Site is a remote cluster that gets its users and applications from this one through a feed.
+// Site is a remote cluster that gets its users and applications from this cluster. They arrive in a signed and encrypted copy, called a
+// feed.
 type Site struct {
 	ID          string   `json:"id"`
 	Name        string   `json:"name"`
@@ -115,14 +117,14 @@ type Site struct {
 	Settings           map[string]string `json:"settings"`            // Security settings that the site gets instead of the center's values.
 	Variables          map[string]string `json:"variables"`           // The site's variables, without the built-in name and host.
 	Profile            string            `json:"profile"`             // The name of the site's profile. Empty if it has none.
-	// The roles, groups and clients that are selected for this site in addition to those of its profile. The site's top-level fields roles,
-	// groups, clients and admin_groups list both together. Absent if the site has no profile.
+	// The roles, groups and clients that are selected for this site in addition to those of its profile. The site's top-level fields
+	// roles, groups, clients and admin_groups include both these additions and the profile's entries. Absent if the site has no profile.
 	Added *SiteSelection `json:"added,omitzero"`
 
 	// Why the site needs attention, the most urgent reason first: paused, expired, unconfirmed, audit_fork, ending, no_feed,
 	// disabled_applications, missing_secrets, audit_gap and older_release.
 	Attention []string `json:"attention"`
-	// Warnings about settings in the site's definition that do not work at the site.
+	// Describes the settings that the center defines for this site but that do not work there.
 	Warnings []string `json:"warnings"`
 	// The newest feed format that the site supports: 1 for release 0.3.0, and 2 since 0.4.0.
 	Format uint64 `json:"format"`
@@ -131,12 +133,14 @@ type Site struct {
 	MissingSecrets   int                     `json:"missing_secrets"` // How many applications have no secret at the site yet, as of the site's last report.
 
 	People int `json:"people"` // The number of people in the newest feed.
-	// When the last of the feeds issued so far expires. By then, every revocation made so far is in force at the site.
+	// The time by which all feeds that were issued to this site will have expired. From then on, every revocation made so far is in force
+	// at the site.
 	Deadline *time.Time `json:"deadline"`
-	// The number of people, clients, roles and groups whose access was revoked at the center without a confirmation from the site yet.
+	// The number of people, clients, roles and groups with a revocation that the site has not confirmed yet.
 	PendingRevocations int `json:"pending_revocations"`
 
-	// When the site's last report arrived over the link, or was written to a file. Null if there is no report yet.
+	// When the site's last report arrived over the network. For a report that came as a file, when the site wrote the file. Null if there
+	// is no report yet.
 	LastContact *time.Time `json:"last_contact"`
 	// The date of the latest feed that the site has confirmed importing.
 	FeedAsOf *time.Time `json:"feed_as_of"`
@@ -169,14 +173,14 @@ type SiteBlock struct {
 	Username  string    `json:"username"` // The username. Empty if this cluster has no such account.
 	BlockedAt time.Time `json:"blocked_at"`
 	Reason    string    `json:"reason"`
-	// Whether the site blocked the person automatically. This happens if restoring the center from a backup gave the person back access that
-	// had been revoked.
+	// Whether the site blocked the person automatically. The site does this if the person's access was revoked, and a restore of the
+	// center undid the revocation.
 	Review bool `json:"review"`
 	// Whether the caller may lift this block. Only in responses of the site that has the block.
 	MayLift bool `json:"may_lift,omitzero"`
 }
 
-// SiteFile is a feed or a report. It is encrypted so that only the receiving cluster can read it.
+// SiteFile is a feed or a report. The file is encrypted so that only the receiving cluster can read it.
 type SiteFile struct {
 	FileName string    `json:"file_name"`
 	Content  []byte    `json:"content"`
@@ -200,7 +204,7 @@ type SiteReportRequest struct {
 // SiteEvent is an audit event that a site has reported. The center cannot verify it independently.
 type SiteEvent struct {
 	AuditEvent
-	// Set to gap if events are missing before this event, or to fork if this event contradicts the site's earlier events.
+	// The value is `gap` if events are missing before this event. It is `fork` if this event contradicts the site's earlier events.
 	Break string `json:"break,omitzero"`
 }
 
@@ -216,29 +220,29 @@ type ExposedPerson struct {
 	ID       string `json:"id"`
 	Username string `json:"username"`
 	Email    string `json:"email"`
-	// Whether the user may still have the same password as when its hash was sent to the site.
+	// Whether the hash that the site received might still match the user's current password.
 	NeedsReset bool `json:"needs_reset"`
 	// Whether the person has a second factor, so that the password alone is not enough to sign in here.
 	HasSecondFactor bool `json:"has_second_factor"`
 	// The LDAP provider that stores the password. The password can be changed only in that directory.
 	Directory string `json:"directory,omitzero"`
-	// The link with which the person chooses a new password. It is shown only in the response to the request that reset the old password.
+	// The link with which the person chooses a new password. The link is shown only once, when you reset the old password.
 	ResetURL string `json:"reset_url,omitzero"`
 	// The reason why this password was not reset, or why no reset link was created.
 	Problem string `json:"problem,omitzero"`
 }
 
-// ExposedPeople is one page of the existing users whose password hashes were ever sent to a site.
+// ExposedPeople is one page of the users whose password hashes were sent to a site at any time. Deleted users are not listed.
 type ExposedPeople struct {
 	People []ExposedPerson `json:"people"`
-	// When this center was last restored from a backup, if the site already existed then. The list lacks people who were first sent to the
-	// site after that backup was made.
+	// When this center was last restored from a backup. Set only if the site already existed at that time. The list is then incomplete: it
+	// leaves out accounts that were first copied to the site after the backup was made.
 	RestoredAt time.Time `json:"restored_at,omitzero"`
 	// The cursor for the next page, or null on the last page.
 	NextCursor *string `json:"next_cursor"`
 }
 
-// ResetExposedRequest resets the passwords of the next 100 people whose password hashes were sent to a site that is now retired.
+// ResetExposedRequest resets the passwords whose hashes a retired site had received. Each request handles the next 100 people.
 type ResetExposedRequest struct {
 	Cursor string `json:"cursor,omitzero"` // The next_cursor of the previous response.
 }
@@ -251,7 +255,7 @@ type FeedKey struct {
 // PendingSites are the sites at which a revocation is not in force yet.
 type PendingSites struct {
 	Count int `json:"count"`
-	// The latest time by which the revocation is in force at all of these sites.
+	// The time by which the revocation will be in force at all of these sites, at the latest.
 	Deadline time.Time `json:"deadline"`
 	// Up to 20 of these sites, starting with the site whose feed expires last.
 	First []PendingSite `json:"first"`

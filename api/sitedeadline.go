@@ -2,18 +2,18 @@ package api
 
 import "time"
 
-// ExtensionCodeRequest asks the center for a code that extends a site's feed.
+// ExtensionCodeRequest asks the center for a code that delays the expiry of a site's feed.
 type ExtensionCodeRequest struct {
 	// The number of seconds to extend the feed by, rounded down to whole hours. The default is the site's max_extension.
 	Duration int64 `json:"duration,omitzero"`
 }
 
-// ExtensionCode extends a site's current feed once.
+// ExtensionCode is a single-use code that delays the expiry of a site's current feed (its copy of the center's users and applications).
 type ExtensionCode struct {
 	Site     string `json:"site"`
 	Code     string `json:"code"`     // The extension code, which has 29 characters and is shown only once.
 	Duration int64  `json:"duration"` // seconds
-	// The first 1,000 revocations that the site has not confirmed. The site's administrators should block these people.
+	// The first 1,000 revocations that the site has not confirmed. The site's administrators should block the people in this list.
 	Revocations []PendingRevocation `json:"revocations"`
 	// The total number of revocations that the site has not confirmed.
 	RevocationCount int `json:"revocation_count"`
@@ -21,7 +21,8 @@ type ExtensionCode struct {
 
 // PendingRevocation is access that was revoked at the center, and may still work at a site.
 type PendingRevocation struct {
-	// The kind of resource: user, local_account, client, group, role or other. "other" stands for a change to the site's own definition.
+	// The kind of resource: user, local_account, client, group, role or other. "other" means that the site's own settings at the center
+	// were changed.
 	Kind string `json:"kind"`
 	ID   string `json:"id"`
 	// The name of the user, client, group or role. The name of a deleted group or role is empty. For other kinds, the name becomes empty 120
@@ -32,7 +33,7 @@ type PendingRevocation struct {
 	Change string `json:"change"`
 }
 
-// ExtendFeedRequest extends this site's feed with a code from the center.
+// ExtendFeedRequest uses a code from the center to delay the expiry of this site's feed (its copy of the center's users and applications).
 type ExtendFeedRequest struct {
 	Code string `json:"code"`
 }
@@ -48,7 +49,7 @@ type FeedExtensions struct {
 	EmergencyExtension int64 `json:"emergency_extension"`
 	// Whether two administrators have used the emergency extension.
 	EmergencyUsed bool `json:"emergency_used"`
-	// The username of the administrator who has requested an emergency extension, and is waiting for a second administrator to confirm it.
+	// The username of the administrator who has requested an emergency extension. Set until a second administrator confirms the request.
 	EmergencyRequestedBy string `json:"emergency_requested_by,omitzero"`
 }
 
@@ -62,8 +63,8 @@ type SiteAccounts struct {
 	ReportedAt *time.Time `json:"reported_at"`
 }
 
-// SiteAccount is a local account of a site, or a user from the center to whom the site has given extra roles or groups. The center cannot
-// verify this data.
+// SiteAccount is an account to which a site has given access. It is either a local account of the site, or a user from the center who got
+// extra roles or groups there. The center cannot verify this data.
 type SiteAccount struct {
 	ID       string `json:"id"`
 	Username string `json:"username"` // The username. Empty if the center has disabled the account and the site no longer reports it.

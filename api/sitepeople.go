@@ -46,8 +46,8 @@ type PersonSites struct {
 	Sites []PersonSite `json:"sites"` // All sites that receive the person's account.
 	// MayChoosePassword says that the person signs in through OpenID Connect or SAML, and can choose a password for sites.
 	MayChoosePassword bool `json:"may_choose_password"`
-	// When the person chose their password for sites, or when it was cached from the LDAP directory. Null if the center stores no such
-	// password.
+	// When the person chose their password for sites. For an LDAP user, when Keystone cached the directory password. Null if the center
+	// stores no such password.
 	PasswordSetAt *time.Time `json:"password_set_at"`
 }
 
@@ -67,26 +67,28 @@ type PasswordForSitesRequest struct {
 	NewPassword string `json:"new_password"`
 }
 
-// SiteReview lists the people whom sites have blocked after the center was restored from a backup. The restore gave these people back
-// access that had been revoked.
+// SiteReview lists the people whom sites blocked after the center was restored from a backup. Their access had been revoked, and the
+// restore undid the revocation.
 type SiteReview struct {
 	People []ReviewedPerson `json:"people"` // The people, sorted by username.
 }
 
-// ReviewedPerson is a user whom sites have blocked after the center was restored from a backup, until an administrator reviews the user's
-// access.
+// ReviewedPerson is a user whom sites blocked after the center was restored from a backup. The block lasts until an administrator reviews
+// the user's access.
 type ReviewedPerson struct {
-	ID       string   `json:"id"`
-	Username string   `json:"username"` // The username. Empty if the account was deleted.
-	Sites    []string `json:"sites"`    // The sites whose last report lists the block.
+	ID       string `json:"id"`
+	Username string `json:"username"` // The username. Empty if the account was deleted.
+	// The sites that still blocked the user when they last reported to the center.
+	Sites []string `json:"sites"`
 	// Whether the center has lifted the block. If so, the sites that are still listed have not confirmed the change yet.
 	Lifted bool `json:"lifted"`
 }
 
-// EndSiteReviewRequest unblocks people whom sites have blocked after the center was restored from a backup.
+// EndSiteReviewRequest lifts the blocks that sites set automatically after the center was restored from a backup.
 type EndSiteReviewRequest struct {
-	Users     []string `json:"users,omitzero"`     // up to 500 usernames or ids
-	Everybody bool     `json:"everybody,omitzero"` // Whether to lift the blocks of everybody, instead of listing users.
+	Users []string `json:"users,omitzero"` // up to 500 usernames or ids
+	// Set to true to unblock everybody. You then don't have to list the users.
+	Everybody bool `json:"everybody,omitzero"`
 }
 
 // SiteHoldings lists the clients that were sent to a site. For each client, it shows the keys and addresses that are removed when the
@@ -95,13 +97,14 @@ type SiteHoldings struct {
 	Clients []HeldClient `json:"clients"` // The clients, sorted by client_id.
 }
 
-// HeldClient is a client that was sent to a site.
+// HeldClient is a client that was copied to a site.
 type HeldClient struct {
 	ClientID string `json:"client_id"`
 	// Whether the client still uses keys or certificates that were sent to the site. Retiring the site removes them from the client, which
 	// affects all sites.
 	Keys bool `json:"keys"`
-	// The client's redirect URIs, logout URIs and web origins at the site's host or below it. Retiring the site removes them.
+	// The client's redirect URIs, logout URIs and web origins that point to the site's host or its subdomains. Retiring the site removes
+	// these addresses from the client.
 	Addresses []string `json:"addresses"`
 	// The client's other redirect URIs. If any of them lead to the site, remove them yourself.
 	OtherAddresses []string `json:"other_addresses"`

@@ -7,16 +7,18 @@ type SiteProfileSpec struct {
 	// Name has 1 to 50 lower-case letters, digits, dots, hyphens and underscores.
 	Name        Patch[string] `json:"name,omitzero"`
 	Description Patch[string] `json:"description,omitzero"`
-	// Users with one of these roles are sent to every site that uses the profile. Keystone administrators are never sent.
+	// The accounts of users with one of these roles are copied to every site that uses the profile. The accounts of Keystone
+	// administrators are never copied.
 	Roles Patch[[]string] `json:"roles,omitzero"`
-	// The members of these groups are sent to every site that uses the profile. Keystone administrators are never sent.
+	// The accounts of these groups' members are copied to every site that uses the profile. The accounts of Keystone administrators are
+	// never copied.
 	Groups  Patch[[]string] `json:"groups,omitzero"`
 	Clients Patch[[]string] `json:"clients,omitzero"` // The client_id of each application that is sent to the sites.
-	// The groups whose members become administrators of a site. This field does not send anybody to a site: the members must also be selected
-	// by the field `roles` or `groups`.
+	// The groups whose members become administrators of a site. This field alone does not copy any account to a site. The members must
+	// also be selected by the field `roles` or `groups`.
 	AdminGroups Patch[[]string] `json:"admin_groups,omitzero"`
-	// Whether to send all of each person's roles and groups. By default, a role or group is sent only if it selects people for the site, or
-	// if one of the site's clients uses it.
+	// Whether to send all of each person's roles and groups. By default, the site gets only the roles and groups that are used to select
+	// its people, or that one of its clients uses.
 	AllRoles Patch[bool] `json:"all_roles,omitzero"`
 	// NoPasswords sends no password hashes.
 	NoPasswords Patch[bool] `json:"no_passwords,omitzero"`
@@ -33,7 +35,7 @@ type SiteProfileSpec struct {
 	DropPeople bool `json:"drop_people,omitzero"`
 }
 
-// SiteSelection selects the people and applications that are sent to a site.
+// SiteSelection selects the user accounts and applications that are copied to a site.
 type SiteSelection struct {
 	Roles       []string `json:"roles"`
 	Groups      []string `json:"groups"`
@@ -98,7 +100,7 @@ type SiteSettingDifference struct {
 	AtSite   string `json:"at_site"`  // the value in the site's last report
 }
 
-// SiteLoss is an application or another item, apart from people, that a change removes from sites.
+// SiteLoss is an application or another item that a change removes from sites. It is never a person.
 type SiteLoss struct {
 	Text  string   `json:"text"`  // A sentence that describes the loss, such as "The application wiki is removed."
 	Count int      `json:"count"` // The number of affected sites.

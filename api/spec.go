@@ -3,34 +3,37 @@ package api
 // ClientSpec holds the fields of a client that an administrator can set. Fields that are left out stay as they are, and null restores the
 // default.
 type ClientSpec struct {
-	ClientID     string `json:"client_id,omitzero"`     // The client's ID, which cannot be changed.
-	ClientSecret string `json:"client_secret,omitzero"` // The secret, for a new client only.
+	ClientID string `json:"client_id,omitzero"` // The client's ID, which cannot be changed.
+	// The client's secret. You can set this field only when you create the client.
+	ClientSecret string `json:"client_secret,omitzero"`
 	PatchClientRequest
 }
 
 // ClientOptions are the optional fields of a client, shared by all requests and responses. If a PUT request leaves out one of these
 // fields, the field keeps its value.
 type ClientOptions struct {
-	// Only people with one of these roles, or in one of the allowed_groups, can use the application. If both lists are empty, everybody can.
+	// Only people with one of these roles, or in one of the allowed_groups, can use the application. If both lists are empty, everybody
+	// can use the application.
 	AllowedRoles Patch[[]string] `json:"allowed_roles,omitzero"`
 	// The groups whose members can use the application, including members of nested groups. People with one of the allowed_roles can use it
 	// too.
 	AllowedGroups Patch[[]string] `json:"allowed_groups,omitzero"`
 	// Whether people need a second factor to use the application.
 	SecondFactor Patch[bool] `json:"second_factor,omitzero"`
-	// Additional claims that the application gets about people, by name. A change replaces all of them.
+	// Additional claims that the application gets about people, by name. If you send this field, it replaces all existing entries.
 	Claims Patch[map[string]Claim] `json:"claims,omitzero"`
 	// Up to 5 Android apps in which users can sign in with their Keystone passkeys. Adding an app needs all administrative rights.
 	AndroidApps Patch[[]AndroidApp] `json:"android_apps,omitzero"`
 	// Up to 5 apps for iOS and macOS in which users can sign in with their Keystone passkeys. Adding an app needs all administrative rights.
 	AppleApps Patch[[]AppleApp] `json:"apple_apps,omitzero"`
-	// Websites outside the passkey domain that can add passkeys, at most 5. Adding one needs all administrative rights.
+	// Up to 5 websites that can add passkeys although they are outside the passkey domain. Adding a website needs all administrative
+	// rights.
 	PasskeyOrigins Patch[[]string] `json:"passkey_origins,omitzero"`
 	// Whether the client's redirect and logout URIs may use http:// with any host. Anybody who can read that traffic can sign in as the
 	// client's users.
 	AllowInsecureRedirects Patch[bool] `json:"allow_insecure_redirects,omitzero"`
-	// Paths of a website behind a proxy that need no sign-in and get no identity headers. A path that ends with a slash includes everything
-	// below it.
+	// For a website behind a proxy, the paths that need no sign-in. Requests to these paths get no identity headers. A path that ends with
+	// a slash includes everything below it.
 	OpenPaths Patch[[]string] `json:"open_paths,omitzero"`
 	// Whether the client's redirect and logout URIs may end with /*, which matches all pages below that path. Each of these pages can then
 	// receive authorization codes.
@@ -39,7 +42,8 @@ type ClientOptions struct {
 	WebOrigins Patch[[]string] `json:"web_origins,omitzero"`
 	// Scopes that are added to every sign-in request: any of profile, email, phone, address and groups.
 	DefaultScopes Patch[[]string] `json:"default_scopes,omitzero"`
-	// Whether the client's access tokens have Keycloak's claims, such as realm_access, and its refresh tokens are JWTs.
+	// Whether the client gets Keycloak-compatible tokens. Its access tokens then have claims such as realm_access, and its refresh tokens
+	// are JWTs.
 	KeycloakTokens Patch[bool] `json:"keycloak_tokens,omitzero"`
 	// Whether the client gets only the roles in token_roles, even if that list is empty.
 	LimitRoles Patch[bool] `json:"limit_roles,omitzero"`
@@ -48,32 +52,34 @@ type ClientOptions struct {
 	TokenRoles Patch[[]string] `json:"token_roles,omitzero"`
 	// Roles to put into the client's own service tokens if keycloak_tokens is on. These roles give the client no scopes.
 	ServiceRoles Patch[[]string] `json:"service_roles,omitzero"`
-	// The names under which roles appear in the claims realm_access and resource_access. For roles that are not listed, a name such as
-	// shop:refund appears as the role "refund" of the client "shop".
+	// The names under which roles appear in the claims realm_access and resource_access. If a role is not listed here, Keystone uses the
+	// role's own name. For example, shop:refund appears as the role "refund" of the client "shop".
 	RoleNames Patch[map[string]RoleName] `json:"role_names,omitzero"`
-	// Whether the client's services may cache introspection answers. Revocations then wait until these caches are updated. Turning it on
-	// needs admin:cluster.
+	// Whether the client's services may cache introspection answers. Revocations then wait until these caches are updated. To turn this
+	// option on, you need the scope admin:cluster.
 	CacheLease Patch[bool] `json:"cache_lease,omitzero"`
 
 	// Set to `ldap` or `radius` for an application that sends users' passwords to Keystone instead of getting tokens. The protocol can't be
 	// changed later.
 	Protocol Patch[string] `json:"protocol,omitzero"`
-	// Which passwords an LDAP or RADIUS client accepts: `default`, `device`, `with-code` or `alone`. `alone` needs all administrative scopes.
+	// Which passwords an LDAP or RADIUS client accepts: `default`, `device`, `with-code` or `alone`. To choose `alone`, you need all
+	// administrative scopes.
 	Passwords Patch[string] `json:"passwords,omitzero"`
-	// The VLANs, attributes and other settings of a RADIUS client. A change replaces the whole object.
+	// The VLANs, attributes and other settings of a RADIUS client. If you send this field, it replaces the whole object.
 	RADIUS Patch[*RADIUSOptions] `json:"radius,omitzero"`
-	// Whether the client is a group of Linux hosts. Its protocol is then `ldap`. It can't be changed.
+	// Whether this client represents a set of Linux hosts. Such a client uses the protocol `ldap`. You can't change this field after you
+	// create the client.
 	Linux Patch[bool] `json:"linux,omitzero"`
 	// The group whose members may use sudo on these Linux hosts. The members also need permission to sign in to the hosts. If the field is
 	// empty, nobody may use sudo.
 	SudoGroup Patch[string] `json:"sudo_group,omitzero"`
 
-	// The Kubernetes pod or CI job that authenticates with a token from its own platform instead of a client secret. A change replaces the
-	// whole object. Null means that the client has no workload.
+	// The Kubernetes pod or CI job that authenticates with a token from its own platform instead of a client secret. If you send this
+	// field, it replaces the whole object. Null means that the client has no workload.
 	Workload Patch[*Workload] `json:"workload,omitzero"`
 }
 
-// RoleName is the name of a role in Keycloak's claims.
+// RoleName is the name under which a role appears in Keycloak-compatible claims.
 type RoleName struct {
 	Name string `json:"name"` // The name of the role in the claim.
 	// The client under which the role appears in resource_access. If it is absent, the role appears in realm_access.

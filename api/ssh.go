@@ -19,8 +19,8 @@ type SSHKey struct {
 	CreatedAt   time.Time `json:"created_at"`
 	// Whether the key was added after a sign-in with a second factor. Hosts that require a second factor accept only such keys.
 	SecondFactor bool `json:"second_factor"`
-	// Whether the key is suspended. This happens if the person now needs a second factor, but was signed in without a second factor when they
-	// added the key.
+	// Whether the key is suspended. A key is suspended if the person added it after signing in without a second factor, and a second
+	// factor is now required.
 	Suspended bool `json:"suspended,omitzero"`
 	// Whether the key comes from the center of this site.
 	Fed bool `json:"fed,omitzero"`

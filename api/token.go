@@ -13,7 +13,8 @@ type TokenRequest struct {
 
 	// A code from an authenticator app, an email or an SMS, or a recovery code. Only for people with a second factor.
 	OTP string `json:"otp,omitzero"`
-	// The token from a second_factor_required error. Send it instead of username and password in the second request of a sign-in.
+	// The token from a second_factor_required error. Send this token instead of the username and password in the second request of a
+	// sign-in.
 	MFAToken string `json:"mfa_token,omitzero"`
 }
 
@@ -68,11 +69,13 @@ type PushedRequest struct {
 	State               string `json:"state,omitzero"`                 // A value that is returned unchanged in the authorization response.
 	CodeChallenge       string `json:"code_challenge,omitzero"`        // SHA-256 of the code_verifier in base64url (RFC 7636)
 	CodeChallengeMethod string `json:"code_challenge_method,omitzero"` // "S256"
-	Request             string `json:"request,omitzero"`               // A signed JWT that contains all parameters of the request, and replaces them (RFC 9101).
-	KeyThumbprint       string `json:"dpop_jkt,omitzero"`              // The thumbprint of the key to which the tokens will be bound (RFC 9449 §10).
+	// A signed JWT that contains all parameters of the request. Keystone uses these instead of the separate parameters (RFC 9101).
+	Request       string `json:"request,omitzero"`
+	KeyThumbprint string `json:"dpop_jkt,omitzero"` // The thumbprint of the key to which the tokens will be bound (RFC 9449 §10).
 }
 
-// PushedResponse has the request_uri that the browser sends to the authorization endpoint instead of the parameters (RFC 9126 §2.2).
+// PushedResponse contains a request_uri. The browser sends this value to the authorization endpoint instead of the parameters (RFC 9126
+// §2.2).
 type PushedResponse struct {
 	RequestURI string `json:"request_uri"` // The value for the request_uri parameter of the authorization request.
 	ExpiresIn  int64  `json:"expires_in"`  // seconds
@@ -149,8 +152,8 @@ type Introspection struct {
 	ACR       string     `json:"acr,omitzero"` // The strength of the sign-in, such as pwd for a password alone. Absent if it is not known.
 	AMR       []string   `json:"amr,omitzero"` // how the person logged in, in the terms of RFC 8176; absent when that is not known
 
-	// Cnf has the field jkt if the token is bound to a key: the SHA-256 thumbprint of the key that signs DPoP proofs (RFC 9449 §6). It has
-	// the field x5t#S256 if the token is bound to a certificate: the SHA-256 thumbprint of the client's TLS certificate (RFC 8705 §3.2).
+	// The key or certificate that the token is bound to. For a key, `jkt` is the SHA-256 thumbprint of the key that signs DPoP proofs (RFC
+	// 9449 §6). For a certificate, `x5t#S256` is the SHA-256 thumbprint of the client's TLS certificate (RFC 8705 §3.2).
 	Confirmation map[string]string `json:"cnf,omitzero"`
 
 	// Present if the token came from a token exchange. Its field `sub` names the client that acts for the person (RFC 8693 §4.1).
@@ -172,12 +175,12 @@ type IntrospectBatchRequest struct {
 // IntrospectBatchResponse has an answer for each token, in the order of the request.
 type IntrospectBatchResponse struct {
 	Results []Introspection `json:"results"`
-	// How the results may be cached. Present only if the request's header Keystone-Cache-Stream names a cache stream that is open on this
-	// node.
+	// How the results may be cached. Present only if the request has the header Keystone-Cache-Stream, and the stream in that header is
+	// open on this node.
 	Cache *CacheTerms `json:"cache,omitzero"`
 }
 
-// LogoutRequest ends the session that the request's access token belongs to, or all sessions of that token's user.
+// LogoutRequest ends the session of the request's access token. It can also end all sessions of the token's user.
 type LogoutRequest struct {
 	AllSessions bool `json:"all_sessions,omitzero"`
 }
@@ -225,8 +228,8 @@ type ServerMetadata struct {
 	UILocalesSupported                []string `json:"ui_locales_supported"`
 	ClaimsParameterSupported          bool     `json:"claims_parameter_supported"`
 	RequestParameterSupported         bool     `json:"request_parameter_supported"`
-	// Whether the request_uri parameter is supported. This field is always included, because clients would otherwise assume the standard's
-	// default, which is true.
+	// Whether the request_uri parameter is supported. Keystone always includes this field, because the standard tells clients to assume
+	// true if the field is missing.
 	RequestURIParameterSupported bool `json:"request_uri_parameter_supported"`
 	IssuerParameterSupported     bool `json:"authorization_response_iss_parameter_supported"`
 	BackchannelLogoutSupported   bool `json:"backchannel_logout_supported"`
@@ -234,7 +237,7 @@ type ServerMetadata struct {
 
 	// Whether access tokens can be bound to the certificate of their client (RFC 8705 §3).
 	CertBoundAccessTokens bool `json:"tls_client_certificate_bound_access_tokens,omitzero"`
-	// The endpoints for clients with certificates. Absent: client certificates are not offered.
+	// The endpoints for clients with certificates. Absent if this server does not accept client certificates.
 	MTLSEndpoints *MTLSEndpoints `json:"mtls_endpoint_aliases,omitzero"`
 }
 

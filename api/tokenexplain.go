@@ -3,11 +3,11 @@ package api
 // TokenQuestion asks whether a token is active, and if not, why.
 type TokenQuestion struct {
 	Token string `json:"token"` // an access token or an API key
-	// The client that would introspect the token. By default, the answer is the one for a client that may introspect every token.
+	// The client that would introspect the token. By default, Keystone answers as if the client may introspect every token.
 	ClientID string `json:"client_id,omitzero"`
 }
 
-// TokenExplanation gives the introspection result for a token, and the reason for it.
+// TokenExplanation gives the introspection result for a token, and the reason for that result.
 type TokenExplanation struct {
 	Active bool `json:"active"`
 	// `active`, or the reason as a code, such as `expired`, `revoked` or `wrong_audience`.

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// RegisterRequest creates an account for the caller. It has no fields that give permissions.
+// RegisterRequest creates an account for the caller. The request can't ask for any permissions.
 type RegisterRequest struct {
 	Username string `json:"username"`       // Up to 50 characters: letters from one alphabet, digits, dots, underscores, hyphens and apostrophes.
 	Email    string `json:"email,omitzero"` // The email address. It is required only if registration needs a confirmed address.
@@ -16,14 +16,15 @@ type CreateUserRequest struct {
 	Email    string `json:"email,omitzero"`    // The email address. Leave it out if the user has none.
 	Password string `json:"password,omitzero"` // The user's password. Required unless without_password is set.
 	ProfileChange
-	Roles      []string `json:"roles,omitzero"`       // The names of the user's roles. The default is the role for new registrations.
+	// The names of the user's roles. The default is the role that newly registered users get.
+	Roles      []string `json:"roles,omitzero"`
 	Groups     []string `json:"groups,omitzero"`      // names
 	IsVerified bool     `json:"is_verified,omitzero"` // Whether the email address is already verified.
 	// Whether to create the account without a password, so that nobody can sign in to it yet. Invite the user afterward with a setup link.
 	WithoutPassword bool `json:"without_password,omitzero"`
 	// MustChangePassword makes the password temporary: the person has to choose another one on the sign-in page.
 	MustChangePassword bool `json:"must_change_password,omitzero"`
-	// ExpiresAt is when the account stops working. Absent: never.
+	// ExpiresAt is when the account stops working. If this field is absent, the account does not expire.
 	ExpiresAt *time.Time `json:"expires_at,omitzero"`
 }
 
@@ -52,18 +53,20 @@ type User struct {
 	// disabled it. SCIM and imports then cannot enable the account again.
 	Hold string `json:"hold,omitempty"`
 
-	Groups          []string `json:"groups"`           // The names of the groups that the person is a direct member of.
-	EffectiveGroups []string `json:"effective_groups"` // The person's direct groups, and all groups that contain them.
-	EffectiveRoles  []string `json:"effective_roles"`  // The person's direct roles, and the roles that they have through groups.
+	Groups []string `json:"groups"` // The names of the groups that the person is a direct member of.
+	// The person's direct groups, and all groups in which those groups are nested.
+	EffectiveGroups []string `json:"effective_groups"`
+	EffectiveRoles  []string `json:"effective_roles"` // The person's direct roles, and the roles that they have through groups.
 	// Who assigned each direct role and group, and when the assignment ends. Unlike the fields `roles` and `groups`, this field also lists
 	// memberships that are not in effect.
 	Memberships []Membership `json:"memberships,omitzero"`
 
 	Posix // only in responses of the administration API
 
-	NoPassword         bool       `json:"no_password,omitzero"`           // Keystone has no password for the account
-	MustChangePassword bool       `json:"must_change_password,omitzero"`  // the person has to choose another password on the sign-in page
-	ExpiresAt          *time.Time `json:"expires_at,omitzero"`            // when the account stops working; absent: never
+	NoPassword         bool `json:"no_password,omitzero"`          // Keystone has no password for the account
+	MustChangePassword bool `json:"must_change_password,omitzero"` // the person has to choose another password on the sign-in page
+	// When the account stops working. Absent if the account does not expire.
+	ExpiresAt          *time.Time `json:"expires_at,omitzero"`
 	SetupLinkExpiresAt *time.Time `json:"setup_link_expires_at,omitzero"` // When the invitation or reset link expires. Only set while the link is unused.
 	SetupLinkDelivery  string     `json:"setup_link_delivery,omitzero"`   // The value is "queued" or "failed" if the email with the invitation or reset link has not been sent.
 
@@ -71,7 +74,7 @@ type User struct {
 	IsInvited       bool `json:"is_invited,omitzero"`        // the person has never signed in, has no password, and has an invitation that still works
 	SelfRegistered  bool `json:"self_registered,omitzero"`   // Whether the email address was entered at self-registration and has not been verified yet.
 
-	// Why the account is locked: administrator or failed_sign_ins. Only set if the lock has no end. In that case, locked_until has a
+	// Why the account is locked: administrator or failed_sign_ins. Only set if the lock has no end date. In that case, locked_until has a
 	// placeholder date in the year 9998.
 	LockedBy string `json:"locked_by,omitzero"`
 	// The reason why the help desk can't change this account, such as "is in the protected group Finance". Only in responses of the
@@ -81,7 +84,7 @@ type User struct {
 	Fed          bool `json:"fed,omitzero"`           // Whether the account comes from the center of this site, and can only be changed there.
 	SitePassword bool `json:"site_password,omitzero"` // Whether the password was set at this site, and works only here.
 	Blocked      bool `json:"blocked,omitzero"`       // Whether the person is blocked at this site.
-	// Whether the person needs a setup code from an administrator to set up their first second factor. Only at a site.
+	// Whether the person has no second factor yet, and needs a setup code from an administrator to add one. This applies only at a site.
 	NeedsSetupCode bool `json:"needs_setup_code,omitzero"`
 
 	// The actions that the caller may take on this user, such as set_password. Only in responses of the administration API.
@@ -138,6 +141,7 @@ type SessionsEnded struct {
 	SessionsTerminated int    `json:"sessions_terminated"`
 	// The credentials that the user or client had created for others, if any. Only in the response to a lock-down.
 	MadeForOthers *MadeCredentials `json:"made_for_others,omitzero"`
-	// UnconfirmedDevices is only in the answer to a lock-down or a block. It lists the RADIUS devices that may still have somebody connected.
+	// UnconfirmedDevices is only in the answer to a lock-down or a block. It lists the RADIUS devices to which the person may still be
+	// connected.
 	UnconfirmedDevices *[]UnconfirmedDevice `json:"unconfirmed_devices,omitempty"`
 }

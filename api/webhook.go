@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// Webhook is an address that Keystone sends the events of the audit log to.
+// Webhook is a URL to which Keystone sends the events of the audit log.
 type Webhook struct {
 	ID string `json:"id"`
 	// A description of the webhook, for administrators.
@@ -10,13 +10,13 @@ type Webhook struct {
 	URL   string `json:"url"`
 	// The types of events that are sent. A * at the end is a wildcard, as in `user.*`. Empty means all events.
 	Events []string `json:"events"`
-	// One of `active`, `paused` or `behind`. A webhook is paused by an administrator, or when the receiver answers 410. The state `behind`
-	// means that delivery failed for a week, and undelivered events have since been removed from the audit log. Enable the webhook again to
-	// continue with the oldest remaining event.
+	// One of `active`, `paused` or `behind`. A webhook is `paused` if an administrator has paused it, or if the receiver has answered with
+	// status 410. The state `behind` means that delivery failed for a week, and undelivered events have since been removed from the audit
+	// log. Enable the webhook again to continue with the oldest remaining event.
 	State string `json:"state"`
-	// When the receiver stopped accepting events. Keystone keeps sending them until it succeeds. Absent if delivery works.
+	// When the receiver stopped accepting events. Keystone keeps retrying until the events are delivered. Absent if delivery works.
 	FailingSince time.Time `json:"failing_since,omitzero"`
-	// The HTTP status with which the receiver refused the events. Absent: there was no answer.
+	// The HTTP status with which the receiver refused the events. Absent if there was no answer.
 	FailingStatus int `json:"failing_status,omitzero"`
 	// The sequence number of the last event that was delivered or skipped.
 	Sequence  uint64    `json:"sequence"`
@@ -29,7 +29,7 @@ type Webhooks struct {
 	Webhooks []Webhook `json:"webhooks"`
 }
 
-// Receiver is a service that gets security events by the Shared Signals Framework. It manages its stream itself.
+// Receiver is a service that gets security events by the Shared Signals Framework. The service manages its own event stream.
 type Receiver struct {
 	// The client that the service uses.
 	ClientID   string `json:"client_id"`
@@ -40,9 +40,9 @@ type Receiver struct {
 	// The state that the service has chosen (`active`, `paused` or `off`), or `behind`. The state `behind` means that delivery failed for a
 	// week, and undelivered events have since been removed from the audit log.
 	State string `json:"state"`
-	// When the service stopped accepting events. Keystone keeps sending them until it succeeds. Absent if delivery works.
+	// When the service stopped accepting events. Keystone keeps retrying until the events are delivered. Absent if delivery works.
 	FailingSince time.Time `json:"failing_since,omitzero"`
-	// The HTTP status with which the service refused the events. Absent: there was no answer.
+	// The HTTP status with which the service refused the events. Absent if there was no answer.
 	FailingStatus int       `json:"failing_status,omitzero"`
 	CreatedAt     time.Time `json:"created_at"`
 }
@@ -73,9 +73,9 @@ type WebhookSecret struct {
 
 // WebhookReplay says from which point events are sent again.
 type WebhookReplay struct {
-	// Send the events after this sequence number again.
+	// Resend all events that come after this sequence number.
 	After *uint64 `json:"after,omitempty"`
-	// Send the events from this time on again. Use either this field or `after`.
+	// Resend all events since this time. Use either this field or `after`.
 	From time.Time `json:"from,omitzero"`
 }
 

@@ -1,6 +1,6 @@
 package api
 
-// Workload is a pod or a CI job that authenticates as a client with a token from its own platform, and holds no secret from Keystone.
+// Workload is a pod or a CI job that authenticates as a client. It uses a token from its own platform instead of a client secret.
 type Workload struct {
 	Issuer  string `json:"issuer"`  // the `iss` claim of the platform's tokens
 	Subject string `json:"subject"` // The exact `sub` claim of the platform's tokens.
@@ -11,9 +11,9 @@ type Workload struct {
 	JWKS    KeySet `json:"jwks,omitzero"`
 	JWKSURI string `json:"jwks_uri,omitzero"` // The URL from which Keystone fetches the issuer's keys, instead of using discovery.
 	CA      string `json:"ca,omitzero"`       // the certificate authority of the issuer's server, in PEM
-	// The token that Keystone sends when it fetches the issuer's keys. It is never returned. Leave the field out to keep the current token,
-	// or send an empty value to remove it.
+	// The token that Keystone sends when it fetches the issuer's keys. The token is never returned. Leave the field out to keep the
+	// current token. Send an empty value to remove the token.
 	BearerToken *string `json:"bearer_token,omitzero"`
-	// Whether a bearer token is stored. It is ignored in requests.
+	// Whether a bearer token is stored. Keystone ignores this field in requests.
 	HasBearerToken bool `json:"has_bearer_token,omitzero"`
 }

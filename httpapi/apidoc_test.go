@@ -37,7 +37,7 @@ func TestAPIDoc(t *testing.T) {
 
 // TestCommentsAreSentences holds the rewriting of comments.
 func TestCommentsAreSentences(t *testing.T) {
-	names := map[string]string{"Code": "error", "RequestID": "request_id", "Active": "active", "LDAP": "ldap"}
+	names := map[string]string{"Code": "error", "RequestID": "request_id", "Active": "active", "LDAP": "ldap", "Linux": "linux"}
 	f := func(field, comment, want string) {
 		t.Helper()
 		if got := description(comment, field, names); got != want {
@@ -51,6 +51,7 @@ func TestCommentsAreSentences(t *testing.T) {
 	f("", "Of one that is not active only Active is sent.", "Of one that is not active only `active` is sent.")
 	f("", "Says so. Active ones count.", "Says so. Active ones count.")
 	f("LDAP", "The URL for LDAP, from KEYSTONE_LDAP.", "The URL for LDAP, from KEYSTONE_LDAP.")
+	f("Linux", "Whether these are Linux hosts.", "Whether these are Linux hosts.")
 	f("", "It is in the header X-Auth-Code.", "It is in the header X-Auth-Code.")
 }
 
@@ -141,8 +142,8 @@ func description(comment, field string, names map[string]string) string {
 		starts := before == "" || strings.HasSuffix(before, ".")
 		wire, known := names[found]
 		partOfName := strings.HasSuffix(text[:at[0]], "_") || strings.HasSuffix(text[:at[0]], "-")
-		acronym := !starts && found == strings.ToUpper(found)
-		if known && wire != "" && unicode.IsUpper(rune(found[0])) && (!starts || found == field) && !partOfName && !acronym {
+		properName := !starts && (found == strings.ToUpper(found) || found == "Linux")
+		if known && wire != "" && unicode.IsUpper(rune(found[0])) && (!starts || found == field) && !partOfName && !properName {
 			out.WriteString(text[last:at[0]] + "`" + wire + "`")
 			last = at[1]
 		}

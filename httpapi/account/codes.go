@@ -18,7 +18,8 @@ func (a *API) codeRoutes() []engine.Route {
 			Method: "POST", Path: "/factors/email", Handle: engine.Handle(a.newEmailCodes), Permission: iam.ScopeWriteProfile,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Start setting up codes by email", ID: "newEmailCodes", Success: sent,
-				Text: "The code is sent to the email address of the account. This needs `KEYSTONE_EMAIL_CODES`. " + freshLogin, Fails: fails,
+				Text: "The code is sent to the email address of the account. The setting `KEYSTONE_EMAIL_CODES` must be " +
+					"on. " + freshLogin, Fails: fails,
 			},
 		},
 		{
@@ -29,7 +30,7 @@ func (a *API) codeRoutes() []engine.Route {
 			Method: "POST", Path: "/factors/sms", Handle: engine.Handle(a.newSMSCodes), Permission: iam.ScopeWriteProfile, Body: engine.BodyJSON,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Start setting up codes by SMS", ID: "newSMSCodes", Success: sent,
-				Text: "For phone numbers that match `KEYSTONE_SMS_PREFIXES`. " + freshLogin, Fails: fails,
+				Text: "The phone number must match the setting `KEYSTONE_SMS_PREFIXES`. " + freshLogin, Fails: fails,
 			},
 		},
 		{

@@ -44,7 +44,8 @@ func (a *API) profileRoutes() []engine.Route {
 			Method: "POST", Path: "/users/change-password", Handle: engine.Handle(a.changePassword), Timeout: engine.HashTimeout, Permission: iam.ScopeWriteProfile, Limit: engine.LimitPassword, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Change your password", ID: "changePassword", Success: "The password is changed, and all other sessions have ended.",
-				Text: "The response is 400 if the current password is wrong. If the new password breaks rules, the response lists all of them.", Fails: []iam.Code{iam.AccountLocked},
+				Text: "The response is 400 if the current password is wrong. If the new password breaks the password rules, the response " +
+					"lists every broken rule.", Fails: []iam.Code{iam.AccountLocked},
 			},
 		},
 	}
@@ -56,8 +57,10 @@ func (a *API) registerRoutes() []engine.Route {
 			Method: "POST", Path: "/users/register", Handle: engine.Handle(a.register), Timeout: engine.HashTimeout, Limit: engine.LimitRegister, Body: engine.BodyJSON, Created: true, Idempotent: true,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Create your account", ID: "register", Success: "The new account, with the default role.", Versioned: true, Fails: []iam.Code{iam.Forbidden},
-				Text: "Usernames and email addresses are not case-sensitive. If the password breaks rules, the response lists all of them. If " +
-					"`KEYSTONE_REGISTRATION` is `off`, nobody can register. If it is `verified`, the user can sign in only after confirming the " +
+				Text: "Usernames and email addresses are not case-sensitive. If the password breaks the password rules, the response " +
+					"lists every broken rule. If " +
+					"`KEYSTONE_REGISTRATION` is `off`, nobody can register. If the setting is `verified`, the user can sign in only " +
+					"after confirming the " +
 					"email address.",
 			},
 		},

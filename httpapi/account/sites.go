@@ -14,14 +14,17 @@ func (a *API) siteRoutes() []engine.Route {
 	return []engine.Route{
 		{
 			Method: "GET", Path: "/sites", Handle: engine.Handle(a.ownSites), Permission: iam.ScopeReadProfile,
-			Doc: engine.Doc{Tag: "Account", Summary: "List your sites", ID: "ownSites", Success: "The sites that your account is sent to, and whether you could sign in there now."},
+			Doc: engine.Doc{Tag: "Account", Summary: "List your sites", ID: "ownSites", Success: "The sites that have a copy of your " +
+				"account, and whether you could sign in there now."},
 		},
 		{
 			Method: "PUT", Path: "/sites/password", Handle: engine.Handle(a.choosePasswordForSites), Permission: iam.ScopeWriteProfile, Body: engine.BodyJSON,
 			Revokes: true, Timeout: engine.HashTimeout,
 			Doc: engine.Doc{
-				Tag: "Account", Summary: "Choose your password for sites", ID: "choosePasswordForSites", Success: "The password is set. It works at each site after that site has imported its next feed.",
-				Text: "This password is for people who sign in here through OpenID Connect or SAML. It works only at sites, never at the center. " + freshLogin, Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},
+				Tag: "Account", Summary: "Choose your password for sites", ID: "choosePasswordForSites", Success: "The password is set. " +
+					"Each site accepts the password after importing its next update (feed) from the center.",
+				Text: "This password is for people who sign in here through OpenID Connect or SAML. The password works only at sites, " +
+					"never at the center. " + freshLogin, Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},
 			},
 		},
 	}

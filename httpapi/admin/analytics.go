@@ -30,7 +30,8 @@ func (a *API) analyticsRoutes() []engine.Route {
 					"Failed logins appear in the counts after a few seconds. During an attack, the counts include only the failed logins that the audit log records.",
 				Query: []engine.Parameter{
 					{Name: "step", Text: "Count by `hour` or by `day`.", Schema: engine.Object{{"type", "string"}, {"enum", []string{"hour", "day"}}, {"default", "hour"}}},
-					{Name: "from", Text: "Start of the period. Default: 24 hours or 30 days before `to`.", Schema: moment},
+					{Name: "from", Text: "Start of the period. Default: 24 hours before `to` if you count by hour, or 30 days before " +
+						"`to` if you count by day.", Schema: moment},
 					{Name: "to", Text: "End of the period. Default: now.", Schema: moment},
 				},
 				Fails: []iam.Code{iam.ValidationError},

@@ -13,8 +13,10 @@ func (a *API) appRoutes() []engine.Route {
 	return []engine.Route{{
 		Method: "GET", Path: "/authenticator-apps", Handle: engine.Raw(a.exportApps), Permission: iam.ScopeAdminBackup,
 		Doc: engine.Doc{
-			Tag: "Import", Summary: "Export the secrets of all authenticator apps", ID: "exportApps", Success: "One app on each line, sorted by the ids of the users.",
-			Text: "For `keystone export --authenticator-apps`. The secrets are in plain text, so only the operator can read them, through the Unix socket of a node. " +
+			Tag: "Import", Summary: "Export the secrets of all authenticator apps", ID: "exportApps", Success: "One authenticator app on " +
+				"each line, sorted by user ID.",
+			Text: "The command `keystone export --authenticator-apps` uses this endpoint. The secrets are in plain text, so only the " +
+				"operator can read them, through the Unix socket of a node. " +
 				"The request is recorded in the audit log. If the export fails, the HTTP response ends without its final chunk.",
 			Media: contentLines, Fails: []iam.Code{iam.Forbidden},
 		},

@@ -20,7 +20,8 @@ func (a *API) backupRoutes() []engine.Route {
 			Method: "GET", Path: "/backup", Handle: engine.Raw(a.backup), Permission: iam.ScopeAdminBackup,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Copy the state", ID: "backup", Success: "An archive of this node's state, followed by its SHA-256 and a signature.",
-				Text: "Contains password hashes, so encrypt it before you store it, as `keystone backup create` does. A node creates one copy at a time. A person must have logged in within the last ten minutes. " +
+				Text: "The archive contains password hashes, so encrypt it before you store it. The command `keystone backup create` " +
+					"does that for you. A node creates only one backup at a time. A person must have logged in within the last ten minutes. " +
 					"If the download is interrupted, the archive is shorter than `Content-Length`. The request is recorded in the audit log.",
 				Media: contentBytes, Schema: engine.Object{{"type", "string"}, {"format", "binary"}}, Fails: []iam.Code{iam.InsufficientLogin, iam.RateLimitExceeded, iam.TemporarilyUnavailable},
 			},
@@ -28,8 +29,10 @@ func (a *API) backupRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/backup", Handle: engine.Raw(a.encryptedBackup), Permission: iam.ScopeAdminBackup, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: "Cluster", Summary: "Create an encrypted backup", ID: "encryptedBackup", Success: "A backup file, as from `keystone backup create`, encrypted with the passphrase.",
-				Text:    "Users must have logged in within the last ten minutes. A node creates one copy at a time. The request is recorded in the audit log.",
+				Tag: "Cluster", Summary: "Create an encrypted backup", ID: "encryptedBackup", Success: "A backup file that is encrypted " +
+					"with the passphrase. It has the same format as the files from `keystone backup create`.",
+				Text: "Users must have logged in within the last ten minutes. A node creates only one backup at a time. The request " +
+					"is recorded in the audit log.",
 				Request: reflect.TypeFor[api.BackupRequest](),
 				Media:   contentBytes, Schema: engine.Object{{"type", "string"}, {"format", "binary"}},
 				Fails: []iam.Code{iam.InsufficientLogin, iam.RateLimitExceeded, iam.TemporarilyUnavailable},
@@ -39,7 +42,9 @@ func (a *API) backupRoutes() []engine.Route {
 			Method: "GET", Path: "/log", Handle: engine.Raw(a.copyLog), Permission: iam.ScopeAdminBackup,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Copy the Raft log", ID: "copyLog", Success: "The log entries that this node has applied, each as one CBOR item.",
-				Text:  "Contains password hashes, like a backup. `keystone upgrade check` uses it to test another version. A person must have logged in within the last ten minutes. The request is recorded in the audit log.",
+				Text: "Like a backup, the log contains password hashes. The command `keystone upgrade check` uses the log to test " +
+					"another version of Keystone. A person must have logged in within the last ten minutes. The request is recorded in the " +
+					"audit log.",
 				Media: contentBytes, Schema: engine.Object{{"type", "string"}, {"format", "binary"}}, Fails: []iam.Code{iam.NotFound, iam.InsufficientLogin, iam.RateLimitExceeded, iam.TemporarilyUnavailable},
 			},
 		},

@@ -24,7 +24,8 @@ func (a *API) centerRoutes() []engine.Route {
 		},
 		{
 			Method: "PUT", Path: "/center/link", Handle: engine.Handle(a.setSiteLink), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
-			Doc: engine.Doc{Tag: tag, Summary: "Set the link to the center", ID: "setSiteLink", Success: "The status.", Fails: conflict},
+			Doc: engine.Doc{Tag: tag, Summary: "Set how this site connects to the center", ID: "setSiteLink", Success: "The " +
+				"status.", Fails: conflict},
 		},
 		{
 			Method: "POST", Path: "/center/request", Handle: engine.Handle(a.requestEnrollment), Permission: iam.ScopeAdminCluster,
@@ -48,7 +49,8 @@ func (a *API) centerRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/users/{id}/block", Handle: engine.Handle(a.blockUser), Action: access.BlockUser, Body: engine.BodyJSON, Revokes: true, AfterDeadline: true,
-			Doc: engine.Doc{Tag: tag, Summary: "Block somebody at this site", ID: "blockUser", Success: "The person is signed out, and can't sign in at this site.", Text: "New feeds do not lift the block.", InPath: person, Fails: conflict},
+			Doc: engine.Doc{Tag: tag, Summary: "Block somebody at this site", ID: "blockUser", Success: "The person is signed out, and " +
+				"can't sign in at this site.", Text: "Updates (feeds) from the center do not lift the block.", InPath: person, Fails: conflict},
 		},
 		{
 			Method: "DELETE", Path: "/users/{id}/block", Handle: engine.Handle(a.unblockUser), Action: access.UnblockUser, Revokes: true,
@@ -58,7 +60,8 @@ func (a *API) centerRoutes() []engine.Route {
 			Method: "POST", Path: "/users/{id}/setup-code", Handle: engine.Handle(a.createSetupCode), Action: access.CreateSetupCode, Created: true,
 			Doc: engine.Doc{
 				Tag: tag, Summary: "Create a code with which a user sets up a second factor at this site", ID: "createSetupCode", Success: "The code, which is shown only once.", InPath: person, Fails: conflict,
-				Text: "The code is for a user from the center who needs a second factor. The user enters the code after their password, and then " +
+				Text: "The code is for a user whose account comes from the center, and who needs a second factor. The user enters the " +
+					"code after their password, and then " +
 					"sets up an authenticator app for this site. The code works once, within seven days.",
 			},
 		},

@@ -15,22 +15,27 @@ func (a *API) clusterRoutes() []engine.Route {
 			Method: "GET", Path: "/cluster", Handle: engine.Handle(a.cluster), Permission: iam.ScopeReadCluster, BeforeReady: true, Alone: true,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Get the status of the nodes", ID: "cluster", Success: "The status of all nodes, as seen by the node that answers.",
-				Text: "This call also works when the cluster has no leader. The field `agrees` says whether a node has the same data as the answering node, by comparing their state hashes at the same log index.",
+				Text: "This call also works when the cluster has no leader. The field `agrees` says whether a node has the same data as " +
+					"the answering node. Keystone compares the hashes of both nodes' data at the same log index.",
 			},
 		},
 		{
 			Method: "POST", Path: "/cluster/epoch", Handle: engine.Handle(a.revokeAll), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Created: true, Idempotent: true, Revokes: true,
 			Doc: engine.Doc{
-				Tag: "Cluster", Summary: "Revoke all tokens and sessions", ID: "raiseEpoch", Success: "The new epoch. All earlier tokens, sessions and mailed links are revoked on all nodes, including the token in the request.",
+				Tag: "Cluster", Summary: "Revoke all tokens and sessions", ID: "raiseEpoch", Success: "The new epoch, which is the " +
+					"period that begins with this revocation. All earlier tokens, sessions and mailed links are revoked on all nodes, " +
+					"including the token in the request.",
 				Text: "Use this if tokens or keys may have been stolen and you don't know which. Signing keys are replaced at once, except the shared secret of HS256.",
 			},
 		},
 		{
 			Method: "DELETE", Path: "/cluster/nodes/{id}", Handle: engine.Handle(a.removeNode), Permission: iam.ScopeAdminCluster,
 			Doc: engine.Doc{
-				Tag: "Cluster", Summary: "Remove a node from the cluster", ID: "removeNode", Success: "The node is removed. The other nodes reject it at once, and it stops.", InPath: inPathNode, Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
-				Text: "The request is refused if the remaining nodes would have no majority. Anybody with the cluster secret can join the cluster " +
-					"again, so replace that secret if somebody else may control the removed node.",
+				Tag: "Cluster", Summary: "Remove a node from the cluster", ID: "removeNode", Success: "The node is removed and shuts " +
+					"down. The other nodes reject its connections " +
+					"immediately.", InPath: inPathNode, Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
+				Text: "The request is refused if the remaining nodes would have no majority. If somebody else might control the removed " +
+					"node, replace the cluster secret. Anybody who has that secret can join the cluster again.",
 			},
 		},
 		{
@@ -56,8 +61,10 @@ func (a *API) clusterRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/cluster/finish-upgrade", Handle: engine.Handle(a.finishUpgrade), Permission: iam.ScopeAdminCluster,
 			Doc: engine.Doc{
-				Tag: "Cluster", Summary: "Finish an upgrade", ID: "finishUpgrade", Success: "The cluster uses the newest command version.", Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
-				Text: "Switches the cluster to the newest command version, which `KEYSTONE_HOLD_COMMAND_VERSION` has delayed until now. After that, " +
+				Tag: "Cluster", Summary: "Finish an upgrade", ID: "finishUpgrade", Success: "The upgrade is finished: the cluster uses " +
+					"the newest command version.", Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
+				Text: "Finishes an upgrade that `KEYSTONE_HOLD_COMMAND_VERSION` has delayed. The cluster switches to the newest command " +
+					"version (its rules for applying changes). After the switch, " +
 					"the previous release cannot open the data. The request is refused unless every node answers and runs the new release.",
 			},
 		},

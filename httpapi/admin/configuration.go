@@ -37,7 +37,8 @@ func (a *API) configurationRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Apply a configuration", ID: "applyConfiguration", Success: "What was changed, or in a dry run, what would be changed.",
 				Text: "Everything is checked before anything changes, and each change needs the same permissions as its own API call. " +
-					"The `details` of a refusal name fields by their path, such as `clients[2].scopes`. If the call is interrupted, send it again: completed changes are not repeated.",
+					"If the request is refused, `details` identifies each invalid field by its path, such as `clients[2].scopes`. If the " +
+					"call is interrupted, send it again: completed changes are not repeated.",
 				Fails:  []iam.Code{iam.ValidationError, iam.Forbidden, iam.Conflict, iam.PreconditionFailed, iam.TemporarilyUnavailable},
 				Bodies: []engine.Sample{{Name: "role", Summary: "Try a role with a new scope", Value: example}},
 			},

@@ -31,11 +31,13 @@ var auditFilters = []engine.Parameter{
 	{Name: "from", Text: "Only events at or after this time.", Schema: engine.Object{{"type", "string"}, {"format", "date-time"}}},
 	{Name: "to", Text: "Only events before this time.", Schema: engine.Object{{"type", "string"}, {"format", "date-time"}}},
 	{Name: "type", Text: "Only events of this type, such as `user.created` or `user.*`. Separate several types with commas.", Schema: engine.Object{{"type", "string"}}},
-	{Name: "actor", Text: "Only events of this actor: a username, a user ID, a `client_id`, `operator` or `system`.", Schema: engine.Object{{"type", "string"}}},
+	{Name: "actor", Text: "Only events that this actor caused: a username, a user ID, a `client_id`, `operator` or " +
+		"`system`.", Schema: engine.Object{{"type", "string"}}},
 	{Name: "target", Text: "Only events about this ID or `client_id`, or about the user, group, role or scope with this name.", Schema: engine.Object{{"type", "string"}}},
 	{Name: "result", Text: "Only events with this result.", Schema: engine.Object{{"type", "string"}, {"enum", []string{iam.AuditSuccess, iam.AuditRefused}}}},
 	{Name: "client_id", Text: "Only sign-ins, sessions and refusals at this application.", Schema: engine.Object{{"type", "string"}}},
-	{Name: "request_id", Text: "Only events of this request, such as the one on an error page.", Schema: engine.Object{{"type", "string"}}},
+	{Name: "request_id", Text: "Only events with this request ID, such as an ID that an error page " +
+		"shows.", Schema: engine.Object{{"type", "string"}}},
 	{Name: "view", Text: "`brief` shows one event for each sign-in, and no refreshes. `sign_ins` shows only sign-ins and why they failed. Default: all events.", Schema: engine.Object{{"type", "string"}, {"enum", []string{"brief", "sign_ins"}}}},
 }
 

@@ -33,7 +33,7 @@ func (a *API) groupRoutes() []engine.Route {
 			Method: "GET", Path: "/groups", Handle: engine.Handle(a.groups), Permission: iam.ScopeReadRoles,
 			Doc: engine.Doc{Tag: "Groups", Summary: "List groups", ID: "listGroups", Success: "One page of groups.", Sorts: []string{"name", "created_at"}, Rising: true, Query: []engine.Parameter{
 				{Name: "role", Text: "Only groups that have this role directly.", Schema: isText},
-				{Name: "parent", Text: "Only groups directly inside this one.", Schema: isText},
+				{Name: "parent", Text: "Only groups that are nested directly in this group.", Schema: isText},
 				{Name: "provider", Text: "Only groups whose members this identity provider manages.", Schema: isText},
 			}},
 		},
@@ -56,7 +56,8 @@ func (a *API) groupRoutes() []engine.Route {
 			Method: "DELETE", Path: "/groups/{id}", Handle: engine.Handle(a.deleteGroup), Action: access.DeleteGroup, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Groups", Summary: "Delete a group", ID: "deleteGroup", Success: "The group is deleted.", InPath: inPathGroup, Versioned: true,
-				Text: "The response is 409 if a client uses the group, or if other groups are inside it.", Fails: []iam.Code{iam.Forbidden, iam.Conflict},
+				Text: "The response is 409 if a client uses the group, or if the group has nested " +
+					"groups.", Fails: []iam.Code{iam.Forbidden, iam.Conflict},
 			},
 		},
 		{
@@ -70,7 +71,8 @@ func (a *API) groupRoutes() []engine.Route {
 			Method: "PATCH", Path: "/groups/{id}/members", Handle: engine.Handle(a.changeGroupMembers), Action: access.ChangeMembers, Managers: true, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Groups", Summary: "Add and remove members", ID: "changeGroupMembers", Success: "How many people were added and removed.", InPath: inPathGroup,
-				Text: "Anybody who loses access to an application also loses their tokens for it. Repeating the request has no effect.", Fails: []iam.Code{iam.Forbidden, iam.Conflict},
+				Text: "If a person loses access to an application, the person's tokens for that application are revoked. Repeating the " +
+					"request has no effect.", Fails: []iam.Code{iam.Forbidden, iam.Conflict},
 			},
 		},
 	}

@@ -18,9 +18,11 @@ func (a *API) importRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/import", Handle: engine.Handle(a.importBatch), Timeout: engine.ImportTimeout, BodyLimit: engine.MaxImportBody, Action: access.Import, Body: engine.BodyJSON, Idempotent: true, Revokes: true,
 			Doc: engine.Doc{
-				Tag: "Import", Summary: "Import a batch of rows", ID: "importBatch", Success: "The result for each row. Rows and cursor are saved together, on a majority of the nodes.",
+				Tag: "Import", Summary: "Import a batch of rows", ID: "importBatch", Success: "The result for each row. The rows and the " +
+					"import's position (cursor) are saved together, on a majority of the nodes.",
 				Text: "`after` must be the current cursor of the import. Otherwise the response is 409 and contains the cursor. If a field has not " +
-					"changed in the source since the last import, Keystone keeps its own current value. A batch can have at most 2000 rows, and " +
+					"changed in the source since the last import, the field keeps the value that it has in Keystone. A batch can have at " +
+					"most 2000 rows, and " +
 					"at most 256 KiB in Keystone's internal encoding. A batch of up to 250 KiB of JSON is always small enough. Needs all " +
 					"administrative scopes. Only superusers and the operator can import superusers. A dry run checks this batch only, so it does " +
 					"not see rows that other batches would import.",
@@ -32,7 +34,8 @@ func (a *API) importRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Import", Summary: "Preview or import a file", ID: "importFile", Success: "What the file contains, and what was imported or would be imported.",
 				Text: "Accepts CSV, LDIF, htpasswd, a Keycloak realm export or an Auth0 export, of at most 16 MiB and 100,000 rows. A file that cannot be read is refused before anything changes. " +
-					"A bad row is reported with its line, and the others are imported. After a timeout, send the same request again: it continues where it stopped. Needs all administrative scopes.",
+					"A bad row is reported with its line, and the others are imported. After a timeout, send the same request again. The " +
+					"import then continues where it stopped. Needs all administrative scopes.",
 				Fails: []iam.Code{iam.Conflict, iam.Forbidden},
 				Bodies: []engine.Sample{{Name: "preview", Summary: "Preview a CSV file", Value: api.ImportFileRequest{
 					FileName: "people.csv", Content: []byte("username,email\nada,ada@example.com\n"), DryRun: true,
@@ -42,8 +45,10 @@ func (a *API) importRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/imports/{id}/invitations", Handle: engine.Handle(a.inviteImported), Timeout: engine.ImportTimeout, Action: access.Import, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: "Import", Summary: "Invite the people of an import", ID: "inviteImported", Success: "Up to 100 links, which are shown only once.", InPath: "The name of the import.",
-				Text: "Invites active people who have never signed in, and have no password, passkey, connected account or unused link. " +
+				Tag: "Import", Summary: "Invite imported people", ID: "inviteImported", Success: "Up to 100 links, which are shown only " +
+					"once.", InPath: "The name of the import.",
+				Text: "Invites each active person who has never signed in. People are skipped if they have a password, a passkey, a " +
+					"connected account or an unused link. " +
 					"Repeat the request with `after` until the response has no `next`. Needs all administrative scopes.",
 				Fails: []iam.Code{iam.NotFound, iam.Conflict, iam.Forbidden},
 			},
@@ -76,7 +81,9 @@ func (a *API) importStateRoutes() []engine.Route {
 		{
 			Method: "DELETE", Path: "/imports/{id}", Handle: engine.Handle(a.forgetImport), Permission: iam.ScopeAdminImport,
 			Doc: engine.Doc{
-				Tag: "Import", Summary: "Reset an import", ID: "forgetImport", Success: "The import starts from the beginning. Imported rows stay, and are compared when they are imported again.", InPath: "The name of the import.", Fails: []iam.Code{iam.NotFound, iam.ValidationError},
+				Tag: "Import", Summary: "Reset an import", ID: "forgetImport", Success: "The import starts from the beginning. Rows that " +
+					"were already imported stay in Keystone. If you import them again, Keystone compares the new rows with the existing " +
+					"ones.", InPath: "The name of the import.", Fails: []iam.Code{iam.NotFound, iam.ValidationError},
 			},
 		},
 	}

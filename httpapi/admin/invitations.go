@@ -31,7 +31,8 @@ func (a *API) invitationRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Groups", Summary: "Invite people to groups", ID: "createGroupInvitation", Success: "The invitation. Its link and its code are shown only once.",
 				Text: "Anybody who has the link or the code can join the groups, with a new account or an existing one. " +
-					"The invitation stops working if you lose the permission to create it. An invitation can't include a group that gives administrative or support rights.",
+					"The invitation stops working if you later lose the permission that you needed to create it. An invitation can't " +
+					"include a group that gives administrative or support rights.",
 				Fails: []iam.Code{iam.Forbidden, iam.Conflict},
 			},
 		},

@@ -22,15 +22,16 @@ func (a *API) keyRoutes() []engine.Route {
 			Method: "POST", Path: "/keys/rotate", Handle: engine.Handle(a.rotateKey), Permission: iam.ScopeAdminKeys, Body: engine.BodyJSON, Created: true, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Keys", Summary: "Create a signing key", ID: "rotateKey", Success: "The new key.",
-				Text: "The new key is published before Keystone starts signing with it. The old key stays valid until the last token signed with it " +
-					"has expired. Keystone also creates a new key for every other algorithm in use, such as the algorithm of ID tokens.",
+				Text: "The new key is published before Keystone starts signing with it. The old key stays valid until all tokens that it " +
+					"signed have expired. Keystone also creates a new key for every other algorithm in use, such as the algorithm of ID tokens.",
 			},
 		},
 		{
 			Method: "DELETE", Path: "/keys/{id}", Handle: engine.Handle(a.withdrawKey), Permission: iam.ScopeAdminKeys, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Keys", Summary: "Withdraw a signing key", ID: "withdrawKey", Success: "The remaining keys.", InPath: "The `kid`.",
-				Text:  "All tokens signed with this key become invalid at once. If Keystone was signing with this key, it switches to the next published key, or creates a new key if there is none. Other keys and their tokens stay valid.",
+				Text: "All tokens signed with this key become invalid at once. If Keystone was signing with this key, Keystone switches " +
+					"to the next published key. If no other key is published, Keystone creates a new key. Other keys and their tokens stay valid.",
 				Fails: []iam.Code{iam.Conflict},
 			},
 		},

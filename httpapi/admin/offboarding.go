@@ -26,7 +26,8 @@ func (a *API) offboardingRoutes() []engine.Route {
 			Method: "GET", Path: "/groups/{id}/applications", Handle: engine.Handle(a.groupApplications), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
 				Tag: "Groups", Summary: "List the applications that a group can use", ID: "groupApplications", Success: "The applications.", InPath: inPathGroup,
-				Text: "The list includes applications that allow everybody, one of the group's roles, or one of its parent groups.",
+				Text: "The list includes applications that are open to everybody. It also includes applications that allow one of the " +
+					"group's roles or parent groups.",
 			},
 		},
 		{
@@ -40,8 +41,8 @@ func (a *API) offboardingRoutes() []engine.Route {
 			Method: "POST", Path: "/users/{id}/offboard", Handle: engine.Handle(a.offboardUser), Action: access.OffboardUser, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Off-board a user", ID: "offboardUser", Success: "What was ended.", InPath: "The user's id.", IfMatch: true,
-				Text: "Disables the account, ends its sessions, tokens, API keys and device passwords, and removes its password, second factors, consents, groups and roles. " +
-					"Enabling the account does not bring them back. " + lastAdmin,
+				Text: "Disables the account, and revokes its sessions, tokens, API keys and device passwords. Also removes its password, " +
+					"second factors, consents, groups and roles. Enabling the account again does not restore any of these. " + lastAdmin,
 				Fails: []iam.Code{iam.Conflict, iam.Forbidden},
 			},
 		},

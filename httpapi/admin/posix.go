@@ -15,8 +15,10 @@ func (a *API) posixRoutes() []engine.Route {
 	return []engine.Route{{
 		Method: "PATCH", Path: "/users/{id}/posix", Handle: engine.Handle(a.setUserPosix), Action: access.ChangeUserPosix, Body: engine.BodyJSON, Revokes: true,
 		Doc: engine.Doc{
-			Tag: "Users", Summary: "Change the name or numbers of a user on Linux hosts", ID: "setUserPosix", Success: "The updated user.", InPath: "The user's id.", Versioned: true,
-			Text:  "Needs all administrative scopes, because a name or a number gives access to files and sudo rules on hosts. Nobody can change their own name or numbers.",
+			Tag: "Users", Summary: "Change a user's name, UID or GID on Linux hosts", ID: "setUserPosix", Success: "The updated " +
+				"user.", InPath: "The user's id.", Versioned: true,
+			Text: "Needs all administrative scopes, because these values decide which files and sudo rules the user can use on hosts. " +
+				"Nobody can change their own name, UID or GID.",
 			Fails: []iam.Code{iam.Forbidden, iam.Conflict},
 		},
 	}}

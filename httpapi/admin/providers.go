@@ -38,15 +38,18 @@ func (a *API) providerRoutes() []engine.Route {
 			Method: "DELETE", Path: "/providers/{id}", Handle: engine.Handle(a.deleteProvider), Permission: iam.ScopeAdminCluster, Revokes: true,
 			Doc: engine.Doc{
 				Tag: tag, Summary: "Delete an identity provider", ID: "deleteProvider", Success: "The identity provider is deleted.", InPath: inPathProvider, Versioned: true,
-				Text: "The accounts of people who signed in with it are kept. If they have no password, they can set one by email.",
+				Text: "People who signed in with this provider keep their accounts. If they have no password, they can set a password " +
+					"through an emailed link.",
 			},
 		},
 		{
 			Method: "POST", Path: "/providers/{id}/test", Handle: engine.Handle(a.testProvider), Permission: iam.ScopeAdminCluster, Timeout: engine.HashTimeout,
 			Doc: engine.Doc{
 				Tag: tag, Summary: "Test an identity provider", ID: "testProvider", Success: "The result of the test.", InPath: inPathProvider,
-				Text:  "Checks the provider's metadata and keys, and whether it accepts the client ID and secret. For an LDAP directory, it tries each server and each group that is mapped to a role.",
-				Query: []engine.Parameter{{Name: "user", Text: "A name to look up in an LDAP directory, as at a sign-in. This needs `admin:users` too.", Schema: isText}}, Fails: []iam.Code{iam.ValidationError},
+				Text: "Keystone checks the provider's metadata and keys, and whether the provider accepts the client ID and secret. For " +
+					"an LDAP directory, Keystone tries each server and each group that is mapped to a role.",
+				Query: []engine.Parameter{{Name: "user", Text: "A username to look up in an LDAP directory, in the same way as during a " +
+					"sign-in. To use this parameter, you also need `admin:users`.", Schema: isText}}, Fails: []iam.Code{iam.ValidationError},
 			},
 		},
 	}

@@ -23,14 +23,18 @@ func (a *API) proxyRoutes() []engine.Route {
 			Query: []engine.Parameter{
 				{Name: "proxy", Text: "`nginx` (the default), `caddy`, `traefik` or `envoy`. The file for Envoy is untested.", Schema: isText},
 				{Name: "client", Text: "The `client_id` of a website to protect. Can be repeated.", Schema: isText},
-				{Name: "upstream", Text: "Where the websites listen: `URL`, or `WEBSITE=URL` with a `client_id`, a host, or a host and path. Can be repeated. Default: `http://127.0.0.1:3001`.", Schema: isText},
+				{Name: "upstream", Text: "The address at which the websites listen, as `URL` or `WEBSITE=URL`. `WEBSITE` is a " +
+					"`client_id`, a host, or a host and path. Can be repeated. Default: `http://127.0.0.1:3001`.", Schema: isText},
 				{Name: "websites_only", Text: "Leave out Keystone's own host.", Schema: engine.Object{{"type", "boolean"}}},
-				{Name: "node", Text: "The address of a node. Can be repeated. Default: the addresses that the nodes announce, which requires `read:cluster`.", Schema: isText},
+				{Name: "node", Text: "The address of a node. Can be repeated. Default: the addresses that the nodes announce. To use the " +
+					"default, you need `read:cluster`.", Schema: isText},
 				{Name: "behind", Text: "The address or network of a tunnel or CDN in front of the proxy. Can be repeated.", Schema: isText},
-				{Name: "http_port", Text: "Serve all hosts without TLS on this port, because TLS ends in front of the proxy.", Schema: engine.Object{{"type", "integer"}}},
+				{Name: "http_port", Text: "Serve all hosts on this port without TLS. Use this if TLS is terminated before requests reach " +
+					"the proxy.", Schema: engine.Object{{"type", "integer"}}},
 				{Name: "bind", Text: "The IP address to listen on. Default: all.", Schema: isText},
 				{Name: "certificates", Text: "The folder with `HOST.pem` and `HOST.key`.", Schema: isText},
-				{Name: "node_ca", Text: "The file with the authority of the nodes' certificates, if they use TLS.", Schema: isText},
+				{Name: "node_ca", Text: "If the nodes use TLS, the file with the certificate authority that issued their " +
+					"certificates.", Schema: isText},
 				{Name: "verify_address", Text: "Traefik's entry point for its own requests to Keystone. Default: `127.0.0.1:8001`.", Schema: isText},
 			},
 		},

@@ -30,15 +30,21 @@ func (a *API) roleRoutes() []engine.Route {
 		{
 			Method: "PUT", Path: "/roles/{id}", Handle: engine.Handle(a.replaceRole), Permission: iam.ScopeWriteRoles, Body: engine.BodyJSON, Revokes: true,
 			ReadOnly: []string{"id", "user_count", "fed", "built_in"},
-			Doc:      engine.Doc{Tag: "Roles", Summary: "Replace a role", ID: "updateRole", Success: "The updated role.", InPath: inPathRole, Versioned: true, Text: "The change appears in the next token of users with the role.", Fails: []iam.Code{iam.Forbidden, iam.Conflict}},
+			Doc: engine.Doc{Tag: "Roles", Summary: "Replace a role", ID: "updateRole", Success: "The updated " +
+				"role.", InPath: inPathRole, Versioned: true, Text: "Users with the role see the change in the next token that they " +
+				"get.", Fails: []iam.Code{iam.Forbidden, iam.Conflict}},
 		},
 		{
 			Method: "PATCH", Path: "/roles/{id}", Handle: engine.Handle(a.patchRole), Permission: iam.ScopeWriteRoles, Body: engine.BodyJSON, Revokes: true,
-			Doc: engine.Doc{Tag: "Roles", Summary: "Update a role", ID: "patchRole", Success: "The updated role.", InPath: inPathRole, Versioned: true, Text: "The change appears in the next token of users with the role.", Fails: []iam.Code{iam.Forbidden, iam.Conflict}},
+			Doc: engine.Doc{Tag: "Roles", Summary: "Update a role", ID: "patchRole", Success: "The updated " +
+				"role.", InPath: inPathRole, Versioned: true, Text: "Users with the role see the change in the next token that they " +
+				"get.", Fails: []iam.Code{iam.Forbidden, iam.Conflict}},
 		},
 		{
 			Method: "DELETE", Path: "/roles/{id}", Handle: engine.Handle(a.deleteRole), Permission: iam.ScopeAdminRoles, Revokes: true,
-			Doc: engine.Doc{Tag: "Roles", Summary: "Delete a role", ID: "deleteRole", Success: "The role is deleted.", InPath: inPathRole, Versioned: true, Text: "The response is 409 if a user or a group has the role, or a client or a site uses it.", Fails: []iam.Code{iam.Conflict}},
+			Doc: engine.Doc{Tag: "Roles", Summary: "Delete a role", ID: "deleteRole", Success: "The role is " +
+				"deleted.", InPath: inPathRole, Versioned: true, Text: "The response is 409 if a user or a group has the role, or if a " +
+				"client or a site uses the role.", Fails: []iam.Code{iam.Conflict}},
 		},
 	}
 }

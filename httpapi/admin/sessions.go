@@ -23,7 +23,8 @@ func (a *API) sessionRoutes() []engine.Route {
 			Method: "GET", Path: "/sessions", Handle: engine.Handle(a.allSessions), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
 				Tag: "Sessions", Summary: "List the sessions of all users", ID: "allSessions", Success: "One page of sessions, newest first.",
-				Text: "One request searches up to 20,000 sessions. If there are more, the response has the field `next`, with which you continue the search. Continue even if this page is empty.",
+				Text: "One request searches up to 20,000 sessions. If there are more sessions, the response has the field `next`. Use " +
+					"its value to continue the search. Continue even if this page is empty.",
 				Query: []engine.Parameter{
 					{Name: "after", Text: "The value of `next` in the previous response.", Schema: engine.Object{{"type", "string"}}},
 					{Name: "per_page", Text: "Maximum number of results.", Schema: engine.Object{{"type", "integer"}, {"minimum", 1}, {"maximum", 100}, {"default", 20}}},

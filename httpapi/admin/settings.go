@@ -24,7 +24,8 @@ func (a *API) settingRoutes() []engine.Route {
 			Method: "POST", Path: "/settings/preview", Handle: engine.Handle(a.previewSettings), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Preview a change of settings", ID: "previewSettings", Success: "The effects that the change would have. Nothing is changed.",
-				Text:   "For a new public URL, issuer or passkey domain, it lists everything that is affected. It names users only if you have `read:users`, and clients only if you have `read:clients`.",
+				Text: "If you change the public URL, the issuer or the passkey domain, the preview lists everything that is affected. " +
+					"The preview names users only if you have `read:users`, and clients only if you have `read:clients`.",
 				Fails:  []iam.Code{iam.ValidationError},
 				Bodies: []engine.Sample{{Name: "move", Summary: "A new address", Value: engine.Object{{"settings", engine.Object{{"KEYSTONE_PUBLIC_URL", "https://login.example.com"}}}}}},
 			},

@@ -17,9 +17,11 @@ func (a *API) setupLinkRoutes() []engine.Route {
 			Method: "POST", Path: "/users/{id}/setup-link", Handle: engine.Handle(a.createSetupLink), Action: access.CreateSetupLink, Body: engine.BodyJSON, Created: true,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Create an invitation or a reset link", ID: "createSetupLink", Success: "The link, which is shown only once.", InPath: "The user's id.", Fails: []iam.Code{iam.Conflict},
-				Text: "The person opens the link once and chooses a password or a passkey. Until then nothing changes. The link replaces any " +
-					"earlier link. Creating it needs the same permissions as setting the user's password. If the account has a second factor, it " +
-					"is still required. With `send_email`, the request waits up to three seconds for the mail server: check `delivery` in the " +
+				Text: "With the link, the person chooses a password or a passkey. The link works only once, and the account does not " +
+					"change until the link is used. The link replaces any " +
+					"earlier link. Creating a link needs the same permissions as setting the user's password. If the account has a " +
+					"second factor, the person must still use that factor. With `send_email`, the request waits up to three seconds for " +
+					"the mail server: check `delivery` in the " +
 					"response.",
 			},
 		},

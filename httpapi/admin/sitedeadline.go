@@ -19,7 +19,8 @@ func (a *API) extensionRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Create an extension code", ID: "createExtensionCode", InPath: siteRef, Fails: conflict,
 				Success: "The extension code, and the revocations that the site has not confirmed yet.",
-				Text:    "The code extends the site's current feed once. This call also needs `read:users`.",
+				Text: "The code works only once. It delays the expiry of the site's current feed (its copy of the center's users and " +
+					"applications). This call also needs `read:users`.",
 			},
 		},
 		{
@@ -30,8 +31,9 @@ func (a *API) extensionRoutes() []engine.Route {
 			Method: "POST", Path: "/center/emergency-extension", Handle: engine.Handle(a.extendFeedInEmergency), Permission: iam.ScopeAdminCluster, Revokes: true, AfterDeadline: true,
 			Doc: engine.Doc{
 				Tag: "Center", Summary: "Request or confirm an emergency extension", ID: "extendFeedInEmergency", Fails: conflict,
-				Success: "The site's status. It shows the new deadline once the second administrator has confirmed.",
-				Text:    "Two people with the role admin must each call this endpoint within an hour, after the feed has expired.",
+				Success: "The site's status. After the second administrator has confirmed the extension, the status shows the new deadline.",
+				Text: "This works only after the feed has expired. Two people with the role `admin` must each call this endpoint, " +
+					"within one hour of each other.",
 			},
 		},
 	}

@@ -26,7 +26,8 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		},
 		{
 			Method: "GET", Path: "/users/{id}/sites", Handle: engine.Handle(a.userSites), Permission: iam.ScopeReadUsers,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "List the sites of a user", ID: "userSites", Success: "The sites that the user is sent to, and whether they could sign in there now.", InPath: person},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "List the sites of a user", ID: "userSites", Success: "The sites that have a copy of " +
+				"the user's account, and whether the user could sign in there now.", InPath: person},
 		},
 		{
 			Method: "DELETE", Path: "/users/{id}/site-credentials", Handle: engine.Handle(a.endSiteCredentials), Action: access.RemoveFactors, Revokes: true,
@@ -37,7 +38,8 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		},
 		{
 			Method: "GET", Path: "/site-review", Handle: engine.Handle(a.siteReview), Permission: iam.ScopeReadUsers,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "List the people whom sites have blocked because the center was restored from a backup", ID: "siteReview", Success: "The people, as the sites have last reported them."},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "List the people whom sites blocked after a restore of the " +
+				"center", ID: "siteReview", Success: "The people, as the sites have last reported them."},
 		},
 		{
 			Method: "POST", Path: "/site-review/lift", Handle: engine.Handle(a.endSiteReview), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,

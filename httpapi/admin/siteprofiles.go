@@ -19,7 +19,7 @@ const (
 )
 
 var siteFilters = []engine.Parameter{
-	{Name: "profile", Text: "Only the sites that have this profile, without the retired ones.", Schema: engine.Object{{"type", "string"}}},
+	{Name: "profile", Text: "Only the sites that use this profile. Retired sites are left out.", Schema: engine.Object{{"type", "string"}}},
 	{
 		Name: "attention", Text: "Only the sites that need attention for this reason. Use `any` for all sites that need attention.",
 		Schema: engine.Object{{"type", "string"}, {"enum", append([]string{anyAttention}, site.AttentionReasons...)}},
@@ -57,7 +57,7 @@ func (a *API) siteProfileRoutes() []engine.Route {
 			Method: "DELETE", Path: "/site-profiles/{id}", Handle: engine.Handle(a.deleteSiteProfile), Permission: iam.ScopeAdminCluster,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Delete a site profile", ID: "deleteSiteProfile", Success: "The profile is deleted.", InPath: profileRef, Fails: conflict,
-				Text: "Refused while any site uses the profile, except retired sites. " + allRights,
+				Text: "The request is refused if any site uses the profile. Retired sites don't count. " + allRights,
 			},
 		},
 	}

@@ -37,7 +37,9 @@ func (a *API) siteRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/site-preview", Handle: engine.Handle(a.previewSite), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Timeout: feedTimeout,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Preview what is sent to a site", ID: "previewSite", Success: "The users and applications that would be sent.", Text: "Nothing is changed. " + allRights, Fails: []iam.Code{iam.NotFound, iam.Conflict}},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Preview what is sent to a site", ID: "previewSite", Success: "The user accounts and " +
+				"applications that would be copied to the site.", Text: "Nothing is " +
+				"changed. " + allRights, Fails: []iam.Code{iam.NotFound, iam.Conflict}},
 		},
 		{
 			Method: "POST", Path: "/sites", Handle: engine.Handle(a.addSite), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Created: true, Revokes: true, Timeout: feedTimeout,
@@ -71,7 +73,7 @@ func (a *API) siteRoutes() []engine.Route {
 			Method: "POST", Path: "/sites/{id}/retire", Handle: engine.Handle(a.retireSite), Permission: iam.ScopeAdminCluster, Revokes: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Retire a site", ID: "retireSite", Success: "The retired site.", InPath: siteRef, Versioned: true,
-				Text: "This cannot be undone. If the site is still connected to the center, it deletes all data that it got from the center.",
+				Text: "This cannot be undone. If the site is still connected, the site deletes all data that came from the center.",
 			},
 		},
 		{
@@ -87,7 +89,8 @@ func (a *API) siteRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/site-key/rotate", Handle: engine.Handle(a.rotateFeedKey), Permission: iam.ScopeAdminCluster,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Replace the key that signs feeds", ID: "rotateFeedKey", Success: "The new key, which sites accept with their next feed.", Text: allRights, Fails: conflict},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Replace the key that signs feeds", ID: "rotateFeedKey", Success: "The new key. Each " +
+				"site accepts the key when it imports its next feed.", Text: allRights, Fails: conflict},
 		},
 	}
 }

@@ -45,7 +45,8 @@ func (a *API) sshRoutes() []engine.Route {
 			Method: "POST", Path: "/ssh-authority/replace", Handle: engine.Handle(a.replaceSSHAuthority), Permission: iam.ScopeAdminKeys, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "SSH", Summary: "Replace the SSH authority", ID: "replaceSSHAuthority", Success: "The new authority.",
-				Text:  "Use this if the key may have been stolen. All SSH certificates are revoked. Hosts accept new certificates once they have the new public key.",
+				Text: "Use this if the key may have been stolen. All SSH certificates are revoked. Hosts accept new certificates only " +
+					"after they get the new public key.",
 				Fails: []iam.Code{iam.Conflict},
 			},
 		},

@@ -16,15 +16,16 @@ func (a *API) userRoutes() []engine.Route {
 			Method: "POST", Path: "/users", Handle: engine.Handle(a.createUser), Timeout: engine.HashTimeout, Action: access.CreateUser, Body: engine.BodyJSON, Created: true, Idempotent: true,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Create a user", ID: "createUser", Success: "The new user.", Versioned: true,
-				Text: "You can only give roles whose scopes you have yourself. If a role is unknown, the response is 422 and nothing changes.",
+				Text: "You can give the user a role only if you have all of the role's scopes yourself. If a role is unknown, the " +
+					"response is 422 and nothing changes.",
 			},
 		},
 		{
 			Method: "GET", Path: "/users", Handle: engine.Handle(a.users), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "List users", ID: "listUsers", Success: "One page of users.", Sorts: []string{"created_at", "username", "email", "last_login"}, Query: []engine.Parameter{
-					{Name: "role", Text: "Only users with this role, also through a group.", Schema: isText},
-					{Name: "group", Text: "Only members of the group with this name, and of groups inside it.", Schema: isText},
+					{Name: "role", Text: "Only users who have this role, directly or through a group.", Schema: isText},
+					{Name: "group", Text: "Only members of the group with this name, including members of its nested groups.", Schema: isText},
 					{Name: "is_active", Text: "Only results for which this field has the given value, true or false.", Schema: isTrue},
 					{Name: "is_verified", Text: "Only users whose email address is confirmed, or not confirmed.", Schema: isTrue},
 					{Name: "is_locked", Text: "Only users that are locked, or not locked.", Schema: isTrue},
@@ -60,7 +61,9 @@ func (a *API) userRoutes() []engine.Route {
 			Method: "POST", Path: "/users/{id}/lock-down", Handle: engine.Handle(a.lockDownUser), Action: access.LockDownUser, Revokes: true, Idempotent: true,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Lock down a user", ID: "lockDownUser", Success: "The account is disabled, and all of its sessions and tokens are revoked on all nodes.", InPath: "The user's id.",
-				Text: "Use this if somebody else may have access to the account. You can even lock down the last administrator, because an operator can create a new one. Repeating the call has no further effect.", Fails: []iam.Code{iam.Conflict, iam.Forbidden},
+				Text: "Use this if somebody else may have access to the account. You can even lock down the last administrator, because " +
+					"an operator can create a new administrator. Repeating the call has no further " +
+					"effect.", Fails: []iam.Code{iam.Conflict, iam.Forbidden},
 			},
 		},
 		{

@@ -57,11 +57,13 @@ func (a *API) webhookRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/webhooks/{id}/replay", Handle: engine.Handle(a.replayWebhook), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
-			Doc: engine.Doc{Tag: tag, Summary: "Send events again", ID: "replayWebhook", Success: "The updated webhook.", Versioned: true, Text: "Sends all events since a point in time again, in order, and enables the webhook."},
+			Doc: engine.Doc{Tag: tag, Summary: "Send events again", ID: "replayWebhook", Success: "The updated " +
+				"webhook.", Versioned: true, Text: "Enables the webhook, and resends all events since the given point, in order."},
 		},
 		{
 			Method: "POST", Path: "/webhooks/{id}/rotate-key", Handle: engine.Handle(a.rotateWebhookKey), Permission: iam.ScopeAdminCluster,
-			Doc: engine.Doc{Tag: tag, Summary: "Replace the secret of a webhook", ID: "rotateWebhookKey", Success: "The webhook with its new secret.", Versioned: true, Text: "For 24 hours, requests are signed with both secrets."},
+			Doc: engine.Doc{Tag: tag, Summary: "Replace the secret of a webhook", ID: "rotateWebhookKey", Success: "The webhook with its " +
+				"new secret.", Versioned: true, Text: "For the next 24 hours, Keystone signs each request with both the old and the new secret."},
 		},
 	}
 }

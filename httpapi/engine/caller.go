@@ -171,7 +171,7 @@ func (x *Exchange) noPerson() error {
 	if x.Caller.Claims == nil {
 		return x.NoCredentials()
 	}
-	return iam.Errorf(iam.Forbidden, "This needs the token of a user, not a service token.")
+	return iam.Errorf(iam.Forbidden, "This request needs a user's access token, not a service token.")
 }
 
 // IdentifyClient finds out who calls a route that takes client credentials as well, of which the ones

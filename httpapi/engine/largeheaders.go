@@ -14,7 +14,7 @@ const tooManyCookies = `<!doctype html>
 <meta name="color-scheme" content="light dark">
 <title>Too many cookies</title>
 <h1>Too many cookies</h1>
-<p id="fault">Your browser sends more cookies to this site than the 32 KiB that it can read. Other sites of the same domain may have set them.</p>
+<p id="fault">Your browser sends more than 32 KiB of cookies, which is more than this site can read. Other sites of the same domain may have set these cookies.</p>
 <p>Delete the cookies of this site, usually under the icon beside its address. Then <a id="error-restart" href="">try again</a>.</p>
 `
 

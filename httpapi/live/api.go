@@ -28,11 +28,15 @@ func (a *API) Routes() []engine.Route {
 				Tag: "Audit", Summary: "Stream events", ID: "followEvents", Success: "A stream of `LiveEvent` objects that ends when the token expires or is revoked.",
 				Text: "With `read:profile` you get events about your own account, and with `read:audit` all events.\n\n" +
 					"Without an `Upgrade` header the answer is a stream of server-sent events. With `Upgrade: websocket` it is a WebSocket with one object in each message. " +
-					"Browsers cannot set headers for it, so they send the access token as a subprotocol: `new WebSocket(url, [\"keystone.v1\", \"bearer.\" + token])`. " +
-					"It is closed with 4401 when the token is no longer valid, and with 1013 when the node cannot continue or the reader is too slow. Reconnect with `after`.",
+					"Browsers cannot set headers for a WebSocket, so they send the access token as a subprotocol: `new WebSocket(url, " +
+					"[\"keystone.v1\", \"bearer.\" + token])`. " +
+					"Keystone closes the WebSocket with code 4401 if the token is no longer valid. It uses code 1013 if the node cannot " +
+					"continue or the client reads too slowly. Reconnect with `after`.",
 				Headers: []string{"X-Accel-Buffering"},
 				Query: []engine.Parameter{
-					{Name: "after", Text: "Start after this sequence number: the `sequence` of the last message that you received. Without it, the stream starts now. The header `Last-Event-ID` does the same.", Schema: engine.Object{{"type", "integer"}, {"minimum", 0}}},
+					{Name: "after", Text: "Start after this sequence number: the `sequence` of the last message that you received. " +
+						"Without this parameter, the stream has only new events. The header `Last-Event-ID` does the " +
+						"same.", Schema: engine.Object{{"type", "integer"}, {"minimum", 0}}},
 					{Name: "own", Text: "Send only events about your own account, even if you have permission to read all events.", Schema: engine.Object{{"type", "boolean"}}},
 				},
 				Media: contentEvents, Response: typeOfEvent, Fails: []iam.Code{iam.ValidationError, iam.InsufficientScope, iam.Forbidden, iam.TemporarilyUnavailable},

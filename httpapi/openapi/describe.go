@@ -25,7 +25,7 @@ var tags = []tag{
 	{"SSH", "Public keys and certificates for Linux hosts."},
 	{"Identity providers", "Other services with which people can sign in, such as Google and Microsoft."},
 	{"Webhooks", "Webhooks, to which Keystone sends the events of the audit log."},
-	{"Sites", "Manage sites: remote clusters that get their users from this one, and sign people in even without a link."},
+	{"Sites", "Manage sites: remote clusters that get their users from this cluster, and can sign people in without a connection to it."},
 	{"Center", "Operations at a site: import feeds, create reports, and block users."},
 	{"Cluster", "The cluster's nodes, settings and statistics."},
 	{"Platform", "For monitors and tools."},
@@ -44,7 +44,8 @@ const aboutTheAPI = "Sign in users and clients, and let services check tokens.\n
 	"or in\n" +
 	"the body, but not both. `admin:x` implies `read:x` and `write:x`.\n\n" +
 	"**Headers**: every response has an `X-Request-ID`. You can send your own, with at most 64 letters, digits, dots, hyphens and\n" +
-	"underscores. `Keystone-Index` is the log index up to which the response includes all changes. If a call has a rate limit,\n" +
+	"underscores. `Keystone-Index` is a position in the cluster's log: the response includes all changes up to that position. If a call " +
+	"has a rate limit,\n" +
 	"`X-RateLimit-*` shows how much is left. Single resources have an `ETag`, and a change with an outdated `If-Match` gets a " +
 	"412. If a POST\n" +
 	"accepts an `Idempotency-Key`, you can repeat it with the same key within ten minutes, on any node, and get the first result " +
@@ -108,8 +109,9 @@ var sharedParameters = map[string]engine.Object{
 		{"name", engine.HeaderConsistency},
 		{"in", "header"},
 		{"description", "How current the response must be. `strict`: it includes every change that was confirmed before the call. `bounded; ms=N`: it " +
-			"may be up to N milliseconds out of date. `local`: it may be out of date, without a limit. Without this header, it includes every " +
-			"revocation made before the call. Only callers with client credentials get outdated responses, which have the header " +
+			"may be up to N milliseconds out of date. `local`: it may be out of date, without a limit. Without this header, the response " +
+			"includes every revocation made before the call. Only callers with client credentials can get an outdated response. Such a " +
+			"response has the header " +
 			"`Keystone-Staleness-Ms`."},
 		{"schema", engine.Object{{"type", "string"}, {"pattern", `^\s*([Ss]trict|[Ll]ocal|[Bb]ounded\s*;\s*ms=[0-9]{1,7})\s*$`}}},
 		{"example", "bounded; ms=500"},
@@ -117,7 +119,8 @@ var sharedParameters = map[string]engine.Object{
 	"Strict": {
 		{"name", engine.HeaderConsistency},
 		{"in", "header"},
-		{"description", "`strict`: the response includes every change that was confirmed before the call. Without this header, it includes every revocation made before the call."},
+		{"description", "`strict`: the response includes every change that was confirmed before the call. Without this header, the " +
+			"response includes every revocation made before the call."},
 		{"schema", engine.Object{{"type", "string"}, {"pattern", `^\s*[Ss]trict\s*$`}}},
 		{"example", "strict"},
 	},
@@ -138,10 +141,11 @@ var sharedParameters = map[string]engine.Object{
 }
 
 var sharedHeaders = map[string]engine.Object{
-	"X-Request-ID":            {{"description", "The ID of the request, for finding it in the server's log."}, {"schema", engine.Object{{"type", "string"}}}, {"example", engine.SampleID}},
-	"Keystone-Index":          {{"description", "The response includes all changes up to this log index. The response to a change includes that change."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 1042}},
-	engine.HeaderStaleness:    {{"description", "The response is at most this many milliseconds out of date. The header is absent if the response is current."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}}}, {"example", 120}},
-	engine.HeaderFeedAge:      {{"description", "Only at a site: the age of the current feed, in seconds."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 3600}},
+	"X-Request-ID":         {{"description", "The ID of the request, for finding it in the server's log."}, {"schema", engine.Object{{"type", "string"}}}, {"example", engine.SampleID}},
+	"Keystone-Index":       {{"description", "The response includes all changes up to this log index. The response to a change includes that change."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 1042}},
+	engine.HeaderStaleness: {{"description", "The response is at most this many milliseconds out of date. The header is absent if the response is current."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}}}, {"example", 120}},
+	engine.HeaderFeedAge: {{"description", "Only at a site: the age in seconds of the current feed (the site's copy of the center's " +
+		"data)."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 3600}},
 	"X-RateLimit-Limit":       {{"description", "The number of requests allowed in the current window, if the call has a rate limit."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 100}},
 	"X-RateLimit-Remaining":   {{"description", "The number of requests left in the current window."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 99}},
 	"X-RateLimit-Reset":       {{"description", "When the next request is allowed, in seconds since 1970."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", engine.SampleTime.Unix()}},

@@ -265,17 +265,22 @@ var commonDoc = map[string]string{ //nolint:gosec // words about secrets
 	"is_superuser": "Whether the person holds every scope.", "created_at": "When it was created.", "updated_at": "When the resource was last changed.",
 	"last_activity": "The time of the last use.", "expires_at": "When it expires.", "ip_address": "The IP address of the sign-in.", "user_agent": "The browser or program that was used to sign in.",
 	"name": "The name.", "description": "A description for people.", "is_trusted": "Whether the client is trusted. A trusted client may check the permissions of other users and clients, and introspect every " +
-		"token. When an administrator signs in through it, the token can carry the administrator's permissions.", "client_id": "The name by which the client authenticates.",
+		"token. If an administrator signs in through a trusted client, the token can carry the administrator's " +
+		"permissions.", "client_id": "The name by which the client authenticates.",
 	"client_secret": "The secret by which the client authenticates.", "scope": "Scopes, separated by spaces.", "scopes": "Names of scopes.", "roles": "Names of roles.",
 	"audiences": "The audiences that the client's tokens may have.", "audience": "The audience of the token. It must be one of the client's audiences.", "allowed_ips": "IP ranges from which the client may authenticate. Empty means all.",
 	"contact_email": "The email address for questions about the client.", "website_url": "The URL of the client's home page.", "webhook_url": "Keystone stores this URL, but sends nothing to it. To get events, create a webhook.",
 	"access_token_lifetime": "Lifetime of access tokens in seconds. 0 means the cluster's setting.", "refresh_token_lifetime": "Lifetime of refresh tokens in seconds. 0 means the cluster's setting.",
-	"token_format":          "The type in the header of the client's tokens: at+jwt (RFC 9068), or jwt for libraries that reject it. Empty means the cluster's setting.",
+	"token_format": "The `typ` header of the client's tokens: at+jwt (RFC 9068), or jwt for libraries that reject at+jwt. Empty " +
+		"means the cluster's setting.",
 	"token_algorithm":       "The signature algorithm of the client's tokens. Empty means the cluster's setting.",
-	"rate_limit_per_minute": "Maximum requests a minute. 0 means no separate limit.", "rate_limit_per_hour": "Maximum requests an hour. 0 means no separate limit.",
-	"redirect_uris": "URLs to which people return after signing in. A request must match one exactly, except for the port of http://127.0.0.1 and " +
-		"http://[::1]. Each must use https, http on the same machine, or a custom scheme that contains a dot.",
-	"first_party":                           "Whether the application is your own. Its users are not asked for consent, and it can get every scope that they have.",
+	"rate_limit_per_minute": "The maximum number of requests per minute. 0 means no separate limit.", "rate_limit_per_hour": "The " +
+		"maximum number of requests per hour. 0 means no separate limit.",
+	"redirect_uris": "URLs to which people return after signing in. The redirect_uri of a request must match one of these URLs exactly. " +
+		"For http://127.0.0.1 and http://[::1], the port may differ. Each URL must use https, http on the same machine, or a custom scheme " +
+		"that contains a dot.",
+	"first_party": "Whether the application is your own. Such an application does not need its users' consent, " +
+		"and can get every scope that the user has.",
 	"requestable_scopes":                    "Scopes that a third-party application can ask people for, in addition to openid, profile, email, phone, address, groups and offline_access.",
 	"grant_types":                           "The grant types that the client can use.",
 	"require_pkce":                          "Whether authorization requests need a code_challenge (RFC 7636).",
@@ -286,7 +291,8 @@ var commonDoc = map[string]string{ //nolint:gosec // words about secrets
 	"dpop_bound_access_tokens":              "Whether the client gets only access tokens that are bound to a key (RFC 9449).",
 	"jwks":                                  "The public keys with which the client signs, as a JWK Set. The client authenticates by private_key_jwt and has no secret.",
 	"last_used":                             "When the client last got a token, or null if it never did.", "total_requests": "How many tokens have been issued to the client.", "resource": "The resource that the scope applies to.", "action": "The action that the scope permits.",
-	"access_token": "The token to send in the Authorization header.", "refresh_token": "A token that can be exchanged once for new tokens.", "jti": "The id of the access token.",
+	"access_token": "The token to send in the Authorization header.", "refresh_token": "A single-use token that the client can exchange " +
+		"for new tokens.", "jti": "The id of the access token.",
 	"token": "An access token or a refresh token.", "message": "A message for people to read.", "sessions_terminated": "How many sessions were ended.",
 	"total": "The total number of results.", "page": "The number of this page.", "per_page": "Number of results on a page.", "pages": "How many pages.",
 	"sequence": "The sequence number of the event in the audit log.", "hash": "The hash of the event.", "time": "When it happened.", "checkpoints": "The signed checkpoints, oldest first.",

@@ -165,7 +165,8 @@ var (
 		{"leader", ""},
 		{"applied_index", 1042},
 		{"error", "temporarily_unavailable"},
-		{"error_description", "This node knows of no leader: the cluster is forming, electing, or has lost its majority."},
+		{"error_description", "This node knows of no leader: the cluster is starting up, is electing a leader, or has lost the majority " +
+			"of its nodes."},
 		{"timestamp", engine.SampleTime},
 		{"path", "/health"},
 		{"request_id", engine.SampleID},

@@ -44,7 +44,8 @@ func (a *API) health(x *engine.Exchange) error {
 		Status: "healthy", Version: a.Version, Node: a.Node,
 		Role: a.Cluster.Role(), Leader: a.Cluster.Leader(), AppliedIndex: a.Cluster.Applied(),
 	}
-	refusal := iam.Unavailable(time.Second, "This node knows of no leader: the cluster is forming, electing, or has lost its majority.")
+	refusal := iam.Unavailable(time.Second, "This node knows of no leader: the cluster is starting up, is electing a leader, or has lost "+
+		"the majority of its nodes.")
 	trouble, fresh := a.Cluster.Trouble(), a.Cluster.HasLease()
 	if fresh && a.Cluster.ReadOnly() {
 		health.Notice, trouble = "The disks of the cluster are full: nothing can be changed, but reading still works. Free some space.", nil
@@ -66,7 +67,8 @@ func (a *API) health(x *engine.Exchange) error {
 	case a.Hasher != nil && a.Hasher.Trouble() != nil:
 		refusal = iam.Unavailable(time.Second, "This node cannot check passwords, because its processes for hashing passwords are failing.")
 	case !fresh && !unleased:
-		refusal = iam.Unavailable(time.Second, "This node has no current lease from the leader, so it may have missed token revocations. Ask another node.")
+		refusal = iam.Unavailable(time.Second, "This node has no current lease from the leader (permission to answer from its own data), "+
+			"so the node may have missed token revocations. Ask another node.")
 	default:
 		x.Encode(health)
 		return nil

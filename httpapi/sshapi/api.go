@@ -29,7 +29,7 @@ func (a *API) Routes() []engine.Route {
 			Method: "POST", Path: "/ssh/login", Handle: engine.Handle(a.startLogin), Limit: engine.LimitAPI, Body: engine.BodyForm, Standard: true,
 			Doc: engine.Doc{
 				Tag: "SSH", Summary: "Begin a sign-in for an SSH certificate", ID: "startSSHLogin", Success: "The user code to show to the person, and the device code with which to poll `/ssh/certificate`.",
-				Text:  "It works like the device authorization endpoint of RFC 8628. `keystone ssh login` calls it.",
+				Text:  "This endpoint works like the device authorization endpoint of RFC 8628. The command `keystone ssh login` uses it.",
 				Fails: []iam.Code{iam.InvalidClient, iam.NotFound},
 			},
 		},
@@ -52,7 +52,8 @@ func (a *API) Routes() []engine.Route {
 			Method: "GET", Path: sshca.PathRevocationList, Handle: engine.Raw(a.revocationList), Limit: engine.LimitPage, LogDebug: true,
 			Doc: engine.Doc{
 				Tag: "SSH", Summary: "Get the SSH revocation list", ID: "sshRevocationList", Success: "The file for `RevokedKeys`, in OpenSSH's KRL format.",
-				Text:  "The list contains serial numbers of certificates, but no usernames. Replace the file on a host atomically, because sshd refuses all keys while it can't read the file.",
+				Text: "The list contains serial numbers of certificates, but no usernames. Replace the file on a host atomically, " +
+					"because sshd refuses all keys whenever the file is unreadable.",
 				Media: binaryFile, Schema: engine.Object{{"type", "string"}, {"format", "binary"}}, Fails: []iam.Code{iam.NotFound},
 			},
 		},

@@ -54,7 +54,8 @@ var (
 	}
 )
 
-const clientCredentials = "The caller authenticates with an access token, or with client credentials by HTTP Basic or in the body. In a form, these can be a signed `client_assertion` (RFC 7523)."
+const clientCredentials = "The caller authenticates with an access token, or with client credentials by HTTP Basic or in the body. In a " +
+	"form, the client credentials can be a signed `client_assertion` (RFC 7523)."
 
 // aboutUserinfo describes the endpoint of both methods.
 func aboutUserinfo(id string) engine.Doc {

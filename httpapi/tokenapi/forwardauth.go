@@ -20,21 +20,26 @@ func (a *API) verifyRoutes() []engine.Route {
 			Method: "GET", Path: engine.VerifyPath, Handle: engine.Handle(a.verify).Unless(a.verifyBrowser), Short: a.verifyShort, Auth: engine.Bearer, AnyAudience: true, Limit: engine.LimitRefused, NoStore: true, LogDebug: true,
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Authorize a request for a proxy", Success: "The request is allowed. The headers name the user.",
-				Text: "For `auth_request` in nginx, `forward_auth` in Caddy, `ForwardAuth` in Traefik and `ext_authz` in Envoy, which forward the " +
-					"Authorization header of a request. The response is also in the headers `X-Auth-Subject`, `X-Auth-Type`, `X-Auth-Client-Id`, " +
-					"`X-Auth-Username` (UTF-8), `X-Auth-Username-Encoded` (percent-encoded), `X-Auth-Scope` and `X-Auth-Roles`, which are always " +
-					"present. Each mapped claim of the application is in a header `X-Auth-Claim-NAME`, percent-encoded. A request that contains " +
-					"other values in these headers, in any spelling, is refused with 403. Browsers can use a cookie instead of a token if " +
-					"`application` has a redirect URI that ends with `/.keystone/callback` on the host in `X-Forwarded-Host`. A browser without " +
-					"the cookie is redirected to sign in, if the proxy sends `X-Forwarded-Uri`. With `mode`, the application's `open_paths` pass " +
-					"without credentials and without these headers. Any path below this one works too, with any method.",
+				Text: "Use this endpoint with `auth_request` in nginx, `forward_auth` in Caddy, `ForwardAuth` in Traefik or `ext_authz` " +
+					"in Envoy. The proxy forwards the Authorization header of each request. Keystone returns the result in the body, and " +
+					"also in the headers `X-Auth-Subject`, `X-Auth-Type`, `X-Auth-Client-Id`, " +
+					"`X-Auth-Username` (UTF-8), `X-Auth-Username-Encoded` (percent-encoded), `X-Auth-Scope` and `X-Auth-Roles`. These " +
+					"headers are always present. Each mapped claim of the application is in a header `X-Auth-Claim-NAME`, " +
+					"percent-encoded. If a request already has one of these headers with a different value, Keystone refuses it with " +
+					"403, however the header name is spelled. Browsers can use a cookie instead of a token. For that, the application " +
+					"needs a redirect URI that has the host from `X-Forwarded-Host` and ends with `/.keystone/callback`. A browser without " +
+					"the cookie is redirected to sign in, if the proxy sends `X-Forwarded-Uri`. If you set `mode`, requests for the " +
+					"application's `open_paths` need no credentials and get no identity headers. You can also call any path below this " +
+					"endpoint, with any method.",
 				Query: []engine.Parameter{
 					{Name: "scope", Text: "Scopes that the token needs, separated by spaces. `admin:x` implies `read:x` and `write:x`.", Schema: engine.Object{{"type", "string"}}},
 					{Name: "audience", Text: "Required audience of the token. Without this parameter, tokens of third-party applications are refused.", Schema: engine.Object{{"type", "string"}}},
 					{Name: "application", Text: "The `client_id` of the application behind the proxy; you can also send it in the header `X-Required-Application`. That application's access rules, second-factor requirement and claims then apply, whichever client the token was issued to. If the parameter is absent and the required audience is a `client_id`, that client is used. Otherwise the token's own client is used.", Schema: engine.Object{{"type", "string"}}},
-					{Name: "mode", Text: "Set this only if the proxy overwrites `X-Forwarded-Host` and `X-Forwarded-Uri`. Open paths and a shared sign-in for several " +
-						"hosts require it. Use `forward` if the proxy passes refusals and redirects on to the browser. Use `check` if the proxy understands only " +
-						"allow and deny. Use `explain` for a second request after a denial, whose response the proxy passes on to the browser. `keystone proxy config` sets " +
+					{Name: "mode", Text: "Set this only if the proxy overwrites `X-Forwarded-Host` and `X-Forwarded-Uri`. You need this " +
+						"parameter for `open_paths`, and for sharing one sign-in between several hosts. Use `forward` if the proxy passes " +
+						"refusals and redirects on to the browser. Use `check` if the proxy understands only " +
+						"allow and deny. Use `explain` if the proxy sends a second request after a denial, and passes that response on " +
+						"to the browser. `keystone proxy config` sets " +
 						"this parameter.", Schema: engine.Object{{"type", "string"}}},
 				},
 				Headers: []string{"X-Auth-Subject", "X-Auth-Type", "X-Auth-Client-Id", "X-Auth-Username", "X-Auth-Username-Encoded", "X-Auth-Scope", "X-Auth-Roles"},
@@ -57,7 +62,8 @@ func (a *API) verify(_ context.Context, x *engine.Exchange, _ engine.Nothing) (a
 	}
 	if client, known := a.View.Client(claims.ClientID); wanted == "" && known && client.ThirdParty {
 		// Else every application that people sign in to could open the operator's own, in their name or as itself.
-		return api.Verified{}, iam.Errorf(iam.InvalidToken, "The access token was issued to a third-party application: to accept it, name its audience in the request.")
+		return api.Verified{}, iam.Errorf(iam.InvalidToken, "The access token was issued to a third-party application: to accept the "+
+			"token, name its audience in the request.")
 	}
 	for _, wanted := range requiredScopes(x) {
 		if !iam.Grants(claims.Scope, wanted) {

@@ -29,7 +29,9 @@ func (a *API) introspectionRoutes() []engine.Route {
 			Method: "POST", Path: engine.BasePath + "/auth/introspect-batch", Handle: engine.Raw(a.introspectBatch), Auth: engine.ClientOrBearer, AnyAudience: true, Limit: engine.LimitByClient, Body: engine.BodyJSON, BodyLimit: engine.MaxChecksBody, NoStore: true, LogDebug: true, AllowStale: true,
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Introspect many tokens", Success: "The claims of each token, in the order of the request.",
-				Text:    "Accepts 1 to 100 tokens, and counts as one request for rate limits. The client authenticates with HTTP Basic or a bearer token. A user's token needs `admin:tokens`. With the header `Keystone-Cache-Stream`, a client with a cache lease learns how it may cache the results.",
+				Text: "Accepts 1 to 100 tokens, and counts as one request for rate limits. The client authenticates with HTTP Basic " +
+					"or a bearer token. A user's token needs `admin:tokens`. With the header `Keystone-Cache-Stream`, the response also " +
+					"says how the results may be cached. For that, the client needs permission to cache (a cache lease).",
 				Request: reflect.TypeFor[api.IntrospectBatchRequest](), Response: reflect.TypeFor[api.IntrospectBatchResponse](),
 				Bodies:  []engine.Sample{{Name: "tokens", Summary: "Two tokens", Value: engine.Object{{"tokens", []string{"eyJhbGciOiJFUzI1NiJ9.e30.c2ln", "eyJhbGciOiJFUzI1NiJ9.e30.b2xk"}}}}},
 				Answers: []engine.Sample{{Name: "answer", Summary: "One is active", Value: engine.Object{{"results", []engine.Object{{{"active", true}, {"sub", "billing"}}, {{"active", false}}}}}}},

@@ -19,7 +19,8 @@ func (a *API) revocationRoutes() []engine.Route {
 		Doc: engine.Doc{
 			Tag: "Authentication", Summary: "Get the revocation list", Success: "A signed JWT with all current revocations.",
 			Text: "For services that verify tokens offline. The Go package `client/verify` and the JavaScript module `/ui/verify.mjs` use it. " +
-				"To get only the new revocations, set `since` to the `until` of an earlier response. If that response is too old, you get the whole list, and the field `since` in the response is 0.",
+				"To get only the new revocations, set `since` to the `until` of an earlier response. If that earlier response is too " +
+				"old, you get the whole list, and the field `since` in the response is 0.",
 			Media: contentRevocations, Schema: engine.Object{{"type", "string"}},
 			Query:   []engine.Parameter{{Name: "since", Text: "The value of `until` in an earlier response.", Schema: engine.Object{{"type", "integer"}, {"minimum", 0}}}},
 			Cached:  true,

@@ -10,13 +10,30 @@ import (
 	"github.com/keystone-auth/keystone/internal/oauth"
 )
 
+// The longer descriptions of the token routes.
+const (
+	loginText = "`username` is the username or the email address, in upper or lower case. The response is the same for a wrong " +
+		"password and an unknown user. Keystone reveals that an account is disabled only if the password is right. After too " +
+		"many failures, Keystone locks the username, even if no account has that name. The response is then 423 for any " +
+		"password. If the user has a second factor, the response is 403 `second_factor_required` with an `mfa_token`. Within " +
+		"five minutes, send the `mfa_token` and an `otp` instead of the username and password."
+	refreshText = "A refresh token works once. If it is used again within ten seconds, you get the same response again, so that a " +
+		"client can retry after a lost response. If the token is used again after that, Keystone ends the session. If tokens " +
+		"are signed with HS256, you can also send a refresh token that was imported from your previous system. Such a token " +
+		"works only once, and starts a new session."
+	grantText = "The token endpoint of RFC 6749, with the grants `authorization_code`, `refresh_token`, `client_credentials`, " +
+		"`password`, device code (RFC 8628) and token exchange (RFC 8693). Clients authenticate with a secret or with " +
+		"`private_key_jwt` (RFC 7523). If the request has a proof in the header `DPoP`, the access token is bound to the key " +
+		"that signed the proof (RFC 9449)."
+)
+
 func (a *API) tokenRoutes() []engine.Route {
 	return []engine.Route{
 		{
 			Method: "POST", Path: engine.BasePath + "/auth/token", Handle: engine.Handle(a.login), Limit: engine.LimitByGrant, Timeout: engine.HashTimeout, Body: engine.BodyOAuth, NoStore: true,
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Log in a user", ID: "login", Success: "The tokens for a new session.",
-				Text:  "`username` is the username or the email address, in upper or lower case. The response is the same for a wrong password and an unknown user. It says that an account is disabled only if the password is right. After too many failures the name is locked, even if there is no such account: the response is 423 for any password. If the user has a second factor, the response is 403 `second_factor_required` with an `mfa_token`. Send that with an `otp` within five minutes, instead of the username and password.",
+				Text:  loginText,
 				Fails: []iam.Code{iam.AccountDisabled, iam.AccountLocked, iam.PasswordExpired, iam.SecondFactorRequired, iam.SecondFactorUnset},
 				Bodies: []engine.Sample{
 					{Name: "password", Summary: "Name and password", Value: engine.Object{{"username", "alice"}, {"password", "Correct-horse-7"}}},
@@ -28,9 +45,7 @@ func (a *API) tokenRoutes() []engine.Route {
 			Method: "POST", Path: engine.BasePath + "/auth/refresh", Handle: engine.Handle(a.refresh), Limit: engine.LimitByGrant, Body: engine.BodyOAuth, NoStore: true, Idempotent: true,
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Exchange a refresh token for new tokens", Success: "New tokens for the same session.",
-				Text: "A refresh token works once. If it is used again within ten seconds, you get the same response again, so that a client can " +
-					"retry after a lost response. If it is used again later, its session ends. If tokens are signed with HS256, a refresh token " +
-					"that was imported from your previous system also works once, and starts a new session.",
+				Text:   refreshText,
 				Fails:  []iam.Code{iam.AccountDisabled, iam.AccountLocked, iam.PasswordExpired},
 				Bodies: []engine.Sample{{Name: "refresh", Summary: "Only the token", Value: engine.Object{{"refresh_token", "ksr_0Zr3Nq8u"}}}}, Answers: []engine.Sample{tokenAnswer},
 			},
@@ -39,7 +54,8 @@ func (a *API) tokenRoutes() []engine.Route {
 			Method: "POST", Path: engine.BasePath + "/auth/service-token", Handle: engine.Handle(a.serviceToken), Limit: engine.LimitByGrant, Timeout: engine.HashTimeout, Body: engine.BodyOAuth, NoStore: true,
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Get a service token", Success: "A token for the client itself.",
-				Text:   "For confidential clients. They send their credentials with HTTP Basic or in the body. Requested scopes that the client does not have are left out.",
+				Text: "For confidential clients. They send their credentials with HTTP Basic or in the body. If the client requests a " +
+					"scope that it does not have, Keystone leaves that scope out of the token.",
 				Fails:  []iam.Code{iam.InvalidTarget},
 				Bodies: []engine.Sample{{Name: "credentials", Summary: "Credentials in the body", Value: engine.Object{{"client_id", "billing"}, {"client_secret", "ksc_5f0c9a"}, {"scope", "read:reports"}, {"audience", "https://reports.example"}}}}, Answers: []engine.Sample{serviceAnswer},
 			},
@@ -48,7 +64,8 @@ func (a *API) tokenRoutes() []engine.Route {
 			Method: "POST", Path: engine.BasePath + "/auth/revoke", Handle: engine.Handle(a.revoke), Auth: engine.ClientOrBearer, AnyAudience: true, Limit: engine.LimitAPI, Body: engine.BodyOAuth, NoStore: true, Idempotent: true, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Revoke a token", Success: "The token is revoked, or was not valid.",
-				Text:   clientCredentials + " The response is the same if the value is not a token. Tokens of other users or clients are revoked only if the caller has `admin:tokens`. Revoking a refresh token also ends its session.",
+				Text: clientCredentials + " The response is the same whether or not the value is a valid token. Tokens of other users " +
+					"or clients are revoked only if the caller has `admin:tokens`. Revoking a refresh token also ends its session.",
 				Bodies: aboutToken, Answers: []engine.Sample{{Name: "answer", Summary: "Always the same", Value: engine.Object{{"message", "Token revoked successfully"}}}},
 			},
 		},
@@ -56,7 +73,8 @@ func (a *API) tokenRoutes() []engine.Route {
 			Method: "POST", Path: engine.BasePath + "/auth/logout", Handle: engine.Handle(a.logout), Auth: engine.Bearer, AnyAudience: true, Limit: engine.LimitAPI, Body: engine.BodyOAuth, NoStore: true, Idempotent: true, Revokes: true, AfterDeadline: true,
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Log out", Success: "The session has ended, and its tokens are revoked.",
-				Text:   "Ends the session of the token, or all sessions of its user. To end all sessions, the token needs `write:profile` and Keystone as its audience.",
+				Text: "Ends the session of the token, or all sessions of its user. To end all sessions, the token must have the scope " +
+					"`write:profile`, and its audience must be Keystone.",
 				Fails:  []iam.Code{iam.InsufficientScope},
 				Bodies: []engine.Sample{{Name: "one", Summary: "This session", Value: engine.Object{}}, {Name: "all", Summary: "All sessions", Value: engine.Object{{"all_sessions", true}}}},
 			},
@@ -65,7 +83,7 @@ func (a *API) tokenRoutes() []engine.Route {
 			Method: "POST", Path: oauth.TokenPath, Handle: engine.Handle(a.grant), Limit: engine.LimitByGrant, Timeout: engine.HashTimeout, Body: engine.BodyForm, NoStore: true, Idempotent: true, Standard: true, AnyOrigin: true,
 			Doc: engine.Doc{
 				Tag: "OAuth 2.0", Summary: "Get tokens (OAuth 2.0)", ID: "oauthToken", Success: "The tokens.",
-				Text:  "The token endpoint of RFC 6749, with the grants `authorization_code`, `refresh_token`, `client_credentials`, `password`, device code (RFC 8628) and token exchange (RFC 8693). Clients authenticate with a secret or with `private_key_jwt` (RFC 7523). With a proof in the header `DPoP`, the access token is bound to its key (RFC 9449).",
+				Text:  grantText,
 				Fails: []iam.Code{iam.AccountDisabled, iam.AccountLocked, iam.PasswordExpired, iam.InvalidTarget, iam.InvalidProof, iam.AuthorizationPending, iam.SlowDown, iam.AccessDenied, iam.ExpiredToken},
 				Bodies: []engine.Sample{
 					{Name: "password", Summary: "User", Value: engine.Object{{"grant_type", "password"}, {"username", "alice"}, {"password", "Correct-horse-7"}, {"scope", "read:profile"}}},
