@@ -16,7 +16,7 @@ func registerGauges(c Config) {
 		{"keystone_hash_running", "Password hashes that are being computed.", func() float64 { return float64(c.Hasher.Stats().Running) }},
 		{"keystone_hash_waiting", "Logins that are waiting for their password to be checked.", func() float64 { return float64(c.Hasher.Stats().Waiting) }},
 		{"keystone_view_remembered_tokens", "Verified tokens in memory.", func() float64 { return float64(c.View.Stats().Remembered) }},
-		{"keystone_view_remembered_bytes", "Approximate memory for verified tokens.", func() float64 { return float64(c.View.Stats().Bytes) }},
+		{"keystone_view_remembered_bytes", "Approximate memory that the cache of verified tokens uses.", func() float64 { return float64(c.View.Stats().Bytes) }},
 		{"keystone_view_revocations", "Revocations in memory.", func() float64 { return float64(c.View.Stats().Revocations) }},
 		{"keystone_view_clients", "Clients in memory.", func() float64 { return float64(c.View.Stats().Clients) }},
 	}

@@ -32,13 +32,14 @@ func backupCreateCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "create FILE",
 		Short: "Back up a running cluster to an encrypted file",
-		Long: `Gets a consistent copy of the cluster's data from a running node, compresses it and encrypts it with age. The node keeps
-working. The file gets its final name only when it is complete and verified.
+		Long: `Gets a consistent copy of the cluster's data from a running node. The command compresses the copy and encrypts it in the
+age file format. The node keeps working during the backup. The file gets its final name only when it is complete and
+verified.
 
-You can encrypt the backup for age recipients (public keys) or with a passphrase. Each recipient can decrypt the backup
-alone. The passphrase comes from --passphrase-file or KEYSTONE_BACKUP_PASSPHRASE. If you give neither recipients nor a
-passphrase, the command asks for a passphrase. With --plain, the backup is not encrypted. Anybody who can read the file
-can then try to guess passwords from the hashes in it.
+You can encrypt the backup for age recipients (public keys) or with a passphrase. Any one of the recipients can decrypt
+the backup. The passphrase comes from --passphrase-file or KEYSTONE_BACKUP_PASSPHRASE. If you give neither recipients
+nor a passphrase, the command asks for a passphrase. With --plain, the backup is not encrypted. Anybody who can read the
+file can then try to guess passwords from the hashes in it.
 
 The signing keys in a backup are encrypted with the cluster secret, which no backup contains. So keep a copy of the
 cluster secret too, in a different place. If you use --url, your token needs the scope admin:backup.`,
@@ -119,7 +120,7 @@ func (k *keyFlags) keys(cmd *cobra.Command, file string) (keys backup.Keys, err 
 		}
 		return backup.FromPassphrase(passphrase)
 	case need == backup.NeedIdentity && len(k.identities) == 0:
-		return keys, fmt.Errorf("the backup %s is encrypted for recipients: use --identity to name a file with the private key of one of them", file)
+		return keys, fmt.Errorf("the backup %s is encrypted for recipients: use --identity to name a file with one recipient's private key", file)
 	}
 	return backup.FromIdentities(k.identities)
 }
@@ -129,13 +130,13 @@ func backupVerifyCommand() *cobra.Command {
 	cmd := cli.JSONFlag(&cobra.Command{
 		Use:   "verify FILE",
 		Short: "Check that a backup is complete and genuine",
-		Long: `Decrypts a backup and checks its checksums, every row and index, the whole audit log and the state hash. This needs no
-running node.
+		Long: `Decrypts a backup and checks that it is intact. The check covers the checksums, every row and index, the whole audit
+log, and the hash of all the data. This needs no running node.
 
 If the cluster secret is available (KEYSTONE_SECRET, KEYSTONE_SECRET_FILE or the data folder), the command also checks
 that a node of that cluster made the backup.
 
-The backup is unpacked into TMPDIR for the check. Only your user can read it there.`,
+For the check, the command unpacks the backup into the folder TMPDIR. Only you can read the unpacked files.`,
 		Example: `  keystone backup verify monday.ksb --identity ./identity
   keystone backup verify monday.ksb --passphrase-file ./passphrase --json`,
 		Args: cobra.ExactArgs(1),
@@ -236,7 +237,7 @@ func backupListCommand() *cobra.Command {
 	cmd := cli.JSONFlag(&cobra.Command{
 		Use:     "list [FOLDER]",
 		Short:   "List the scheduled backups, newest first",
-		Long:    "Lists the scheduled backups in a folder of this machine. The default is the folder that the backup schedule names.",
+		Long:    "Lists the scheduled backups in a folder of this machine. By default, the command uses the folder from the backup schedule.",
 		Example: "  keystone backup list\n  keystone backup list /var/backups/keystone",
 		Args:    cobra.MaximumNArgs(1),
 	})
@@ -270,22 +271,22 @@ func restoreCommand() *cobra.Command {
 		Short: "Restore a backup into the empty data folder of one node",
 		Long: `Restores a backup into an empty data folder. The whole backup is checked before anything is written. The result is a
 cluster of one node. Restore on one node only. Start that node with keystone serve. Then start the other nodes with
-empty data folders, using either --join or the same --initial list as before.
+empty data folders, and pass them either --join or the same --initial list as before.
 
 Give this command the same node name, address and cluster secret that you give to keystone serve.
 
-All tokens, sessions and mailed links from before the restore stop working, because some of them may have been revoked
-since the backup. Everybody has to sign in again, with the password they had at the time of the backup. The signing keys
-are replaced. If you use HS256, its shared key is not replaced, so services that verify tokens themselves accept old
-tokens until these expire. API keys are suspended until you resume them. The command lists everything that was ended,
-suspended or lost, and what to do about it.
+All existing tokens, sessions and mailed links stop working, because the backup does not record which of them were
+revoked later. Everybody has to sign in again, with the password they had at the time of the backup. The signing keys
+are replaced. The shared key for HS256, if you use one, is not replaced. Services that verify HS256 tokens themselves
+therefore accept the old tokens until those tokens expire. API keys are suspended until you resume them. The command
+lists everything that was ended, suspended or lost, and what to do about it.
 
-If a restore fails, keystone serve refuses to start on that data folder, so that you don't get an empty cluster by
+If a restore fails, "keystone serve" refuses to start on that data folder, so that you don't get an empty cluster by
 mistake.
 
 Make sure that no node of the old cluster starts again. Otherwise you have two clusters with the same name.
 
-With --force-new-cluster the cluster gets a new ID. You need this for a backup that was made with another cluster
+With --force-new-cluster the cluster gets a new ID. You need this flag if the backup was made with another cluster
 secret. If you give no secret, a new one is created. Keystone cannot check who made such a backup, so restore only
 backups that you trust.`,
 		Example: `  keystone restore monday.ksb --identity ./identity --name a --cluster 10.0.0.7:7400 --data /var/lib/keystone

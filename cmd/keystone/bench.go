@@ -42,8 +42,8 @@ func benchCommand() *cobra.Command {
 	}
 	cmd := cli.Group("bench", "Run a load test against a cluster", commands...)
 	cmd.Long = `Measures a cluster over HTTP. Each scenario creates the users, clients and tokens that it needs, and removes them
-afterwards. This needs an administrator: the data folder of a node on this machine (--data), or a token
-(KEYSTONE_TOKEN or --token-file, with --url).
+afterwards. This requires administrator access. Either give the data folder of a node on this machine (--data), or give
+--url and a token (KEYSTONE_TOKEN or --token-file).
 
 Rate limits would distort the results. --exempt turns them off for the accounts of this run only. To use --exempt, you
 need the scope admin:cluster. The audit log records its use.
@@ -60,6 +60,7 @@ func scenarioCommand(s bench.Scenario) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   s.Name,
 		Short: "Load test: " + s.Summary,
+		Long:  "Runs a load test against a cluster. The test measures this scenario: " + s.Summary + ".",
 		Example: fmt.Sprintf(`  keystone bench %[1]s --data ./my-cluster
   keystone bench %[1]s --data ./my-cluster/node-1 --url http://127.0.0.1:8001 --rate 500 --report ./report`, s.Name),
 		Args: cobra.NoArgs,
@@ -86,9 +87,9 @@ func (o *benchOptions) flags(cmd *cobra.Command, s bench.Scenario) {
 	operator.CAFlag(cmd)
 	f.StringVar(&o.connections, "connections", "64", "number of connections, spread over the nodes")
 	f.StringVar(&o.rate, "rate", "0", "requests per second, sent on a fixed schedule (open loop). With 0, each connection waits for a response before it sends the next request (closed loop)")
-	f.BoolVar(&o.plan.Exempt, "exempt", false, "lift the rate limits for the accounts of this run")
+	f.BoolVar(&o.plan.Exempt, "exempt", false, "turn off rate limits for the accounts that this load test creates")
 	if s.Name != "failover" {
-		f.DurationVar(&o.plan.P99, "p99", 0, "search for the highest rate at which the p99 latency stays within this time, such as 5ms; --rate is then the upper bound")
+		f.DurationVar(&o.plan.P99, "p99", 0, "limit for the p99 latency, such as 5ms. The command searches for the highest request rate that meets this limit, up to the value of --rate")
 	}
 	f.DurationVar(&o.plan.Warmup, "warmup", 2*time.Second, "length of the warm-up")
 	f.DurationVar(&o.plan.Duration, "duration", duration, "length of a round")
@@ -101,14 +102,14 @@ func (o *benchOptions) flags(cmd *cobra.Command, s bench.Scenario) {
 	f.StringVar(&o.mix, "mix", "valid=90,revoked=5,expired=0,garbage=5", "mix of tokens to introspect; expired tokens take a minute to prepare")
 	f.StringVar(&o.auth, "auth", "basic", "authentication for introspection: basic or bearer")
 	if s.Name == "failover" {
-		f.StringVar(&o.kill, "kill", "", "process ID of a local node to kill one third of the way into the first round (default: you kill a node yourself)")
+		f.StringVar(&o.kill, "kill", "", "process ID of a node on this machine. The command kills that node after one third of the first round (default: you kill a node yourself)")
 	}
 	if s.Foreign {
 		f.StringVar(&o.site.TokenURL, "token-url", "", "token endpoint of any OAuth 2 server")
 		f.StringVar(&o.site.IntrospectURL, "introspect-url", "", "introspection endpoint of any OAuth 2 server")
 		f.StringVar(&o.site.RevokeURL, "revoke-url", "", "revocation endpoint of any OAuth 2 server")
-		f.StringVar(&o.site.ClientID, "client-id", "", "client ID at that OAuth 2 server")
-		f.StringVar(&o.secretFile, "client-secret-file", "", "file with the secret of that client, or - for standard input (default: "+benchSecretVariable+")")
+		f.StringVar(&o.site.ClientID, "client-id", "", "client ID to use when you test another OAuth 2 server")
+		f.StringVar(&o.secretFile, "client-secret-file", "", "file with the secret of the client in --client-id, or - for standard input (default: "+benchSecretVariable+")")
 	}
 }
 
@@ -197,7 +198,7 @@ func killer(text string, live *liveLine) (func() error, error) {
 	}
 	process, err := os.FindProcess(pid)
 	if err != nil || process.Signal(syscall.Signal(0)) != nil {
-		return nil, fmt.Errorf("--kill: there is no process %d that this user may end", pid)
+		return nil, fmt.Errorf("--kill: process %d does not exist, or you are not allowed to end it", pid)
 	}
 	return func() error {
 		live.say(fmt.Sprintf("killing process %d", pid))

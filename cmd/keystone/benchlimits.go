@@ -24,14 +24,15 @@ func benchLimitsCommand() *cobra.Command {
 		Use:   "limits",
 		Short: "Compare Keystone with the minimum cost of the same work on this machine",
 		Long: `Starts three nodes and a minimal server on this machine. The command then compares each of Keystone's operations with a
-baseline, which is the least work that the operation could need. For example, it compares introspection with an empty
-HTTP handler, a login with one password hash, and a refresh with one write to an empty log.
+baseline, which is the least work that the operation could need. For example, the baseline for introspection is an empty
+HTTP handler. The baseline for a login is one password hash, and the baseline for a refresh is one write to an empty
+log.
 
-Look at the ratios, because other load on the machine slows Keystone and the baseline alike. The command fails if a
-ratio misses its target by more than the variation between the rounds. It also fails if Keystone gives a wrong answer
-under load.
+Judge the results by the ratio between Keystone and the baseline, because other programs on the machine slow both down
+equally. The command fails if a ratio misses its target by more than the variation between the rounds. It also fails if
+Keystone gives a wrong answer under load.
 
-With --against it compares this build with another one, for example with the last release.`,
+With --against, the command compares this build of Keystone with another build, such as the last release.`,
 		Example: `  keystone bench limits
   keystone bench limits --only introspect,login --rounds 7
   keystone bench limits --against ./keystone-1.0`,
@@ -41,9 +42,9 @@ With --against it compares this build with another one, for example with the las
 	f.StringVar(&rounds, "rounds", "3", "number of rounds for each row")
 	f.StringVar(&connections, "connections", "64", "number of connections")
 	f.StringVar(&port, "port", "9000", "lowest HTTP port for the nodes")
-	f.StringVar(&tokens, "tokens", "1000000", "number of tokens to create for the measurements that normally use a million tokens")
+	f.StringVar(&tokens, "tokens", "1000000", "number of tokens to create for the large measurements, which normally use a million")
 	f.DurationVar(&o.Duration, "duration", 3*time.Second, "length of each measurement")
-	f.StringSliceVar(&o.Only, "only", nil, "measurements to run, by the names of their rows in the result, comma-separated (default: all)")
+	f.StringSliceVar(&o.Only, "only", nil, "measurements to run, comma-separated; use the row names from the result table (default: all)")
 	f.StringVar(&report, "report", "", "folder for limits.json")
 	f.StringVar(&o.Against, "against", "", "path of another keystone program to compare with")
 	f.DurationVar(&o.Soak, "soak", 20*time.Minute, "length of the soak test")

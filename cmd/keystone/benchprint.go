@@ -125,7 +125,7 @@ func benchCompareCommand() *cobra.Command {
 		Example: "  keystone bench compare ./before ./after/report.json",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return errors.New("keystone bench compare needs two reports: name two folders that --report wrote, or their report.json")
+				return errors.New("keystone bench compare needs two reports: for each, give the folder that --report created, or the file report.json in that folder")
 			}
 			return nil
 		},

@@ -16,11 +16,12 @@ func clusterRemoveCommand() *cobra.Command {
 	return onNode(&cobra.Command{
 		Use:   "remove NAME",
 		Short: "Remove a node from the cluster",
-		Long: `Removes a node from the cluster, whether it is running or not. The other nodes reject it at once, and it stops. The
-command is refused if the remaining nodes would have no majority. To rejoin, the node needs an empty data folder.
+		Long: `Removes a running or stopped node from the cluster. The other nodes reject the removed node at once, and the removed
+node stops. The command is refused if the remaining nodes would have no majority. To rejoin, the node needs an empty
+data folder.
 
-Anybody with the cluster secret can join again. If somebody else may control the node, also replace the secret (keystone
-secret rotate) and revoke everything that was issued (keystone cluster revoke-all).
+Anybody who has the cluster secret can add a node again. If an attacker may control the removed node, also replace the
+secret with "keystone secret rotate". Then revoke all tokens and sessions with "keystone cluster revoke-all".
 
 Don't remove a node that is only stopped, or that lost its disk. Just start it again.`,
 		Example: `  keystone cluster remove b --yes`,
@@ -31,9 +32,9 @@ func clusterPromoteCommand() *cobra.Command {
 	return onNode(&cobra.Command{
 		Use:   "promote NAME",
 		Short: "Make a demoted node a voter again",
-		Long: `Makes a node a voter again after keystone cluster demote. New nodes don't need this command: they become voters once
-they have kept up with the leader for ten seconds. The command is refused if the node is down, is too far behind the
-leader, or was started with --non-voter.`,
+		Long: `Makes a demoted node a voter again. New nodes don't need this command: they become voters automatically after they have
+kept up with the leader for ten seconds. The command is refused if the node is down, is too far behind the leader, or
+was started with --non-voter.`,
 		Example: `  keystone cluster promote b`,
 	}, "", "%s votes", "The node %s is now a voter.", (*client.Client).PromoteNode)
 }
@@ -44,8 +45,8 @@ func clusterDemoteCommand() *cobra.Command {
 		Short: "Make a node a non-voter, which answers requests but never leads",
 		Long: `Makes a node a non-voter, which does not count toward the majority. The node stays a non-voter, even after a restart,
 until you promote it again. It still answers requests, and it still stores every secret, password hash and signing key.
-If the node is the leader, another node becomes the leader first. The command is refused if the remaining voters would
-have no majority.
+If the node is the leader, another node becomes the leader first. Keystone refuses the command if the remaining voters
+could not form a majority.
 
 A cluster with three voters keeps working if one voter fails. A cluster with two voters needs both of them.`,
 		Example: `  keystone cluster demote b --yes`,
@@ -78,9 +79,9 @@ func clusterTransferCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "transfer [NAME]",
 		Short: "Make another node the leader",
-		Long: `Makes the named node the leader. If you name no node, any other voter becomes the leader. The cluster keeps answering
-requests, and changes wait for a few milliseconds. When you stop the leader, it hands over to another node
-automatically.`,
+		Long: `Makes the named node the leader. If you name no node, any other voter becomes the leader. During the transfer, the
+cluster keeps answering requests, but writes are delayed by a few milliseconds. When you stop the leader, it passes the
+leadership to another node automatically.`,
 		Example: `  keystone cluster transfer
   keystone cluster transfer b`,
 		Args: cobra.MaximumNArgs(1),

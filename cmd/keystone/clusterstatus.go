@@ -25,8 +25,9 @@ func clusterStatusCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "status",
 		Short: "Show the nodes, the leader, and whether all are up to date",
-		Long: `Shows all nodes, as seen by the node on this machine. LAG is how many log entries a node is behind the leader. STATE
-HASH shows whether a node has the same data as this node, compared at the same log index.`,
+		Long: `Shows all nodes, as seen by the node on this machine. The column LAG shows by how many log entries a node is behind the
+leader. The column STATE HASH shows whether a node has the same data as this node. The data is compared at the same
+position in the log.`,
 		Example: `  keystone cluster status
   keystone cluster status --data /var/lib/keystone --json`,
 		Args: cobra.NoArgs,
@@ -50,8 +51,8 @@ func clusterRevokeAllCommand() *cobra.Command {
 		Aliases: []string{"invalidate-all"},
 		Short:   "Revoke every token and session in the cluster",
 		Long: `Revokes every token, session and emailed link on all nodes, and replaces the signing keys. Everybody has to sign in
-again. Use it if tokens or keys may have been stolen and you don't know which. You don't need it after restoring a
-backup, because a restore already revokes everything.`,
+again. Use this command if tokens or keys may have been stolen and you don't know which ones. You don't need it after
+restoring a backup, because a restore already revokes everything.`,
 		Example: `  keystone cluster revoke-all --reason "a node was stolen" --yes`,
 		Args:    cobra.NoArgs,
 	}))
@@ -71,7 +72,7 @@ backup, because a restore already revokes everything.`,
 			if err != nil {
 				return fmt.Errorf("nothing was revoked: %w", err)
 			}
-			if cli.Summarize(cmd, "Revoked all tokens and sessions, and replaced the signing keys. The cluster is now in epoch %d.", e.Number) {
+			if cli.Summarize(cmd, "Revoked all tokens and sessions, and replaced the signing keys. The cluster is now in epoch %d, and refuses all tokens from earlier epochs.", e.Number) {
 				return nil
 			}
 			return cli.Present(cmd, e, table.Row{"epoch", "begun", "reason"}, []table.Row{{e.Number, e.RaisedAt, e.Reason}})

@@ -18,13 +18,13 @@ const commandsIntroduction = `# Commands
 
 *Made from the program's own help by ` + "`make docs`" + `.*
 
-Every command explains itself with ` + "`--help`" + `. By default, a command talks to the node whose data is in the folder ` + "`--data`" + `. It uses a socket that only
-root and the owner of that folder can open, so it needs no password. With ` + "`--url`" + ` and a token, a command talks to a remote node instead. The
+Every command explains itself with ` + "`--help`" + `. By default, a command talks to the node whose data is in the folder ` + "`--data`" + `. The command uses a Unix socket that only
+root and the owner of that folder can open, so you need no password. With ` + "`--url`" + ` and a token, a command talks to a remote node instead. The
 flags of a node are settings, which you can also put into environment variables or a file: see [Configuration](configuration.md).
 
 A command that succeeds exits with 0. Otherwise it prints one sentence on standard error and exits with 1.
 
-At a terminal, a command that changes something says what it has changed, and an error names the flag and its value. If the output
+At a terminal, commands say what they have changed, and errors name the wrong flag and its value. If the output
 goes to a pipe or a file, commands print tables and the API's error codes instead. For scripts, use --json.
 `
 

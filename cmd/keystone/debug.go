@@ -26,8 +26,9 @@ func debugProfileCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "profile [cpu|heap|goroutine]",
 		Short: "Record where a node spends processor time or memory",
-		Long: `Takes a profile of the node on this machine, for go tool pprof. The default is cpu. A profile holds names of functions and
-counts, and no data of users. It is only available on the node's own machine, and works even without a leader.`,
+		Long: `Records a performance profile of the node on this machine. You can read the profile with "go tool pprof". By default,
+the command records a CPU profile. A profile contains function names and counters, but no user data. The command works
+only on the node's own machine, and it works even if the cluster has no leader.`,
 		Example: `  keystone debug profile --duration 30s
   keystone debug profile heap --output heap.pprof`,
 		Args: cobra.MaximumNArgs(1), ValidArgs: []string{"cpu", "heap", "goroutine"},

@@ -15,8 +15,8 @@ func docsCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "docs FOLDER",
 		Short: "Write the documentation as web pages",
-		Long: `Writes the documentation of this version to a folder, which it creates. Open index.html there in a browser.
-Every node serves the same pages at /docs/guide/.`,
+		Long: `Creates a folder, and writes the documentation of this version into it. To read the documentation, open the file
+index.html in a browser. Every node serves the same pages at /docs/guide/.`,
 		Example: "  keystone docs ./keystone-docs",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

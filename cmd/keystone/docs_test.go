@@ -46,13 +46,13 @@ const configurationIntroduction = `# Configuration
 You can set each setting with a flag, an environment variable or a line in a YAML file. If a setting is given in several places,
 a flag overrides a variable, and a variable overrides the file. Empty variables are ignored.
 
-- **File:** pass it with ` + "`--config`" + ` or ` + "`KEYSTONE_CONFIG`" + `. In the file, each setting has the name of its variable, in lower case. Lists can be
+- **File:** pass it with ` + "`--config`" + ` or ` + "`KEYSTONE_CONFIG`" + `. In the file, write the variable's name in lower case. Lists can be
   YAML lists. If a key is unknown or repeated, or a value is invalid, the node does not start, and the error names the line.
 - **.env:** ` + "`--config .env`" + ` reads a file of variables, which may contain secrets. Quotes and comments work; references to other variables don't.
 - **Secrets** cannot be in a YAML file or on the command line. Put them into files, and set ` + "`NAME_FILE`" + ` (in the file: ` + "`name_file`" + `).
-- **Cluster** marks settings that all nodes share. The first node of a new cluster sets their initial values. Later, change them with
+- **Cluster** marks settings that all nodes share. Their initial values come from the configuration of the first node of a new cluster. Later, change them with
   ` + "`keystone settings set`" + `, without a restart. If a node's own configuration has a different value, the node's log and ` + "`keystone cluster status`" + ` report the difference.
-- Relative paths start at the folder in which you start the program.
+- Relative paths are resolved from the folder in which you start the program.
 - ` + "`keystone config check`" + ` reports all problems without starting a node. ` + "`keystone config show`" + ` shows the values and where they come from.
 - Unknown variables that begin with ` + "`KEYSTONE_`" + ` have no effect, and are listed in the log. ` + "`REDIS_URL`" + ` is accepted for compatibility, and
   has no effect either.
@@ -137,7 +137,7 @@ Set up alerts for these conditions:
 
 | condition | meaning |
 |---|---|
-| ` + "`keystone_raft_leader_known == 0`" + ` or ` + "`keystone_lease_held == 0`" + ` for more than some seconds | The node cannot answer |
+| ` + "`keystone_raft_leader_known == 0`" + ` or ` + "`keystone_lease_held == 0`" + ` for more than some seconds | The node cannot answer requests |
 | ` + "`keystone_disk_full == 1`" + ` | The disk is nearly full, and the node gave up the leadership |
 | ` + "`increase(keystone_clock_jumps_total[1h]) > 0`" + ` | The clock of the machine is not reliable |
 | ` + "`keystone_raft_apply_lag`" + ` keeps growing | The node is too slow |
@@ -145,7 +145,7 @@ Set up alerts for these conditions:
 | ` + "`increase(keystone_hash_refused_total[5m]) > 0`" + ` | There are more logins than the processors can check |
 | ` + "`increase(auth_attempts_total{result=\"error\"}[5m]) > 0`" + ` | Logins fail because of an error, not a wrong password |
 | ` + "`process_open_fds / process_max_fds > 0.8`" + ` | The node is running out of file descriptors |
-| ` + "`0 < keystone_tls_certificate_expiry_seconds < time() + 14 * 86400`" + ` | The certificate of the API expires in two weeks |
+| ` + "`0 < keystone_tls_certificate_expiry_seconds < time() + 14 * 86400`" + ` | The API's certificate expires within two weeks |
 
 There are also the usual ` + "`go_*` and `process_*`" + ` of the Prometheus client library.
 

@@ -32,28 +32,30 @@ func exportCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(databaseFlag(&cobra.Command{
 		Use:   "export",
 		Short: "Export everything to a PostgreSQL database",
-		Long: `Writes a consistent copy of the cluster's data into a PostgreSQL database (14 or newer). It creates the tables that the
-manual documents: users, roles, scopes, service_clients, the tables that link them, user_sessions and refresh_tokens.
-The table refresh_tokens contains only tokens that are still valid and were issued by the system from which you moved to
-Keystone. Other data, such as the audit log, goes into tables whose names begin with keystone_. keystone import reads
-users, roles, scopes and clients from both sets of tables.
+		Long: `Writes a consistent copy of the cluster's data into a PostgreSQL database (14 or newer). The command creates the tables
+users, roles, scopes, service_clients, user_sessions and refresh_tokens, and the join tables between them. The manual
+describes these tables. The table refresh_tokens contains only the still valid tokens that your previous system issued
+before you moved to Keystone. Other data, such as the audit log, goes into tables whose names begin with "keystone_".
+The command "keystone import" reads users, roles, scopes and clients from both sets of tables.
 
 If the database already contains an export, only the differences are written. Rows that did not come from an export are
-replaced only with --overwrite. Everything happens in one transaction, so other readers see the old or the new copy.
+replaced only with --overwrite. Everything happens in one transaction, so other programs that read the database see
+either the complete old copy or the complete new copy.
 
 Signing keys, Keystone's refresh tokens and mailed links are not exported: use keystone backup for them. Usernames are
-written in lower case. Client secrets are written as SHA-256 hashes, marked {keystone-sha256}, and passwords as hashes.
-Anybody who can read the database can try to guess passwords, so protect it like a backup.
+written in lower case. Passwords are written as hashes. Client secrets are written as SHA-256 hashes that are marked
+with {keystone-sha256}. Anybody who can read the database can try to guess passwords, so protect the database as
+carefully as a backup.
 
-With --authenticator-apps, people can keep their authenticator apps in another system: the table authenticator_apps then
-holds their secrets in plain text. Anybody who reads that table can generate everybody's codes, so delete the table once
-the other system has the secrets. The next export without the flag also deletes the table. You can use this flag only on
-the machine of a node, and the audit log records its use. --second-factors also exports these secrets, and adds
-passkeys, hashed recovery codes, and email and SMS factors. --connected-accounts adds the accounts that people have at
-identity providers.
+Use --authenticator-apps if people should keep using their authenticator apps after a move to another system. The table
+authenticator_apps then contains the apps' secrets in plain text. Anybody who reads that table can generate everybody's
+codes, so delete the table as soon as the other system has imported the secrets. The next export without the flag also
+deletes the table. You can use this flag only on the machine of a node, and the audit log records its use. The flag
+--second-factors exports the same secrets, and also passkeys, hashed recovery codes, and email and SMS factors. The flag
+--connected-accounts exports the accounts that people have at identity providers.
 
-With --follow the command keeps running and writes every later change. TMPDIR needs about as much free space as the
-state file, and twice as much with --follow.`,
+With --follow the command keeps running and writes every later change. The free space in the folder TMPDIR must be about
+the size of the node's state file, or twice that size with --follow.`,
 		Example: `  keystone export --to postgres://keystone@db.example.org/reports
   DATABASE_URL_FILE=/run/secrets/database keystone export --follow --every 1m`,
 		Args: cobra.NoArgs,

@@ -32,16 +32,18 @@ func importCommand() *cobra.Command {
 	cmd := sourceFlags(operator.Command(&cobra.Command{
 		Use:   "import",
 		Short: "Import users, roles and clients from a file or a PostgreSQL database",
-		Long: `Imports users, roles, scopes and clients from a PostgreSQL database, with their ids and password hashes. It first
-shows which tables and columns it uses. The database is only read.
+		Long: `Imports users, roles, scopes and clients from a PostgreSQL database, with their ids and password hashes. The command
+first shows which tables and columns it uses. It never changes the database.
 
---from also takes a file: CSV, LDIF, htpasswd, a Keycloak realm export or an Auth0 export. Its format is detected.
-An import from a file never deletes users. It updates only the users that an earlier import with the same --name created.
+You can also pass a file to --from: CSV, LDIF, htpasswd, a Keycloak realm export or an Auth0 export. Keystone detects
+the format. An import from a file never deletes users. It updates an existing user only if an earlier import with the
+same --name created that user.
 
-You can run the command again at any time, from any machine. After an interruption it continues where it stopped. After
-a complete import, the next run imports only the changes at the source, and keeps the changes made in Keystone.
+You can run the command again at any time, from any machine. An interrupted import continues where it stopped. After a
+complete import, the next run imports only the data that has changed in the source. Changes that you made in Keystone
+are kept.
 
-Rows that cannot be imported are reported, and all others are imported.`,
+If some rows cannot be imported, the command reports them and imports the rest.`,
 		Example: `  DATABASE_URL=postgres://app@db.example.org/app keystone import --dry-run
   keystone import --from postgres://app@db.example.org/app --report notes.jsonl
   keystone import --from people.csv --dry-run
@@ -53,7 +55,7 @@ Rows that cannot be imported are reported, and all others are imported.`,
 	cmd.Flags().Lookup("url").Usage = "use the nodes at these addresses, comma-separated; needs a token in " + cli.TokenVariable + " or --token-file"
 	f := cli.JSONFlag(cmd).Flags()
 	f.BoolVar(&run.o.DryRun, "dry-run", false, "check everything, but change nothing")
-	f.BoolVar(&run.o.Sessions, "sessions", false, "also import the refresh tokens that are still valid; use this if the cluster accepts the tokens of the system that you are moving from")
+	f.BoolVar(&run.o.Sessions, "sessions", false, "also import the refresh tokens that are still valid; use this if the cluster accepts tokens from your previous system")
 	f.BoolVar(&run.o.RateLimits, "rate-limits", false, rateLimitsUsage)
 	f.BoolVar(&run.o.Restart, "restart", false, "start from the beginning, even if an earlier run was interrupted")
 	f.StringVar(&run.o.OnConflict, "on-conflict", api.ConflictSkip, "what to do if a username, email address or client_id is already in use: skip, rename or fail")
@@ -74,7 +76,7 @@ Rows that cannot be imported are reported, and all others are imported.`,
 	return cmd
 }
 
-const rateLimitsUsage = "also import the rate limits of clients; the system that you are moving from stored these limits but never enforced them"
+const rateLimitsUsage = "also import the rate limits of clients. Your previous system stored these limits, but never enforced them"
 
 // sourceFlags gives a command the flags that say which database it reads.
 func sourceFlags(cmd *cobra.Command) *cobra.Command {
@@ -218,9 +220,9 @@ func importMappingCommand() *cobra.Command {
 	cmd := sourceFlags(&cobra.Command{
 		Use:   "mapping",
 		Short: "Print a mapping file for a database with different table or column names",
-		Long: `Reads the table and column names of a database and prints a file for keystone import --mapping. Names that already match
-the schema in the manual need no mapping, so they are commented out. For each other name, the file suggests the most
-likely column.`,
+		Long: `Reads the table and column names of a database and prints a file for keystone import --mapping. If a name already
+matches the schema in the manual, it needs no mapping, so its line is commented out. For each other name, the file
+suggests the most likely column.`,
 		Example: `  DATABASE_URL=postgres://app@db.example.org/app keystone import mapping > mapping.yaml
   keystone import mapping --from postgres://app@db.example.org/app --schema auth`,
 		Args: cobra.NoArgs,

@@ -41,10 +41,10 @@ type fileImport struct {
 func (i *fileImport) addFlags(f *pflag.FlagSet) {
 	f.Lookup("from").Usage = "source of the import: a file, - for standard input, or the URL of the database (default: the variable " + databaseVariable + "; use the variable if the URL has a password, because other users can see flags)"
 	f.StringVar(&i.encoding, "encoding", "", "encoding of a file that is neither Unicode nor Windows-1252, such as windows-1251")
-	f.StringArrayVar(&i.columns, "column", nil, "map a column or attribute to a field, as HEADER=FIELD; HEADER= ignores it; can be repeated")
-	f.BoolVar(&i.ignoreUnknownStatus, "ignore-unknown-status", false, "import the file even if it has a column that looks like an account status (disabled, locked or expired) but that Keystone does not understand")
+	f.StringArrayVar(&i.columns, "column", nil, "map a column or attribute to a field, as HEADER=FIELD; to ignore the column, leave FIELD empty; can be repeated")
+	f.BoolVar(&i.ignoreUnknownStatus, "ignore-unknown-status", false, "import the file even if Keystone can't interpret a column that seems to hold an account status (disabled, locked or expired)")
 	f.BoolVar(&i.verifyAddresses, "verify-addresses", false, "mark every email address in the file as verified; use this only for your organization's own addresses")
-	f.StringVar(&i.invite, "invite", "", "CSV file to which invitation links are appended, for imported people without a password")
+	f.StringVar(&i.invite, "invite", "", "create invitation links for imported people who have no password, and append the links to this CSV file")
 }
 
 // namesFile tells a path from the address of a database, which has a scheme, a user or settings.

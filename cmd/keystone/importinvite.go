@@ -54,7 +54,7 @@ func openInvitations(path string) (*os.File, error) {
 	}
 	switch n, _ := file.ReadAt(make([]byte, 1), 0); {
 	case n > 0 && !beginsWith(file, invitationsHeader) && !beginsWith(file, invitationsHeaderNoCode):
-		err = fmt.Errorf("%s exists and is not a list of invitations: give --invite another file", path)
+		err = fmt.Errorf("%s exists and is not a list of invitations: pass another file to --invite", path)
 	case n == 0:
 		_, err = file.WriteString(invitationsHeader)
 	}
@@ -75,7 +75,7 @@ func inviteImported(ctx context.Context, c *client.Client, source string, file *
 		page, err := c.InviteImported(limited, source, request)
 		cancel()
 		if err != nil {
-			return fmt.Errorf("the people are imported, but not all are invited; run the command again to invite the remaining people: %w", err)
+			return fmt.Errorf("all people were imported, but some have no invitation yet; run the command again to invite the remaining people: %w", err)
 		}
 		var rows [][]string
 		for _, one := range page.Invitations {

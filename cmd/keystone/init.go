@@ -53,14 +53,14 @@ never overwritten.
 
 Without --join, this command creates a new cluster, and prints a command line to run on the other machines. That line
 contains the cluster secret. The line passes the secret on standard input, so that the secret does not appear in the
-list of processes. The line starts with a space, which keeps it out of the history of most shells.
+list of processes. The printed line starts with a space, so most shells don't save the line in their history.
 
 With --join, you can also give the secret in KEYSTONE_SECRET or KEYSTONE_SECRET_FILE. If you give no secret, the command
 asks for it at a terminal.
 
-By default, the node is named after the machine, and its API answers on this machine only. The address for the other
-nodes is detected automatically. If you are root and the folder /etc/keystone exists, the files are created where the
-systemd service expects them. Otherwise they are created in the current folder.`,
+By default, the node is named after the machine, and its API answers on this machine only. The command detects the
+address at which the other nodes can reach this node. If you are root and the folder /etc/keystone exists, the files are
+created where the systemd service expects them. Otherwise they are created in the current folder.`,
 		Example: `  keystone init
   keystone init --public-url https://auth.example.com
   keystone init --name a --cluster 10.0.0.7:7400 --http 10.0.0.7:8000 --tls-cert tls.crt --tls-key tls.key
@@ -69,8 +69,8 @@ systemd service expects them. Otherwise they are created in the current folder.`
 	}
 	f := cmd.Flags()
 	f.StringVar(&s.name, "name", "", "name of this node, unique in its cluster (default: the machine's name)")
-	f.StringVar(&s.cluster, "cluster", "", "address at which the other nodes reach this one; give only :7400 to detect the host")
-	f.StringVar(&s.http, "http", "127.0.0.1:8000", "address of the API; give only :8000 to use the host of --cluster")
+	f.StringVar(&s.cluster, "cluster", "", "address at which the other nodes reach this one; if you give only a port, such as :7400, the host is detected")
+	f.StringVar(&s.http, "http", "127.0.0.1:8000", "address of the API; if you give only a port, such as :8000, the host from --cluster is used")
 	f.StringVar(&s.url, "public-url", "", "URL at which browsers and services will reach the new cluster, such as https://auth.example.com")
 	f.StringVar(&s.tls.CertFile, "tls-cert", "", "file with the TLS certificate of the API; needed if other machines can reach the API")
 	f.StringVar(&s.tls.KeyFile, "tls-key", "", "file with the private key of the TLS certificate")
@@ -125,7 +125,7 @@ func (s *firstSteps) places(*cobra.Command) (err error) {
 	}
 	s.secretFile = filepath.Join(folder, "cluster-secret")
 	if _, err := os.Lstat(s.config); err == nil {
-		return fmt.Errorf("%s already exists: start the node with it, or name another file with --config; nothing was changed", s.config)
+		return fmt.Errorf("%s already exists: start the node with that file, or name another file with --config; nothing was changed", s.config)
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s cannot be created: %w: name another file with --config", s.config, err)
 	}
@@ -225,11 +225,11 @@ func (s *firstSteps) secret(cmd *cobra.Command) error {
 	case given == "" && len(s.join) == 0:
 		given = secret.NewClusterSecret().Reveal()
 	case given == "":
-		return errors.New("a node that joins needs the secret of its cluster on standard input: paste the line that keystone cluster join-command prints on one of the cluster's nodes")
+		return errors.New("a node that joins needs the secret of its cluster on standard input: run keystone cluster join-command on an existing node, and paste the printed line here")
 	}
 	current, others, err := secret.ParseClusterSecrets(given)
 	if err != nil {
-		return fmt.Errorf("%w; keystone cluster join-command prints it on a node of the cluster", err)
+		return fmt.Errorf("%w; to see the secret, run keystone cluster join-command on a node of the cluster", err)
 	}
 	s.secrets = append([]secret.ClusterSecret{current}, others...)
 	return nil
@@ -284,7 +284,7 @@ func (s *firstSteps) meet(cmd *cobra.Command) error {
 func (s *firstSteps) among(members []cluster.Peer) error {
 	for _, m := range members {
 		if m.Name == s.name && m.Address != s.cluster && !s.named {
-			return fmt.Errorf("the cluster has a node called %s, at %s: give this one a name of its own with --name; nothing was changed", m.Name, m.Address)
+			return fmt.Errorf("the cluster has a node called %s, at %s: give this node a different name with --name; nothing was changed", m.Name, m.Address)
 		}
 		if m.Name != s.name && m.Address == s.cluster {
 			return fmt.Errorf("the cluster has a node at %s, called %s: if this machine replaces that node, give it the same --name. Otherwise choose another address with --cluster; nothing was changed", m.Address, m.Name)

@@ -19,8 +19,8 @@ func (s *firstSteps) yaml() string {
 	join, why := s.join, "Nodes of the cluster to contact if the data folder is empty."
 	if len(join) == 0 {
 		join = []string{s.cluster}
-		why = `Nodes of the cluster to contact if the data folder is empty. Add the other nodes once they exist: if this machine
-# loses its disk, the node then joins them again instead of starting a new cluster.`
+		why = `Nodes of the cluster to contact if the data folder is empty. Add the other nodes after you create them. If this machine
+# loses its disk, the node then rejoins those nodes instead of starting a new cluster.`
 	}
 	return fmt.Sprintf(`# Configuration of this Keystone node, created by keystone init. "keystone help environment" lists all settings, and
 # "keystone config check --config FILE" checks this file.
@@ -35,7 +35,7 @@ keystone_cluster: %s
 # %s
 keystone_join: [%s]
 
-# The address of the API. If other machines can reach it, it needs a certificate, or a proxy that terminates TLS and
+# The address of the API. If other machines can reach the API, set a certificate. Or use a proxy that terminates TLS, and set
 # keystone_http_insecure: true. A renewed certificate is loaded without a restart.
 keystone_http: %s
 %s#keystone_trusted_proxies: 10.0.0.1

@@ -19,9 +19,9 @@ func clusterJoinCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "join-command",
 		Short: "Print the command that lets another machine join",
-		Long: `Prints a command that you run on another machine to join the cluster. The command contains the cluster secret, which is
-read from this machine: from its file, the environment or the data folder. The API never returns the secret. The line
-starts with a space, which keeps it out of the history of most shells.`,
+		Long: `Prints a command that you run on another machine to join the cluster. The printed command contains the cluster secret.
+The secret is read on this machine, from the secret file, the environment or the data folder. The API never returns the
+secret. The printed line starts with a space, so most shells don't save the line in their history.`,
 		Example: `  keystone cluster join-command
   keystone cluster join-command --config /etc/keystone/keystone.yaml`,
 		Args: cobra.NoArgs,

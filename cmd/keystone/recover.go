@@ -20,28 +20,30 @@ func clusterRecoverCommand() *cobra.Command {
 	cmd := cli.JSONFlag(&cobra.Command{
 		Use:   "recover",
 		Short: "Recover a cluster from one node when most nodes are permanently lost",
-		Long: `Turns one stopped node into a cluster of one. Use this only if most nodes are lost for good. If you can start a majority
-of the nodes again, do that instead.
+		Long: `Turns one stopped node into a single-node cluster. Use this command only if most nodes are permanently lost. If you can
+start a majority of the nodes again, do that instead.
 
-If several nodes are left, run the command with --inspect on each node. Recover the node with the highest last term. If
-several nodes have that term, choose the node with the highest last index. On the other nodes, move the data folders to
-another place, and start those nodes with --join.
+If several nodes are left, run the command with --inspect on each node. The output shows the term (election number) and
+the index of the node's last log entry. Recover the node with the highest term. If several nodes have that term, choose
+the node with the highest index. On the other nodes, move the data folders to another place, and start those nodes with
+--join.
 
-The command uses everything in the data folder that is intact, including the damaged-* folders and the undamaged entries
-of a damaged log. If --inspect shows damage on any node, copy the data folders of the other nodes to this machine and
-name each one with --with. If the state file is damaged, you can also name a backup with --with. The command then starts
-from the backup, and applies the later changes from the log.
+The command uses all intact data that it finds in the data folder. It also looks for intact data in the folders named
+damaged-* and in a damaged log. If --inspect shows damage on any node, copy the data folders of the other nodes to this
+machine and pass each folder to the flag --with. If the state file is damaged, you can also pass a backup to that flag.
+The command then starts from the backup, and applies the later changes from the log.
 
-Changes that only the lost nodes had are gone, and some of them may have been revocations. So all tokens, sessions and
-mailed links stop working, and the signing keys are replaced. If you use HS256, its shared key is not replaced. API keys
-are suspended until you resume them. The command lists everything that was ended or suspended. The cluster gets a new
-ID. If a lost node starts again with its old data, the cluster refuses it, and the node prints what to do.
+If a change was stored only on the lost nodes, that change is gone. The lost changes may include revocations. For this
+reason, all tokens, sessions and mailed links stop working, and the signing keys are replaced. The shared key for HS256,
+if you use one, is not replaced. API keys are suspended until you resume them. The command lists everything that was
+ended or suspended. The cluster gets a new ID. If a lost node starts again with its old data, the cluster refuses that
+node, and the node prints instructions.
 
-The command also repairs the effects of a wrong clock. If a cluster made changes while its clock was ahead, it refuses
-requests once the clock is corrected. The command sets the times in the data back to the clock of this machine, so check
-that clock first.
+The command also repairs the effects of a wrong clock. Suppose that the cluster made changes while its clock was ahead.
+After you correct the clock, the cluster refuses requests. The command sets those future timestamps back to this
+machine's current time, so check this machine's clock first.
 
-The old data is kept in a subfolder of the data folder. Protect it like the data itself.`,
+The old data is kept in a subfolder of the data folder. Protect that subfolder as carefully as the current data.`,
 		Example: `  keystone cluster recover --data /var/lib/keystone --inspect
   keystone cluster recover --data /var/lib/keystone --yes
   keystone cluster recover --data /var/lib/keystone --with /root/data-of-b --with /root/data-of-c --yes
@@ -49,7 +51,7 @@ The old data is kept in a subfolder of the data folder. Protect it like the data
 		Args: cobra.NoArgs,
 	})
 	config.AddFlags(cmd.Flags(), "data", "config", "cluster")
-	cmd.Flags().BoolVar(&inspect, "inspect", false, "only show the last term and index of this node")
+	cmd.Flags().BoolVar(&inspect, "inspect", false, "change nothing, and show the term and index of this node's last log entry")
 	with.add(cmd)
 	cli.Asking(cmd, func(*cobra.Command, []string) string {
 		if inspect {

@@ -15,7 +15,7 @@ func secretGenerateCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "generate client|radius|webhook",
 		Short: "Print a new secret for a client, a RADIUS client or a webhook",
-		Long:  "Prints a new secret that you can refer to in a file for keystone apply. The command needs no running node, and changes nothing.",
+		Long:  "Prints a new secret. You can refer to this secret in a configuration file for \"keystone apply\". The command needs no running node, and changes nothing.",
 		Example: `  keystone secret generate client > wiki.secret
   keystone secret generate webhook > crm.secret`,
 		Args: cobra.ExactArgs(1), ValidArgs: []string{"client", "radius", "webhook"},

@@ -38,18 +38,19 @@ func secretRotateCommand() *cobra.Command {
 		Use:   "rotate",
 		Short: "Rotate the cluster secret, step by step, while the cluster runs",
 		Long: `Replaces the cluster secret in three steps, without downtime. Run each step on every machine, and then restart the nodes
-one after the other. Wait until each is ready before you restart the next.
+one after the other. Wait until each node is ready before you restart the next.
 
   1. keystone secret rotate            adds a new secret, and prints the command for the other machines
   2. keystone secret rotate --use      uses the new secret, and still accepts the old one
   3. keystone secret rotate --finish   removes the old secret
 
-A step is refused until all nodes have done the previous one. The last step is also refused while any data is still
-encrypted with the old secret. keystone secret status shows the progress. To return to the old secret, run step 2 a
-second time; this is possible only before step 3. No secret is sent over the network, logged, or passed as an argument.
+Keystone refuses each step until all nodes have completed the previous step. It also refuses the last step if any data
+is still encrypted with the old secret. To see the progress, run "keystone secret status". To return to the old secret,
+run step 2 a second time; this is possible only before step 3. No secret is sent over the network, logged, or passed as
+an argument.
 
-Keep the old secret as long as you keep backups that were made while it was in use. You need it to restore those
-backups.`,
+To restore a backup from before the rotation, you need the old secret. So keep the old secret for as long as you keep
+those backups.`,
 		Example: `  keystone secret rotate
   keystone secret rotate --with - < new-secret
   keystone secret rotate --use
@@ -179,7 +180,7 @@ func (x *exchange) finish(cmd *cobra.Command, status api.Cluster, held []secret.
 		return err
 	}
 	if !status.SecretSettled {
-		return errors.New("some data is still encrypted with the old secret, and the leader re-encrypts it within seconds: try again; nothing was changed")
+		return errors.New("some data is still encrypted with the old secret. The leader re-encrypts that data within seconds, so try again; nothing was changed")
 	}
 	if err := x.write(held[:1]); err != nil {
 		return err

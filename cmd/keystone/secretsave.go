@@ -20,9 +20,9 @@ func secretSaveCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "save FILE",
 		Short: "Write a cluster secret to a file, unless the file already has one",
-		Long: `Generates a cluster secret and writes it to a file that only you can read. If the file already contains a secret, it is
-not changed, so you can run the command before every start. With --from, the command saves your existing secret instead
-of generating one.`,
+		Long: `Generates a cluster secret and writes it to a file that only you can read. If the file already contains a secret, the
+command leaves the file unchanged, so you can run the command before every start. With --from, the command saves your
+existing secret instead of generating one.`,
 		Example: `  keystone secret save ./cluster-secret
   keystone secret save ./cluster-secret --from - < copy-of-the-secret`,
 		Args: cobra.ExactArgs(1),

@@ -29,7 +29,7 @@ creates its secret and its signing keys at the first start.
 
 For a cluster of several nodes, run keystone init first. It creates the configuration. If you write the configuration
 yourself, give all nodes the same secret (see keystone secret new), and start the first nodes with the same --initial
-list. Later nodes join with --join. A node uses --initial and --join only while its data folder is empty.
+list. Later nodes join with --join. A node uses --initial and --join only if its data folder is empty.
 
 All other settings come from environment variables or a YAML file: see keystone help environment.
 To create the first administrator, run keystone admin create.`,

@@ -28,22 +28,25 @@ func syncCommand() *cobra.Command {
 	cmd := sourceFlags(operator.Command(&cobra.Command{
 		Use:   "sync",
 		Short: "Keep importing changes from a PostgreSQL database",
-		Long: `Copies changes from a PostgreSQL database to Keystone until you stop it. Use it after keystone import, until everybody
-has moved to Keystone. A change that you make in Keystone is kept, unless the same value also changes in the database.
-After an interruption, run it again from any machine, and it continues.
+		Long: `Keeps copying changes from a PostgreSQL database to Keystone until you stop the command. Use it after "keystone import",
+until everybody has moved to Keystone. A change that you make in Keystone is kept, unless the same value also changes in
+the database. If the command is interrupted, run it again from any machine. It continues where it stopped.
 
-If possible, sync uses logical replication. The database then needs wal_level = logical, a role with REPLICATION, and
-primary keys. The command creates a publication and a replication slot, reads all rows once, and then follows the log. A
-table is not added to the publication if that would make PostgreSQL refuse updates to the table. TRUNCATE is not copied:
-it ends the sync with an error. If an unusually large part of a table was deleted (see --most-deleted), sync stops
-before it deletes those rows in Keystone. At a terminal, it asks whether to continue.
+If possible, the command uses logical replication. The database then needs wal_level = logical, a role with REPLICATION,
+and primary keys. The command creates a publication and a replication slot, reads all rows once, and then follows
+PostgreSQL's write-ahead log. If publishing a table would make PostgreSQL refuse updates to it, the command leaves that
+table out of the publication. A TRUNCATE statement is not copied, and stops the command with an error. If an unusually
+large part of a table was deleted (see --most-deleted), the command stops before it deletes those rows in Keystone. At a
+terminal, it asks whether to continue.
 
-Without logical replication, sync polls: every few seconds (--every), it queries the rows with a new updated_at. At
-longer intervals (--full-every), it compares all rows, to find deleted rows and changed roles.
+Without logical replication, the command polls the database. Every few seconds (--every), it reads the rows that have a
+new value in the column updated_at. At longer intervals (--full-every), it compares all rows, to find deleted rows and
+changed roles.
 
-A replication slot makes the database keep its log until Keystone has read it, even while no sync is running. If the log
-gets larger than --max-slot-bytes, sync drops the slot and ends with an error, so that the disk does not fill up. A
-gigabyte holds a few million changed rows. When everybody has moved, run keystone sync --drop.`,
+A replication slot makes the database keep its log until Keystone has read the log, even when this command is not
+running. If the log gets larger than --max-slot-bytes, the command drops the slot and ends with an error, so that the
+disk does not fill up. A gigabyte holds a few million changed rows. When everybody has moved to Keystone, run keystone
+sync --drop.`,
 		Example: `  DATABASE_URL=postgres://app@db.example.org/app keystone sync
   keystone sync --from postgres://app@db.example.org/app --until-idle && keystone verify --from postgres://app@db.example.org/app
   keystone sync --method polling --every 10s --full-every 30m
@@ -75,7 +78,7 @@ func (r *syncRun) flags(cmd *cobra.Command) {
 	cmd.Flags().Lookup("url").Usage = "use the nodes at these addresses, comma-separated; needs a token in " + cli.TokenVariable + " or --token-file"
 	f := cli.JSONFlag(cmd).Flags()
 	f.StringVar(&r.s.Method, "method", importer.SyncAuto, "how to find changes: logical (logical replication), polling (by the column updated_at), or auto (logical if possible)")
-	f.StringVar(&r.s.Slot, "slot", "", "name of the replication slot (default: keystone_ and the name of the import)")
+	f.StringVar(&r.s.Slot, "slot", "", "name of the replication slot (default: the prefix keystone_ followed by the name of the import)")
 	f.StringVar(&r.s.Publication, "publication", importer.DefaultPublication, "PostgreSQL publication to use. Any publication other than the default must already exist")
 	f.StringVar(&r.slotBytes, "max-slot-bytes", "1GiB", "drop the slot and stop if the database keeps more than this much log for the slot")
 	f.BoolVar(&r.s.UntilIdle, "until-idle", false, "stop when Keystone has all changes")
@@ -83,8 +86,8 @@ func (r *syncRun) flags(cmd *cobra.Command) {
 	f.StringVar(&r.every, "every", "5s", "with polling: time between requests for new rows")
 	f.StringVar(&r.full, "full-every", "10m", "with polling: time between full comparisons")
 	f.StringVar(&r.overlap, "overlap", "1m", "with polling: maximum delay between a row's updated_at and the commit of that change")
-	f.StringVar(&r.most, "most-deleted", "0", "stop if more than this many rows of one table were deleted at once. With 0, the limit is 10 % of the table's rows, but at least 3 rows. For a table with more than 100 rows, it is 5 %")
-	f.BoolVar(&r.s.Sessions, "sessions", false, "also import the refresh tokens that are still valid; use this if the cluster accepts the tokens of the system that you are moving from")
+	f.StringVar(&r.most, "most-deleted", "0", "stop if more than this many rows of one table were deleted at once. With 0, the limit depends on the table's size. For a table with up to 2000 rows, the limit is 10 % of the rows, but at least 3 and at most 100 rows. For larger tables, the limit is 5 %")
+	f.BoolVar(&r.s.Sessions, "sessions", false, "also import the refresh tokens that are still valid; use this if the cluster accepts tokens from your previous system")
 	f.BoolVar(&r.s.RateLimits, "rate-limits", false, rateLimitsUsage)
 	f.StringVar(&r.s.OnConflict, "on-conflict", api.ConflictSkip, "what to do if a username, email address or client_id is already in use: skip, rename or fail")
 	f.StringVar(&r.s.Name, "name", "", "name of the import, as for keystone import (default: derived from the database)")

@@ -133,7 +133,7 @@ var changesAtTerminal = []struct{ line, want string }{
 	{"site end-credentials mira --yes", `Each site ends the credentials of mira with its next feed\.`},
 	{"site resume ship7", `Resumed the feeds of the site ship7\.`},
 	{"site retire ship7 --yes", `The site ship7 is retired\.`},
-	{"site exposed ship7 --reset --yes", `The passwords that the site ship7 may know no longer work\.`},
+	{"site exposed ship7 --reset --yes", `Revoked all passwords that the site ship7 may know\.`},
 
 	{"logout --url $OTHER", `Logged out of http`},
 	{"saml rotate", `Published the next SAML certificate\.`},

@@ -32,10 +32,11 @@ func upgradeCommand() *cobra.Command {
 func upgradeFinishCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "finish",
-		Short: "Finish an upgrade that was held back, and turn on the new features",
-		Long: `While a node runs with KEYSTONE_HOLD_COMMAND_VERSION, the cluster keeps its old command version, and you can go back to
-the previous release. This command makes the cluster switch to the new command version without a restart, so that the
-new features become available. After that, you can go back to the previous release only by restoring a backup.
+		Short: "Finish an upgrade that you held back, and turn on the new features",
+		Long: `If any node has the setting KEYSTONE_HOLD_COMMAND_VERSION, the cluster keeps its old command version (the format of
+replicated changes). You can then still go back to the previous release. "keystone upgrade finish" switches the cluster
+to the new command version without a restart, and the new features become available. After that, you can go back to the
+previous release only by restoring a backup.
 
 The command is refused unless every node answers and runs the new release.`,
 		Example: `  keystone upgrade finish --yes`,
@@ -73,8 +74,8 @@ func upgradeCheckCommand() *cobra.Command {
 program checks all rows and indexes, applies the log again, and computes a hash of the resulting data. The command fails
 if the two hashes differ, or if the new program rejects the data.
 
-The node's data is only read, and the node can be running. The new program gets no secret and opens no connection. With
---wait, the command also collects the changes that the cluster makes in that time, and lets both programs apply them.
+The command never changes the node's data, so the node can keep running. The new program gets no secret and opens no connection. With
+--wait, the command also collects the changes that the cluster makes during the waiting time, and lets both programs apply them.
 
 The copies are created in TMPDIR, where only your user can read them, and are deleted afterwards.`,
 		Example: `  keystone upgrade check ./keystone-new --data /var/lib/keystone

@@ -22,10 +22,11 @@ func verifyCommand() *cobra.Command {
 	cmd := cli.JSONFlag(sourceFlags(operator.Command(&cobra.Command{
 		Use:   "verify",
 		Short: "Compare a PostgreSQL database with the cluster, row by row",
-		Long: `Compares every row of a PostgreSQL database with Keystone's data. Use it before you switch to Keystone, or to check an
-export. It reports which fields differ, but never their values, and fails if there is any difference.
+		Long: `Compares every row of a PostgreSQL database with Keystone's data. Use this command before you switch to Keystone, or to
+check an export. It reports which fields differ, but never shows their values. It exits with an error if it finds any
+difference.
 
-The following cases don't count as differences. The words in parentheses name columns of the output.
+The following cases don't count as differences. The words in parentheses say in which column of the output a case is counted.
   - roles and scopes with the same name but another ID
   - usernames and email addresses that differ in upper and lower case
   - a client that has no access_token_lifetime on one side, and the cluster's default lifetime on the other

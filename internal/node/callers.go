@@ -24,9 +24,9 @@ func (n *Node) commitToView(memory *view.View, changes []store.Change) {
 func (n *Node) clearCallers() { n.callers.Publish(n.applied(), lease.Notice{Clear: true}) }
 
 var (
-	callersDesc      = prometheus.NewDesc("keystone_callers", "Services that cache introspection answers under a lease from this node.", nil, nil)
-	callerLateDesc   = prometheus.NewDesc("keystone_caller_late_acks_total", "Notices that a service with a cache lease acknowledged after more than 100 ms, or never.", nil, nil)
-	callerPausesDesc = prometheus.NewDesc("keystone_caller_pauses_total", "How often a service lost its cache lease for a minute, because it was late three times.", nil, nil)
+	callersDesc      = prometheus.NewDesc("keystone_callers", "Services that currently have this node's permission (a cache lease) to cache introspection answers.", nil, nil)
+	callerLateDesc   = prometheus.NewDesc("keystone_caller_late_acks_total", "Revocation notices that were acknowledged late (after more than 100 ms) or never. Keystone sends these notices to services that cache introspection answers.", nil, nil)
+	callerPausesDesc = prometheus.NewDesc("keystone_caller_pauses_total", "How often a service was barred from caching introspection answers for a minute, because it acknowledged three notices late.", nil, nil)
 	slowCallerDesc   = prometheus.NewDesc("keystone_slow_caller_late_acks", "Late acknowledgments of the 20 slowest services that were late during the last ten minutes.",
 		[]string{"client_id", "caller"}, nil)
 )

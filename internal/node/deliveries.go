@@ -17,10 +17,10 @@ func (n *Node) deliveryMetrics() []prometheus.Collector {
 	}
 	return []prometheus.Collector{
 		counter("keystone_mail_sent_total", "Emails that the mail server accepted.", n.mailer.Sent.Load),
-		counter("keystone_mail_failed_total", "Emails that failed at the last attempt, or were dropped from a full queue.", n.mailer.Failed.Load),
-		counter("keystone_sms_sent_total", "Text messages that KEYSTONE_SMS_URL accepted.", n.texts.Sent.Load),
+		counter("keystone_mail_failed_total", "Emails that still failed at the final attempt, or were dropped from a full queue.", n.mailer.Failed.Load),
+		counter("keystone_sms_sent_total", "Text messages that the webhook at KEYSTONE_SMS_URL accepted.", n.texts.Sent.Load),
 		counter("keystone_sms_failed_total", "Text messages that could not be sent.", n.texts.Failed.Load),
-		gauge("keystone_webhooks_failing", "Webhooks and receivers of shared signals whose last delivery failed.", n.failingStreams),
+		gauge("keystone_webhooks_failing", "Webhooks and Shared Signals receivers to which the last delivery failed.", n.failingStreams),
 		gauge("keystone_backup_interval_seconds", "Time between scheduled backups. 0 if this node has no schedule.", func() float64 { return n.backupInterval().Seconds() }),
 	}
 }

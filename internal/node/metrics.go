@@ -51,7 +51,7 @@ var samples = []sample{
 		return float64(f.cluster.CommitIndex - min(f.cluster.Applied, f.cluster.CommitIndex))
 	}},
 	{"keystone_raft_members", "Nodes in the cluster.", func(f figures) float64 { return float64(f.cluster.Peers) }},
-	{"keystone_forwards_in_flight", "Changes that this node sent to the leader and that are not finished.", func(f figures) float64 { return float64(f.cluster.Forwards) }},
+	{"keystone_forwards_in_flight", "Unfinished changes that this node has forwarded to the leader.", func(f figures) float64 { return float64(f.cluster.Forwards) }},
 	{"keystone_applies_in_flight", "On the leader: changes that are in the log but not applied yet.", func(f figures) float64 { return float64(f.cluster.Applies) }},
 	{"keystone_disk_free_bytes", "Free space on the file system of the data folder, in bytes.", func(f figures) float64 { return float64(f.cluster.DiskFree) }},
 	{"keystone_disk_full", "1 if this node gave up the leadership because its disk is full.", func(f figures) float64 {
@@ -72,7 +72,7 @@ var samples = []sample{
 	{"keystone_backup_last_verified_seconds", "Time at which a scheduled backup was last verified, in seconds since 1970. 0 if there is none.", func(f figures) float64 { return float64(f.backupVerified) }},
 	{"keystone_tls_certificate_expiry_seconds", "Expiry of the API certificate, in seconds since 1970. 0 if there is none.", func(f figures) float64 { return float64(f.certificateExpires) }},
 	{"keystone_scrub_last_success_seconds", "Time at which the state and the log on disk were last verified, in seconds since 1970.", func(f figures) float64 { return float64(f.scrubbed) }},
-	{"keystone_damaged_copies", "Folders with damaged data that this node has set aside and that were not deleted yet.", func(f figures) float64 { return float64(f.damagedCopies) }},
+	{"keystone_damaged_copies", "Folders in which this node has set damaged data aside. A folder is counted until it is deleted.", func(f figures) float64 { return float64(f.damagedCopies) }},
 	{"keystone_healing", "1 while this node replaces damaged data with a copy from the other nodes.", func(f figures) float64 {
 		if f.healing {
 			return 1
@@ -84,11 +84,11 @@ var samples = []sample{
 
 // counters are samples that only grow while the process lives.
 var counters = []sample{
-	{"keystone_lease_losses_total", "Lost leases, after a network failure, a pause or an election.", func(f figures) float64 { return float64(f.cluster.LeasesLost) }},
-	{"keystone_clock_jumps_total", "Jumps of the system clock. Each one ends the lease of the node.", func(f figures) float64 { return float64(f.cluster.ClockJumps) }},
-	{"keystone_reads_asked_total", "Requests for which this node had to ask the leader, because it had no lease or the caller asked for the latest state.", func(f figures) float64 { return float64(f.cluster.ReadsAsked) }},
+	{"keystone_lease_losses_total", "How often this node lost its lease (its permission to answer without asking the leader). Causes are network failures, pauses and elections.", func(f figures) float64 { return float64(f.cluster.LeasesLost) }},
+	{"keystone_clock_jumps_total", "Jumps of the system clock. Each jump ends the node's lease, which is its permission to answer without asking the leader.", func(f figures) float64 { return float64(f.cluster.ClockJumps) }},
+	{"keystone_reads_asked_total", "Requests for which this node had to ask the leader. This happens if the node has no lease, or if the caller asks for the latest data.", func(f figures) float64 { return float64(f.cluster.ReadsAsked) }},
 	{"keystone_reads_refused_total", "Requests that were refused because this node could not reach the leader.", func(f figures) float64 { return float64(f.cluster.ReadsRefused) }},
-	{"keystone_reads_stale_total", "Requests that were answered from an older state, because the caller or the settings allowed that.", func(f figures) float64 { return float64(f.cluster.ReadsStale) }},
+	{"keystone_reads_stale_total", "Requests that were answered from possibly outdated data, because the caller or the settings allowed that.", func(f figures) float64 { return float64(f.cluster.ReadsStale) }},
 	{"keystone_logout_tokens_delivered_total", "On the leader: logout tokens that applications accepted.", func(f figures) float64 { return float64(f.outbox.Delivered) }},
 	{"keystone_logout_tokens_refused_total", "Logout tokens that applications refused with status 400.", func(f figures) float64 { return float64(f.outbox.Refused) }},
 	{"keystone_logout_tokens_failed_total", "Failed attempts to send a logout token. They are retried.", func(f figures) float64 { return float64(f.outbox.Failed) }},

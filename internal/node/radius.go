@@ -163,7 +163,7 @@ var (
 	radiusDroppedDesc       = prometheus.NewDesc("keystone_radius_dropped_total", "RADIUS packets that got no answer, by reason.", []string{"reason"}, nil)
 	radiusDisconnectsDesc   = prometheus.NewDesc("keystone_radius_disconnects_total", "Disconnect-Requests, by whether the device confirmed them.", []string{"result"}, nil)
 	radiusConversationsDesc = prometheus.NewDesc("keystone_radius_conversations", "Sign-ins by EAP that are under way.", nil, nil)
-	radiusSessionsDesc      = prometheus.NewDesc("keystone_radius_sessions", "Connections that this node would end with a Disconnect-Request.", nil, nil)
+	radiusSessionsDesc      = prometheus.NewDesc("keystone_radius_sessions", "RADIUS sessions that this node tracks, so that it can end them with a Disconnect-Request.", nil, nil)
 )
 
 // radiusCollector is the prometheus.Collector of the RADIUS server.

@@ -46,10 +46,10 @@ func newSiteGauge(name, help string, value func(siteFigures) float64) siteGauge 
 
 var siteGauges = []siteGauge{
 	newSiteGauge("keystone_site_joined", "1 if this cluster is a site.", func(f siteFigures) float64 { return oneIf(f.joined) }),
-	newSiteGauge("keystone_site_feed_age_seconds", "At a site: age of its feed. Negative if its clock is behind.", func(f siteFigures) float64 { return f.age }),
-	newSiteGauge("keystone_site_feed_left_seconds", "At a site: time until its feed expires. Negative afterwards.", func(f siteFigures) float64 { return f.left }),
-	newSiteGauge("keystone_site_has_link", "1 if this site asks its center for feeds, and 0 if they come as files.", func(f siteFigures) float64 { return oneIf(f.hasLink) }),
-	newSiteGauge("keystone_site_link_up", "1 while this site's link to its center works.", func(f siteFigures) float64 { return oneIf(f.linkUp) }),
+	newSiteGauge("keystone_site_feed_age_seconds", "At a site: age of the current feed. The value is negative if the site's clock is behind.", func(f siteFigures) float64 { return f.age }),
+	newSiteGauge("keystone_site_feed_left_seconds", "At a site: time until the current feed expires. The value is negative after the feed has expired.", func(f siteFigures) float64 { return f.left }),
+	newSiteGauge("keystone_site_has_link", "1 if this site fetches its feeds from the center, and 0 if it imports them from files.", func(f siteFigures) float64 { return oneIf(f.hasLink) }),
+	newSiteGauge("keystone_site_link_up", "1 if this site's connection to its center is working.", func(f siteFigures) float64 { return oneIf(f.linkUp) }),
 	newSiteGauge("keystone_site_blocks", "People who are blocked at this site.", func(f siteFigures) float64 { return float64(f.blocks) }),
 	newSiteGauge("keystone_sites_next_deadline_seconds", "At a center: the earliest expiry of any site's feed, in seconds since 1970. 0 if there is none.",
 		func(f siteFigures) float64 { return float64(f.nextDeadline.Unix()) }),

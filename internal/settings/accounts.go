@@ -10,11 +10,11 @@ import (
 func accountSettings() []Setting {
 	return []Setting{
 		number(Setting{
-			Name: "KEYSTONE_INACTIVE_DAYS", Default: "0", Doc: "number of days without use after which an account is disabled. The count starts when you turn this setting on; 0 = never",
+			Name: "KEYSTONE_INACTIVE_DAYS", Default: "0", Doc: "Keystone disables an account that has not been used for this many days. The count starts when you turn this setting on; 0 = never",
 			Want: "a whole number of days from 0 to 3650, such as 90",
 		}, func(s *iam.Settings) *int64 { return &s.Accounts.InactiveDays }, 0, iam.MaxInactiveDays, 1),
 		number(Setting{
-			Name: "KEYSTONE_SESSION_LIMIT", Default: "0", Doc: "maximum number of sessions per person; a new sign-in ends the oldest session; 0 = only the built-in limit",
+			Name: "KEYSTONE_SESSION_LIMIT", Default: "0", Doc: "maximum number of sessions per person; a new sign-in ends the oldest session; with 0, only the built-in limit applies",
 			Want: "a whole number from 0 to 20, such as 3",
 		}, func(s *iam.Settings) *int64 { return &s.Accounts.SessionLimit }, 0, iam.MaxSessionLimit, 1),
 		{

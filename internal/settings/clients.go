@@ -15,7 +15,7 @@ func clientSettings() []Setting {
 	return []Setting{
 		{
 			Name: "KEYSTONE_CLIENT_REGISTRATION", Default: string(iam.ClientRegistrationOff),
-			Doc:  "who can register applications through the API (RFC 7591): off = nobody; token = anybody with an access token with write:clients; open = everybody",
+			Doc:  "who can register applications through the API (RFC 7591): off = nobody; token = anybody whose access token has the scope write:clients; open = everybody",
 			Want: "off, token or open",
 			set: func(s *iam.Settings, v string) error {
 				if s.ClientRules.Clients = iam.ClientRegistration(v); v == string(iam.ClientRegistrationOff) {
@@ -42,7 +42,7 @@ func clientSettings() []Setting {
 		{
 			Name: "KEYSTONE_ASSERTION_AUDIENCE", Default: "issuer",
 			Doc: "audience (aud) that client assertions (private_key_jwt) must have: issuer = only the issuer; endpoint = also the URL of the " +
-				"token endpoint, which older libraries send. Clients that must use PAR or DPoP always need the issuer",
+				"token endpoint, which older libraries send. If a client is required to use PAR or DPoP, its assertions must always have the issuer as their audience",
 			Want: "issuer or endpoint",
 			set: func(s *iam.Settings, v string) error {
 				s.EndpointAssertions = v == "endpoint"
@@ -57,9 +57,8 @@ func clientSettings() []Setting {
 		},
 		{
 			Name: "KEYSTONE_OAUTH_ISSUER", Default: "public_url",
-			Doc: "which value is used as the OAuth issuer: public_url or jwt_issuer. It applies to tokens from the client_credentials and " +
-				"password grants at /oauth2/token, and to /.well-known/oauth-authorization-server. Clusters that were upgraded from 0.1.0 " +
-				"have jwt_issuer. OpenID Connect always uses the public URL",
+			Doc: "which value is used as the OAuth issuer: public_url or jwt_issuer. This issuer appears in /.well-known/oauth-authorization-server. " +
+				"It also appears in the tokens that /oauth2/token issues for the client_credentials and password grants. In clusters that were upgraded from 0.1.0, the value is jwt_issuer. OpenID Connect always uses the public URL",
 			Want: "public_url or jwt_issuer",
 			set: func(s *iam.Settings, v string) error {
 				s.KeepIssuer = v == "jwt_issuer"
@@ -74,7 +73,7 @@ func clientSettings() []Setting {
 		},
 		{
 			Name: "KEYSTONE_MTLS_URL",
-			Doc:  "URL at which applications reach the nodes' listener for client certificates (KEYSTONE_MTLS_HTTP). It is published as mtls_endpoint_aliases (default: client certificates are not offered)",
+			Doc:  "URL at which applications with client certificates reach the nodes (see KEYSTONE_MTLS_HTTP). Keystone publishes this URL in the discovery document, in the field mtls_endpoint_aliases (default: client certificates are not offered)",
 			Want: "an https URL without a path, such as https://auth.example.com:8443",
 			set: func(s *iam.Settings, v string) error {
 				s.MTLSURL = strings.TrimSuffix(v, "/")

@@ -53,7 +53,7 @@ func pageSettings() []Setting {
 	page := func(v string) error { return iam.CheckURL("", v) }
 	return []Setting{
 		signInTime(Setting{
-			Name: "KEYSTONE_SIGN_IN_IDLE_MINUTES", Doc: "idle time after which people are signed out of Keystone's pages if they have not used any application",
+			Name: "KEYSTONE_SIGN_IN_IDLE_MINUTES", Doc: "Keystone signs people out of its own pages if they have not used any application for this long",
 			Want: "a whole number of minutes from 1 to 525600, such as 480",
 		}, func(t *iam.SignInTimes) *int64 { return &t.Idle }, iam.SignInIdle, time.Minute, 1, 525_600),
 		signInTime(Setting{
@@ -61,12 +61,12 @@ func pageSettings() []Setting {
 			Want: "a whole number of hours from 1 to 8760, such as 168",
 		}, func(t *iam.SignInTimes) *int64 { return &t.Longest }, iam.SignInLongest, time.Hour, 1, 8760),
 		signInTime(Setting{
-			Name: "KEYSTONE_SIGN_IN_REMEMBER_DAYS", Doc: "how long people stay signed in if they choose \"Stay signed in\"; 0 = do not offer it",
+			Name: "KEYSTONE_SIGN_IN_REMEMBER_DAYS", Doc: "how long people stay signed in if they choose \"Stay signed in\"; 0 hides this option",
 			Want: "a whole number of days from 0 to 365, such as 30",
 		}, func(t *iam.SignInTimes) *int64 { return &t.Remember }, iam.SignInRemember, 24*time.Hour, 0, 365),
 		{
 			Name: "KEYSTONE_PASSKEY_DOMAIN",
-			Doc:  "domain of passkeys; cannot change while anybody has a passkey (default: the host of KEYSTONE_PUBLIC_URL)",
+			Doc:  "domain that passkeys are bound to. You can change it only if nobody has a passkey (default: the host of KEYSTONE_PUBLIC_URL)",
 			Want: "the host of KEYSTONE_PUBLIC_URL or a parent domain of it, such as example.com",
 			set: func(s *iam.Settings, v string) error {
 				s.Domain = v

@@ -15,7 +15,7 @@ func passphraseLength() Setting {
 	return Setting{
 		Name: PassphraseName, Default: "20",
 		Doc: "passwords with at least this many characters don't need an upper-case letter, lower-case letter, digit or special character; " +
-			"0 = these requirements apply to every password. If you set one of the requirements explicitly, this setting defaults to 0",
+			"0 = these requirements apply to every password. If you set one of the PASSWORD_REQUIRE settings explicitly, this setting defaults to 0",
 		Want: "0, or a whole number from 12 to 1024",
 		set: func(s *iam.Settings, v string) error {
 			n, err := strconv.ParseInt(v, 10, 64)
@@ -45,7 +45,7 @@ func HonorRequiredCharacters(s *iam.Settings, named []string) {
 func secondFactorFrom() Setting {
 	return Setting{
 		Name: "KEYSTONE_SECOND_FACTOR_FROM",
-		Doc:  "date from which a second factor is enforced, if you require one for everybody. Until then, people without a second factor can still sign in and are asked to set one up (default: no grace period)",
+		Doc:  "end of the grace period, if you require a second factor for everybody. Until that date, people without a second factor can still sign in and are asked to set one up (default: no grace period)",
 		Want: "a date such as 2027-03-01, which begins at midnight UTC, or a time such as 2027-03-01T08:00:00+01:00",
 		set: func(s *iam.Settings, v string) error {
 			if s.SecondFactorFrom = 0; v == "" {

@@ -17,14 +17,14 @@ import (
 // table is in the order in which settings are shown.
 var table = append([]Setting{
 	{
-		Name: "KEYSTONE_PUBLIC_URL", Doc: "URL at which browsers and services reach the cluster, and issuer of the tokens if JWT_ISSUER is not set",
+		Name: "KEYSTONE_PUBLIC_URL", Doc: "URL at which browsers and services reach the cluster. If JWT_ISSUER is not set, this URL is also the issuer of the tokens",
 		Want: "a URL such as https://auth.example.com or https://example.com/auth, whose path does not begin with one of Keystone's own paths, such as /api or /login",
 		set:  publicURL,
 		get:  func(s *iam.Settings) string { return s.URL },
 	},
 	internalURLs(),
 	{
-		Name: issuerName, Doc: "issuer (iss) of the tokens. It is also the audience of tokens for clients that have no audiences (default: KEYSTONE_PUBLIC_URL, or " + PlainIssuer + ")",
+		Name: issuerName, Doc: "issuer (iss) of the tokens. If a client has no audiences configured, this value is also the audience of its tokens (default: KEYSTONE_PUBLIC_URL, or " + PlainIssuer + ")",
 		Want: "1 to 255 characters without spaces and line breaks, such as https://auth.example.com or keystone-auth",
 		set:  issuer,
 		get:  func(s *iam.Settings) string { return s.Issuer },
@@ -94,7 +94,7 @@ var table = append([]Setting{
 		Want: "a whole number of days from 0 to 365",
 	}, func(s *iam.Settings) *int64 { return &s.DeviceDays }, 0, iam.MaxDeviceDays, 1),
 	number(Setting{
-		Name: "MAX_LOGIN_ATTEMPTS", Default: "5", Doc: "number of wrong passwords in a row that lock an account; 0 = never. In any case, 20 wrong second-factor codes lock the account for at least 15 minutes",
+		Name: "MAX_LOGIN_ATTEMPTS", Default: "5", Doc: "number of wrong passwords in a row that lock an account; 0 = never. Regardless of this setting, 20 wrong second-factor codes lock the account for at least 15 minutes",
 		Want: "a whole number from 0 to 1000",
 	}, func(s *iam.Settings) *int64 { return &s.Lockout.Attempts }, 0, 1000, 1),
 	number(Setting{
@@ -103,7 +103,7 @@ var table = append([]Setting{
 	}, func(s *iam.Settings) *int64 { return &s.Lockout.Minutes }, 1, 525_600, 1),
 	{
 		Name: "KEYSTONE_LOCKOUT_UNTIL_UNLOCKED", Default: "false", Want: "true or false",
-		Doc: "whether an account with too many wrong passwords stays locked until an administrator or the help desk unlocks it. Anybody who knows a username can then lock that account",
+		Doc: "whether a lockout after too many wrong passwords lasts until an administrator or the help desk unlocks the account. Anybody who knows a username can then lock that account",
 		set: func(s *iam.Settings, v string) (err error) {
 			s.Lockout.UntilUnlocked, err = strconv.ParseBool(strings.ToLower(v))
 			return err
@@ -143,7 +143,7 @@ var table = append([]Setting{
 	},
 	{
 		Name: "KEYSTONE_PERSONAL_API_KEYS", Default: "true", Want: "true or false",
-		Doc: "whether people can create and use API keys. Services always can",
+		Doc: "whether people can create and use API keys. Services can have API keys regardless of this setting",
 		set: func(s *iam.Settings, v string) error {
 			on, err := strconv.ParseBool(strings.ToLower(v))
 			s.NoPersonalKeys = !on

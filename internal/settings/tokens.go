@@ -14,7 +14,7 @@ import (
 func tokenFormat() Setting {
 	return Setting{
 		Name: "KEYSTONE_TOKEN_FORMAT", Default: iam.FormatAccessToken,
-		Doc:  "type in the header of access tokens: at+jwt (RFC 9068), or jwt for libraries that reject it, such as Spring Security; clients can override it",
+		Doc:  "type in the header of access tokens: at+jwt (RFC 9068), or jwt for libraries that reject at+jwt, such as Spring Security. Each client can override this setting",
 		Want: "one of " + strings.Join(iam.TokenFormats, ", "),
 		set: func(s *iam.Settings, v string) error {
 			s.TokenFormat = v
@@ -32,8 +32,8 @@ func refreshRetry() Setting {
 	std, none := int64(iam.RefreshRetry.Seconds()), int64(iam.RefreshGrace.Seconds())
 	return Setting{
 		Name: "KEYSTONE_REFRESH_RETRY_MINUTES", Default: "1440",
-		Doc: "how long a client can repeat a refresh request and get the same response, provided that the new refresh token is still " +
-			"unused. This lets a phone retry if its connection dropped before the response arrived. A value of 0 means 10 seconds",
+		Doc: "how long a client can repeat a refresh request and get the same response. This works only until the client uses the new " +
+			"refresh token. This lets a phone retry if its connection dropped before the response arrived. A value of 0 means 10 seconds",
 		Want: "a whole number of minutes from 0 to 525600, such as 60",
 		set: func(s *iam.Settings, v string) error {
 			minutes, err := strconv.ParseInt(v, 10, 64)

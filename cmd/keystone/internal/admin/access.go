@@ -25,7 +25,7 @@ func accessCommand() *cobra.Command {
 
 func explainCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
-		Use: "explain USER CLIENT_ID", Short: "Show whether a user can use an application, why, and which claims the application gets",
+		Use: "explain USER CLIENT_ID", Short: "Explain why a user can or can't use an application, and show the claims that the application gets",
 		Example: "  keystone access explain ada gitea\n  keystone access explain ada minio --scope \"openid email\" --json", Args: cobra.ExactArgs(2),
 	}))
 	scope := cmd.Flags().String("scope", "", "scopes that the application requests (default: openid profile email groups)")

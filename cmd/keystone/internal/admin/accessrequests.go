@@ -27,7 +27,7 @@ func requestCommand() *cobra.Command {
 
 func requestCreateCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
-		Use: "create [CLIENT_ID]", Short: "Ask the managers of a group for access; you must be signed in as yourself", Args: cobra.MaximumNArgs(1),
+		Use: "create [CLIENT_ID]", Short: "Ask the managers of a group for access; you must be signed in with your own account", Args: cobra.MaximumNArgs(1),
 		Example: "  keystone request create wiki --reason \"For the release notes\" --url https://auth.example.com\n  keystone request create --group Editors --url https://auth.example.com",
 	}))
 	var wish api.NewAccessRequest

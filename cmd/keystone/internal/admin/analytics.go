@@ -19,8 +19,8 @@ func analyticsCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "analytics",
 		Short: "Count logins, tokens and active users by hour or day",
-		Long: `Counts logins, failed logins, access tokens issued to users, and active users in the whole cluster. Hours and days are
-in UTC. The counts are kept for three years.`,
+		Long: `Shows four counts for the whole cluster: logins, failed logins, active users, and access tokens that were issued to
+users. Hours and days are in UTC. The counts are kept for three years.`,
 		Example: `  keystone analytics
   keystone analytics --step day --last 720h --json`,
 		Args: cobra.NoArgs,

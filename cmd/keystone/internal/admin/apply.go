@@ -64,9 +64,9 @@ func applyCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "apply -f FILE",
 		Short: "Make the cluster match a configuration file",
-		Long: `Creates and changes the settings, scopes, roles, groups, identity providers, clients, webhooks and logos that a YAML
-file describes. The whole file is checked before anything changes. Applying the same file a second time changes nothing.
-To get a file that you can start from, run keystone dump.`,
+		Long: `Changes the cluster's configuration to match a YAML file. The file can describe settings, scopes, roles, groups,
+identity providers, clients, webhooks and logos. The whole file is checked before anything changes. Applying the same
+file a second time changes nothing. To get a file that you can start from, run keystone dump.`,
 		Example: `  keystone apply -f cluster.yaml --dry-run
   keystone apply -f cluster.yaml
   keystone apply -f cluster.yaml --prune --yes

@@ -24,11 +24,11 @@ func auditCommand() *cobra.Command {
 // auditFilters gives a command the flags that say what it looks for.
 func auditFilters(cmd *cobra.Command, q *client.AuditQuery) {
 	flags := cmd.Flags()
-	flags.StringVar(&q.From, "from", "", "only events since this time, such as 2026-01-31T12:00:00Z, or in the last period, such as 24h")
-	flags.StringVar(&q.To, "to", "", "only events before this time, or older than a period such as 24h")
+	flags.StringVar(&q.From, "from", "", "only events since this time. Give a timestamp such as 2026-01-31T12:00:00Z, or a duration such as 24h for the last 24 hours")
+	flags.StringVar(&q.To, "to", "", "only events before this time. Give a timestamp, or a duration such as 24h for events older than 24 hours")
 	flags.StringVar(&q.Type, "type", "", "only this type, such as login.failed or user.*")
 	flags.StringVar(&q.Actor, "actor", "", "only events caused by this actor: a username, a user ID, a client_id, or one of the words operator and system")
-	flags.StringVar(&q.Target, "target", "", "only events about this user, group, role or scope (by name or ID), or this client_id")
+	flags.StringVar(&q.Target, "target", "", "only events about this user, group, role, scope or client. Give its name or ID, or the client_id")
 	flags.StringVar(&q.Result, "result", "", "only this result: success or refused")
 	flags.StringVar(&q.ClientID, "client", "", "only sign-ins, sessions and refusals at the application with this client_id")
 	flags.StringVar(&q.RequestID, "request", "", "only events of the request with this ID; Keystone's error pages show the request ID")
@@ -160,8 +160,8 @@ func auditExportCommand() *cobra.Command {
 		Short: "Export the audit log as JSON lines, oldest first",
 		Long: `Writes each event as one line of JSON, the oldest first.
 
-If this cluster is the center of some sites, the events that the sites have reported come first, site by site. These
-events have the field "site". With --after, they are left out, because each site has its own sequence numbers. To
+If this cluster has sites (remote clusters), the output begins with the events that each site has reported. These events
+have the field "site". With --after, the sites' events are left out, because each site has its own sequence numbers. To
 include them anyway, add --sites.`,
 		Example: `  keystone audit export > audit.jsonl
   keystone audit export --after 120000 >> audit.jsonl`,

@@ -23,7 +23,7 @@ func auditFollowCommand() *cobra.Command {
   keystone audit follow --after 120000`,
 		Args: cobra.NoArgs,
 	})
-	cmd.Flags().StringVar(&after, "after", "", "start after this sequence number instead of now")
+	cmd.Flags().StringVar(&after, "after", "", "start with the event after this sequence number (default: only new events)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		from := 0
 		if after != "" {

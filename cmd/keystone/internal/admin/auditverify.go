@@ -43,15 +43,17 @@ func auditVerifyCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "verify",
 		Short: "Check that nobody has altered the audit log",
-		Long: `Checks the whole audit log and reports the first entry that was changed or is missing. It gets the log from a running
-node. With --file, it reads the state file of a stopped node instead, or a copy of that file.
+		Long: `Checks the whole audit log and reports the first entry that was changed or is missing. The command gets the log from a
+running node. With --file, the command instead reads the state file (state.db) of a stopped node, or a copy of that
+file.
 
 The log contains signed checkpoints. To check the signatures, the command uses the cluster secret from KEYSTONE_SECRET
-or from the data folder. It also prints a public key. With that key (--key), people can check the log without the secret.
+or from the data folder. The command also prints a public key. People who don't have the secret can pass that key to
+--key to check the log.
 
-Somebody who has the cluster secret and can write to all nodes could replace the whole log. To detect this, keep the
-head in another place. The head is the sequence number and hash of the last entry, and this command prints it. When you
-verify the log later, pass the saved head to --anchor.`,
+An attacker with the cluster secret and write access to all nodes could replace the whole log. To detect this, save the
+head of the log outside the cluster. The head is the sequence number and hash of the last entry. This command prints the
+head. When you verify the log later, pass the saved head to --anchor.`,
 		Example: `  keystone audit verify
   keystone audit verify --file /var/lib/keystone/state.db
   keystone audit verify --anchor 1200:5f0c…`,
@@ -118,7 +120,7 @@ func (a anchor) check(chain *iam.AuditChain, broken error) error {
 	case a.sequence > chain.Last:
 		return &iam.AuditBreak{Sequence: chain.Last + 1, What: fmt.Sprintf("it is missing: when the anchor was saved, the log reached entry %d", a.sequence)}
 	case a.sequence < chain.First:
-		return fmt.Errorf("the anchor's entry was removed from the audit log, which now begins at %d: save a new head more often, so that its entry is still in the log when you verify it", chain.First)
+		return fmt.Errorf("the anchor's entry was removed from the audit log, which now begins at %d: save a new head more often, so that the saved entry is still in the log at the next check", chain.First)
 	case a.is == a.hash:
 		return nil
 	}

@@ -37,7 +37,7 @@ func listenersCommand(cmd *cobra.Command, ask func(*client.Client, context.Conte
 
 func authorityShowCommand() *cobra.Command {
 	return cli.JSONFlag(listenersCommand(&cobra.Command{
-		Use: "show", Short: "Show the node's LDAP and RADIUS addresses, and the fingerprint of the authority", Example: "  keystone authority show",
+		Use: "show", Short: "Show the node's LDAP and RADIUS addresses, and the fingerprint of the certificate authority", Example: "  keystone authority show",
 	}, (*client.Client).Listeners, printListeners))
 }
 
@@ -66,7 +66,7 @@ func authorityExportCommand() *cobra.Command {
 
 func authorityReplaceCommand() *cobra.Command {
 	cmd := cli.JSONFlag(listenersCommand(&cobra.Command{
-		Use: "replace", Short: "Create a new certificate authority, if the current authority's keys may have been stolen", Example: "  keystone authority replace --yes",
+		Use: "replace", Short: "Replace the certificate authority; use this if its keys may have been stolen", Example: "  keystone authority replace --yes",
 	}, (*client.Client).ReplaceAuthority, func(cmd *cobra.Command, l api.Listeners) error {
 		cli.Announce(cmd, "Replaced the certificate authority. To print its new certificate, run keystone authority export.")
 		return printListeners(cmd, l)

@@ -165,19 +165,19 @@ func clientFlags(f *pflag.FlagSet) {
 	f.String("refresh-token-lifetime", "", "lifetime of the client's refresh tokens in seconds")
 	f.String("token-format", "", "type in the header of the client's tokens: at+jwt, or jwt for libraries that reject at+jwt; an empty value selects the cluster's setting")
 	f.String("token-algorithm", "", "signature algorithm of the client's tokens: "+strings.Join(iam.ClientAlgorithms, ", ")+"; an empty value selects the cluster's setting")
-	f.String("rate-per-minute", "", "maximum number of requests a minute from this client; with 0, the client has no limit of its own")
-	f.String("rate-per-hour", "", "maximum number of requests an hour from this client; with 0, the client has no limit of its own")
+	f.String("rate-per-minute", "", "maximum number of requests a minute from this client; 0 means that no separate limit is set for this client")
+	f.String("rate-per-hour", "", "maximum number of requests an hour from this client; 0 means that no separate limit is set for this client")
 	f.String("contact-email", "", "email address for questions about the client")
 	f.String("website-url", "", "URL of the client's home page")
-	f.String("webhook-url", "", "URL that Keystone only stores with the client, and never calls. To send events to a server, use keystone webhook create")
+	f.String("webhook-url", "", "URL that is stored with the client for information only; Keystone never calls it. To send events to a server, use keystone webhook create")
 	signInFlags(f)
 	samlFlags(f)
 	accessFlags(f)
 	associationFlags(f)
 	workloadFlags(f)
 	radiusFlags(f)
-	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. device: only device passwords. default: also the account password, from people who neither have nor need a second factor. alone: also the account password, from everybody. with-code: only the account password together with a code from an authenticator app")
-	f.String("sudo-group", "", `Linux hosts: the group whose members may use sudo; pass "" to allow nobody`)
+	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. With \"device\", it accepts only device passwords. With \"default\", it also accepts the account password if the user has no second factor and needs none. With \"alone\", it also accepts the account password of every user. With \"with-code\", it accepts only the account password together with a code from an authenticator app")
+	f.String("sudo-group", "", `for Linux hosts: the group whose members may use sudo; pass "" to allow nobody`)
 }
 
 // clientChange is what the flags that were given say.
@@ -281,7 +281,7 @@ the application, add --third-party.`
 	nameByEntity(cmd)
 	protocolFlags(cmd)
 	cmd.Flags().StringVar(&kind, "type", string(iam.Confidential), "confidential (has a secret) or public (has none)")
-	cmd.Flags().BoolVar(&public, "public", false, "the client runs in a browser or on people's devices and cannot keep a secret: same as --type public")
+	cmd.Flags().BoolVar(&public, "public", false, "create a client without a secret, for an application that runs in a browser or on people's devices (same as --type public)")
 	cmd.MarkFlagsMutuallyExclusive("type", "public")
 	cmd.MarkFlagsMutuallyExclusive("first-party", "third-party")
 	return cmd
@@ -313,7 +313,8 @@ func clientUpdateCommand() *cobra.Command {
 		}
 		return presentChange(cmd, "the client "+name, before, changed, showClient)
 	})
-	cmd.Long = `Changes only the fields that you give flags for. A list replaces the previous list, and an empty value clears the field.
+	cmd.Long = `Changes only the fields whose flags you pass. If a field is a list, the values that you pass replace the whole list. An
+empty value clears the field.
 
 Three changes end the application's sessions: removing a redirect URI, removing a grant type, and making the application
 third-party. People then have to open the application again.`
@@ -355,7 +356,7 @@ func clientRotateCommand() *cobra.Command {
 		if length, err := time.ParseDuration(grace); err != nil || length >= time.Second {
 			return ""
 		}
-		return "the current secret of " + args[0] + " stops working at once, so the client is refused until it has the new one"
+		return "the current secret of " + args[0] + " stops working at once, so the client is refused until it uses the new secret"
 	}).Flags().StringVar(&grace, "grace", "24h", "how long the old secret keeps working")
 	cmd.Flags().String("length", "", "RADIUS: the number of characters of the shared secret, from 16 to 32 (default: 24)")
 	cli.AskOnlyAtTerminal(cmd)

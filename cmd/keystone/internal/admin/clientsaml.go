@@ -24,7 +24,7 @@ import (
 
 // samlFlags give a command the flags about applications that use SAML.
 func samlFlags(f *pflag.FlagSet) {
-	f.String("saml-metadata", "", "file with the metadata of a SAML application; Keystone reads the application's URLs and certificates from it, so you don't need the flags for those")
+	f.String("saml-metadata", "", "file with the metadata of a SAML application. Keystone reads the application's URLs and certificates from this file, so you don't need to give them with other flags")
 	f.StringArray("saml-acs", nil, "the application's assertion consumer service (ACS) URL, to which people return after signing in; can be repeated")
 	f.String("saml-logout-uri", "", "the application's single logout URL")
 	f.String("saml-logout-response-uri", "", "URL at which the application receives logout responses; by default, its single logout URL")
@@ -33,7 +33,7 @@ func samlFlags(f *pflag.FlagSet) {
 	f.String("saml-name-id", "", "how users are identified to the application (name ID): "+strings.Join(iam.NameIDs, ", ")+"; by default, the format that the application requests")
 	f.StringArray("saml-attribute", nil, "attribute to send to the application, such as mail=email; can be repeated")
 	f.Bool("saml-signed-requests", false, "refuse the application's SAML requests unless they are signed")
-	f.Bool("saml-idp-initiated", false, "let sign-ins begin at Keystone, for applications that send no requests, such as the AWS console")
+	f.Bool("saml-idp-initiated", false, "let people start a sign-in at Keystone. Use this for applications that send no SAML requests, such as the AWS console")
 }
 
 // usesSAML tells whether one of these flags was given.

@@ -23,13 +23,13 @@ import (
 )
 
 func workloadFlags(f *pflag.FlagSet) {
-	f.String("workload-issuer", "", "let the client authenticate with tokens from a platform such as Kubernetes, instead of a secret. Give the issuer of those tokens, such as https://kubernetes.default.svc.cluster.local. An empty value turns this off")
+	f.String("workload-issuer", "", "let the client authenticate without a secret, by sending a token from a platform such as Kubernetes. Give the issuer of those tokens, such as https://kubernetes.default.svc.cluster.local. An empty value turns this off")
 	f.String("workload-subject", "", "exact sub claim of the platform's tokens, such as system:serviceaccount:shop:billing")
 	f.StringArray("workload-claim", nil, "additional claim that the platform's tokens must have, such as ref=refs/heads/main; can be repeated; replaces the current list")
 	f.String("workload-jwks", "", "file with the platform's public keys, if Keystone can't fetch them")
-	f.String("workload-jwks-uri", "", "address of the platform's public keys, if discovery doesn't find them")
+	f.String("workload-jwks-uri", "", "address of the platform's public keys, if Keystone can't find them through OpenID Connect discovery")
 	f.String("workload-ca", "", "file with the certificate authority of the platform's server, in PEM")
-	f.String("workload-bearer-token-file", "", "file with a token that Keystone sends when it fetches the keys, or - for standard input")
+	f.String("workload-bearer-token-file", "", "file with a bearer token that Keystone sends when it fetches the platform's public keys, or - for standard input")
 }
 
 // changeWorkload applies the flags to the workload that a client has, so that an update needs only those that change. clientID is ""

@@ -89,7 +89,7 @@ func partyName(p api.CredentialParty) string { return cmp.Or(p.Name, p.Kind) }
 
 func suspendedKeysCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
-		Use: "suspended", Short: "List the API keys and device passwords that a restore or a recovery has suspended", Args: cobra.NoArgs, Example: "  keystone api-key suspended",
+		Use: "suspended", Short: "List the API keys and device passwords that were suspended when the cluster was restored or recovered", Args: cobra.NoArgs, Example: "  keystone api-key suspended",
 	}))
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
@@ -129,14 +129,14 @@ type keyDecision struct {
 func resumeKeysCommand() *cobra.Command {
 	return keyDecision{"these API keys will work again", "API keys resumed", "Suspended API keys that work again", true, (*client.Client).ResumeAPIKeys}.command(&cobra.Command{
 		Use: "resume [ID...]", Short: "Make suspended API keys and device passwords work again after a restore or a recovery",
-		Long:    "Shows the keys that you have chosen, and asks for confirmation before it resumes them. Review the keys first. A key that was revoked after the backup was made is in the list too, and would work again.",
+		Long:    "Makes suspended API keys work again. The command first lists the keys that you have chosen, and asks for confirmation. Review this list, because it can include keys that were revoked after the backup was made. Those keys would work again too.",
 		Example: "  keystone api-key resume 0192f0c1-7a3e-7c44-9d6b-2f1e8a5b3c4d\n  keystone api-key resume --all --yes",
 	})
 }
 
 func discardKeysCommand() *cobra.Command {
 	return keyDecision{"these API keys will be revoked for good", "API keys revoked", "Suspended API keys that were revoked", false, (*client.Client).DiscardAPIKeys}.command(&cobra.Command{
-		Use: "discard [ID...]", Short: "Revoke suspended API keys and device passwords for good", Example: "  keystone api-key discard --all",
+		Use: "discard [ID...]", Short: "Permanently revoke API keys and device passwords that are suspended", Example: "  keystone api-key discard --all",
 	})
 }
 

@@ -94,9 +94,9 @@ func devicePasswordRevokeCommand() *cobra.Command {
 
 // protocolFlags are the flags of a new client that make it an LDAP or RADIUS application.
 func protocolFlags(cmd *cobra.Command) {
-	cmd.Flags().Bool(iam.ProtocolLDAP, false, "an application that signs people in with LDAP")
-	cmd.Flags().Bool("linux", false, "a group of Linux hosts that sign people in with SSSD and sshd")
-	cmd.Flags().Bool(iam.ProtocolRADIUS, false, "access points, VPN gateways or switches that sign people in with RADIUS")
+	cmd.Flags().Bool(iam.ProtocolLDAP, false, "create a client for an application that signs people in with LDAP")
+	cmd.Flags().Bool("linux", false, "create a client for a set of Linux hosts that sign people in with SSSD and sshd")
+	cmd.Flags().Bool(iam.ProtocolRADIUS, false, "create a client for access points, VPN gateways or switches that sign people in with RADIUS")
 	cmd.MarkFlagsMutuallyExclusive(iam.ProtocolLDAP, iam.ProtocolRADIUS)
 	cmd.MarkFlagsMutuallyExclusive("linux", iam.ProtocolRADIUS)
 }

@@ -22,8 +22,8 @@ func doctorCommand() *cobra.Command {
 		Use:   "doctor",
 		Short: "Check the cluster for problems and risks, and suggest next steps",
 		Long: `Checks the cluster, and prints each finding with a code and what to do about it. Findings about TLS and mail apply only
-to the node that answers. The command fails if any finding is critical. With --strict, it also fails if any finding is a
-warning.`,
+to the node that the command connects to. The command fails if any finding is critical. With --strict, it also fails if
+any finding is a warning.`,
 		Example: `  keystone doctor
   keystone doctor --strict --ignore registration_open   # for monitoring`,
 		Args: cobra.NoArgs,

@@ -74,11 +74,11 @@ func groupFlags(f *pflag.FlagSet) {
 	f.String("description", "", "description of the group")
 	f.StringSlice("role", nil, "role that the group's members get; can be repeated")
 	f.StringArray("parent", nil, "parent group that contains this group; can be repeated")
-	f.StringArray("managed-by", nil, "group of managers, who may add members to this group and remove them; can be repeated")
-	f.Bool("allow-requests", false, "let people ask the group's managers for membership when an application refuses them")
+	f.StringArray("managed-by", nil, "another group, whose members may add people to this group and remove people from it; can be repeated")
+	f.Bool("allow-requests", false, "let people request membership from the group's managers after being refused access to an application")
 	f.Bool("protected", false, "protect the group's members and managers: the help desk can't change their accounts")
 	f.String("posix-name", "", "name of the group on Linux hosts")
-	f.Int64("gid-number", 0, "number of the group on Linux hosts, 1000 or higher")
+	f.Int64("gid-number", 0, "numeric group ID (GID) on Linux hosts, 1000 or higher")
 	f.String("provider", "", "identity provider that manages the group's members")
 	f.String("external-id", "", "name of the group at the provider, such as a value of its groups claim or a DN")
 }
@@ -146,7 +146,7 @@ func groupUpdateCommand() *cobra.Command {
 	})
 	groupFlags(cmd.Flags())
 	cmd.Flags().String("name", "", "new name")
-	cmd.Long = "Changes only the fields that you give flags for. A list replaces the previous list, and an empty value clears the field."
+	cmd.Long = "Changes only the fields whose flags you pass. If a field is a list, the values that you pass replace the whole list. An empty value clears the field."
 	return cmd
 }
 
@@ -177,7 +177,7 @@ func groupAddCommand() *cobra.Command {
 
 func membersCommand(verb, short string, request func(people []string) api.MembersRequest) *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
-		Use: verb + " GROUP USER...", Short: short, Long: short + ". Users are named by id, username or email address. The managers of the group can run this command too, when they are signed in as themselves.",
+		Use: verb + " GROUP USER...", Short: short, Long: short + ". You can give each user's ID, username or email address. The group's managers can also run this command if they sign in with their own account.",
 		Example: "  keystone group " + verb + " Engineering ada grace@example.org", Args: cobra.MinimumNArgs(2),
 	}))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

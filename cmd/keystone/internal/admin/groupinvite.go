@@ -38,8 +38,8 @@ func reportDone(cmd *cobra.Command, err error, sentence string) error {
 func invitationCreateCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use: "create GROUP...", Short: "Create a link and a short code with which people join groups", Args: cobra.MinimumNArgs(1),
-		Long: "Creates a link and a short code with which people join groups. People who have no account create one when they use the invitation.\n\n" +
-			"With --for or --until, the memberships and the new accounts end at that time. The period of --for starts now, not when somebody first uses the invitation.",
+		Long: "Creates a link and a short code with which people join groups. People without an account create their account when they use the invitation.\n\n" +
+			"To set an end time for the memberships and the new accounts, use --for or --until. The duration in --for counts from now, not from the first use of the invitation.",
 		Example: `  keystone invitation create Guests --for 1d --note "Dana Reyes" --print slip.html
   keystone invitation create Interns Wiki --uses 20 --valid-for 48h --until 2030-06-30`,
 	}))
@@ -107,7 +107,7 @@ func shownAccessEnd(until *time.Time) string {
 
 func invitationListCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
-		Use: "list", Short: "List the invitations to groups that can still be used", Args: cobra.NoArgs,
+		Use: "list", Short: "List the group invitations that are still valid", Args: cobra.NoArgs,
 		Example: "  keystone invitation list\n  keystone invitation list --group Guests --json",
 	}))
 	group := cmd.Flags().String("group", "", "only invitations to this group")

@@ -199,7 +199,7 @@ func settingsBackupsCommand() *cobra.Command {
 func settingsAuthoritiesCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "authorities", Short: "Show, set or test the certificate authorities that the cluster trusts", Args: cobra.NoArgs,
-		Long:    "Keystone trusts these certificate authorities for mail servers, directories, identity providers, applications and webhooks, in addition to those that each node trusts.",
+		Long:    "Shows, sets or tests additional certificate authorities for the whole cluster. Keystone trusts them when it connects to mail servers, directories, identity providers, applications and webhooks. Each node also keeps trusting its own authorities.",
 		Example: "  keystone settings authorities --file company-ca.pem --test ldaps://dc1.example.com",
 	}
 	file := cmd.Flags().String("file", "", "file with all authorities, as PEM, DER or .p7b; replaces the current authorities")

@@ -69,11 +69,13 @@ func keyRotateCommand() *cobra.Command {
 		Use:   "rotate",
 		Short: "Create new signing keys",
 		Long: `Creates a new signing key for each algorithm in use. By default, these are ES256 for access tokens and RS256 for ID
-tokens. The new keys are published at once. They start to sign after the time in the setting KEYSTONE_KEY_PUBLISH, so
-that every service can fetch them first. Each old key stays valid until the last token that it signed has expired.
+tokens. The new keys are published at once. Keystone waits before it signs with them, so that every service can fetch
+them first. The setting KEYSTONE_KEY_PUBLISH sets this delay. Each old key stays valid until all tokens signed with that
+key have expired.
 
-Use --immediately if a key was stolen. The new keys then sign at once, and all other keys and their tokens become
-invalid. Applications get new tokens with their refresh token or by requesting them again.`,
+Use --immediately if a key was stolen. Keystone then signs with the new keys at once. All other keys become invalid, and
+so do the tokens that they signed. To get a new token, an application uses its refresh token or makes a new token
+request.`,
 		Example: `  keystone key rotate
   keystone key rotate --immediately --yes`,
 		Args: cobra.NoArgs,
@@ -114,9 +116,9 @@ func keyWithdrawCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "withdraw KID",
 		Short: "Withdraw one signing key, and all tokens that it signed",
-		Long: `Removes one signing key from all nodes at once. Its tokens become invalid, and applications get new ones with their
-refresh token or by requesting them again. If Keystone was signing with this key, it switches to the next published key,
-or creates a new key. Other keys and their tokens stay valid.`,
+		Long: `Removes one signing key from all nodes at once. All tokens that were signed with this key become invalid. To get a new
+token, an application uses its refresh token or makes a new token request. If Keystone was signing with this key, it
+switches to the next published key, or creates a new key. Other keys and their tokens stay valid.`,
 		Example: "  keystone key withdraw 0192f0c17a3e7c44 --yes\n  keystone key withdraw --yes -- -TWuGtAxm1D71oX4   # put -- before a KID that begins with a hyphen",
 		Args:    cobra.ExactArgs(1),
 	}))

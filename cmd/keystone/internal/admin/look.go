@@ -19,8 +19,8 @@ import (
 func lookCommand() *cobra.Command {
 	set := operator.Command(&cobra.Command{
 		Use: "set [CLIENT_ID]", Short: "Set the logo of the pages, or the logo and color for one application",
-		Long: `Sets the logo of Keystone's pages, such as the sign-in page. With a client_id, it sets the logo and the color that
-people see when they come from that application. To change the color for everybody else, use the setting
+		Long: `Sets the logo of Keystone's pages, such as the sign-in page. If you give a client_id, the command sets the logo and
+color for people who sign in to that application. To change the color for everybody else, use the setting
 KEYSTONE_BRAND_COLOR.`,
 		Example: `  keystone look set --logo logo.svg
   keystone look set shop --logo shop.png --color '#aa3300'`,

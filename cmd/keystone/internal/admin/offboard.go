@@ -49,7 +49,7 @@ func presentApplications(read func(*client.Client, context.Context, string) (api
 func userOffboardCommand() *cobra.Command {
 	var dryRun bool
 	example := "  keystone user offboard grace --dry-run\n  keystone user offboard grace --yes"
-	cmd := aboutUser("offboard", "Remove all access of somebody who leaves, and show what was removed", example, func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
+	cmd := aboutUser("offboard", "Remove all access from a person who is leaving, and show what was removed", example, func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
 		offboard := c.OffboardUser
 		if dryRun {
 			offboard = c.PreviewOffboarding
@@ -60,7 +60,7 @@ func userOffboardCommand() *cobra.Command {
 		}
 		return presentOffboarding(cmd, done)
 	})
-	cmd.Long += "\n\nDisables the account, ends its sessions, tokens, API keys and device passwords, and removes its password, second factors, consents, groups and roles. " +
+	cmd.Long += "\n\nThe command disables the account, and revokes its sessions, tokens, API keys and device passwords. It also removes the account's password, second factors, consents, groups and roles. " +
 		"If you enable the account again, none of this is restored."
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "change nothing, and show the access that the user would lose")
 	return cli.Asking(cmd, func(_ *cobra.Command, args []string) string {

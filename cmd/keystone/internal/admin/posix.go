@@ -14,7 +14,7 @@ import (
 func userPosixCommand() *cobra.Command {
 	var name string
 	var uid, gid int64
-	cmd := aboutUser("set-posix", "Choose a user's name or numbers on Linux hosts", "  keystone user set-posix ada --posix-name alovelace --uid-number 5001",
+	cmd := aboutUser("set-posix", "Set a user's login name, UID or GID for Linux hosts", "  keystone user set-posix ada --posix-name alovelace --uid-number 5001",
 		func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
 			var r api.PosixRequest
 			if cmd.Flags().Changed("posix-name") {
@@ -34,8 +34,8 @@ func userPosixCommand() *cobra.Command {
 			return presentChange(cmd, "the user "+ref, before, u, showUser)
 		})
 	cmd.Flags().StringVar(&name, "posix-name", "", "login name on Linux hosts; changing the name also changes the home directory")
-	cmd.Flags().Int64Var(&uid, "uid-number", 0, "number of the user, 1000 or higher")
-	cmd.Flags().Int64Var(&gid, "gid-number", 0, "number of the user's primary group, 1000 or higher")
+	cmd.Flags().Int64Var(&uid, "uid-number", 0, "numeric user ID (UID), 1000 or higher")
+	cmd.Flags().Int64Var(&gid, "gid-number", 0, "numeric ID (GID) of the user's primary group, 1000 or higher")
 	cmd.MarkFlagsOneRequired("posix-name", "uid-number", "gid-number")
 	return cmd
 }

@@ -102,8 +102,8 @@ func providerFlags(f *pflag.FlagSet) {
 	f.String("group-base-dn", "", "base DN of groups in an LDAP directory (default: the base DN of people)")
 	f.String("user-filter", "", "additional LDAP filter for people, such as (objectClass=person)")
 	f.StringArray("group-role", nil, "role for the members of an LDAP group, as ROLE=GROUP_DN; can be repeated")
-	f.Bool("cache-passwords", false, "LDAP: store password hashes for the people who are sent to sites, so that they can sign in there. Only those sites use the hashes")
-	f.Bool("sync-groups", false, "create the groups that people have at the provider, and update their members at each sign-in")
+	f.Bool("cache-passwords", false, "LDAP: store the password hashes of users whose accounts are copied to sites, so that these users can sign in at the sites. Only those sites use the hashes")
+	f.Bool("sync-groups", false, "copy people's groups from the provider to Keystone, and update a person's memberships at each sign-in")
 	f.String("groups-claim", "", "claim or SAML attribute that lists a person's groups (default: groups)")
 	f.String("saml-metadata", "", "URL or file with the metadata of a SAML identity provider")
 	f.StringArray("saml-attribute", nil, "map an attribute of a SAML identity provider to a claim, as ATTRIBUTE=CLAIM; can be repeated")
@@ -111,7 +111,7 @@ func providerFlags(f *pflag.FlagSet) {
 	f.Bool("saml-encryption", false, "add a certificate for encryption to Keystone's metadata; the SAML identity provider must use AES-GCM")
 	f.Bool("sign-up", false, "create accounts for new people, even if registration is closed")
 	f.Bool("trust-mfa", false, "accept a second factor that people used at the provider")
-	f.Bool("trust-email", false, "treat the provider's email addresses as verified, even if it does not mark them as verified")
+	f.Bool("trust-email", false, "treat all email addresses from the provider as verified, even if the provider does not mark them as verified")
 	f.Bool("enabled", true, "whether people can sign in with the provider")
 }
 
@@ -191,7 +191,7 @@ func providerCreateCommand() *cobra.Command {
 	providerFlags(cmd.Flags())
 	cmd.Flags().String("issuer", "", "URL of the provider; needed for oidc, and for your own GitLab or GitHub server")
 	cmd.Flags().String("tenant", "", "Microsoft tenant ID whose people can sign in (default: all tenants)")
-	cmd.Long = "Adds a button for an identity provider to the sign-in page. KIND is google, microsoft, apple, github, gitlab, or oidc for\nany other provider that supports OpenID Connect. The command prints a redirect URI, which you register at the provider.\n\nWith the KIND ldap, Keystone checks the passwords that people enter on its own sign-in page against an LDAP directory\nsuch as Active Directory. As --client-id, give the DN of an account that may search the directory.\n\nWith the KIND saml, people sign in with a SAML 2.0 identity provider. Register Keystone there with the metadata URL that\nthe command prints."
+	cmd.Long = "Adds a button for an identity provider to the sign-in page. KIND is google, microsoft, apple, github, gitlab, or oidc for\nany other provider that supports OpenID Connect. The command prints a redirect URI, which you register at the provider.\n\nIf KIND is ldap, people enter their password on Keystone's sign-in page. Keystone checks the password against an LDAP\ndirectory such as Active Directory. Set --client-id to the DN of an account that may search the directory.\n\nIf KIND is saml, people sign in with a SAML 2.0 identity provider. Register Keystone there with the metadata URL that\nthe command prints."
 	return cmd
 }
 
@@ -237,6 +237,6 @@ func providerTestCommand() *cobra.Command {
 			return err
 		})
 	cmd.Flags().String("user", "", "name to look up in an LDAP directory; shows the person's groups, roles and account")
-	cmd.Long = "Checks the addresses and keys of the provider, and whether the provider accepts the client ID and secret. For an LDAP\ndirectory, the command tries each server and each group that is mapped to a role. It shows the result of each step, and\nchanges nothing."
+	cmd.Long = "Checks the addresses and keys of the provider, and whether the provider accepts the client ID and secret. For an LDAP\ndirectory, the command tests each server. It also looks up each group that is mapped to a role. It shows the result of each step, and\nchanges nothing."
 	return cmd
 }

@@ -22,8 +22,8 @@ func proxyConfigCommand() *cobra.Command {
 		Use:   "config nginx|caddy|traefik|envoy",
 		Short: "Print the configuration of a reverse proxy",
 		Long: `Prints the configuration that puts a reverse proxy in front of Keystone's nodes. With --client, the proxy also requires
-a sign-in for the websites of that client. Each redirect URI of the client that ends with /.keystone/callback is one
-website.
+a sign-in for the websites of that client. Keystone finds these websites in the client's redirect URIs: each URI that
+ends with /.keystone/callback stands for one website.
 
 Run the command again when hosts, claims or nodes change. The configuration for Envoy is untested.`,
 		Example: `  keystone proxy config nginx > /etc/nginx/conf.d/keystone.conf
@@ -43,7 +43,7 @@ Run the command again when hosts, claims or nodes change. The configuration for 
 	f.StringVar(&o.Bind, "bind", "", "IP address on which the proxy listens (default: all)")
 	f.StringVar(&o.Certificates, "certificates", "", "folder with HOST.pem and HOST.key (default: /etc/nginx/tls or /etc/envoy/tls; Caddy and Traefik use their own)")
 	f.StringVar(&o.NodeCA, "node-ca", "", "file with the certificate authority that issued the nodes' certificates, if they use TLS (default: the authorities of the system)")
-	f.StringVar(&o.VerifyAddress, "verify-address", "", "Traefik's entry point for its own requests to Keystone (default: 127.0.0.1:8001)")
+	f.StringVar(&o.VerifyAddress, "verify-address", "", "address of the entry point through which Traefik sends its own requests to Keystone (default: 127.0.0.1:8001)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.Proxy = args[0]
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {

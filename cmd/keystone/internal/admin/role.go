@@ -122,6 +122,6 @@ func roleUpdateCommand() *cobra.Command {
 	})
 	roleFlags(cmd.Flags())
 	cmd.Flags().String("name", "", "new name")
-	cmd.Long = "Changes only the fields that you give flags for. --scope replaces all previous scopes of the role. The new scopes appear in tokens that are issued after the change."
+	cmd.Long = "Changes only the fields whose flags you pass. --scope replaces all previous scopes of the role. The new scopes appear in tokens that are issued after the change."
 	return cmd
 }

@@ -62,9 +62,9 @@ func samlRotateCommand() *cobra.Command {
 		Use:   "rotate",
 		Short: "Publish the next SAML certificate, and switch to it on a date",
 		Long: `Creates a new SAML key, and publishes its certificate next to the current certificate. Keystone starts to sign with the
-new key on the date that you give, or else in 30 days. Every application must have the new certificate by then, or
-nobody can sign in to that application. Some applications fetch the certificate from Keystone's metadata. In all other
-applications, enter the certificate by hand.
+new key on the date that you give. The default is 30 days from now. Every application must have the new certificate by
+then, or nobody can sign in to that application. Some applications fetch the certificate from Keystone's metadata. In
+all other applications, enter the certificate by hand.
 
 To change the date, run the command again.`,
 		Example: `  keystone saml rotate
@@ -76,9 +76,9 @@ To change the date, run the command again.`,
 		if !now {
 			return ""
 		}
-		return "nobody can sign in to a SAML application until it has the new certificate"
+		return "nobody can sign in to a SAML application until that application has the new certificate"
 	})
-	cmd.Flags().StringVar(&on, "on", "", "date from which the new key signs, such as 2027-03-01")
+	cmd.Flags().StringVar(&on, "on", "", "date on which Keystone starts to sign with the new key, such as 2027-03-01")
 	cmd.Flags().BoolVar(&now, "now", false, "use the new key at once")
 	cmd.MarkFlagsMutuallyExclusive("on", "now")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

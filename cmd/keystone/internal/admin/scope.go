@@ -58,7 +58,7 @@ func scopeFlags(f *pflag.FlagSet) {
 }
 
 func scopeCreateCommand() *cobra.Command {
-	cmd := named("create", "SCOPE", "Create a scope, named action:resource by convention", "  keystone scope create read:orders --description \"See orders\"", func(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) error {
+	cmd := named("create", "SCOPE", "Create a scope; by convention, its name has the form action:resource", "  keystone scope create read:orders --description \"See orders\"", func(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) error {
 		r := api.CreateScopeRequest{Name: name}
 		r.Description, _ = cmd.Flags().GetString("description")
 		r.Resource, _ = cmd.Flags().GetString("resource")

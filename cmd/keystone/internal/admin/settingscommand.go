@@ -30,8 +30,8 @@ as addresses and files, stay in each node's configuration. To see those settings
 func settingsShowCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use: "show [NAME...]", Short: "Show the settings of the cluster",
-		Long: `Shows the settings that all nodes share. The node that answers may have a different value in its own configuration. The
-column THIS NODE shows that value, but the cluster does not use it.`,
+		Long: `Shows the settings that all nodes share. The node that the command connects to may have a different value in its own
+configuration. The column THIS NODE shows that node's value, which has no effect.`,
 		Example: `  keystone settings show
   keystone settings show JWT_ISSUER`,
 		Args: cobra.ArbitraryArgs,
@@ -101,9 +101,9 @@ func settingsSetCommand() *cobra.Command {
 		Use: "set NAME=VALUE...", Short: "Change settings on all nodes",
 		Long: `Changes settings on all nodes at once, without a restart.
 
-A new JWT_ISSUER invalidates all access tokens. Applications get new ones with their refresh token or by requesting them
-again. Services that check the issuer need the new value too. A new JWT_ALGORITHM takes effect after the time in the
-setting KEYSTONE_KEY_PUBLISH, so that services can fetch the new key first.`,
+A new JWT_ISSUER invalidates all access tokens. To get a new token, an application uses its refresh token or makes a new
+token request. Services that check the issuer need the new value too. A new JWT_ALGORITHM takes effect after a delay, so
+that services can fetch the new key first. The setting KEYSTONE_KEY_PUBLISH sets this delay.`,
 		Example: `  keystone settings set ACCESS_TOKEN_EXPIRE_MINUTES=10 RATE_LIMIT_LOGIN=10/minute
   keystone settings set KEYSTONE_REGISTRATION=off
   keystone settings set KEYSTONE_PUBLIC_URL=https://login.example.com --dry-run`,

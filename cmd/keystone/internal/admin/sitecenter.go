@@ -137,9 +137,9 @@ func reportedBlocks(site api.Site) string {
 func siteAuditCommand() *cobra.Command {
 	cmd := aboutSite(&cobra.Command{
 		Use: "audit NAME", Short: "List the audit events that a site has reported, newest first",
-		Long: `Lists the audit events that a site has reported, newest first. The center cannot verify them independently. The column
-BREAK marks two problems. A gap means that earlier events are missing. A fork means that the event contradicts earlier
-events, for example because the site was restored from a backup.`,
+		Long: `Lists the audit events that a site has reported, newest first. The center cannot verify these events independently. The
+column BREAK marks two kinds of problems. The word "gap" means that earlier events are missing. The word "fork" means
+that the event contradicts earlier events, for example because the site was restored from a backup.`,
 		Example: "  keystone site audit ship7\n  keystone site audit ship7 --limit 1000 --json",
 	}, listSiteEvents)
 	cmd.Flags().String("limit", "50", "maximum number of events")
@@ -181,8 +181,8 @@ func listSiteEvents(_ context.Context, s siteCall) error {
 func siteResumeCommand() *cobra.Command {
 	cmd := forManySites(&cobra.Command{
 		Use: "resume [NAME]", Short: "Resume the feeds of a site after the center was restored",
-		Long: `When you restore the center from a backup, Keystone pauses the feeds of all sites. The reason is that the backup may
-contain sites that you have retired since, and people whom you have disabled since. First retire those sites and disable
+		Long: `When you restore the center from a backup, Keystone pauses the feeds of all sites. You may have retired sites or
+disabled people after the backup was made, and the restore undoes those changes. First retire those sites and disable
 those people again. Then run this command for each of the remaining sites.`,
 		Example: "  keystone site resume ship7\n  keystone site resume --all",
 	}, func(ctx context.Context, s siteCall) error {
@@ -200,7 +200,7 @@ those people again. Then run this command for each of the remaining sites.`,
 func siteRotateKeyCommand() *cobra.Command {
 	return siteSubcommand(&cobra.Command{
 		Use: "rotate-key", Short: "Replace the key that signs feeds",
-		Long:    "Replaces the key that signs feeds. Sites accept the new key with their next feed, because the new key is signed with the old one.",
+		Long:    "Replaces the key that signs feeds. The old key signs the new key, so sites accept the new key automatically with their next feed.",
 		Example: "  keystone site rotate-key",
 	}, roleCenter, func(ctx context.Context, s siteCall) error {
 		key, err := s.RotateFeedKey(ctx)

@@ -20,8 +20,8 @@ func siteExtensionCodeCommand() *cobra.Command {
 	cmd := aboutSite(&cobra.Command{
 		Use: "extension-code NAME", Short: "Create a code that keeps a site's current feed valid for longer",
 		Long: `Creates a code that you can read to the site's administrator over the phone. With the code, the site can extend the
-validity of its current feed once. The command also lists the revocations that the site has not confirmed. Pass this
-list on, so that the site's administrator can block the people in it.`,
+validity of its current feed once. The command also lists the revocations that the site has not confirmed. Give this
+list to the site's administrator, who can then block the listed people.`,
 		Example: "  keystone site extension-code ship7\n  keystone site extension-code ship7 --for 5d",
 	}, func(ctx context.Context, s siteCall) (err error) {
 		var r api.ExtensionCodeRequest
@@ -62,12 +62,12 @@ func siteExtendCommand() *cobra.Command {
 	emergency := false
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "extend [CODE]", Short: "Keep this site's current feed valid for longer",
-		Long: `Extends the validity of the current feed with a code from the center. The code works only at this site and only once.
-Give - as the code to read it from standard input.
+		Long: `Extends the validity of the current feed with a code from the center. The code works only at this site and only once. To
+read the code from standard input, pass "-" instead of the code.
 
 With --emergency, two administrators of the site can extend an expired feed without a code. The center must have allowed
-this in advance, with --emergency-extension. Both administrators must run the command within one hour, each signed in
-with their own account. They can also use the console instead.`,
+this in advance, with --emergency-extension. Both administrators must run the command within one hour, and each must be
+signed in with their own account. They can also use the console instead of the command.`,
 		Example:           "  keystone site extend 06DN-3T8W-QG0N-0K7P-2XRM-9BVA\n  keystone site extend --emergency --url https://ship7.auth.example.com --token-file master.token",
 		ValidArgsFunction: cobra.NoFileCompletions,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -127,7 +127,7 @@ func extensionRows(e api.FeedExtensions) []table.Row {
 
 func siteAccountsCommand() *cobra.Command {
 	return aboutSite(&cobra.Command{
-		Use: "accounts NAME", Short: "List the accounts and access that a site has added locally", Example: "  keystone site accounts ship7",
+		Use: "accounts NAME", Short: "List the accounts that were created at a site, and the access that was granted there", Example: "  keystone site accounts ship7",
 	}, func(ctx context.Context, s siteCall) error {
 		accounts, err := s.SiteAccounts(ctx, s.args[0])
 		if err != nil {
@@ -155,7 +155,7 @@ func siteDisableAccountCommand() *cobra.Command {
 
 func siteReleaseAccountCommand() *cobra.Command {
 	return aboutSite(&cobra.Command{
-		Use: "release-account NAME USER", Short: "Let a site enable a local account that the center has disabled",
+		Use: "release-account NAME USER", Short: "Allow a site to enable one of its own accounts again after the center disabled that account",
 		Example: "  keystone site release-account ship7 officer",
 	}, func(ctx context.Context, s siteCall) error {
 		accounts, err := s.ReleaseSiteAccount(ctx, s.args[0], s.args[1])

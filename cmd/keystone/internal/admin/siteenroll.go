@@ -21,7 +21,7 @@ func siteRequestCommand() *cobra.Command {
 		Use: "request", Short: "Write the request that a center needs to add this cluster as a site",
 		Long: `Writes and prints the request that a center needs to add this cluster as a site. The request is one line of text. It
 contains no secret, and is the same each time you run the command. First set this cluster's own KEYSTONE_PUBLIC_URL.
-Before the cluster joins the center, it also needs an administrator of its own.`,
+This cluster also needs its own administrator before it can join the center.`,
 		Example: "  keystone site request -o ship7.request",
 	}, anyRole&^roleCenter, requestEnrollment), requestFile)
 }
@@ -55,9 +55,10 @@ func requestEnrollment(ctx context.Context, s siteCall) error {
 func siteAddCommand() *cobra.Command {
 	cmd := outputFlag(siteSubcommand(&cobra.Command{
 		Use: "add NAME REQUEST-FILE", Short: "Add a site, and write its first feed",
-		Long: `Shows which users and applications will be sent to the site, and asks for confirmation. Then it adds the site, and
-writes the first feed. The site gets every user who is in one of the chosen groups or has one of the chosen roles.
-Keystone's administrators are never sent to a site.`,
+		Long: `Shows which user accounts and applications will be copied to the site, and asks for confirmation. The command then adds
+the site and writes its first feed, which is the encrypted file with those copies. The site gets every user who is in
+one of the chosen groups or has one of the chosen roles. The accounts of Keystone's administrators are never copied to a
+site.`,
 		Example: `  keystone site add ship7 ship7.request --group Crew --client wiki --dry-run
   keystone site add ship7 ship7.request --group Crew --client wiki -o ship7.feed
   keystone site add ship8 ship8.request --profile ships --group "Crew of ship 8" --var domain=ship8.example.com
@@ -65,8 +66,8 @@ Keystone's administrators are never sent to a site.`,
 	}, notAtSite, addSite), feedFile)
 	f := cmd.Flags()
 	selectionFlags(f)
-	f.String("fingerprint", "", "refuse the request unless it has this fingerprint, which keystone site request printed at the site")
-	f.Bool("dry-run", false, "only show which users and applications would be sent")
+	f.String("fingerprint", "", "expected fingerprint of the site's request, which \"keystone site request\" printed at the site. A request with another fingerprint is refused")
+	f.Bool("dry-run", false, "change nothing, and show which user accounts and applications would be copied to the site")
 	f.Bool("yes", false, cli.YesUsage)
 	return cmd
 }
@@ -117,7 +118,7 @@ func addSite(ctx context.Context, s siteCall) error {
 		return err
 	}
 	s.showForReview(previewRows(preview))
-	question := fmt.Sprintf("the site with this fingerprint gets the accounts of %s, and of everybody who is selected later", countedPeople(preview.People.Count))
+	question := fmt.Sprintf("the site with this fingerprint gets the accounts of %s, and of everybody who gets one of the chosen groups or roles later", countedPeople(preview.People.Count))
 	if err := cli.Confirm(s.cmd, question); err != nil {
 		return err
 	}
@@ -184,7 +185,7 @@ func joinCenter(ctx context.Context, s siteCall) (err error) {
 		return err
 	}
 	if done.Trusted {
-		s.say("\nThis site had joined that center before. Its link stays as it was.")
+		s.say("\nThis site had joined that center before. The settings for its connection to the center were not changed.")
 	} else {
 		s.say("\nThis cluster is the site %s now.", printable(done.Name))
 	}
@@ -211,7 +212,7 @@ func confirmCenter(ctx context.Context, s siteCall, feed []byte) (string, error)
 	if !cli.CanAsk(s.cmd) {
 		return "", errors.New("there is no terminal to ask for confirmation: add --fingerprint with the value from the center's administrator, nothing was done")
 	}
-	s.say("Compare the fingerprint with the fingerprint that the center's administrator gave you.")
+	s.say("Compare the fingerprint with the value that the center's administrator gave you.")
 	question := "the center with this fingerprint will decide who can sign in here"
 	if s.role == roleSite && !seen.Trusted {
 		question += ", in place of the present center"
@@ -221,12 +222,12 @@ func confirmCenter(ctx context.Context, s siteCall, feed []byte) (string, error)
 
 func (s siteCall) suggestAfterJoining(status api.SiteStatus) {
 	if !status.SharesPasskeys {
-		s.say("Passkeys of the center do not work here, because this site does not have its passkey domain.")
+		s.say("Passkeys of the center do not work here, because this site does not use the center's passkey domain.")
 	}
 	s.suggestSecrets(status)
-	s.suggest("Some people may need a second factor, but have none that works at this site. To let such a person set one up, create a setup code:", "keystone site setup-code USER")
+	s.suggest("Some people may need a second factor, but have none that works at this site. To let such a person set up a second factor, create a setup code:", "keystone site setup-code USER")
 	if status.Link == "" {
-		s.suggest("Feeds come as files. Import the next one before "+shownTime(status.ValidUntil)+":", "keystone site import FILE")
+		s.suggest("Feeds come as files. Import the next feed before "+shownTime(status.ValidUntil)+":", "keystone site import FILE")
 	} else {
 		s.suggest("The site asks "+printable(status.Link)+" for new feeds. To see whether that works:", "keystone site status")
 	}

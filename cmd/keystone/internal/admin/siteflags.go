@@ -19,19 +19,19 @@ func definitionFlags(f *pflag.FlagSet) {
 	f.StringArray("group", nil, "members of this group can sign in at the site; can be repeated")
 	f.StringSlice("role", nil, "people with this role can sign in at the site; can be repeated")
 	f.StringSlice("client", nil, "client_id of an application to send to the site; can be repeated")
-	f.StringArray("admin-group", nil, "group whose members are administrators at the site; this applies only to members who are selected for the site; can be repeated")
+	f.StringArray("admin-group", nil, "group whose members are administrators at the site; this applies only to members whose accounts are copied to the site; can be repeated")
 	f.String("max-age", "", "how long a feed is valid, from 1h to 365d (default: 14d)")
-	f.String("max-extension", "", "maximum time by which an extension code can extend a feed: 0, or 1h to 90d (default: 14d)")
-	f.String("emergency-extension", "", "maximum time by which two site administrators can extend an expired feed: 0, or 1h to 90d (default: 0)")
+	f.String("max-extension", "", "how much longer the site may use a feed after entering an extension code from the center: 0, or 1h to 90d (default: 14d)")
+	f.String("emergency-extension", "", "how much longer the site may use an expired feed if two of its administrators agree: 0, or 1h to 90d (default: 0)")
 	f.Bool("no-passwords", false, "send no password hashes to the site. People then sign in there with a passkey, or with a separate password that works only at the site")
-	f.Bool("all-roles", false, "send all roles and groups of the site's users. By default, the site gets only the roles and groups that select its users or that its applications use")
-	f.StringArray("setting", nil, "security setting that the site uses instead of the center's value, as NAME=VALUE; NAME= without a value removes the setting; can be repeated")
+	f.Bool("all-roles", false, "send all roles and groups of the site's users. By default, the site gets a role or group only if you used it to choose the site's users, or if one of the site's applications uses it")
+	f.StringArray("setting", nil, "override one of the center's security settings at the site, in the form NAME=VALUE; NAME= without a value removes the override; can be repeated")
 }
 
 // selectionFlags are definitionFlags with those that only a site has.
 func selectionFlags(f *pflag.FlagSet) {
 	definitionFlags(f)
-	f.String("profile", "", "profile from which the site takes its definition; the site gets the groups, roles and applications of the profile, in addition to its own")
+	f.String("profile", "", "profile (shared site configuration) to use. The site gets the profile's groups, roles and applications in addition to its own")
 	f.StringArray("var", nil, "variable of the site, as NAME=VALUE. Its value replaces {site.NAME} in the addresses of applications, such as https://wiki.{site.NAME}/. NAME= without a value removes the variable; can be repeated")
 	f.String("site-url", "", "address at which people sign in at the site (default: the address in the site's request)")
 }

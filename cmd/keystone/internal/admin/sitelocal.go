@@ -17,7 +17,7 @@ import (
 
 func siteStatusCommand() *cobra.Command {
 	return siteSubcommand(&cobra.Command{
-		Use: "status", Short: "Show the state of this site's feed and its link to the center", Example: "  keystone site status",
+		Use: "status", Short: "Show the state of this site's feed and of its connection to the center", Example: "  keystone site status",
 	}, anyRole, func(ctx context.Context, s siteCall) error {
 		status, err := s.SiteStatus(ctx)
 		if err != nil {
@@ -32,8 +32,8 @@ var feedAdvice = map[string]string{
 	api.FeedNone:        "This cluster is not a site. To enroll it, begin with keystone site request.",
 	api.FeedRequested:   "This cluster has not joined a center yet. At the center, run keystone site add with this cluster's request. Then run keystone site join here with the feed.",
 	api.FeedApplying:    "The first feed is being applied.",
-	api.FeedEnding:      "More than half of the feed's lifetime has passed. Restore the link, or import a new feed with keystone site import.",
-	api.FeedExpired:     "The feed has expired, so only local accounts can use applications. Restore the link, import a new feed with keystone site import, or extend this one with keystone site extend.",
+	api.FeedEnding:      "More than half of the feed's lifetime has passed. Reconnect the site to the center, or import a new feed with keystone site import.",
+	api.FeedExpired:     "The feed has expired, so only local accounts can use applications. Reconnect the site to the center, import a new feed with keystone site import, or extend the expired feed with keystone site extend.",
 	api.FeedClockBehind: "This site's clock shows a time before the date of the feed, so only local accounts can sign in. Correct the clock.",
 	api.FeedRetired:     "The center has retired this site, so only local accounts can sign in.",
 }
@@ -60,7 +60,7 @@ func (s siteCall) printStatus(status api.SiteStatus) error {
 		s.say("%s", advice)
 	}
 	if status.Restored {
-		s.say("This site was restored from a backup. Import the newest feed, and repeat the blocks that were set after the backup.")
+		s.say("This site was restored from a backup. Import the newest feed. If you blocked people after the backup was made, block them again.")
 	}
 	s.suggestSecrets(status)
 	return nil
@@ -99,13 +99,13 @@ func (s siteCall) sayFeedEffects(ctx context.Context, status api.SiteStatus, ren
 		}
 		was, is, _ := strings.Cut(strings.TrimPrefix(e.Reason, "-"), " +")
 		if was == is { // of a person, the audit log has only the name of the field
-			s.say("The local account %s has a new %s, because the center uses its old one.", printable(e.TargetName), printable(was))
+			s.say("The local account %s has a new %s, because an account from the center has the old value.", printable(e.TargetName), printable(was))
 		} else {
 			s.say("The center uses the name %s, so the local entry was renamed to %s.", printable(was), printable(is))
 		}
 	}
 	if more := status.BlockCount - s.status.BlockCount; more > 0 {
-		s.suggest("The center was restored from a backup, which has undone some revocations. Blocked for review: "+countedPeople(more)+".", "keystone site blocks")
+		s.suggest("The center was restored from a backup, and the restore undid some revocations. Blocked for review: "+countedPeople(more)+".", "keystone site blocks")
 	}
 }
 
@@ -130,7 +130,7 @@ func siteLinkCommand() *cobra.Command {
 			s.announce("Turned off the link to the center. This site now gets its feeds only from files.")
 		} else {
 			s.announce("This site now fetches its feeds from %s.", status.Link)
-			defer s.suggest("To see in a moment whether the link works:", "keystone site status")
+			defer s.suggest("To check the connection, wait a moment and run:", "keystone site status")
 		}
 		return s.printStatus(status)
 	})
@@ -140,7 +140,7 @@ func siteLinkCommand() *cobra.Command {
 
 // aboutUserAtSite is a command of a site whose argument names a user.
 func aboutUserAtSite(cmd *cobra.Command, run func(context.Context, siteCall) error) *cobra.Command {
-	cmd.Long += " The user is named by id, username or email address."
+	cmd.Long += " You can give the user's ID, username or email address."
 	cmd.Args, cmd.ValidArgsFunction = oneUser, cobra.NoFileCompletions
 	return siteSubcommand(cmd, roleSite, run)
 }
@@ -149,7 +149,7 @@ func siteBlockCommand() *cobra.Command {
 	reason := ""
 	cmd := aboutUserAtSite(&cobra.Command{
 		Use: "block USER", Short: "Block a user at this site at once",
-		Long:    "Ends all of a person's sessions at this site, and stops them from signing in. New feeds do not remove the block. The center sees the block in the site's next report.",
+		Long:    "Ends all of a person's sessions at this site, and stops the person from signing in. New feeds do not remove the block. The center sees the block in the site's next report.",
 		Example: `  keystone site block ada --reason "lost her phone"`,
 	}, func(ctx context.Context, s siteCall) error {
 		done, err := s.BlockUser(ctx, s.args[0], reason)
@@ -169,7 +169,7 @@ func siteBlockCommand() *cobra.Command {
 func siteUnblockCommand() *cobra.Command {
 	return aboutUserAtSite(&cobra.Command{
 		Use: "unblock USER", Short: "Unblock a user at this site",
-		Long:    "Lets a user who is blocked at this site sign in again. If the center has disabled the user, the user still can't sign in.",
+		Long:    "Removes a user's block at this site, so that the user can sign in again. If the center has disabled the user, the user still can't sign in.",
 		Example: "  keystone site unblock ada",
 	}, func(ctx context.Context, s siteCall) error {
 		was, unknown := s.User(ctx, s.args[0]) // a block outlasts its account
@@ -220,7 +220,7 @@ func blockReason(b api.SiteBlock) string {
 
 func siteSetupCodeCommand() *cobra.Command {
 	return aboutUserAtSite(&cobra.Command{
-		Use: "setup-code USER", Short: "Create a code that lets a user from the center set up a first second factor at this site",
+		Use: "setup-code USER", Short: "Create a code with which a user from the center can set up a second factor at this site, if they have none yet",
 		Long:    "Creates a code with which a user sets up an authenticator app for this site. The user enters the code on the sign-in page, after their password. The code works once, and replaces any earlier code.",
 		Example: "  keystone site setup-code ada",
 	}, func(ctx context.Context, s siteCall) error {

@@ -159,7 +159,7 @@ func retireManySites(_ context.Context, s siteCall) (err error) {
 		if err := s.confirmRetiring(sites); err != nil {
 			return err
 		}
-		defer s.suggest("To list the people whose password hashes a site was sent:", "keystone site exposed NAME")
+		defer s.suggest("To list the people whose password hashes were sent to a site:", "keystone site exposed NAME")
 	}
 	return s.eachSite(sites, "Retired", func(ctx context.Context, site api.Site) (string, error) {
 		if _, err := s.RetireSite(ctx, site.ID); err != nil || !writesFeeds {
@@ -181,7 +181,7 @@ func (s siteCall) confirmRetiring(sites []api.Site) error {
 			held, err = s.SiteHoldings(ctx, site.ID)
 			return err
 		})
-		s.say("The site %s is to be retired.", site.Name)
+		s.say("You are about to retire the site %s.", site.Name)
 		if s.sayHoldings(held); err != nil {
 			s.say("The client keys and addresses that belong to the site cannot be listed: %v", err)
 		}
@@ -201,7 +201,7 @@ func updateManySites(ctx context.Context, s siteCall) error {
 	f := s.cmd.Flags()
 	all, _ := f.GetBool("all")
 	if f.Changed("name") || f.Changed("site-url") || (!all && f.Changed("var")) {
-		return errors.New("--name, --site-url and --var belong to one site: give the name of that site")
+		return errors.New("--name, --site-url and --var belong to one site: give the site's name instead of --all or --profile")
 	}
 	if profile, _ := f.GetString("profile"); !all {
 		return updateProfile(ctx, s, profile)

@@ -15,9 +15,9 @@ import (
 func siteReadinessCommand() *cobra.Command {
 	cmd := aboutSite(&cobra.Command{
 		Use: "readiness [NAME]", Short: "List who could not sign in at a site today, and why", Args: cobra.MaximumNArgs(1),
-		Long: `Lists the people who are selected for a site but could not sign in there today, and says what to do for each person.
-Without a name, the command checks all sites. Run it while the site is still connected to the center, because most fixes
-take effect only with the site's next feed.`,
+		Long: `Checks whether each of a site's users could sign in there today. The command lists the users who could not, and says how
+to fix each case. If you name no site, the command checks all sites. Run it while the site is still connected to the
+center, because most fixes take effect only with the site's next feed.`,
 		Example: "  keystone site readiness ship7\n  keystone site readiness\n  keystone site readiness --user mira",
 	}, func(ctx context.Context, s siteCall) error {
 		if user, _ := s.cmd.Flags().GetString("user"); user != "" {
@@ -25,7 +25,7 @@ take effect only with the site's next feed.`,
 		}
 		return showReadiness(s)
 	})
-	cmd.Flags().String("user", "", "list the sites that this user is sent to, and whether the user can sign in at each site")
+	cmd.Flags().String("user", "", "list the sites that get this user's account, and show whether the user can sign in at each site")
 	return cmd
 }
 
@@ -87,13 +87,13 @@ func showSitesOfUser(ctx context.Context, s siteCall, user string) error {
 func siteEndCredentialsCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "end-credentials USER", Short: "End a person's passwords, second factors and API keys at all sites",
-		Long: `Revokes the separate password that a person has chosen for signing in at sites. It also revokes the person's passwords,
-second factors, sessions, API keys, device passwords and links that were created at sites. Each site applies the change
-with its next feed. The person can still sign in at the center as before.`,
+		Long: `Revokes a person's separate password for sites. The command also revokes the credentials that were created for this
+person at any site: passwords, second factors, sessions, API keys, device passwords and links. Each site applies the
+change with its next feed. The person can still sign in at the center as before.`,
 		Example: "  keystone site end-credentials mira",
 	}, roleCenter, func(_ context.Context, s siteCall) error {
 		user := printable(s.args[0])
-		if err := cli.Confirm(s.cmd, user+" is signed out at all sites, and loses the passwords and second factors that work only there"); err != nil {
+		if err := cli.Confirm(s.cmd, user+" will be signed out at all sites, and will lose the passwords and second factors that work only at sites"); err != nil {
 			return err
 		}
 		ctx, cancel := s.renewed()
@@ -111,10 +111,10 @@ with its next feed. The person can still sign in at the center as before.`,
 func siteReviewCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "review", Short: "List or lift the blocks that sites have set after a restore of the center",
-		Long: `Restoring the center from a backup can give people access again that was revoked after the backup. Each site blocks
-these people until you have reviewed them. This command lists the blocked people that the sites have reported. --lift
-and --lift-all remove these blocks at all sites, with each site's next feed. Blocks that a site's administrators have
-set are not removed.`,
+		Long: `Restoring the center from a backup undoes the revocations that were made after the backup. Each site blocks the affected
+people until you have reviewed them. This command lists the blocked people that the sites have reported. To unblock
+these people at all sites, use --lift or --lift-all. Each site applies the change with its next feed. These flags don't
+remove blocks that a site's own administrators have set.`,
 		Example: "  keystone site review\n  keystone site review --lift mira --lift noor\n  keystone site review --lift-all",
 	}, roleCenter, reviewSites)
 	f := cmd.Flags()
@@ -129,7 +129,7 @@ func reviewSites(_ context.Context, s siteCall) (err error) {
 	var request api.EndSiteReviewRequest
 	request.Users, _ = s.cmd.Flags().GetStringArray("lift")
 	if request.Everybody, _ = s.cmd.Flags().GetBool("lift-all"); request.Everybody {
-		if err := cli.Confirm(s.cmd, "all of these blocks are lifted, so people regain access at the sites even if that access was revoked after the backup"); err != nil {
+		if err := cli.Confirm(s.cmd, "all of these blocks will be removed. The people will regain access at the sites, even if their access was revoked after the backup"); err != nil {
 			return err
 		}
 	}
@@ -149,7 +149,7 @@ func reviewSites(_ context.Context, s siteCall) (err error) {
 		rows = append(rows, table.Row{p.Username, p.ID, strings.Join(p.Sites, ", "), yes(p.Lifted)})
 	}
 	if len(rows) == 0 {
-		s.say("No site has reported a block for a review.")
+		s.say("No site has reported a block that needs your review.")
 	}
 	return cli.Present(s.cmd, review, table.Row{"username", "id", "blocked at", "lifted here"}, rows)
 }

@@ -96,9 +96,9 @@ func siteProfileShowCommand() *cobra.Command {
 func siteProfileUpdateCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "update NAME", Short: "Change a profile, and all sites that use it",
-		Long: `Changes only the fields that you give flags for. --group, --role and --client replace a whole list. To change single
+		Long: `Changes only the fields whose flags you pass. --group, --role and --client replace a whole list. To change single
 entries, use flags such as --add-group and --remove-group. If the change removes any access at a site, the command shows
-the loss and asks for confirmation.`,
+who would lose access, and asks for confirmation.`,
 		Example: "  keystone site profile update ships --add-client logbook\n  keystone site profile update ships --remove-group Pilots --dry-run",
 	}, notAtSite, func(ctx context.Context, s siteCall) error { return updateProfile(ctx, s, s.args[0]) })
 	f := cmd.Flags()
@@ -145,7 +145,7 @@ func updateProfile(ctx context.Context, s siteCall, name string) error {
 	defer cancel()
 	changed, err := s.UpdateSiteProfile(ctx, now.ID, spec)
 	if err == nil && changed.SiteCount > 0 {
-		defer s.suggest("Sites with a link get the change within seconds. To write feeds for the other sites:", "keystone site feed --profile "+changed.Name+" -o FOLDER")
+		defer s.suggest("Sites that are connected to the center get the change within seconds. To write feeds for the other sites:", "keystone site feed --profile "+changed.Name+" -o FOLDER")
 	}
 	if err == nil && announceChange(s.cmd, "the profile "+now.Name, now, changed) {
 		return nil

@@ -23,20 +23,21 @@ import (
 func siteRetireCommand() *cobra.Command {
 	cmd := forManySites(&cobra.Command{
 		Use: "retire [NAME]", Short: "Retire a site for good, and revoke the keys, addresses and passwords that it had",
-		Long: `Permanently stops sending feeds to a site, and refuses the site's reports. The command removes the keys that the site had, and
-the site's redirect URIs, from all clients. It then lists the people whose password hashes were sent to the site. With
---stolen, it also revokes the passwords of these people, and prints a reset link for each person.
+		Long: `Permanently stops sending feeds to a site, and refuses the site's reports. The command removes the site's keys and redirect URIs
+from all clients. It then lists the people whose password hashes were sent to the site. With --stolen, it also
+revokes the passwords of these people, and prints a reset link for each person.
 
-If the site is still connected to the center, it deletes all data that it received from the center. If the site is not
-connected, use -o to write a last feed, and import that feed at the site to delete the data. Until then, the site keeps
-signing people in, at most until its current feed expires. It is safe to run the command again.
+A site that is still connected deletes all data that it received from the center. If the site is not connected, use -o
+to write a last feed, and import that feed at the site to delete the data. The site keeps signing people in until it
+imports that last feed or its current feed expires. It is safe to run the command again.
 
-With --profile or --all, it retires many sites, and -o must name a folder. --stolen needs the name of one site.`,
+With --profile or --all, the command retires many sites, and -o must name a folder. You can use --stolen only with the
+name of a single site.`,
 		Example: "  keystone site retire ship7\n  keystone site retire ship7 -o /media/stick\n  keystone site retire ship7 --stolen --yes",
 	}, retireSite, retireManySites)
 	cmd.Flags().Bool("yes", false, cli.YesUsage)
 	cmd.Flags().Bool("stolen", false, "also reset the passwords whose hashes were sent to the site, and print reset links")
-	cmd.Flags().StringP("output", "o", "", "file or folder for a last feed. Importing this feed at a site without a link deletes the data that came from the center")
+	cmd.Flags().StringP("output", "o", "", "file or folder for a last feed. Use it for a site that is not connected. When the site imports this feed, it deletes the data that came from the center")
 	return cmd
 }
 
@@ -57,7 +58,7 @@ func retireSite(ctx context.Context, s siteCall) error {
 	question := "the site " + site.Name + " gets no more feeds, and can only be set up again with an empty data folder"
 	stolen, _ := s.cmd.Flags().GetBool("stolen")
 	if stolen {
-		question += "; everybody whose password hash was sent to the site is signed out, and needs a new password"
+		question += ". The site may have some users' password hashes. These users will be signed out, and will need a new password"
 	}
 	if err := cli.Confirm(s.cmd, question); err != nil {
 		return err
@@ -69,7 +70,7 @@ func retireSite(ctx context.Context, s siteCall) error {
 	}
 	s.say("The site %s is retired.", site.Name)
 	if site.Deadline != nil {
-		s.say("Without a link, the site still signs people in until %s.", shownTime(site.Deadline))
+		s.say("If the site is not connected to the center, it still signs people in until %s.", shownTime(site.Deadline))
 	}
 	if left, _ := s.SiteHoldings(ctx, site.ID); unlisted != nil {
 		s.say("The client keys and addresses that belonged to the site cannot be listed: %v", unlisted)
@@ -81,7 +82,7 @@ func retireSite(ctx context.Context, s siteCall) error {
 		if err != nil {
 			return fmt.Errorf("the site is retired, but its last feed was not written; run the command again: %w", err)
 		}
-		s.say("\nTo empty the site, run there:\n  keystone site import %s", wordAtOtherEnd(written.File))
+		s.say("\nTo delete the center's data from the site, run this command at the site:\n  keystone site import %s", wordAtOtherEnd(written.File))
 	}
 	if stolen {
 		return endExposedPasswords(s, site)
@@ -92,7 +93,7 @@ func retireSite(ctx context.Context, s siteCall) error {
 func listExposedOfRetired(ctx context.Context, s siteCall, site api.Site, held api.SiteHoldings) error {
 	exposed, err := s.ExposedPeople(ctx, site.ID, "")
 	if err != nil {
-		return fmt.Errorf("the site is retired, but the people to reset cannot be listed: %w", err)
+		return fmt.Errorf("the site is retired, but Keystone can't list the people whose passwords need a reset: %w", err)
 	}
 	header, rows := exposedTable(exposed.People, false)
 	if err := cli.Present(s.cmd, map[string]any{"site": site, "exposed": exposed, "clients": held.Clients}, header, rows); err != nil {
@@ -105,7 +106,7 @@ func listExposedOfRetired(ctx context.Context, s siteCall, site api.Site, held a
 	if len(rows) == 0 {
 		s.say("No password hash of any existing user was sent to the site.")
 	} else {
-		s.suggest("If the site was stolen, end these passwords and get a reset link for each person:", "keystone site exposed "+site.Name+" --reset")
+		s.suggest("If the site was stolen, revoke these passwords and get a reset link for each person:", "keystone site exposed "+site.Name+" --reset")
 	}
 	return nil
 }
@@ -122,7 +123,7 @@ func (s siteCall) warnOfRestore(list api.ExposedPeople) {
 		s.say("If the site was stolen, these people must change their password in their directory: %s", strings.Join(inDirectory, ", "))
 	}
 	if !list.RestoredAt.IsZero() {
-		s.say("This center was restored on %s. People who were first sent to the site after that backup are not listed. Reset their passwords yourself.", cli.UTC(list.RestoredAt))
+		s.say("This center was restored on %s. The list lacks people whose accounts were first copied to the site after the backup was made. Reset their passwords yourself.", cli.UTC(list.RestoredAt))
 	}
 }
 
@@ -130,8 +131,8 @@ func siteExposedCommand() *cobra.Command {
 	cmd := aboutSite(&cobra.Command{
 		Use: "exposed NAME", Short: "List the users whose password hashes were sent to a site, or reset their passwords",
 		Long: `Lists every user whose password hash was ever sent to a site. If the site is retired, --reset revokes the passwords of
-these users and ends their sessions. It also prints a link for each user to choose a new password. The links are shown
-only once. If the reset is interrupted, run the command again, and it continues with the remaining users.`,
+these users and ends their sessions. It also prints a password reset link for each user. The links are shown only once.
+If the reset is interrupted, run the command again, and it continues with the remaining users.`,
 		Example: "  keystone site exposed ship7\n  keystone site exposed ship7 --reset --csv > links.csv",
 	}, func(ctx context.Context, s siteCall) error {
 		site, err := s.Site(ctx, s.args[0])
@@ -161,9 +162,9 @@ only once. If the reset is interrupted, run the command again, and it continues 
 
 func resetExposed(s siteCall, site api.Site) error {
 	if site.State != api.SiteRetired {
-		return fmt.Errorf("the site is not retired, so it would be sent the new passwords too: first run keystone site retire %s", site.Name)
+		return fmt.Errorf("the site is not retired, so it would receive the new passwords too: first run keystone site retire %s", site.Name)
 	}
-	if err := cli.Confirm(s.cmd, "everybody whose password the site "+site.Name+" may know is signed out, and needs a link to choose a new one"); err != nil {
+	if err := cli.Confirm(s.cmd, "the site "+site.Name+" may know some users' passwords. These users will be signed out, and will need a link to choose a new password"); err != nil {
 		return err
 	}
 	return endExposedPasswords(s, site)
@@ -198,11 +199,11 @@ func endExposedPasswords(s siteCall, site api.Site) error {
 		}
 	}
 	if failed == 0 {
-		s.announce("The passwords that the site %s may know no longer work.", site.Name)
+		s.announce("Revoked all passwords that the site %s may know.", site.Name)
 	}
 	s.say("New reset links: %d. Anybody who has a link can take over that account, so pass each link on privately. To create another link, run keystone user reset-link.", links)
 	if unlinked > 0 {
-		s.say("%s got no link, for the reason in the list. Their old passwords no longer work either.", countedPeople(unlinked))
+		s.say("%s got no link; the list shows why. Their old passwords were revoked anyway.", countedPeople(unlinked))
 	}
 	s.warnOfRestore(list.all)
 	if failed > 0 {

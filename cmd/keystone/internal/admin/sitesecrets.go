@@ -19,10 +19,10 @@ import (
 func siteSecretsCommand() *cobra.Command {
 	return siteSubcommand(&cobra.Command{
 		Use: "secrets FOLDER", Short: "Create the missing secrets of applications from the center, and write them to files",
-		Long: `The center never sends client secrets to a site. This command creates a secret for each application from the center that
-has no secret at this site. It writes each secret to FOLDER/CLIENT_ID.secret, which only you can read. Existing secrets
-are not changed, so you can run the command after every feed. Applications that you have locked down at this site stay
-locked down.`,
+		Long: `The center never sends client secrets to a site. This command finds the applications that came from the center and have
+no secret at this site, and creates a secret for each. It writes each secret to FOLDER/CLIENT_ID.secret, which only you
+can read. Existing secrets are not changed, so you can run the command after every feed. Applications that you have
+locked down at this site stay locked down.`,
 		Example: "  keystone site secrets /etc/keystone/clients",
 	}, roleSite, func(ctx context.Context, s siteCall) error {
 		written, err := s.writeSecrets(ctx, s.args[0])
@@ -85,7 +85,7 @@ func (s siteCall) writeSecret(ctx context.Context, id, path string) error {
 
 // secretsFlag lets a command that takes a feed also write the secrets, so that a site needs one command for each feed.
 func secretsFlag(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().String("secrets", "", "at a site, also create the missing secrets of applications and write them to this folder, like keystone site secrets")
+	cmd.Flags().String("secrets", "", "at a site, also create the missing client secrets, and write them to this folder (same as running \"keystone site secrets\")")
 	return cmd
 }
 

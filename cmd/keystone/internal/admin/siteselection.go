@@ -87,8 +87,8 @@ func wrappedText(sentences string) string { return text.WrapSoft(printable(sente
 
 func sitePreviewCommand() *cobra.Command {
 	cmd := aboutSite(&cobra.Command{
-		Use: "preview NAME", Short: "Show which users and applications are sent to a site",
-		Long:    "Shows which users and applications are sent to a site. To see the effect of a change before you make it, add the flags that you\nwould give to keystone site update. Each list in the output names at most 100 people.",
+		Use: "preview NAME", Short: "Show which user accounts and applications are copied to a site",
+		Long:    "Shows which user accounts and applications are copied to a site. To preview a change, add the flags that you would\npass to \"keystone site update\". Each list in the output names at most 100 people.",
 		Example: "  keystone site preview ship7\n  keystone site preview ship7 --group Officers",
 	}, func(ctx context.Context, s siteCall) error {
 		site, err := s.Site(ctx, s.args[0])
@@ -108,14 +108,14 @@ func sitePreviewCommand() *cobra.Command {
 
 func siteUpdateCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "update [NAME]", Short: "Change which users and applications are sent to one or more sites",
-		Long: `Changes only the fields that you give flags for. --group, --role and --client replace a whole list, and an empty value
-clears the list. To change single entries, use flags such as --add-group and --remove-group. The command shows which
-access the site loses. At a terminal, it then asks for confirmation. A script needs --yes if the change removes 20 or
-more people from the site, or more than half of the site's people.
+		Use: "update [NAME]", Short: "Change which user accounts and applications are copied to one or more sites",
+		Long: `Changes only the fields whose flags you pass. --group, --role and --client replace a whole list, and an empty value
+clears the list. To change single entries, use flags such as --add-group and --remove-group. The command shows who would
+lose access at the site. At a terminal, the command then asks for confirmation. A script needs --yes if the change
+removes 20 or more people from the site, or more than half of the site's people.
 
 If you give NAME or --all, --profile assigns that profile to the sites. If you give neither, the command changes the
-profile itself, like keystone site profile update.`,
+profile itself (same as running "keystone site profile update").`,
 		Example: `  keystone site update ship7 --add-client logbook --max-age 30d
   keystone site update ship7 --profile ships --var domain=ship7.example.com
   keystone site update --all --profile ships`,
@@ -152,7 +152,7 @@ func updateSite(ctx context.Context, s siteCall) error {
 	if err != nil {
 		return err
 	}
-	defer s.suggest("The change takes effect at the site with its next feed. If the site has no link, take a feed file there:", "keystone site feed "+changed.Name)
+	defer s.suggest("The change takes effect at the site with its next feed. If the site is not connected to the center, carry a feed file to it:", "keystone site feed "+changed.Name)
 	if announceChange(s.cmd, "the site "+site.Name, site, changed) {
 		return nil
 	}

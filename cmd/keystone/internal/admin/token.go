@@ -24,8 +24,9 @@ func tokenCommand() *cobra.Command {
 func tokenExplainCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use: "explain", Short: "Show whether a token is active for a client, and if not, why",
-		Long: `Reads an access token or an API key from standard input, or from --file. Shows the introspection result and its reason.
-You cannot pass the token as an argument, because other users of this machine can see the arguments of a command.`,
+		Long: `Reads an access token or an API key from standard input, or from --file. Shows whether introspection reports the token
+as active, and why. You cannot pass the token as an argument, because other users of this machine can see the arguments
+of a command.`,
 		Example: `  echo "$TOKEN" | keystone token explain --client orders
   keystone token explain --file token.txt --json`,
 		Args: func(_ *cobra.Command, args []string) error {

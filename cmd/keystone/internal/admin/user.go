@@ -32,7 +32,7 @@ func userCommand() *cobra.Command {
 // aboutUser is a command about one user, who is named by id, username or e-mail address.
 func aboutUser(use, short, example string, run func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error) *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{Use: use + " USER", Short: short, Example: example, Args: oneUser}))
-	cmd.Long = short + ". The user is named by id, username or email address."
+	cmd.Long = short + ". You can give the user's ID, username or email address."
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error { return run(ctx, cmd, c, args[0]) })
 	}
@@ -354,7 +354,7 @@ func userDeleteCommand() *cobra.Command {
 }
 
 func userLockDownCommand() *cobra.Command {
-	return aboutUser("lock-down", "Block a user at once, and revoke their sessions, their tokens, and the links and keys that they created for others", "  keystone user lock-down ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
+	return aboutUser("lock-down", "Block a user at once, and revoke the user's sessions and tokens, and any links and keys that the user created for others", "  keystone user lock-down ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
 		done, err := c.LockDownUser(ctx, ref)
 		if err != nil {
 			return fmt.Errorf("the user was not locked down: %w", err)
@@ -369,7 +369,7 @@ func userLockDownCommand() *cobra.Command {
 }
 
 func userUnlockCommand() *cobra.Command {
-	return aboutUser("unlock", "Unlock a user who was locked by too many failed sign-ins or by keystone user lock", "  keystone user unlock ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
+	return aboutUser("unlock", "Unlock a user who was locked after too many failed sign-ins, or with the command \"keystone user lock\"", "  keystone user unlock ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
 		u, err := c.UnlockUser(ctx, ref)
 		if err != nil {
 			return err

@@ -49,7 +49,7 @@ func verifyAddresses(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 	var failures []error
 	for _, u := range users {
 		if u.SelfRegistered {
-			fmt.Fprintf(cmd.ErrOrStderr(), "Left out %s, who registered with %s. Check that the address is theirs, then use keystone user update --verified.\n", printable(u.Username), printable(u.Email))
+			fmt.Fprintf(cmd.ErrOrStderr(), "Left out %s, who registered with %s. Check that the address belongs to this user, and then run keystone user update --verified.\n", printable(u.Username), printable(u.Email))
 			continue
 		}
 		if !dryRun {

@@ -41,14 +41,14 @@ func userResetFactorsCommand() *cobra.Command {
 		}
 		return cli.Present(cmd, done, table.Row{"", ref}, []table.Row{{"sessions ended", done.SessionsTerminated}})
 	})
-	cmd.Long += "\nUse this for people who have lost their phone and their recovery codes. Verify their identity first. They get an email about it."
+	cmd.Long += "\nUse this for people who have lost their phone and their recovery codes. Verify their identity first. Keystone tells the user about the reset by email."
 	return cmd
 }
 
 func userRemoveFactorCommand() *cobra.Command {
 	var id string
 	example := "  keystone user remove-factor ada --id 0192f0c1-7a3e-7c44-9d6b-2f1e8a5b3c4d"
-	cmd := aboutUser("remove-factor", "Remove one second factor of a user and end the sessions that were started with it", example, func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
+	cmd := aboutUser("remove-factor", "Remove one second factor of a user and end the sessions that were started with that factor", example, func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
 		if id == "" {
 			return errors.New("choose the factor with --id: keystone user factors lists the IDs")
 		}

@@ -76,7 +76,7 @@ func inviteUser(ctx context.Context, cmd *cobra.Command, c *client.Client, ref s
 		return err
 	}
 	if link.Delivery == api.DeliveryFailed {
-		return fmt.Errorf("the email was not sent. %s The node's log has the details. Correct that and run this again, or leave out --send and pass the link on yourself", link.DeliveryProblem)
+		return fmt.Errorf("the email was not sent. %s The node's log has the details. Fix the problem and run the command again, or leave out --send and give the link to the user yourself", link.DeliveryProblem)
 	}
 	if link.Delivery == api.DeliveryQueued {
 		fmt.Fprintln(cmd.ErrOrStderr(), cmp.Or(link.DeliveryProblem, "The mail server has not answered yet."), "The node keeps trying until it is restarted. Check with keystone user unsent-emails.")

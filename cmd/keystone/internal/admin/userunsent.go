@@ -16,9 +16,9 @@ func userUnsentEmailsCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "unsent-emails",
 		Short: "List users whose invitation or other email has not been sent",
-		Long: `Lists the emails with a link or a code that have not reached the mail server. Queued emails are retried automatically.
-Failed emails are not retried. Send a new link with keystone user invite NAME --send, or let the user request another
-email.`,
+		Long: `Lists the emails that Keystone could not yet hand to the mail server. Only emails that contain a link or a code are
+listed. Queued emails are retried automatically. Failed emails are not retried. Send a new link with keystone user
+invite NAME --send, or let the user request another email.`,
 		Example: `  keystone user unsent-emails`,
 		Args:    cobra.NoArgs,
 	}))

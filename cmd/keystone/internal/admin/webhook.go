@@ -115,7 +115,7 @@ func webhookCreateCommand() *cobra.Command {
 			return printWebhookSecret(cmd, made)
 		})
 	webhookFlags(cmd)
-	cmd.Long = "Sends every new event of the audit log to a server, in order. The command prints the secret with which the server verifies\nthe signature of each request.\n\nIf the URL begins with syslog+tls:// or syslog+tcp://, the events go to a syslog server. If this cluster is a center, the\nsyslog server also gets the events of the sites."
+	cmd.Long = "Sends every new event of the audit log to a server, in order. The command prints a secret. The server needs this secret\nto verify the signature of each request.\n\nIf the URL begins with syslog+tls:// or syslog+tcp://, the events go to a syslog server. If this cluster is a center, the\nsyslog server also gets the events of the sites."
 	return cmd
 }
 
@@ -183,7 +183,7 @@ func webhookReplayCommand() *cobra.Command {
 			return printWebhook(cmd, hook, hook)
 		})
 	cmd.Flags().Uint64("after", 0, "send the events after this sequence number")
-	cmd.Flags().String("from", "", "send all events since this time, such as 2026-01-31T12:00:00Z, or of the last period, such as 24h")
+	cmd.Flags().String("from", "", "send all events since this time. Give a timestamp such as 2026-01-31T12:00:00Z, or a duration such as 24h for the last 24 hours")
 	cmd.MarkFlagsOneRequired("after", "from")
 	cmd.MarkFlagsMutuallyExclusive("after", "from")
 	cmd.Long = "Sends all events again, in order, from a given time or sequence number. This also resumes a paused webhook."

@@ -23,9 +23,9 @@ func configCheckCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check",
 		Short: "Check the configuration without starting a node",
-		Long: `Reads the flags, the environment and the configuration file like keystone serve, and prints each problem. Without
---config it uses the file that keystone init created. The exit code is 0 if there is no problem. Variables that have no
-effect are listed too, but are not a problem.`,
+		Long: `Checks the flags, the environment and the configuration file that "keystone serve" would use, and prints each problem.
+Without --config, the command uses the file that "keystone init" created. The exit code is 0 if there is no problem. The
+command also lists variables that have no effect, but does not count them as problems.`,
 		Example: `  keystone config check --config /etc/keystone.yaml
   JWT_ALGORITHM=HS256 JWT_SECRET_KEY_FILE=./jwt-key keystone config check`,
 		Args: cobra.NoArgs,
@@ -79,12 +79,12 @@ func configShowCommand() *cobra.Command {
 	cmd := cli.JSONFlag(&cobra.Command{
 		Use:   "show",
 		Short: "Show all settings, and where each value comes from",
-		Long: `Shows the configuration of the node on this machine. Without --config it uses the file that keystone init created:
-keystone.yaml in this folder, or /etc/keystone/keystone.yaml. Secrets are shown as [secret]. FROM names the source of
-each value: default, a variable, a flag, or a line of the file.
+		Long: `Shows the configuration of the node on this machine. Without --config, the command uses the file that "keystone init"
+created: keystone.yaml in this folder, or /etc/keystone/keystone.yaml. Secrets are shown as [secret]. The column FROM
+shows the source of each value: default, a variable, a flag, or a line of the file.
 
-Some settings are shared by all nodes. For these, the values shown here are used only to create a new cluster. To see
-the values that a running cluster uses, run keystone settings show.`,
+Some settings are shared by all nodes. For those settings, Keystone uses the values shown here only when it creates a
+new cluster. To see the values that a running cluster uses, run keystone settings show.`,
 		Example: `  keystone config show
   keystone config show --config /etc/keystone.yaml --json`,
 		Args: cobra.NoArgs,

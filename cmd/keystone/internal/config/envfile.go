@@ -92,7 +92,7 @@ func envValue(text string, next []string) (value string, more int, err error) {
 // refuseExpansion keeps a value from meaning something else here than to the other programs that read the file.
 func refuseExpansion(value string) error {
 	if strings.Contains(value, "${") {
-		return errors.New("refers to another variable: write the value out, or put it in single quotes to use it literally")
+		return errors.New("refers to another variable: write the actual value, or use single quotes to keep the text as it is")
 	}
 	return nil
 }
@@ -115,7 +115,7 @@ func EnvFileRemarks(folder, named string) []string {
 		file, _ := parseEnvFile(named, string(textfile.Decode(text)))
 		for _, e := range file {
 			if e.looksExpanded {
-				remarks = append(remarks, e.name+" contains $ and a name, which Keystone does not replace: write the value out, or put it in single quotes to use it literally")
+				remarks = append(remarks, e.name+" contains $ and a name, but Keystone does not expand variables: write the actual value, or use single quotes to keep the text as it is")
 			}
 		}
 	}

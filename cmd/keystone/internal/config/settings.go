@@ -52,7 +52,7 @@ var Settings = []Setting{
 	shared("KEYSTONE_PUBLIC_URL"),
 	shared("KEYSTONE_INTERNAL_URLS"),
 	{
-		Flag: "cluster", Env: "KEYSTONE_CLUSTER", list: true, Doc: "address on which this node listens for the other nodes. If they must use a different address to reach this node, add that address after a comma",
+		Flag: "cluster", Env: "KEYSTONE_CLUSTER", list: true, Doc: "address on which this node listens for the other nodes. If the other nodes reach this node at a different address, add that address after a comma",
 		Want: "an address such as 10.0.0.7:7400, or two with a comma between them",
 		Set:  clusterAddress,
 	},
@@ -68,13 +68,13 @@ var Settings = []Setting{
 		list: true,
 	},
 	{
-		Flag: "join", Env: "KEYSTONE_JOIN", Doc: "nodes of the cluster to join, as host:port, comma-separated; it is enough if one of them is reachable",
+		Flag: "join", Env: "KEYSTONE_JOIN", Doc: "nodes of the cluster to join, as host:port, comma-separated; at least one of these nodes must be reachable",
 		Want: "addresses such as 10.0.0.7:7400,10.0.0.8:7400",
 		Set:  JoinAddresses,
 		list: true,
 	},
 	{
-		Flag: "non-voter", Env: "KEYSTONE_NON_VOTER", Std: "false", Doc: "join as a node that answers requests but never votes or leads. It holds every secret, password hash and signing key, so protect it like a voter",
+		Flag: "non-voter", Env: "KEYSTONE_NON_VOTER", Std: "false", Doc: "join as a node that answers requests but never votes or leads. Such a node still stores every secret, password hash and signing key, so protect it as well as you protect a voting node",
 		Want: "true or false",
 		Set:  boolean(func(c *Config) *bool { return &c.Node.NonVoter }),
 	},
@@ -171,7 +171,7 @@ var Settings = []Setting{
 		Set:  text(func(c *Config) *string { return &c.Mail.SMTP.Host }, hostForm),
 	},
 	{
-		Env: "KEYSTONE_SMTP_PORT", Doc: "port of the mail server (default: 587, or 465 with KEYSTONE_SMTP_TLS=tls, or 25 with none)",
+		Env: "KEYSTONE_SMTP_PORT", Doc: "port of the mail server (default: 587; 465 if KEYSTONE_SMTP_TLS is tls; 25 if KEYSTONE_SMTP_TLS is none)",
 		Want: "a port number from 1 to 65535",
 		Set:  count(func(c *Config) *int { return &c.Mail.SMTP.Port }, 1, 65535),
 	},
@@ -216,7 +216,7 @@ var Settings = []Setting{
 		Set:  linkTemplate(func(c *Config) *string { return &c.Node.Links.Verify }),
 	},
 	{
-		Env: "KEYSTONE_MAIL_TO_LOG", Std: "false", Doc: "write emails to the log instead of sending them, including their secrets; only for tests on your own machine",
+		Env: "KEYSTONE_MAIL_TO_LOG", Std: "false", Doc: "don't send emails, but write them to the log, including any secrets in them; only for tests on your own machine",
 		Want: "true or false",
 		Set:  boolean(func(c *Config) *bool { return &c.Mail.ToLog }),
 	},

@@ -43,7 +43,7 @@ func backupKeep() Setting {
 func backupRecipients() Setting {
 	return Setting{
 		Env: "KEYSTONE_BACKUP_RECIPIENTS", list: true, Want: "recipients such as age1…, files with recipients, or plain",
-		Doc: "age recipients (age1…) that can decrypt scheduled backups, or files with recipients, comma-separated; the word plain turns encryption off",
+		Doc: "age recipients (age1…) that can decrypt scheduled backups, or files with recipients, comma-separated; the value \"plain\" turns encryption off",
 		Set: func(c *Config, v string) error {
 			c.backupFor = nil
 			for item := range strings.SplitSeq(v, ",") {

@@ -14,7 +14,7 @@ import (
 
 func leaseLength() Setting {
 	return Setting{
-		Env: "KEYSTONE_LEASE", Std: "1s", Doc: "how long a node keeps answering after it loses contact with the leader. If a node cannot be reached, each revocation waits this long, until that node has stopped answering. Must be the same on every node",
+		Env: "KEYSTONE_LEASE", Std: "1s", Doc: "how long a node keeps answering requests after it loses contact with the leader. If a node cannot be reached, Keystone waits this long before it confirms a revocation. By then, that node has stopped answering. Must be the same on every node",
 		Want: "a duration from 100ms to 3s",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.Timings.Lease, err = time.ParseDuration(v)
@@ -37,7 +37,7 @@ func leaseMargin() Setting {
 
 func staleReads() Setting {
 	return Setting{
-		Env: "KEYSTONE_STALE_READS", Std: "0s", Doc: "maximum age of the data from which this node still answers while it cannot reach the other nodes. Such answers have the header Keystone-Staleness-Ms. With 0s, the node refuses requests instead",
+		Env: "KEYSTONE_STALE_READS", Std: "0s", Doc: "lets this node answer from its own copy of the data when it cannot reach the other nodes. The value is the maximum age of that copy. Such answers have the header Keystone-Staleness-Ms. With 0s, the node refuses requests instead",
 		Want: "a duration from 0s to 1h, such as 30s",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.StaleReads, err = time.ParseDuration(v)
@@ -48,7 +48,7 @@ func staleReads() Setting {
 
 func electionTimeout() Setting {
 	return Setting{
-		Env: "KEYSTONE_ELECTION_TIMEOUT", Std: "500ms", Doc: "how long voting nodes wait for an unresponsive leader before they elect a new one. If the nodes need a slow network link to form a majority, set this on every node to eight times the round-trip time of that link",
+		Env: "KEYSTONE_ELECTION_TIMEOUT", Std: "500ms", Doc: "how long voting nodes wait for an unresponsive leader before they elect a new one. If a majority is possible only across a slow network connection, set this value on every node to eight times the round-trip time of that connection",
 		Want: "a duration from 500ms to 10s",
 		Set: func(c *Config, v string) error {
 			d, err := time.ParseDuration(v)
@@ -60,7 +60,7 @@ func electionTimeout() Setting {
 
 func maxClockJump() Setting {
 	return Setting{
-		Env: "KEYSTONE_MAX_CLOCK_JUMP", Std: "24h", Doc: "largest forward jump of the system clock that a running cluster accepts. After a larger jump, it refuses requests until the clock is set back or the nodes are restarted; 0s = no limit",
+		Env: "KEYSTONE_MAX_CLOCK_JUMP", Std: "24h", Doc: "largest forward jump of the system clock that a running cluster accepts. After a larger jump, the cluster refuses requests until the clock is set back or the nodes are restarted; 0s = no limit",
 		Want: "0s, or a duration of at least 1m",
 		Set: func(c *Config, v string) error {
 			d, err := time.ParseDuration(v)
@@ -72,8 +72,8 @@ func maxClockJump() Setting {
 
 func holdCommandVersion() Setting {
 	return Setting{
-		Env: "KEYSTONE_HOLD_COMMAND_VERSION", Doc: "highest command version (the format of replicated changes) that the cluster switches to automatically. Before an upgrade, set it to the current " +
-			"version. You can then go back to the previous release until you run keystone upgrade finish",
+		Env: "KEYSTONE_HOLD_COMMAND_VERSION", Doc: "highest command version (the format of replicated changes) that the cluster switches to automatically. Before an upgrade, set this to the cluster's current " +
+			"command version. You can then go back to the previous release until you run keystone upgrade finish",
 		Want: "the command version that keystone cluster status shows, such as 4",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.HoldCommands, err = strconv.ParseUint(v, 10, 16)
@@ -84,7 +84,7 @@ func holdCommandVersion() Setting {
 
 func drainTime() Setting {
 	return Setting{
-		Env: "KEYSTONE_DRAIN", Std: "0s", Doc: "how long a stopping node keeps answering while /health/ready returns 503, so that load balancers can react",
+		Env: "KEYSTONE_DRAIN", Std: "0s", Doc: "how long a node keeps answering requests after you tell it to stop. During this time, /health/ready returns 503, so that load balancers can react",
 		Want: "a duration from 0s to 20s",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.Drain, err = time.ParseDuration(v)
@@ -95,7 +95,7 @@ func drainTime() Setting {
 
 func minFreeDisk() Setting {
 	return Setting{
-		Env: "KEYSTONE_MIN_FREE_DISK_MIB", Std: "64", Doc: "free disk space in MiB below which the leader hands over to another node; 0 = never",
+		Env: "KEYSTONE_MIN_FREE_DISK_MIB", Std: "64", Doc: "minimum free disk space in MiB. If the leader has less, it passes the leadership to another node; 0 = never",
 		Want: "a whole number from 0 to 1048576",
 		Set: func(c *Config, v string) error {
 			mib, err := strconv.ParseUint(v, 10, 64)

@@ -17,7 +17,7 @@ import (
 
 func tlsCert() Setting {
 	return Setting{
-		Flag: "tls-cert", Env: "KEYSTONE_TLS_CERT", Doc: "file with the TLS certificate of the API and its intermediate certificates, as PEM, DER, .p7b or .pfx; reloaded when it changes (default: none)",
+		Flag: "tls-cert", Env: "KEYSTONE_TLS_CERT", Doc: "file with the TLS certificate of the API and its intermediate certificates, as PEM, DER, .p7b or .pfx; the node reloads the file when the file changes (default: none)",
 		Set: text(func(c *Config) *string { return &c.Node.TLS.CertFile }, nil),
 	}
 }
@@ -50,7 +50,7 @@ func httpInsecure() Setting {
 func acmeDomains() Setting {
 	return Setting{
 		Env: "KEYSTONE_ACME_DOMAINS", list: true, Doc: "host names for which to get a certificate by ACME, comma-separated, the same on every node (default: none)",
-		Want: "at most 20 host names such as auth.example.com, in full and without *",
+		Want: "at most 20 host names such as auth.example.com, fully qualified and without wildcards",
 		Set: func(c *Config, v string) error {
 			c.Node.TLS.ACME.Domains = nil
 			for item := range strings.SplitSeq(v, ",") {
@@ -137,7 +137,7 @@ func mtlsHTTP() Setting {
 
 func mtlsCA() Setting {
 	return Setting{
-		Env: "KEYSTONE_MTLS_CA", Doc: "file with the certificate authorities that issue certificates to applications, the same on every node (default: none; applications can register single certificates)",
+		Env: "KEYSTONE_MTLS_CA", Doc: "file with the certificate authorities that issue certificates to applications, the same on every node (default: none; each application can still register its own certificate)",
 		Set: text(func(c *Config) *string { return &c.mtlsCA }, nil),
 	}
 }

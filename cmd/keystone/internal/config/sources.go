@@ -126,7 +126,7 @@ func secretFrom(name, path string, at level) (Value, error) {
 }
 
 func unreadableSecret(name string, err error) error {
-	return fmt.Errorf("%s names a file that cannot be read: %w: name a file that holds the secret and that this user may read, or unset it", name, err)
+	return fmt.Errorf("%s names a file that cannot be read: %w: name a readable file that holds the secret, or unset the variable", name, err)
 }
 
 // Environment returns the variables of os.Environ by name.

@@ -42,15 +42,14 @@ func Command() *cobra.Command {
 		Long: `Starts three nodes on this machine, a load balancer in front of them, and a demo application that you
 can sign in to. Prints their addresses and the administrator's password.
 
-If you kill a node, the others carry on. To start it again, send SIGHUP to keystone dev (kill -HUP).
-Ctrl-C stops everything. The next start continues with the same data. To start over, delete the data folder.
+If you kill a node, the others carry on. To start the killed node again, send SIGHUP to the "keystone dev" process (kill
+-HUP). Ctrl-C stops everything. The next start continues with the same data. To start over, delete the data folder.
 
 Other commands, such as keystone cluster status, find the cluster automatically if you run them in the same working
 directory. In another directory, name the data folder with --data.
 
-With --site, the command also starts a site: a separate cluster of one node, which gets a few users from the main
-cluster and has its own demo application. To cut or restore the network link between the two clusters, run keystone dev
-link.
+With --site, the command also starts a site: a separate cluster of one node. The site gets a few users from the main
+cluster, and has its own demo application. To disconnect or reconnect the two clusters, run "keystone dev link".
 
 Use this command only for trying Keystone and for tests, because it stores the passwords in dev.json in the data folder.`,
 		Example: `  keystone dev
@@ -71,15 +70,15 @@ Use this command only for trying Keystone and for tests, because it stores the p
 	}
 	f := cmd.Flags()
 	f.StringVar(&nodes, "nodes", "3", "number of nodes, 1 to 9")
-	f.StringVar(&port, "port", "8000", "HTTP port of the cluster; each node also gets one of the following ports")
+	f.StringVar(&port, "port", "8000", "HTTP port of the cluster; the individual nodes use the next higher ports")
 	f.StringVar(&demoPort, "demo-port", "8090", "HTTP port of the demo application; if the default port is in use, the next free port is used")
 	f.BoolVar(&o.noDemo, "no-demo", false, "leave the demo application out")
-	f.BoolVar(&o.site, "site", false, "also run a site that gets its users from this cluster; later starts run the site too, until you pass --site=false")
+	f.BoolVar(&o.site, "site", false, "also run a site that gets its users from this cluster; the command remembers this choice until you pass --site=false")
 	f.StringVar(&o.data, "data", DefaultData, "folder for the data of all nodes")
 	f.BoolVar(&o.json, "json", false, "print one line of JSON when the nodes are ready, and everything else on standard error")
 	f.BoolVar(&o.noRateLimit, "no-rate-limit", false, "disable all rate limits")
-	f.BoolVar(&o.ldap, "ldap", false, "also answer LDAP, with StartTLS and over TLS, on ports of each node")
-	f.BoolVar(&o.radius, "radius", false, "also answer RADIUS and RadSec on ports of each node")
+	f.BoolVar(&o.ldap, "ldap", false, "make each node an LDAP server too, with one port for StartTLS and one for TLS")
+	f.BoolVar(&o.radius, "radius", false, "make each node a RADIUS and RadSec server too")
 	cmd.AddCommand(linkCommand(), tokenCommand())
 	return cmd
 }

@@ -82,8 +82,8 @@ func (l *siteLink) pass(to, from net.Conn) {
 
 func linkCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "link cut|restore", Short: "Cut or restore the link between keystone dev and its site",
-		Long:      "Cuts or restores the link of keystone dev --site. While the link is cut, the cluster and its site cannot connect to each other. The link stays cut after a restart.",
+		Use: "link cut|restore", Short: "Disconnect or reconnect the test cluster and its site",
+		Long:      "Disconnects or reconnects the test site and its center, which \"keystone dev --site\" started. After you cut the connection, the two clusters cannot reach each other. They stay disconnected even after a restart.",
 		Example:   "  keystone dev link cut\n  keystone dev link restore --data ./my-cluster",
 		ValidArgs: []string{"cut", "restore"},
 		Args: func(_ *cobra.Command, args []string) error {

@@ -389,7 +389,7 @@ func (d *Cluster) makeClient(ctx context.Context, operator *client.Client) error
 		return err
 	})
 	if client.CodeOf(err) == string(iam.Conflict) {
-		return errors.New("it exists, but its secret was lost when an earlier start was interrupted: start with another --data")
+		return errors.New("it already exists, but its secret was lost when an earlier start was interrupted: start with another --data")
 	}
 	if err != nil {
 		return err

@@ -44,9 +44,9 @@ func tokenCommand() *cobra.Command {
 	var t testToken
 	cmd := &cobra.Command{
 		Use: "token", Short: "Print an access token for testing your service",
-		Long: `Gets a real access token from the running keystone dev, and prints it. The command creates the client dev-token and a
-test user. It also creates any scopes, roles and groups that you name and that don't exist yet. The test user keeps
-these roles and groups. To get a token without them, name another user.`,
+		Long: `Prints a real access token from the test cluster that "keystone dev" is running. The command creates the client
+dev-token and a test user. If you name scopes, roles or groups that don't exist yet, the command creates them too. The
+test user keeps these roles and groups. To get a token without them, name another user.`,
 		Example: `  curl -H "Authorization: Bearer $(keystone dev token)" http://localhost:3000
   keystone dev token --scope read:orders --audience https://billing.example
   keystone dev token --user grace --role manager --group Finance

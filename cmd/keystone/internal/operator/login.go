@@ -40,7 +40,7 @@ func LoginCommand() *cobra.Command {
 		Long: `Signs you in to a remote cluster. You confirm the sign-in in any browser. After that, commands with the same --url need no token.
 The command saves your tokens in your configuration folder. They stay there until you run keystone logout.
 
-Before anybody can use this command, an operator must create its OAuth client once, on the machine of a node:
+Before anybody can use this command, an operator must create an OAuth client for it. The operator runs the following line one time, on a machine that runs a node:
   keystone client create ` + LoginClient + ` --name "Keystone command line" --public --trusted --grant-type device_code,refresh_token`,
 		Example: `  keystone login --url https://auth.example.org
   keystone user list --url https://auth.example.org`,

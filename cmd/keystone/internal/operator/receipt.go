@@ -45,11 +45,11 @@ func printCachesAndSites(w io.Writer, done api.Effective) {
 	if pending == nil {
 		return
 	}
-	fmt.Fprintln(w, "Pending at these sites until their next feed, and at the latest until:")
+	fmt.Fprintln(w, "Pending at these sites until their next feed. The change takes effect there no later than:")
 	for _, site := range pending.First {
 		fmt.Fprintf(w, "  %s  %s\n", cli.UTC(site.Deadline), site.Name)
 	}
 	if more := pending.Count - len(pending.First); more > 0 {
-		fmt.Fprintf(w, "  and %d more, none of them later: see keystone site list\n", more)
+		fmt.Fprintf(w, "  and %d more, with the same or earlier deadlines: see keystone site list\n", more)
 	}
 }

@@ -117,7 +117,7 @@ func PrintSiteLoss(w io.Writer, loss api.AccessLoss) bool {
 	if len(loss.Sites)+len(loss.SiteRights)+len(loss.SiteLosses) == 0 {
 		return false
 	}
-	fmt.Fprintln(w, "This change takes something away from sites:")
+	fmt.Fprintln(w, "This change removes access at sites:")
 	printPeopleAtSites(w, loss.Sites, "1 person is", "people are", "removed from")
 	printPeopleAtSites(w, loss.SiteRights, "1 person loses", "people lose", "a role, a scope or a group at")
 	PrintSiteLosses(w, loss.SiteLosses)

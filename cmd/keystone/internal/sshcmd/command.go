@@ -67,7 +67,7 @@ func authorityExportCommand() *cobra.Command {
 
 func authorityReplaceCommand() *cobra.Command {
 	cmd := cli.JSONFlag(asking(&cobra.Command{
-		Use: "replace", Short: "Create a new SSH authority, if the old key may have been stolen", Example: "  keystone ssh authority replace --yes", Args: cobra.NoArgs,
+		Use: "replace", Short: "Replace the SSH certificate authority; use this if its key may have been stolen", Example: "  keystone ssh authority replace --yes", Args: cobra.NoArgs,
 	}, func(ctx context.Context, cmd *cobra.Command, c *client.Client, _ []string) error {
 		a, err := c.ReplaceSSHAuthority(ctx)
 		if err != nil {

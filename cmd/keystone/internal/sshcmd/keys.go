@@ -21,7 +21,7 @@ import (
 
 // aboutPerson makes a command about the keys and certificates of --user, or else of the person who is signed in.
 func aboutPerson(cmd *cobra.Command, run func(ctx context.Context, cmd *cobra.Command, c *client.Client, user string, all api.SSHCredentials, args []string) error) *cobra.Command {
-	user := cmd.Flags().String("user", "", "username, email address or ID of the person (default: you, after keystone login)")
+	user := cmd.Flags().String("user", "", "username, email address or ID of the person (default: your own account, if you have run \"keystone login\")")
 	return cli.JSONFlag(asking(cmd, func(ctx context.Context, cmd *cobra.Command, c *client.Client, args []string) error {
 		if address, _ := cmd.Flags().GetString("url"); *user == "" && (address == "" || cmd.Flags().Changed("user")) {
 			return errors.New("name the person with --user, or use --url after keystone login for your own account")
@@ -63,8 +63,8 @@ func keyAddCommand() *cobra.Command {
 	var key sshkey.Key
 	cmd := cli.JSONFlag(asking(&cobra.Command{
 		Use: "add FILE", Short: "Add an SSH public key to your own account", Args: cobra.ExactArgs(1),
-		Long: `Add an SSH public key to your own account. FILE is a public key, or - for standard input.
-Run keystone login first. Your sign-in must be at most ten minutes old. Nobody can add a key for somebody else.`,
+		Long: `Add an SSH public key to your own account. FILE is a public key, or - for standard input. Run keystone login first. You
+must have signed in within the last ten minutes. Nobody can add a key for somebody else.`,
 		Example: "  keystone ssh key add ~/.ssh/id_ed25519.pub --url https://auth.example.org",
 	}, func(ctx context.Context, cmd *cobra.Command, c *client.Client, _ []string) error {
 		added, err := c.AddSSHKey(ctx, api.SSHKeyRequest{Name: cmp.Or(name, key.Name()), PublicKey: iam.SSHKey{PublicKey: key.Marshal()}.Line()})

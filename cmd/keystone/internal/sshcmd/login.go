@@ -34,8 +34,9 @@ type identity struct {
 func loginCommand() *cobra.Command {
 	cmd := cli.JSONFlag(urlFlags(&cobra.Command{
 		Use: "login HOSTS", Short: "Get a short-lived SSH certificate for a group of Linux hosts", Args: cobra.ExactArgs(1),
-		Long: `Get a short-lived SSH certificate. HOSTS is the client_id of a group of Linux hosts; your account page lists the groups that you can use.
-You approve the request in any browser. The command creates a new key in memory, and loads it with the certificate into your SSH agent.
+		Long: `Get a short-lived SSH certificate. HOSTS is the client_id of a set of Linux hosts. Your account page lists the hosts
+that you can use. You approve the request in any browser. The command creates a new key in memory, and loads the key and
+the certificate into your SSH agent.
 
 If you have no SSH agent, or if you use Windows, add --output FILE, and then log in with ssh -i FILE.`,
 		Example: "  keystone ssh login servers --url https://auth.example.org\n  keystone ssh login servers --url https://auth.example.org --output ~/.ssh/keystone",

@@ -29,7 +29,8 @@ func syncCommand() *cobra.Command {
 In the configuration of sshd, set TrustedUserCAKeys to the first file and RevokedKeys to the second. Run this command every
 minute. It needs no credentials.
 
-Each file is replaced atomically. If an answer is missing or damaged, the old files stay and the command fails.`,
+Each file is replaced atomically. If a download fails or is damaged, the command keeps the old files and exits with an
+error.`,
 		Example: "  keystone ssh sync --url https://auth.example.org --dir /etc/ssh/keystone",
 	})
 	dir := cmd.Flags().String("dir", "/etc/ssh/keystone", "folder for the two files")
