@@ -149,7 +149,7 @@ bench-import: need-go need-postgres ## Measure the import of a CSV file, and of 
 	go test -tags $(TAGS) -count=1 -run '^$$' -bench '^BenchmarkImportFile$$' -benchtime 1x ./internal/test/crash
 	MIGRATION_USERS=$(MIGRATION_USERS) go test -tags $(TAGS) -count=1 -timeout 4h -run '^$$' -bench '^BenchmarkImport$$' -benchtime 1x ./internal/test/crash
 
-bench-table: need-go ## Put the rows that make bench has measured into the tables of docs/performance.md
+bench-table: need-go ## Put the rows that make bench has measured into docs/performance.md and the README
 	$(GO_TEST) -count=1 -run TestPageOfPerformance ./bench/limits -update -reports '$(CURDIR)/bin/bench'
 
 lint: need-go ## Run the linters, which also check the formatting
