@@ -18,15 +18,15 @@ type Scenario struct {
 var scenarios = []Scenario{
 	{"introspect", "introspection of many tokens: valid, revoked, expired and garbage ones", true, prepareIntrospect},
 	{"introspect-batch", "introspection of valid tokens, 100 in a request", false, prepareIntrospectBatch},
-	{"forward-auth", "a proxy asks /auth/verify about many valid tokens", false, prepareForwardAuth},
+	{"forward-auth", "checks of many valid tokens at /auth/verify, as a proxy sends them", false, prepareForwardAuth},
 	{"verify", "a protected route with a bearer token", false, prepareVerify},
 	{"login", "logins with a password", false, prepareLogin},
 	{"refresh", "the exchange of refresh tokens, one session for each connection", false, prepareRefresh},
-	{"authorize", "people who are not signed in come from an application", false, prepareAuthorize},
+	{"authorize", "authorization requests from browsers that are not signed in", false, prepareAuthorize},
 	{"service-token", "tokens for a client (client credentials)", true, prepareServiceToken},
-	{"revoke", "a token is issued, revoked, and asked about on another node", false, prepareRevoke},
+	{"revoke", "revocations: each new token is revoked, and then introspected on another node", false, prepareRevoke},
 	{"mixed", "a realistic day: mostly introspection, some of everything else", false, prepareMixed},
-	{"failover", "introspections and refreshes while a node dies: what fails, and for how long", false, prepareFailover},
+	{"failover", "introspections and refreshes while a node is killed, to count failures and their duration", false, prepareFailover},
 }
 
 // Scenarios returns all of them.

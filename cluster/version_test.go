@@ -65,8 +65,8 @@ func TestMixedVersions(t *testing.T) {
 		}
 		eventually(t, "the status tells whether versions are mixed", func() bool { return nodes[0].Status(t.Context()).Mixed == (i < 2) })
 		if i < 2 {
-			nodes[0].refusesNew("not possible before all nodes run the newer Keystone")
-			nodes[1].refusesNew("not possible before all nodes run the newer Keystone")
+			nodes[0].refusesNew("not possible until all nodes run the newer Keystone")
+			nodes[1].refusesNew("not possible until all nodes run the newer Keystone")
 		}
 	}
 	var scope iam.ID

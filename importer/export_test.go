@@ -341,7 +341,7 @@ func TestExportSparesOthers(t *testing.T) {
 	reference(t, url)
 	exec(t, url, `INSERT INTO roles (id, name) VALUES ('01900000-0000-0000-0000-0000000000ff', 'editor')`)
 	snapshot := s.snapshot()
-	if _, err := Export(t.Context(), url, snapshot, ExportOptions{}); err == nil || !strings.Contains(err.Error(), "the table roles of this database has rows that no export wrote") {
+	if _, err := Export(t.Context(), url, snapshot, ExportOptions{}); err == nil || !strings.Contains(err.Error(), "the table roles of this database has rows that did not come from a Keystone export") {
 		t.Fatal(err)
 	}
 	if n := len(query(t, url, "SELECT FROM roles")); n != 1 {

@@ -34,7 +34,7 @@ var feedAdvice = map[string]string{
 	api.FeedApplying:    "The first feed is being applied.",
 	api.FeedEnding:      "More than half of the feed's lifetime has passed. Reconnect the site to the center, or import a new feed with keystone site import.",
 	api.FeedExpired:     "The feed has expired, so only local accounts can use applications. Reconnect the site to the center, import a new feed with keystone site import, or extend the expired feed with keystone site extend.",
-	api.FeedClockBehind: "This site's clock shows a time before the date of the feed, so only local accounts can sign in. Correct the clock.",
+	api.FeedClockBehind: "This site's clock is earlier than the creation time of the feed, so only local accounts can sign in. Correct the clock.",
 	api.FeedRetired:     "The center has retired this site, so only local accounts can sign in.",
 }
 
