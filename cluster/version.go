@@ -116,7 +116,7 @@ func (g *versionGate) pass(ctx context.Context, e entry) error {
 	slices.Sort(holding)
 	switch {
 	case len(behind) > 0:
-		return iam.Errorf(iam.Conflict, "This change is not possible before all nodes run the newer Keystone: it needs command version %d, and %s. Upgrade the other nodes, or remove those that are gone.", e.needs, strings.Join(behind, ", "))
+		return iam.Errorf(iam.Conflict, "This change is not possible until all nodes run the newer Keystone: it needs command version %d, and %s. Upgrade the other nodes, or remove those that are gone.", e.needs, strings.Join(behind, ", "))
 	case len(holding) > 0:
 		return iam.Errorf(iam.Conflict, "This needs command version %d, which is held back by KEYSTONE_HOLD_COMMAND_VERSION on %s. Run keystone upgrade finish first. "+
 			"After you have finished the upgrade, you can't go back to the previous release.", e.needs, strings.Join(holding, ", "))
