@@ -10,8 +10,9 @@ NEED     := internal/test/need/install.sh
 LINT     := go tool -modfile=tools.mod golangci-lint
 # How long each fuzz target runs in `make fuzz`.
 FUZZTIME ?= 30s
-# How many packages are tested at once: one more than there are processors, because many tests wait for nodes.
-PACKAGES ?= $(shell echo $$(($$(getconf _NPROCESSORS_ONLN 2>/dev/null || echo 2) + 1)))
+PROCESSORS := $(shell getconf _NPROCESSORS_ONLN 2>/dev/null || echo 2)
+# How many packages are tested at once: more than there are processors, because many tests wait for nodes.
+PACKAGES ?= $(shell echo $$(($(PROCESSORS) + 1)))
 # How many people `make bench-import` moves.
 MIGRATION_USERS ?= 1000000
 # The release that `make bench-release` compares with.
@@ -26,7 +27,7 @@ export PATH := $(PATH):$(CURDIR)/bin/tools/bin
 GO_TEST   := go test -vet=off -tags $(TAGS)
 RACE_TEST := CGO_ENABLED=1 $(GO_TEST) -race
 # The packages that wait most go first, beside the others.
-SUITE     := -p $(PACKAGES) -timeout 70m ./internal/test/testcluster ./internal/test/crash ./...
+SUITE      = -p $(PACKAGES) -timeout 70m ./internal/test/testcluster ./internal/test/crash ./...
 
 .DEFAULT_GOAL := help
 .PHONY: help run build package image bundle release manifests check test test-race test-sockets check-types check-artifacts check-deploy check-login check-sdks interop bench bench-callers bench-ldap bench-radius bench-release bench-import bench-table lint fmt pages check-pages console check-console screenshots docs docs-site fuzz torture openapi-lint clean need-go need-cc need-postgres need-slapd need-node need-browser need-tools api-types
@@ -82,6 +83,9 @@ check: ## Everything that CI runs, with the time of each stage; needs root on Li
 	  echo "$$took"; times="$$times$$took\n"; \
 	done; printf '\nAll stages passed:\n%b' "$$times"
 
+# Without the race detector, the tests wait more and need less memory. So more packages run at once, and garbage is collected less often.
+test: PACKAGES = $(shell echo $$(($(PROCESSORS) + 3)))
+test: export GOGC ?= 300
 test: need-go need-postgres need-slapd ## Run all Go tests
 	$(GO_TEST) $(SUITE)
 

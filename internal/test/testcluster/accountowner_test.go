@@ -44,6 +44,7 @@ func (d *directoryServer) changeMembership(v *visitor, how func(*ldap.ModifyRequ
 
 // TestEveryWayInFollowsTheDirectory is over before the first periodic round, which sees to tokens that were issued earlier.
 func TestEveryWayInFollowsTheDirectory(t *testing.T) {
+	inParallel(t)
 	d := startDirectory(t)
 	e := newEntrance(t, testcluster.WithProtocols, func(c *node.Config) { c.Outbound.Roots = d.roots })
 	addDirectory(t, e.Cluster, d.secure)
@@ -87,6 +88,7 @@ func TestEveryWayInFollowsTheDirectory(t *testing.T) {
 }
 
 func TestDirectoryOwnsItsAccounts(t *testing.T) {
+	inParallel(t)
 	d := startDirectory(t)
 	c := withDirectory(t, d.secure, d.roots)
 	n, ctx := c.Nodes[0], t.Context()
@@ -129,6 +131,7 @@ func TestDirectoryOwnsItsAccounts(t *testing.T) {
 }
 
 func TestPasskeyEndsWithItsDirectory(t *testing.T) {
+	inParallel(t)
 	d := startDirectory(t)
 	e := newEntrance(t, func(c *node.Config) { c.Outbound.Roots = d.roots })
 	addDirectory(t, e.Cluster, d.secure)
@@ -149,6 +152,7 @@ func TestPasskeyEndsWithItsDirectory(t *testing.T) {
 
 // TestLocalPasswordsStayHere reads what the directory receives.
 func TestLocalPasswordsStayHere(t *testing.T) {
+	inParallel(t)
 	d := startDirectory(t)
 	address, roots, received := d.tap(t)
 	c := withDirectory(t, address, roots)

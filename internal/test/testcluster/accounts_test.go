@@ -37,6 +37,7 @@ func (m mailbox) linkTo(t *testing.T, email, subject string) string {
 }
 
 func TestPeopleManageTheirAccounts(t *testing.T) {
+	inParallel(t)
 	mail := make(mailbox, 100)
 	c := provider(t, func(c *node.Config) { c.Mail = mail })
 	app := newApplication(t, c, nil)
@@ -81,6 +82,7 @@ func TestPeopleManageTheirAccounts(t *testing.T) {
 
 // TestProfile: another e-mail address takes the password and a message to it.
 func TestProfile(t *testing.T) {
+	inParallel(t)
 	mail := make(mailbox, 100)
 	c := provider(t, func(c *node.Config) { c.Mail = mail })
 	c.CreateUser("alice")
@@ -99,6 +101,7 @@ func TestProfile(t *testing.T) {
 
 // TestAccountPage: what people end there has ended on every node when they are told.
 func TestAccountPage(t *testing.T) {
+	inParallel(t)
 	c := provider(t)
 	c.CreateUser("alice")
 	shop := newApplication(t, c, nil)
@@ -139,6 +142,7 @@ func TestAccountPage(t *testing.T) {
 // TestOwnData: people change their password, download what is stored about them and delete their account, which ends everything
 // that was issued to them.
 func TestOwnData(t *testing.T) {
+	inParallel(t)
 	c := provider(t)
 	c.CreateUser("alice")
 	const next = "Another-9-Kestrel"

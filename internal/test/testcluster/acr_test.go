@@ -59,6 +59,7 @@ func addPasskey(t *testing.T, c *testcluster.Cluster, name string) *softkey.Key 
 // TestApplicationsAskForAPasskey: people are led to theirs, and the application is told the acr that it asked for if the login was at
 // least that strong.
 func TestApplicationsAskForAPasskey(t *testing.T) {
+	inParallel(t)
 	c := provider(t)
 	app := newApplication(t, c, nil)
 	demand := func(acr string) oauth2.AuthCodeOption {

@@ -82,6 +82,7 @@ var admissionRules = map[string]struct {
 
 // TestEveryWayIn crosses every way in with every rule of admission, and every grant with the limits of its client.
 func TestEveryWayIn(t *testing.T) {
+	inParallel(t)
 	t.Run("without HTTP/node without a lease", checkSignInWithoutLease)
 	e := newEntrance(t, testcluster.WithProtocols)
 	for _, name := range slices.Sorted(maps.Keys(waysIn)) {
@@ -152,6 +153,7 @@ func checkGrantLimits(t *testing.T, v *visitor, way wayIn) {
 
 // TestWaysInAreComplete fails for a grant or a factor that TestEveryWayIn does not try.
 func TestWaysInAreComplete(t *testing.T) {
+	inParallel(t)
 	ways := slices.Collect(maps.Values(waysIn))
 	for _, grant := range iam.GrantTypes {
 		if !slices.ContainsFunc(ways, func(w wayIn) bool { return w.grant == grant }) {
@@ -172,6 +174,7 @@ func TestWaysInAreComplete(t *testing.T) {
 
 // TestColleaguesSignUp: the limit on new accounts is not for people whom their organization's provider vouches for.
 func TestColleaguesSignUp(t *testing.T) {
+	inParallel(t)
 	down, up := twoKeystones(t, func(c *node.Config) { c.NoLimits = false })
 	for i := range ratelimit.Defaults().Register.Count + 2 {
 		name := fmt.Sprintf("colleague%d", i)

@@ -48,6 +48,7 @@ func (h *holder) collectKeys(w withdrawal) {
 }
 
 func TestAPIKeys(t *testing.T) {
+	inParallel(t)
 	c := provider(t)
 	ctx, operator := t.Context(), c.Leader().Operator()
 	must := func(_ any, err error) {

@@ -25,6 +25,7 @@ func export(t *testing.T, n *testcluster.Node) (lines []string) {
 // TestRefusalsAreInTheLogOfAllNodes: whichever node refuses something, all of them come to know it, and
 // the last refusals of a node that is stopped are not lost.
 func TestRefusalsAreInTheLogOfAllNodes(t *testing.T) {
+	inParallel(t)
 	const wrong, typed = "Wrong-1-horse", "Typed-Into-Wrong-Field1!"
 	c := testcluster.Start(t, 3)
 	alice := c.CreateUser("alice")

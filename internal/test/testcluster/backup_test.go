@@ -18,6 +18,7 @@ import (
 
 // TestEveryNodeGivesABackup: what any of the nodes sends is the state that all of them have.
 func TestEveryNodeGivesABackup(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 3)
 	c.CreateUser("alice")
 	for _, n := range c.Nodes {
@@ -49,6 +50,7 @@ func TestEveryNodeGivesABackup(t *testing.T) {
 
 // TestBackupsAreForFew: a token needs the scope.
 func TestBackupsAreForFew(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 1)
 	n := c.Nodes[0]
 	c.CreateUser("alice")
@@ -64,6 +66,7 @@ func TestBackupsAreForFew(t *testing.T) {
 // TestOneNodeKeepsBackups: of nodes that share a folder one makes the backup, and after another election nobody
 // makes it again before its time.
 func TestOneNodeKeepsBackups(t *testing.T) {
+	inParallel(t)
 	folder := t.TempDir()
 	c := testcluster.StartWith(t, 3, func(c *node.Config) {
 		c.Backup = backup.Schedule{Folder: folder, Every: time.Hour, Keep: 3}

@@ -49,6 +49,7 @@ func (o ownNames) requireNoRights(role string) {
 }
 
 func TestOwnRoleNamedSupport(t *testing.T) {
+	inParallel(t)
 	for name, create := range map[string]func(ownNames){
 		"script": func(o ownNames) { o.must(o.operator.CreateRole(o.t.Context(), api.RoleRequest{Name: iam.RoleSupport})) },
 		"apply": func(o ownNames) {
@@ -83,6 +84,7 @@ func importOfShop() api.ImportRequest {
 }
 
 func TestOwnScopeNamedSupportUsers(t *testing.T) {
+	inParallel(t)
 	scopes := []string{iam.ScopeSupportUsers}
 	for name, create := range map[string]func(ownNames){
 		"script": func(o ownNames) {
@@ -115,6 +117,7 @@ func TestOwnScopeNamedSupportUsers(t *testing.T) {
 }
 
 func TestHelpDeskInUseKeepsItsNames(t *testing.T) {
+	inParallel(t)
 	o, ctx := newOwnNames(t), t.Context()
 	o.CreateUser("hana", "user", iam.RoleSupport)
 	for _, err := range []error{

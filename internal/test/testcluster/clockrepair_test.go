@@ -16,6 +16,7 @@ import (
 
 // TestClockRepair: a lone node ran under a clock a year ahead. After a recovery or a restore it serves, with all its users.
 func TestClockRepair(t *testing.T) {
+	inParallel(t)
 	for _, way := range []string{"recover", "restore"} {
 		t.Run(way, func(t *testing.T) {
 			c := testcluster.StartWith(t, 1, func(c *node.Config) {

@@ -54,6 +54,7 @@ func active(t *testing.T, c *testcluster.Cluster, raw string) bool {
 }
 
 func TestEveryWriteThroughFollowers(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 3)
 	c.CreateUser("alice")
 	followers := c.Followers()
@@ -196,6 +197,7 @@ func TestLeaderStopsUnderRefreshes(t *testing.T) {
 // TestOneTokenManyRefreshes presents one token 64 times at once over three nodes: one new chain may
 // come of it.
 func TestOneTokenManyRefreshes(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 3)
 	c.CreateUser("alice")
 	first := login(t, c.Nodes[0], "alice")
@@ -222,6 +224,7 @@ func TestOneTokenManyRefreshes(t *testing.T) {
 }
 
 func TestRestartOfAllKeepsEverything(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 3)
 	c.CreateUser("alice")
 	good, dead := login(t, c.Nodes[0], "alice"), login(t, c.Nodes[1], "alice")
@@ -246,6 +249,7 @@ func TestRestartOfAllKeepsEverything(t *testing.T) {
 }
 
 func TestLoneNode(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 1)
 	c.CreateUser("alice", "admin")
 	tokens := login(t, c.Nodes[0], "alice")

@@ -18,6 +18,7 @@ import (
 // TestCodeAmongMany: of many uses of one code at once, on all nodes, one succeeds. What it opened has ended when the others are
 // answered.
 func TestCodeAmongMany(t *testing.T) {
+	inParallel(t)
 	c := provider(t)
 	c.CreateUser("alice")
 	app := newApplication(t, c, nil)
@@ -53,6 +54,7 @@ func TestCodeAmongMany(t *testing.T) {
 
 // TestSomebodyNew: a node that is a little behind knows a person who has registered on another one.
 func TestSomebodyNew(t *testing.T) {
+	inParallel(t)
 	var behind atomic.Pointer[string] // the name of a node …
 	var until atomic.Int64            // … that applies nothing until then, in Unix nanoseconds
 	c := provider(t, func(c *node.Config) {

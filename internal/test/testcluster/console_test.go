@@ -43,6 +43,7 @@ func (b *browser) consoleToken(site string) (token string, status int) {
 // TestConsole: an administrator's browser gets a token that is worth what the person holds at each moment, on each node, and dies
 // with the browser session. Nobody else's does.
 func TestConsole(t *testing.T) {
+	inParallel(t)
 	c := provider(t)
 	c.CreateUser("ada", "admin")
 	c.CreateUser("eve", "admin") // one has to stay
@@ -107,6 +108,7 @@ func TestConsole(t *testing.T) {
 
 // TestConsoleHasItsOwnLimit: an administrator who clicks briskly does not wait, and does not hold up their own scripts.
 func TestConsoleHasItsOwnLimit(t *testing.T) {
+	inParallel(t)
 	const limit = 3
 	c := provider(t, func(c *node.Config) {
 		c.NoLimits, c.Settings.Rates.API = false, iam.Rate{Count: limit, Milliseconds: time.Hour.Milliseconds()}

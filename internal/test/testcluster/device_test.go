@@ -11,6 +11,7 @@ import (
 
 // TestDeviceLogin logs a device in with the library of most Go programs. Each request goes to another node.
 func TestDeviceLogin(t *testing.T) {
+	inParallel(t)
 	c := provider(t)
 	alice := c.CreateUser("alice")
 	tv := newApplication(t, c, func(client *iam.Client) {

@@ -64,6 +64,7 @@ func (h *holder) collectDevicePassword() {
 
 // TestDevicePasswords goes through what people and administrators do. The subtests share a cluster, and limit their applications to groups.
 func TestDevicePasswords(t *testing.T) {
+	inParallel(t)
 	e := newEntrance(t, testcluster.WithProtocols, func(c *node.Config) { c.AuditEvery = 50 * time.Millisecond })
 	for name, check := range map[string]func(*managedTeam){
 		"own page": checkDevicePasswordPage, "visitor": checkVisitorWiFi, "by an administrator": checkDevicePasswordByAdmin, "application ends": checkDeviceClientEnds,
@@ -186,6 +187,7 @@ func checkDeviceClientEnds(m *managedTeam) {
 
 // TestAuthorityLasts: devices keep their certificate when the cluster secret changes, and after a restore.
 func TestAuthorityLasts(t *testing.T) {
+	inParallel(t)
 	c := testcluster.StartWith(t, 1, testcluster.WithProtocols)
 	n := c.Nodes[0]
 	first := n.AuthorityPEM()

@@ -18,6 +18,7 @@ import (
 // TestFullDisk fills the disk of one node, a follower's and then the leader's: it steps aside, the others go
 // on, nothing that was acknowledged is lost, and it comes back by itself when there is room.
 func TestFullDisk(t *testing.T) {
+	inParallel(t)
 	disk := testdisk.New(t, 16)
 	c := testcluster.StartWith(t, 3, func(config *node.Config) {
 		if config.Name == "node-2" {
@@ -75,6 +76,7 @@ func TestFullDisk(t *testing.T) {
 // TestAllDisksFull: nothing can be written, and every node goes on answering. Whoever wants a change is told why there is
 // none.
 func TestAllDisksFull(t *testing.T) {
+	inParallel(t)
 	t.Run("at once", func(t *testing.T) { fillAllDisks(t, false) })
 	t.Run("the leader's in turn", func(t *testing.T) { fillAllDisks(t, true) })
 }

@@ -15,6 +15,7 @@ import (
 )
 
 func TestWhatEndedStaysEnded(t *testing.T) {
+	inParallel(t)
 	e := newEntrance(t)
 	for _, c := range []struct {
 		name  string

@@ -49,6 +49,7 @@ func (b *browser) setUp() (secret string, codes []string) {
 
 // TestSecondFactor is the way of a person whose account needs one, with each request at another node.
 func TestSecondFactor(t *testing.T) {
+	inParallel(t)
 	c := provider(t, func(c *node.Config) { c.Settings.SecondFactor, c.Settings.Lockout.Attempts = iam.PolicyRequired, 0 })
 	c.CreateUser("ann")
 	app := newApplication(t, c, nil)
@@ -128,6 +129,7 @@ func oneSession(t *testing.T, c *testcluster.Cluster, codes []string) {
 
 // TestFactorsAreRestored with a backup. Under another secret the seeds of the apps are lost, and the recovery codes are not.
 func TestFactorsAreRestored(t *testing.T) {
+	inParallel(t)
 	old := testcluster.Start(t, 1)
 	old.CreateUser("alice")
 	ann := old.Nodes[0].Client().WithToken(login(t, old.Nodes[0], "alice").AccessToken)
@@ -156,6 +158,7 @@ func TestFactorsAreRestored(t *testing.T) {
 
 // TestWrongCodesLockEverywhere: wrong codes and wrong passwords count together, over all nodes.
 func TestWrongCodesLockEverywhere(t *testing.T) {
+	inParallel(t)
 	c := testcluster.StartWith(t, 3, func(c *node.Config) { c.NoLimits = true })
 	c.CreateUser("alice")
 	ann := c.Nodes[0].Client().WithToken(login(t, c.Nodes[0], "alice").AccessToken)
@@ -202,6 +205,7 @@ func TestWrongCodesLockEverywhere(t *testing.T) {
 // TestKnownDevice: in a browser that somebody chose to be known, the password is enough. It is enough for neither an application that
 // wants a second factor nor a change of factors, until the person signs out everywhere.
 func TestKnownDevice(t *testing.T) {
+	inParallel(t)
 	c := provider(t, func(c *node.Config) { c.Settings.SecondFactor, c.Mail = iam.PolicyRequired, make(mailbox, 100) })
 	c.CreateUser("ann")
 	app := newApplication(t, c, nil)

@@ -26,6 +26,7 @@ const goldenFolder = "testdata/golden"
 // TestGolden opens a data folder of command version 1 with the code of today: every hash is as it was then, also that of the
 // whole log applied anew, and a person of then can log in. Releases are recorded in internal/test/compat.
 func TestGolden(t *testing.T) {
+	inParallel(t)
 	archives, err := filepath.Glob(filepath.Join(goldenFolder, "*.tar.gz"))
 	if err != nil || len(archives) == 0 {
 		t.Fatalf("there is no golden data folder: %v", err)

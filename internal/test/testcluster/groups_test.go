@@ -66,6 +66,7 @@ func (v *visitor) forward(token, query string) (int, http.Header) {
 }
 
 func TestGroups(t *testing.T) {
+	inParallel(t)
 	e := &entrance{Cluster: provider(t, func(c *node.Config) { c.NoLimits = true })}
 	if _, err := e.Leader().Operator().CreateRole(t.Context(), api.RoleRequest{Name: "auditor"}); err != nil {
 		t.Fatal(err)
@@ -289,6 +290,7 @@ func checkLeavingOffline(v *visitor) {
 }
 
 func TestProvidersFillGroups(t *testing.T) {
+	inParallel(t)
 	down, up := twoKeystones(t)
 	v := &visitor{t: t}
 	ctx, here, there := t.Context(), down.Leader().Operator(), up.Nodes[0].Operator()
@@ -309,6 +311,7 @@ func TestProvidersFillGroups(t *testing.T) {
 }
 
 func TestDirectoryFillsGroups(t *testing.T) {
+	inParallel(t)
 	d := startDirectory(t)
 	n, v := withDirectory(t, d.secure, d.roots).Nodes[0], &visitor{t: t}
 	v.must(n.Operator().PatchProvider(t.Context(), "ldap", api.ProviderSettings{SyncGroups: api.To(true)}))

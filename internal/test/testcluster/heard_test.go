@@ -17,6 +17,7 @@ import (
 
 // TestNewsOfAMomentAgo: what was made on one node is known to every other one when it is asked for, however soon.
 func TestNewsOfAMomentAgo(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 3)
 	for i := range 60 {
 		here, there := c.Nodes[i%3], c.Nodes[(i+1)%3]
@@ -56,6 +57,7 @@ func TestNewsOfAMomentAgo(t *testing.T) {
 
 // TestStrictReadsWriteNothing: anybody can ask for them, before any limit.
 func TestStrictReadsWriteNothing(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 3)
 	c.WaitAgreed()
 	last := func() uint64 { return c.Leader().Running().Cluster().Stats().LastIndex }
@@ -82,6 +84,7 @@ func TestStrictReadsWriteNothing(t *testing.T) {
 
 // TestClusterStatusWithoutMajority: it is needed most then.
 func TestClusterStatusWithoutMajority(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 3)
 	c.CreateUser("root", "admin")
 	tokens := login(t, c.Nodes[0], "root")
@@ -125,6 +128,7 @@ func isDiskFull(err error) bool {
 // TestRemovedAMomentAgo: a node does not say "not found" about an account before the removal holds everywhere. To whoever repeats
 // a request, that is a confirmation.
 func TestRemovedAMomentAgo(t *testing.T) {
+	inParallel(t)
 	var applying sync.Mutex // held: the node does not go by what it has written
 	c := testcluster.StartWith(t, 1, func(c *node.Config) {
 		c.Committed = func() {

@@ -15,6 +15,7 @@ import (
 
 // TestHelpDesk goes through the work of the built-in roles. The subtests share a cluster.
 func TestHelpDesk(t *testing.T) {
+	inParallel(t)
 	e := newEntrance(t)
 	testcluster.Poll(t, "the built-in roles are missing", func() error { return errorOf(e.Leader().Operator().Role(t.Context(), iam.RoleAuditReader)) })
 	for name, check := range map[string]func(*visitor){
@@ -302,6 +303,7 @@ func checkPasswordClientAudience(v *visitor) {
 
 // TestImportedRoleNamedSupport has a cluster of its own, because it renames the built-in role.
 func TestImportedRoleNamedSupport(t *testing.T) {
+	inParallel(t)
 	ctx, operator := t.Context(), testcluster.Start(t, 1).Leader().Operator()
 	testcluster.Poll(t, "the built-in roles are missing", func() error { return errorOf(operator.Role(ctx, iam.RoleAuditReader)) })
 	if _, err := operator.Import(ctx, api.ImportRequest{

@@ -8,6 +8,7 @@ import (
 )
 
 func TestIncidentResponseSticksAgainstSCIM(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 1)
 	n, ctx := c.Nodes[0], t.Context()
 	operator, must := n.Operator(), (&visitor{t: t}).must

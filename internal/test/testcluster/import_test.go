@@ -12,6 +12,7 @@ import (
 // TestImportGoesOnElsewhere: an import that loses the node it spoke to goes on at another one from where it was, also
 // with a batch of which it does not know whether it was kept.
 func TestImportGoesOnElsewhere(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 3)
 	batch := func(n int) api.ImportRequest {
 		r := api.ImportRequest{Source: "old", Cursor: fmt.Sprint(n), OnConflict: api.ConflictFail}

@@ -69,6 +69,7 @@ func importUser(t *testing.T, n *testcluster.Node, name, hash string) iam.ID {
 // TestImportedPasswords: whoever had a password in the other system has it here, on every node, and its hash
 // becomes one of ours by the first login.
 func TestImportedPasswords(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 3)
 	number := 0
 	for form, hash := range imported {
@@ -102,6 +103,7 @@ func TestImportedPasswords(t *testing.T) {
 // TestUnusablePasswords: a hash of no known form, or one that costs too much, lets nobody in with the words of
 // a wrong password, and its owner gets another one.
 func TestUnusablePasswords(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 1)
 	n := c.Nodes[0]
 	for name, hash := range map[string]string{"unknown": unknownHash, "absurd": absurdHash} {
@@ -122,6 +124,7 @@ func TestUnusablePasswords(t *testing.T) {
 
 // TestImportedClientSecrets: a program's secret works as it did, and costs its hash once on each node.
 func TestImportedClientSecrets(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 1)
 	n := c.Nodes[0]
 	number := 0
@@ -175,6 +178,7 @@ func oldRefresh(t *testing.T, user iam.ID, lives time.Duration) (string, iam.Leg
 // TestOldRefreshTokensOverNodes: a token of the old system is good once, whichever nodes are asked at a time, and not
 // after its user was logged out on any of them.
 func TestOldRefreshTokensOverNodes(t *testing.T) {
+	inParallel(t)
 	c := testcluster.StartWith(t, 3, func(config *node.Config) {
 		config.Settings.Algorithm, config.SharedKey = "HS256", secret.NewText(sharedSecret)
 	})

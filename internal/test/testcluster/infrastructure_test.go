@@ -95,6 +95,7 @@ func changeInfrastructure(t *testing.T, c *client.Client, change api.Infrastruct
 
 // TestMailAndAuthoritiesWithoutRestart sets both on one node and uses them on another.
 func TestMailAndAuthoritiesWithoutRestart(t *testing.T) {
+	inParallel(t)
 	const password = "mail-Password-4711"
 	ca, folder, got := testca.New(t), t.TempDir(), make(chan string, 10)
 	ca.Issue(folder, time.Hour)
@@ -155,6 +156,7 @@ func TestMailAndAuthoritiesWithoutRestart(t *testing.T) {
 }
 
 func TestBackupScheduleWithoutRestart(t *testing.T) {
+	inParallel(t)
 	identity, err := age.GenerateX25519Identity()
 	if err != nil {
 		t.Fatal(err)

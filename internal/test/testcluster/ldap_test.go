@@ -180,6 +180,7 @@ func addDirectory(t *testing.T, c *testcluster.Cluster, address string) {
 
 // TestDirectoryPasswords: people log in with the password of an LDAP directory, and get an account by that.
 func TestDirectoryPasswords(t *testing.T) {
+	inParallel(t)
 	d := startDirectory(t)
 	c := withDirectory(t, d.secure, d.roots)
 	n := c.Nodes[0]
@@ -289,6 +290,7 @@ func TestDirectoryPasswords(t *testing.T) {
 
 // TestDirectoryNeedsTLS: StartTLS works, and no password leaves without it.
 func TestDirectoryNeedsTLS(t *testing.T) {
+	inParallel(t)
 	d := startDirectory(t)
 	c := withDirectory(t, d.plain, d.roots)
 	if _, err := c.Nodes[0].Client().Login(t.Context(), api.TokenRequest{Username: "lena", Password: "directory-Password-1"}); err != nil {

@@ -55,6 +55,7 @@ func byDirectory(t *testing.T, n *testcluster.Node, name string) (api.User, erro
 }
 
 func TestFormsOfMembership(t *testing.T) {
+	inParallel(t)
 	d := startDirectory(t)
 	n, v := withDirectory(t, d.secure, d.roots).Nodes[0], &visitor{t: t}
 	const mira, groups = "uid=mira,ou=people" + suffix, ",ou=groups" + suffix
@@ -105,6 +106,7 @@ func TestFormsOfMembership(t *testing.T) {
 }
 
 func TestChangesOfEntriesArrive(t *testing.T) {
+	inParallel(t)
 	d := startDirectory(t)
 	c := withDirectory(t, d.secure, d.roots)
 	n := c.Nodes[0]
@@ -142,6 +144,7 @@ func TestChangesOfEntriesArrive(t *testing.T) {
 
 // TestDirectoryTestExplains: the test of a person passes exactly if they can sign in, and else says why not.
 func TestDirectoryTestExplains(t *testing.T) {
+	inParallel(t)
 	d := startDirectory(t)
 	c := withDirectory(t, d.secure, d.roots)
 	n, v := c.Nodes[0], &visitor{t: t}
@@ -184,6 +187,7 @@ func TestDirectoryTestExplains(t *testing.T) {
 }
 
 func TestDirectoryServersFailOver(t *testing.T) {
+	inParallel(t)
 	d := startDirectory(t)
 	n, v := withDirectory(t, d.secure, d.roots).Nodes[0], &visitor{t: t}
 	first, err := byDirectory(t, n, "lena")

@@ -8,6 +8,7 @@ import (
 
 // TestProvisionedPersonSignsInThroughDirectory also adds the directory with a slash after its address.
 func TestProvisionedPersonSignsInThroughDirectory(t *testing.T) {
+	inParallel(t)
 	d := startDirectory(t)
 	n := withDirectory(t, d.secure+"/", d.roots).Nodes[0]
 	made, err := n.Operator().CreateClient(t.Context(), api.CreateClientRequest{ClientID: "hr", Name: "HR", Scopes: []string{"admin:users"}})

@@ -56,6 +56,7 @@ func profiles(t *testing.T, nodes []*testcluster.Node, token string, requests in
 // TestLimitOfTheWholeCluster: however requests are spread over the nodes, exactly the limit is admitted,
 // and each answer tells how many all of them together have left.
 func TestLimitOfTheWholeCluster(t *testing.T) {
+	inParallel(t)
 	c := limited(t, 12)
 	for i, spread := range [][]*testcluster.Node{c.Nodes, c.Nodes[:1], c.Nodes[1:], c.Nodes[2:]} {
 		name := fmt.Sprintf("user-%d", i)
@@ -96,6 +97,7 @@ func TestLimitOfTheWholeCluster(t *testing.T) {
 // TestOwnerStops: whichever node stops, and takes what it had counted with it, its callers do not begin
 // anew; neither do they when it comes back with nothing.
 func TestOwnerStops(t *testing.T) {
+	inParallel(t)
 	c := limited(t, 12)
 	tokens := map[string]string{}
 	for i := range 6 { // each node owns some, but for one case in ten
@@ -135,6 +137,7 @@ func TestOwnerStops(t *testing.T) {
 // TestCutOffNode: a node that is alone answers a share of the limit and no more. It may answer late, or the test would
 // have to be over before its lease is.
 func TestCutOffNode(t *testing.T) {
+	inParallel(t)
 	c := testcluster.StartWith(t, 3, func(c *node.Config) {
 		perHour(c, 12)
 		c.StaleReads = time.Minute
@@ -157,6 +160,7 @@ func TestCutOffNode(t *testing.T) {
 // TestFiveFailuresOverThreeNodesLock: five in a row lock the account wherever they were tried, and a login
 // in between, on whichever node, ends the row.
 func TestFiveFailuresOverThreeNodesLock(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 3)
 	c.CreateUser("alice")
 	c.CreateUser("bob")
@@ -191,6 +195,7 @@ func TestFiveFailuresOverThreeNodesLock(t *testing.T) {
 // TestForwardedAddressesAreLimited: behind a proxy that is trusted each client has a limit of its own, and
 // an IPv6 network counts as one client; without trust the header is nothing.
 func TestForwardedAddressesAreLimited(t *testing.T) {
+	inParallel(t)
 	attempts := func(c *testcluster.Cluster, from string) int {
 		t.Helper()
 		for i := range 10 {

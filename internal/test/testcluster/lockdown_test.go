@@ -10,6 +10,7 @@ import (
 
 // TestLockDown: when it is answered, no node takes anything of the account, and the receipt says so.
 func TestLockDown(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 3)
 	c.CreateUser("mallory")
 	made, err := c.Nodes[0].Operator().CreateClient(t.Context(), api.CreateClientRequest{ClientID: "shop", Name: "Shop"})
@@ -51,6 +52,7 @@ func TestLockDown(t *testing.T) {
 
 // TestInvalidateAll: whatever was issued before is dead on all nodes, and what is issued after it is not.
 func TestInvalidateAll(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 3)
 	c.CreateUser("alice")
 	made, err := c.Nodes[0].Operator().CreateClient(t.Context(), api.CreateClientRequest{ClientID: "shop", Name: "Shop"})

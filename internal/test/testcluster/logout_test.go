@@ -111,6 +111,7 @@ func (b *browser) logOut(idToken string) {
 // TestSignOutOfEveryApplication: all applications that were opened in a browser are told when the person signs out there, or
 // loses the account.
 func TestSignOutOfEveryApplication(t *testing.T) {
+	inParallel(t)
 	l, c := listen(t)
 	shop, wiki := l.application(c, "shop"), l.application(c, "wiki")
 	for name, end := range map[string]func(b *browser, user, idToken string) error{
@@ -141,6 +142,7 @@ func TestSignOutOfEveryApplication(t *testing.T) {
 
 // TestExpiredLoginsAreTold: nobody has to do anything for it.
 func TestExpiredLoginsAreTold(t *testing.T) {
+	inParallel(t)
 	l, c := listen(t)
 	alice, err := iam.ParseID(c.CreateUser("alice").ID)
 	if err != nil {
@@ -180,6 +182,7 @@ func TestExpiredLoginsAreTold(t *testing.T) {
 
 // TestNextLeaderTellsApplications: what the leader could not deliver, the next one does.
 func TestNextLeaderTellsApplications(t *testing.T) {
+	inParallel(t)
 	l, c := listen(t)
 	c.CreateUser("alice")
 	shop := l.application(c, "shop")

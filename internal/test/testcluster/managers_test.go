@@ -70,6 +70,7 @@ func (m *managedTeam) endsIn(name string, hours int) {
 
 // TestGroupManagers goes through what a team lead does. The subtests share a cluster.
 func TestGroupManagers(t *testing.T) {
+	inParallel(t)
 	e := newEntrance(t)
 	for name, check := range map[string]func(*managedTeam){
 		"own token": checkManagerToken, "at each use": checkManagementEnds, "for a limited time": checkTemporaryManager, "who names managers": checkNamingManagers,
@@ -293,6 +294,7 @@ func checkExpiredInvitation(m *managedTeam) {
 
 // TestWrongInvitationCodesAreLimited: right codes do not count, and links still work when the limit is reached.
 func TestWrongInvitationCodesAreLimited(t *testing.T) {
+	inParallel(t)
 	c := testcluster.StartWith(t, 1, func(c *node.Config) { c.NoLimits, c.Settings.URL = false, issuer })
 	operator := c.Leader().Operator()
 	if _, err := operator.CreateUser(t.Context(), api.CreateUserRequest{Username: "newcomer", WithoutPassword: true}); err != nil {

@@ -12,6 +12,7 @@ import (
 // TestMembershipByHand changes the members over the API of one node, the one that then leaves, and reads in the
 // audit log who did it and what was refused.
 func TestMembershipByHand(t *testing.T) {
+	inParallel(t)
 	c := testcluster.StartWith(t, 3, func(c *node.Config) {
 		if c.Name == "node-3" {
 			c.Fatal = func(error) {} // it says that it was removed

@@ -15,6 +15,7 @@ import (
 )
 
 func TestProviderGroupsEndWithTheProvider(t *testing.T) {
+	inParallel(t)
 	down, up := twoKeystones(t)
 	v := &visitor{t: t}
 	ctx, here, there := t.Context(), down.Leader().Operator(), up.Nodes[0].Operator()
@@ -53,6 +54,7 @@ func TestProviderGroupsEndWithTheProvider(t *testing.T) {
 }
 
 func TestTimedMembership(t *testing.T) {
+	inParallel(t)
 	e := &entrance{Cluster: provider(t, func(c *node.Config) { c.NoLimits = true })}
 	if _, err := e.Leader().Operator().CreateRole(t.Context(), api.RoleRequest{Name: "auditor"}); err != nil {
 		t.Fatal(err)
@@ -91,6 +93,7 @@ func TestTimedMembership(t *testing.T) {
 }
 
 func TestSAMLSessionEndsWithAccountOrMembership(t *testing.T) {
+	inParallel(t)
 	c := provider(t)
 	v, ctx, operator := &visitor{t: t}, t.Context(), c.Leader().Operator()
 	c.CreateUser("alice")
@@ -117,6 +120,7 @@ func TestSAMLSessionEndsWithAccountOrMembership(t *testing.T) {
 }
 
 func TestNobodyProlongsTheirOwnMembership(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 1)
 	v, ctx, operator := &visitor{t: t}, t.Context(), c.Leader().Operator()
 	c.CreateUser("root", "admin")
@@ -152,6 +156,7 @@ func unverifiedClaims(t *testing.T, raw string) jwt.MapClaims {
 
 // TestHeldBackClusterRefusesSuspendedGroups: the commands of version 4 still count them, and no token may come of that.
 func TestHeldBackClusterRefusesSuspendedGroups(t *testing.T) {
+	inParallel(t)
 	e := &entrance{Cluster: testcluster.StartWith(t, 1, func(c *node.Config) { c.Settings.URL, c.HoldCommands = issuer, 4 })}
 	ctx, operator := t.Context(), e.Leader().Operator()
 	testcluster.Poll(t, "the cluster has groups", func() error { _, err := operator.CreateGroup(ctx, api.GroupSpec{Name: api.To("Other")}); return err })

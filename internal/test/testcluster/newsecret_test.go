@@ -14,6 +14,7 @@ import (
 // TestFactorsAndANewSecret: all second factors and the SAML key go on when the cluster secret is replaced, in the steps of keystone secret
 // rotate, and a backup of afterwards carries them.
 func TestFactorsAndANewSecret(t *testing.T) {
+	inParallel(t)
 	c := provider(t)
 	c.CreateUser("ann")
 	passkey := addPasskey(t, c, "ann")

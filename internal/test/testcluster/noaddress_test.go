@@ -33,6 +33,7 @@ func checkSourcesWithoutAddress(v *visitor) {
 }
 
 func TestDirectoryWithoutAddresses(t *testing.T) {
+	inParallel(t)
 	d := startDirectory(t)
 	n := withDirectory(t, d.secure, d.roots).Nodes[0]
 	for _, name := range []string{"lena", "bob"} {

@@ -15,6 +15,7 @@ import (
 
 // TestOpenRegistrationWarns: with the default settings anybody can register, and the log says so.
 func TestOpenRegistrationWarns(t *testing.T) {
+	inParallel(t)
 	must := (&visitor{t: t}).must
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	must(nil, err)

@@ -37,6 +37,7 @@ func triggerWebhook(ctx context.Context, c *testcluster.Cluster, address string)
 
 // TestStopWithSilentParty: a server that accepts a connection and says nothing does not hold up a node that stops.
 func TestStopWithSilentParty(t *testing.T) {
+	inParallel(t)
 	for name, call := range map[string]func(context.Context, *testcluster.Cluster, string) error{
 		"webhook": triggerWebhook,
 		"mail": func(ctx context.Context, c *testcluster.Cluster, _ string) error {
@@ -73,6 +74,7 @@ func TestStopWithSilentParty(t *testing.T) {
 }
 
 func TestFailingWebhookMetric(t *testing.T) {
+	inParallel(t)
 	c, party := withOutsideParty(t)
 	go func() {
 		for conn, err := party.Accept(); err == nil; conn, err = party.Accept() {

@@ -47,6 +47,7 @@ var (
 
 // TestPasskeys: people add one, and log in with it without a name, each request on another node.
 func TestPasskeys(t *testing.T) {
+	inParallel(t)
 	b := testbrowser.NewChromium(t)
 	site, c := front(t)
 	account := site + "/account"
@@ -116,6 +117,7 @@ func needSecondFactor(t *testing.T, c *testcluster.Cluster) {
 
 // TestPasskeyAnswersAreGoodOnce, whatever nodes get them, and only in the browser that asked.
 func TestPasskeyAnswersAreGoodOnce(t *testing.T) {
+	inParallel(t)
 	b := testbrowser.NewChromium(t)
 	site, c := front(t)
 	c.CreateUser("ann")
@@ -163,6 +165,7 @@ func TestPasskeyAnswersAreGoodOnce(t *testing.T) {
 
 // TestApplicationsAddPasskeys: a page of an application has one made, with the token of whoever is logged in.
 func TestApplicationsAddPasskeys(t *testing.T) {
+	inParallel(t)
 	c := provider(t)
 	c.CreateUser("ann")
 	tokens := login(t, c.Nodes[0], "ann")

@@ -37,6 +37,7 @@ func together(t *testing.T, c *testcluster.Cluster, fn func(i int, n *testcluste
 
 // TestPeopleAtOnce: of changes that cannot both be, one wins, whichever nodes are asked.
 func TestPeopleAtOnce(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 3)
 	for round := range 3 {
 		name := fmt.Sprintf("ann-%d", round)

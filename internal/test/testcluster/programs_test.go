@@ -45,6 +45,7 @@ func publishedKeys(t *testing.T, n *testcluster.Node) (kids []string) {
 // TestKeysOfEveryNode: a key that any node makes is known on all, and one that was stolen is forgotten on
 // all once that is answered.
 func TestKeysOfEveryNode(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 3)
 	asked, other := c.Followers()[0], c.Followers()[1]
 	c.CreateUser("ada")
@@ -91,6 +92,7 @@ func TestKeysOfEveryNode(t *testing.T) {
 // TestSecretsAndUsesOverNodes: an old secret is dead everywhere once that is answered, and a node that
 // stops has told how often clients called it.
 func TestSecretsAndUsesOverNodes(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 3)
 	first, last := c.Nodes[0], c.Nodes[2]
 	made, err := first.Operator().CreateClient(t.Context(), api.CreateClientRequest{ClientID: "shop", Name: "Shop"})
@@ -132,6 +134,7 @@ func TestSecretsAndUsesOverNodes(t *testing.T) {
 // TestChangesOverNodes: of two changes of one version on two nodes, one wins, and changes without a version
 // do not undo each other.
 func TestChangesOverNodes(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 3)
 	role, err := c.Nodes[0].Operator().CreateRole(t.Context(), api.RoleRequest{Name: "clerk"})
 	if err != nil {

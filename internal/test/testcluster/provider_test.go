@@ -72,6 +72,7 @@ func (a *application) exchange(code string) (*oauth2.Token, *oidc.IDToken) {
 }
 
 func TestLogInWithKeystone(t *testing.T) {
+	inParallel(t)
 	c := provider(t)
 	alice := c.CreateUser("alice")
 	app := newApplication(t, c, nil)

@@ -71,6 +71,7 @@ func (r *radiusCase) awaitCause(cause string) {
 }
 
 func TestRADIUS(t *testing.T) {
+	inParallel(t)
 	e := &entrance{Cluster: testcluster.StartWith(t, 3, func(c *node.Config) { c.Protocols.RADIUS, c.Protocols.RadSec = "127.0.0.1:0", "127.0.0.1:0" })}
 	if _, err := e.Leader().Operator().CreateRole(t.Context(), api.RoleRequest{Name: "auditor", Scopes: []string{"admin:audit"}}); err != nil {
 		t.Fatal(err)

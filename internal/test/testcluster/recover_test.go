@@ -41,6 +41,7 @@ func (f *faults) wait(t *testing.T, name, want string) {
 // TestRecover loses two nodes of three. The third goes on with everything that it had, and without the tokens of before;
 // the others are refused as they were, and let in when they are empty.
 func TestRecover(t *testing.T) {
+	inParallel(t)
 	ctx := t.Context()
 	given := &faults{all: map[string]string{}}
 	c := testcluster.StartWith(t, 3, func(n *node.Config) { n.Fatal = given.of(n.Name) })

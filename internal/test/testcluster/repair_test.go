@@ -45,6 +45,7 @@ func restoreInPlace(t *testing.T, c *testcluster.Cluster, file string) backup.Re
 
 // TestNumbersAreNeverUsedAgain: a webhook receiver that drops known sequence numbers, as the manual tells it to, misses no event.
 func TestNumbersAreNeverUsedAgain(t *testing.T) {
+	inParallel(t)
 	var mu sync.Mutex
 	received := map[uint64]string{}
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -108,6 +109,7 @@ func TestNumbersAreNeverUsedAgain(t *testing.T) {
 
 // TestRestoreListsLosses: the report names what has ended, and with another cluster secret also what cannot be decrypted.
 func TestRestoreListsLosses(t *testing.T) {
+	inParallel(t)
 	c := testcluster.StartWith(t, 1, func(c *node.Config) { c.Settings.URL = "http://" + c.HTTP })
 	n, ctx := c.Nodes[0], t.Context()
 	c.CreateUser("alice")
@@ -154,6 +156,7 @@ func TestRestoreListsLosses(t *testing.T) {
 
 // TestClustersShareABackupFolder: an empty cluster and a restored copy make their own backups, delete none of production's, and say so.
 func TestClustersShareABackupFolder(t *testing.T) {
+	inParallel(t)
 	folder := t.TempDir()
 	var production *testcluster.Node
 	schedule := func(c *node.Config) {
@@ -193,6 +196,7 @@ func TestClustersShareABackupFolder(t *testing.T) {
 
 // TestNodeDeletesOnlyItsOwnFiles: neither a file in snapshots nor the socket of the node whose data folder was copied.
 func TestNodeDeletesOnlyItsOwnFiles(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 1)
 	n := c.Nodes[0]
 	n.Stop()
@@ -214,6 +218,7 @@ func TestNodeDeletesOnlyItsOwnFiles(t *testing.T) {
 
 // TestSingleNodeAfterAFastClock: it serves after a small correction without reviving a token, and names the clock after a large one.
 func TestSingleNodeAfterAFastClock(t *testing.T) {
+	inParallel(t)
 	c := testcluster.StartWith(t, 1, func(c *node.Config) { c.Settings.AccessSeconds = 300 })
 	n := c.Nodes[0]
 	c.CreateUser("alice")
@@ -246,6 +251,7 @@ func TestSingleNodeAfterAFastClock(t *testing.T) {
 
 // TestBackupsOfEarlierReleases: of the files without a cluster ID, only those that the audit log names are deleted.
 func TestBackupsOfEarlierReleases(t *testing.T) {
+	inParallel(t)
 	c, folder := testcluster.Start(t, 1), t.TempDir()
 	n, made := c.Nodes[0], time.Now().UTC().Add(-5*time.Minute)
 	own, other := made.Format("keystone-20060102T150405Z")+"-1.ksb", made.Format("keystone-20060102T150405Z")+"-2.ksb"

@@ -62,6 +62,7 @@ func dead(t *testing.T, n *testcluster.Node, issued api.TokenResponse) {
 // TestRestoreOfABackupUnderLoad: what three nodes had while they worked, three fresh ones have afterwards; and
 // whoever logged in before has to do so again.
 func TestRestoreOfABackupUnderLoad(t *testing.T) {
+	inParallel(t)
 	old := testcluster.Start(t, 3)
 	old.CreateUser("alice")
 	issued := login(t, old.Nodes[0], "alice")
@@ -148,6 +149,7 @@ func TestRestoreOfABackupUnderLoad(t *testing.T) {
 
 // TestRestoreUnderAnotherSecret needs to be told, and makes a cluster that works under the new secret alone.
 func TestRestoreUnderAnotherSecret(t *testing.T) {
+	inParallel(t)
 	old := testcluster.Start(t, 1)
 	old.CreateUser("alice")
 	issued := login(t, old.Nodes[0], "alice")
@@ -185,6 +187,7 @@ func TestRestoreUnderAnotherSecret(t *testing.T) {
 // TestRestoreOfSharedKeys: in the compatible mode the key stays, so the epoch alone must tell old tokens from
 // new ones, and those of one restore from those of the next.
 func TestRestoreOfSharedKeys(t *testing.T) {
+	inParallel(t)
 	old := testcluster.StartWith(t, 1, func(c *node.Config) {
 		c.Settings.Algorithm, c.SharedKey = "HS256", secret.NewText("the-secret-that-other-services-know")
 	})
@@ -220,6 +223,7 @@ func TestRestoreOfSharedKeys(t *testing.T) {
 
 // TestRefusedRestores: a folder is as it was after whatever goes wrong.
 func TestRefusedRestores(t *testing.T) {
+	inParallel(t)
 	old := testcluster.Start(t, 1)
 	file, _ := take(t, old.Nodes[0])
 	good, err := os.ReadFile(file)

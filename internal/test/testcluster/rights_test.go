@@ -11,6 +11,7 @@ import (
 
 // TestRightsOnEveryNode: what was given a moment ago counts on every node, and what was taken away counts on none.
 func TestRightsOnEveryNode(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 3)
 	if _, err := c.Nodes[0].Operator().CreateRole(t.Context(), api.RoleRequest{Name: "clerk"}); err != nil {
 		t.Fatal(err)

@@ -20,6 +20,7 @@ var own = regexp.MustCompile(`data-options="[^"]*"|"(timestamp|request_id)":"[^"
 // TestAnswersDoNotTellOfFactors: without the right password, an account with a second factor looks like one without, and like a name
 // that nobody has.
 func TestAnswersDoNotTellOfFactors(t *testing.T) {
+	inParallel(t)
 	c := provider(t, func(c *node.Config) { c.Settings.Lockout = iam.LockoutRule{Minutes: 15} })
 	c.CreateUser("with-key")
 	c.CreateUser("with-out")

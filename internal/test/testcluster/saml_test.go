@@ -89,6 +89,7 @@ func nameID(e *etree.Element) string { return e.FindElement("./Assertion/Subject
 
 // TestSAMLAsksFirst: a third party's application gets nothing that the person has not allowed, and no page is shown where it wants none.
 func TestSAMLAsksFirst(t *testing.T) {
+	inParallel(t)
 	c := provider(t)
 	c.CreateUser("alice")
 	register(t, c, api.SAML{NameID: "email"}, false)
@@ -116,6 +117,7 @@ func TestSAMLAsksFirst(t *testing.T) {
 
 // TestSAML signs somebody in to an application, while each request of the browser goes to another node.
 func TestSAML(t *testing.T) {
+	inParallel(t)
 	c := provider(t)
 	c.CreateUser("alice")
 	register(t, c, api.SAML{Attributes: map[string]string{"login": "preferred_username"}}, true)
@@ -168,6 +170,7 @@ const (
 // TestSAMLLogout: an application that names the login signs the person out without a question, and one that does not has them asked.
 // Somebody who signs out at Keystone is sent to the application first.
 func TestSAMLLogout(t *testing.T) {
+	inParallel(t)
 	c := provider(t)
 	c.CreateUser("alice")
 	register(t, c, api.SAML{LogoutURI: "https://wiki.example/slo", LogoutResponseURI: "https://wiki.example/done"}, true)

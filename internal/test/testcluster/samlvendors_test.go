@@ -18,6 +18,7 @@ import (
 
 // TestSAMLFromAPortal: a provider that takes requests by forms alone has a tile for Keystone, and lists more groups than fit into an address.
 func TestSAMLFromAPortal(t *testing.T) {
+	inParallel(t)
 	down, up := twoKeystones(t)
 	here, there, ctx, v := down.Nodes[0].Operator(), up.Nodes[0].Operator(), t.Context(), &visitor{t: t}
 	testcluster.Poll(t, "the provider has no key", func() error { _, err := there.SAMLStatus(ctx); return err })
@@ -87,6 +88,7 @@ func TestSAMLFromAPortal(t *testing.T) {
 
 // TestExpiredSAMLMetadata: they register nothing new, and go on describing what is registered.
 func TestExpiredSAMLMetadata(t *testing.T) {
+	inParallel(t)
 	c := testcluster.StartWith(t, 1, func(c *node.Config) { c.Settings.URL = issuer })
 	operator, ctx, v := c.Leader().Operator(), t.Context(), &visitor{t: t}
 	testcluster.Poll(t, "there is no key", func() error {
@@ -130,6 +132,7 @@ func TestExpiredSAMLMetadata(t *testing.T) {
 
 // TestSAMLBeginsAtKeystone is the AWS console, which sends no requests and wants an attribute with a value for each role.
 func TestSAMLBeginsAtKeystone(t *testing.T) {
+	inParallel(t)
 	c := provider(t)
 	operator, ctx, v := c.Leader().Operator(), t.Context(), &visitor{t: t}
 	c.CreateUser("alice")

@@ -36,6 +36,7 @@ func provision(t *testing.T, n *testcluster.Node, token, method, path, body stri
 
 // TestDirectoryDisables: when the answer to active=false arrives, no node accepts a token of the person, and none lets the person in.
 func TestDirectoryDisables(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 3)
 	made, err := c.Nodes[0].Operator().CreateClient(t.Context(), api.CreateClientRequest{ClientID: "entra", Name: "Entra", Scopes: []string{"admin:users"}})
 	if err != nil {

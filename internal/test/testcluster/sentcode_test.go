@@ -71,6 +71,7 @@ func newTextMessages(t *testing.T) *textMessages {
 }
 
 func TestCodesAreSent(t *testing.T) {
+	inParallel(t)
 	mail, texts := make(mailbox, 100), newTextMessages(t)
 	rule, err := outbound.ParseRule("127.0.0.1")
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 // TestSettingsAreThoseOfTheCluster: one node is configured otherwise. It must not be felt when it leads, it says so, and a
 // change is in force on every node without a restart.
 func TestSettingsAreThoseOfTheCluster(t *testing.T) {
+	inParallel(t)
 	c := testcluster.StartWith(t, 3, func(c *node.Config) {
 		c.Stated = []string{"JWT_ISSUER", "ACCESS_TOKEN_EXPIRE_MINUTES"}
 		if c.Name == "node-1" {

@@ -18,6 +18,7 @@ import (
 
 // TestFirstWeek goes through what an administrator does with people. The subtests share a cluster.
 func TestFirstWeek(t *testing.T) {
+	inParallel(t)
 	e := newEntrance(t)
 	for name, check := range map[string]func(*visitor){
 		"invitation": checkInvitation, "passkey": checkPasskeyInvitation, "mailed link": checkMailedLink, "reset keeps the factor": checkResetKeepsFactor,
@@ -172,6 +173,7 @@ func checkLinkRights(v *visitor) {
 
 // TestLinkOfNewSuperuser has a cluster of its own, because TestFirstWeek counts administrators.
 func TestLinkOfNewSuperuser(t *testing.T) {
+	inParallel(t)
 	v := newEntrance(t).newVisitor(t, wayIn{})
 	v.CreateUser("chief", "user", "admin")
 	name, _ := v.invited()

@@ -91,6 +91,7 @@ func (r *signalReceiver) read(signed string) (kind string, e securityEvent) {
 }
 
 func TestSharedSignals(t *testing.T) {
+	inParallel(t)
 	local, err := outbound.ParseRule("127.0.0.1")
 	if err != nil {
 		t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 
 // TestNodesPassOnWhatTheySign: the other nodes know a token's signature to be good before anybody presents it, also while one is down.
 func TestNodesPassOnWhatTheySign(t *testing.T) {
+	inParallel(t)
 	c := testcluster.Start(t, 3)
 	signer, other := c.Leader(), c.Followers()[0]
 	made, err := signer.Operator().CreateClient(t.Context(), api.CreateClientRequest{ClientID: "cron", Name: "cron"})

@@ -18,6 +18,7 @@ import (
 )
 
 func TestSSH(t *testing.T) {
+	inParallel(t)
 	e := newEntrance(t)
 	if _, err := e.Nodes[0].Client().SSHRevocationList(t.Context()); client.CodeOf(err) != "not_found" {
 		t.Errorf("a cluster without Linux hosts answers %v", err)

@@ -143,6 +143,7 @@ func checkNewCredentials(t *testing.T, e *entrance) {
 
 // TestConfirmInRegisteringBrowser: where nobody can sign in before confirming, the browser shows who has registered.
 func TestConfirmInRegisteringBrowser(t *testing.T) {
+	inParallel(t)
 	mail := make(mailbox, 10)
 	c := testcluster.StartWith(t, 1, func(c *node.Config) {
 		c.Mail, c.Settings.URL, c.Settings.Registration = mail, issuer, iam.RegistrationVerified

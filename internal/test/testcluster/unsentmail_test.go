@@ -50,6 +50,7 @@ func moodyMailServer(t *testing.T, code *atomic.Int32) mail.SMTP {
 
 // TestUnsentEmails: answers, the list, the user and the doctor tell the true state of an email, on every node and after a restart.
 func TestUnsentEmails(t *testing.T) {
+	inParallel(t)
 	var code atomic.Int32
 	server := moodyMailServer(t, &code)
 	c := testcluster.StartWith(t, 3, func(c *node.Config) { c.Mail, c.Settings.URL = server, "https://auth.example.com" })

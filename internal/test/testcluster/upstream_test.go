@@ -110,6 +110,7 @@ func (b *browser) with(button string) *browser {
 
 // TestLogInWithAnotherKeystone is the way of people who sign in with an identity provider, with each request at another node.
 func TestLogInWithAnotherKeystone(t *testing.T) {
+	inParallel(t)
 	down, up := twoKeystones(t)
 	app := newApplication(t, down, nil)
 	up.verified(t, "ada")
@@ -185,6 +186,7 @@ func TestLogInWithAnotherKeystone(t *testing.T) {
 
 // TestProviderIsTested: the test of a provider finds a wrong secret, and an address that is no provider.
 func TestProviderIsTested(t *testing.T) {
+	inParallel(t)
 	down, up := twoKeystones(t)
 	operator := down.Nodes[0].Operator()
 	if result, err := operator.TestProvider(t.Context(), "acme"); err != nil || !result.Works {

@@ -12,6 +12,7 @@ import (
 
 // TestRolesThatNeedAFactor: somebody who is given such a role gets none of its rights by the logins of before, by whatever way.
 func TestRolesThatNeedAFactor(t *testing.T) {
+	inParallel(t)
 	c := provider(t)
 	c.CreateUser("ann")
 	c.CreateUser("eve", "admin") // one has to stay

@@ -122,6 +122,7 @@ func startLocal(t *testing.T, n int) *testcluster.Cluster {
 // TestWebhooksOutliveTheirLeader: a receiver that fails in every way while the leader stops has all events in order in the end, and
 // holds up nobody else.
 func TestWebhooksOutliveTheirLeader(t *testing.T) {
+	inParallel(t)
 	c := startLocal(t, 3)
 	broken, healthy := collect(t), collect(t)
 	for _, receiver := range []*collector{broken, healthy} {
@@ -172,6 +173,7 @@ func TestWebhooksOutliveTheirLeader(t *testing.T) {
 }
 
 func TestWebhookKeysAndReplay(t *testing.T) {
+	inParallel(t)
 	c := startLocal(t, 1)
 	operator, receiver := c.Nodes[0].Operator(), collect(t)
 	c.CreateUser("before")

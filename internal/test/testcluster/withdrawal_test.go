@@ -204,6 +204,7 @@ var commandsWithoutWithdrawal = map[string]string{
 
 // TestTakingAccessAway crosses every way of taking access away with everything that a user can have outstanding.
 func TestTakingAccessAway(t *testing.T) {
+	inParallel(t)
 	e := newEntrance(t, testcluster.WithProtocols)
 	if _, err := e.Leader().Operator().CreateClient(t.Context(), api.CreateClientRequest{
 		ClientID: "saml-app", Name: "SAML", ClientType: "public",
@@ -255,6 +256,7 @@ func checkLargeSignOut(h *holder) {
 }
 
 func TestWithdrawalsAreComplete(t *testing.T) {
+	inParallel(t)
 	declared := func(file, pattern string) [][]string {
 		source, err := os.ReadFile(file)
 		found := regexp.MustCompile(pattern).FindAllStringSubmatch(string(source), -1)
