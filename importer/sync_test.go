@@ -301,7 +301,7 @@ func TestSyncGuardsTheDisk(t *testing.T) {
 	small := o
 	small.MaxSlotBytes, small.UntilIdle = 4<<20, false
 	err = open(t, database).Sync(t.Context(), small)
-	if err == nil || !strings.Contains(err.Error(), "dropped its slot") || !strings.Contains(err.Error(), "--max-slot-bytes allows 4.0 MiB") {
+	if err == nil || !strings.Contains(err.Error(), "dropped its slot") || !strings.Contains(err.Error(), "--max-slot-bytes allows only 4.0 MiB") {
 		t.Fatalf("the sync ended with %v", err)
 	}
 	if n := number(t, database, "SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'keystone_old'"); n != 0 {

@@ -114,7 +114,7 @@ user rene email=rene@example.com name=René/Faure phone=+33199000002 roles=[view
 		"users.htpasswd": `user ada hash
 user grace hash
 user old note=password_hash
-refused in 5, : is not a name, a colon and a hash`,
+refused in 5, : does not have the form NAME:HASH`,
 		"directory.ldif": `group unix
 group staff
 group developers groups=[staff]

@@ -72,6 +72,10 @@ func receives(t *testing.T, address string, command []string) {
 	if err := receiver.Start(); err != nil {
 		t.Fatal(err)
 	}
+	defer func() { // otherwise the test's process can end before it has killed the receiver
+		stop()
+		_ = receiver.Wait()
+	}()
 	for ctx.Err() == nil {
 		if c, err := (&net.Dialer{}).DialContext(ctx, "tcp", address); err == nil {
 			c.Close()

@@ -51,11 +51,15 @@ func TestNoBindAfterLockDown(t *testing.T) {
 		c.Consult = 0 // the usual time, and not the minutes that tests wait for a silent node to count failures
 	})
 	app := testldap.NewApp(t, c.Leader().Operator(), "nas", api.ClientOptions{})
-	for _, round := range []string{"nobody", "follower", "leader"} {
+	rounds, devicePasswords := []string{"nobody", "follower", "leader"}, map[string]string{}
+	for _, user := range rounds { // before any cut, because a node that returns can start an election
+		c.CreateUser(user)
+		devicePasswords[user] = app.DevicePassword(t, c.Leader().Operator(), user)
+	}
+	for _, round := range rounds {
 		t.Run(round+" is cut off", func(t *testing.T) {
 			c.WaitReady()
-			c.CreateUser(round)
-			passwords := []string{testcluster.Password, app.DevicePassword(t, c.Leader().Operator(), round)}
+			passwords := []string{testcluster.Password, devicePasswords[round]}
 			var confirmed atomic.Bool
 			var running sync.WaitGroup
 			ctx, stop := context.WithCancel(t.Context())

@@ -74,7 +74,7 @@ func Prepare(t testing.TB, n int, change func(*node.Config)) *Cluster {
 	}
 	for _, peer := range initial {
 		config := node.Config{
-			Name: peer.Name, DataDir: filepath.Join(dir, peer.Name), HTTP: "127.0.0.1:0", Secret: shared,
+			Name: peer.Name, DataDir: filepath.Join(dir, peer.Name), HTTP: FreeAddress(t), Secret: shared,
 			Timings:  cluster.Timings{Retry: 50 * time.Millisecond, Stabilisation: 100 * time.Millisecond},
 			Settings: settings.Defaults(), NoLimits: true,
 			Hasher:  secret.HasherConfig{Params: secret.Params{MemoryKiB: 64, Passes: 1, Lanes: 1}, Queue: 1000},

@@ -83,7 +83,7 @@ func TestExplanationsAgreeWithIntrospection(t *testing.T) {
 
 	fresh := service("shop")
 	must(k.admin.RevokeAll(ctx, "test"))(t)
-	expect(fresh, "orders", "revoked_all", "all tokens were revoked")
+	expect(fresh, "orders", "revoked_all", "revoked all tokens")
 	fresh = service("shop")
 	k.restartAt(25 * time.Hour)
 	expect(fresh, "orders", "expired", "it is now")

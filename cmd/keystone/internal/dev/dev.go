@@ -42,8 +42,8 @@ func Command() *cobra.Command {
 		Long: `Starts three nodes on this machine, a load balancer in front of them, and a demo application that you
 can sign in to. Prints their addresses and the administrator's password.
 
-If you kill a node, the others carry on. To start the killed node again, send SIGHUP to the "keystone dev" process (kill
--HUP). Ctrl-C stops everything. The next start continues with the same data. To start over, delete the data folder.
+If you kill a node, the others carry on. To start the killed node again, send SIGHUP to the "keystone dev" process
+(kill -HUP). Ctrl-C stops everything. The next start continues with the same data. To start over, delete the data folder.
 
 Other commands, such as keystone cluster status, find the cluster automatically if you run them in the same working
 directory. In another directory, name the data folder with --data.
