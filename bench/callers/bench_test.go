@@ -46,10 +46,13 @@ type bed struct {
 	client  api.Client
 	urls    []string
 	nodes   []*client.Client // with the client's credentials
+
+	rounds   int           // of a comparison
+	duration time.Duration // of one measurement of a rate
 }
 
 func newBed(b *testing.B) *bed {
-	s := &bed{b: b, cluster: testcluster.Start(b, 3)}
+	s := &bed{b: b, cluster: testcluster.Start(b, 3), rounds: 5, duration: 2 * time.Second}
 	testcluster.Poll(b, "a client", func() (err error) {
 		s.client, err = s.cluster.Leader().Operator().CreateClient(b.Context(), api.CreateClientRequest{
 			ClientID: "shop", Name: "Shop", Audiences: []string{"shop"}, ClientOptions: api.ClientOptions{CacheLease: api.To(true)},
@@ -110,7 +113,7 @@ func (s *bed) rate(workers int, do func(n int) error) float64 {
 	var over atomic.Bool
 	var all sync.WaitGroup
 	begun := time.Now()
-	time.AfterFunc(scale(2*time.Second), func() { over.Store(true) })
+	time.AfterFunc(scale(s.duration), func() { over.Store(true) })
 	for range workers {
 		all.Go(func() {
 			for !over.Load() {
@@ -128,7 +131,7 @@ func (s *bed) rate(workers int, do func(n int) error) float64 {
 // compare reports both sides and their ratio.
 func (s *bed) compare(row limits.Row, unit string, with, without func() float64) {
 	var withs, withouts, ratios []float64
-	for range scale(5) {
+	for range scale(s.rounds) {
 		base, ours := without(), with()
 		withs, withouts, ratios = append(withs, ours), append(withouts, base), append(ratios, ours/base)
 	}
@@ -224,6 +227,7 @@ func benchmarkApp(b *testing.B, framework, interpreter, file string) {
 	for n := range scale(10_000) { // fills the cache, and lets the runtime compile both routes
 		s.must(errors.Join(get("/protected", n), get("/open", n)))
 	}
+	s.rounds, s.duration = 41, 300*time.Millisecond // the machine's speed drifts by more than the difference that is measured
 	row := benchreport.AtLeast(0.85, "caller-cache-"+strings.ToLower(framework), "a protected "+framework+" route with a cache lease", "no protection")
 	s.compare(row, "requests/s", requests("/protected"), requests("/open"))
 }

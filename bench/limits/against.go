@@ -112,6 +112,8 @@ func comparisons(other *testbed) []measurement {
 	as := func(*bench.Plan) {}
 	return []measurement{
 		{Row{Name: "memory", What: "memory of an idle node with every optional listener off", Against: otherBuild, Unit: "×", Target: mostMemory}, compareMemory(other)},
+		// Before any heavy load, because its rounds are so short that they would count the work that the load has left behind.
+		{rate("passkey", "sign-ins by passkey in the same processor time", leastRateOfWrite), comparePasskeys(other)},
 		compare("introspect", "introspection, 10,000 tokens, Basic", "introspect", leastRate, 1, as),
 		compare("introspect-bearer", "introspection, 10,000 tokens, bearer", "introspect", leastRate, 1, func(p *bench.Plan) { p.Bearer = true }),
 		compare("forward-auth", "/auth/verify, 10,000 tokens", forwardAuth, leastRate, 1, as),
@@ -120,7 +122,6 @@ func comparisons(other *testbed) []measurement {
 		compare("verify", "a protected route with a bearer token", "verify", leastRate, 1, as),
 		compare("service-token", "service token", "service-token", leastRate, 1, as),
 		compare("refresh", "refresh on three nodes", "refresh", leastRateOfWrite, len(other.nodes), as),
-		{rate("passkey", "sign-ins by passkey in the same processor time", leastRateOfWrite), comparePasskeys(other)},
 		compare("login", "sign-in by password", "login", leastRateOfWrite, 1, func(p *bench.Plan) { p.Duration = max(p.Duration, 5*time.Second) }),
 	}
 }

@@ -227,8 +227,8 @@ func (c upgradeCheck) print(cmd *cobra.Command) error {
 	case !c.Same:
 		return errUpgradeDiffers
 	case cli.AtTerminal(cmd) && p.Anew+p.Tail == 0:
-		cli.Announce(cmd, "OK: the new version reads the same data. The check applied no changes, because the oldest log entries are gone. "+
-			"To test changes too, check a running node with --wait 1m.")
+		cli.Announce(cmd, "OK: the new version reads the same data. Writes were not tested, because the oldest log entries are gone. "+
+			"To test writes too, check a running node with --wait 1m.")
 	case cli.AtTerminal(cmd):
 		cli.Announce(cmd, "OK: the new version computes the same data as this version.")
 	case !asJSON && p.Anew+p.Tail == 0:

@@ -34,7 +34,7 @@ func (a *Actor) cannotGetServiceRoles(c iam.Client) *obstacle {
 	if len(c.ServiceRoles) == 0 {
 		return nil
 	}
-	return a.lacksClientsOrUsers("its tokens have the roles in service_roles")
+	return a.lacksClientsOrUsers("the client's tokens carry the roles that its field service_roles lists")
 }
 
 func (a *Actor) lacksClientsOrUsers(because string) *obstacle {

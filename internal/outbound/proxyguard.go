@@ -87,7 +87,7 @@ func (g guard) checkName(host string, port uint16) error {
 	case !hostForm.MatchString(name), numericHost.MatchString(name):
 		return errors.New("it is neither a host name nor an IP address in its usual form")
 	case localHost.MatchString(name):
-		why = "a name of the proxy's own machine, or of a service of the cloud provider"
+		why = "a host name that points to the proxy itself or to a cloud provider's internal service"
 	case g.isCluster(port):
 		why = "on a port of this cluster"
 	default:

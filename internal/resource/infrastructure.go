@@ -104,7 +104,7 @@ func planMailServer(old iam.MailServer, r *api.MailServerRequest, passwordLater 
 	case m.Host == old.Host && m.Port == old.Port && m.Username == old.Username && m.OAuth == old.OAuth:
 		m.Password = old.Password
 	case !passwordLater:
-		return m, iam.Invalid("password", "is needed for a new host, port, username or OAuth client")
+		return m, iam.Invalid("password", "must be entered again when you change the host, port, username or OAuth client")
 	}
 	return m, nil
 }

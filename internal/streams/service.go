@@ -65,7 +65,7 @@ func (s *Service) signingKeys(ctx context.Context, hook iam.Stream) (keys [][]by
 			break // the old one was lost, and is replaced for that reason
 		}
 		if err != nil {
-			return nil, errors.New("its secret cannot be read, because this cluster was restored under another cluster secret: rotate its key")
+			return nil, errors.New("the webhook's signing key cannot be decrypted, because this cluster was restored with a different cluster secret: rotate the webhook's key")
 		}
 		keys = append(keys, key)
 	}

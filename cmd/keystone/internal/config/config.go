@@ -287,7 +287,7 @@ func (c *Config) checkOwn(listed cluster.Peer) error {
 	case c.announced != "":
 		flag = "--cluster"
 	}
-	return fmt.Errorf("--initial says that %s is at %s, and %s says %s: correct one of them, or give this node its own name",
+	return fmt.Errorf("--initial lists the node %s at %s, but %s gives the address %s: make the addresses match, or rename this node if it is a different one",
 		listed.Name, listed.Address, flag, said)
 }
 

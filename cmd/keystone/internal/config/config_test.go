@@ -174,11 +174,11 @@ func TestRefusals(t *testing.T) {
 	f("--initial a=10.0.0.1:7400,b=10.0.0.1:7400", "", "--initial must be a list")
 	f("--initial a=:7400", "", "--initial must be a list")
 	f("--name c --initial a=10.0.0.1:7400", "", "--initial lists no node named \"c\"")
-	f("--name a --initial a=127.0.0.1:9341 --cluster 127.0.0.1:9349", "", "--initial says that a is at 127.0.0.1:9341, and --cluster says 127.0.0.1:9349: correct one of them, or give this node its own name")
-	f("--name a --initial a=10.0.0.1:7400,b=10.0.0.2:7400 --cluster 10.0.0.2:7400", "", "--initial says that a is at 10.0.0.1:7400, and --cluster says 10.0.0.2:7400")
-	f("--name a --initial a=10.0.0.1:7400 --cluster :7401", "", "--initial says that a is at 10.0.0.1:7400, and --cluster says :7401")
-	f("--name a --initial a=10.0.0.1:7400 --advertise 10.0.0.2:7400", "", "--initial says that a is at 10.0.0.1:7400, and --advertise says 10.0.0.2:7400")
-	f("--name a --initial a=10.0.0.1:7400 --cluster :7400,10.0.0.2:7400", "", "--initial says that a is at 10.0.0.1:7400, and --cluster says 10.0.0.2:7400")
+	f("--name a --initial a=127.0.0.1:9341 --cluster 127.0.0.1:9349", "", "--initial lists the node a at 127.0.0.1:9341, but --cluster gives the address 127.0.0.1:9349: make the addresses match, or rename this node if it is a different one")
+	f("--name a --initial a=10.0.0.1:7400,b=10.0.0.2:7400 --cluster 10.0.0.2:7400", "", "--initial lists the node a at 10.0.0.1:7400, but --cluster gives the address 10.0.0.2:7400")
+	f("--name a --initial a=10.0.0.1:7400 --cluster :7401", "", "--initial lists the node a at 10.0.0.1:7400, but --cluster gives the address :7401")
+	f("--name a --initial a=10.0.0.1:7400 --advertise 10.0.0.2:7400", "", "--initial lists the node a at 10.0.0.1:7400, but --advertise gives the address 10.0.0.2:7400")
+	f("--name a --initial a=10.0.0.1:7400 --cluster :7400,10.0.0.2:7400", "", "--initial lists the node a at 10.0.0.1:7400, but --cluster gives the address 10.0.0.2:7400")
 	for _, proxies := range []string{"proxy", "10.0.0.0/33", "0.0.0.0/0", "::/0", "10.0.0.1,", "fe80::1%eth0", "::ffff:0:0/96", "10.0.0.1:80"} {
 		f("", "KEYSTONE_TRUSTED_PROXIES="+proxies, "KEYSTONE_TRUSTED_PROXIES must be addresses and networks such as 10.0.0.7,192.168.0.0/16")
 	}
