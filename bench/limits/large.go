@@ -70,24 +70,27 @@ func (p *largePair) measure(ctx context.Context, l *testbed) (err error) {
 		defer func() { site.Admin.Close(); err = errors.Join(err, n.stop(), os.RemoveAll(n.folder)) }()
 		sites, pids = append(sites, site), append(pids, n.cmd.Process.Pid)
 	}
+	var most [2]float64 // of each node's memory, read after its own rounds: while the other node is measured, it gives memory back
 	for _, scenario := range p.scenarios {
-		on := func(site bench.Target) func(context.Context) (float64, error) {
+		on := func(node int) func(context.Context) (float64, error) {
 			plan := l.plan()
 			return func(ctx context.Context) (float64, error) {
 				plan.Seed++ // other sessions in each round
-				return throughput(ctx, site, scenario, scenario, plan)
+				rate, err := throughput(ctx, sites[node], scenario, scenario, plan)
+				megabytes, memoryErr := anonymousMB(pids[node])
+				most[node] = max(most[node], megabytes)
+				return rate, errors.Join(err, memoryErr)
 			}
 		}
-		ratios, a, b, err := l.pairs(ctx, on(sites[0]), on(sites[1]))
+		ratios, a, b, err := l.pairs(ctx, on(0), on(1))
 		if err != nil {
 			return err
 		}
 		p.results[scenario] = largeResult{ratios, fmt.Sprintf("%.0f of %.0f a second, one node", a.Median, b.Median)}
 	}
-	large, err := anonymousMB(pids[0])
-	small, smallErr := anonymousMB(pids[1])
+	large, small := most[0], most[1]
 	p.results[ownMemory] = largeResult{[]float64{large - small}, fmt.Sprintf("%.0f and %.0f MB", large, small)}
-	return errors.Join(err, smallErr)
+	return nil
 }
 
 // startFilled starts a node on its own with a large state. The site has the refresh tokens of its sessions.
