@@ -119,7 +119,7 @@ func (s *Service) readIDToken(ctx context.Context, e *endpoints, p iam.Provider,
 	case id.Subject == "" || len(id.Subject) > iam.MaxSubject:
 		return Identity{}, errors.New("the ID token has no subject (sub)")
 	case t.Fresh && c.AuthTime > 0 && c.AuthTime < float64(t.Began.Add(-skew).Unix()):
-		return Identity{}, errors.New("Keystone asked the provider to make the person sign in again, but the provider did not do so")
+		return Identity{}, errors.New("the provider did not make the person sign in again, although Keystone asked for that")
 	}
 	if err := belongs(p, c); err != nil {
 		return Identity{}, err

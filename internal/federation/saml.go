@@ -186,7 +186,7 @@ func (a *Assertion) identify(t Trip) (Identity, error) {
 	case a.Request != t.requestID():
 		return Identity{}, errors.New("the assertion belongs to another login: its InResponseTo does not match")
 	case t.Fresh && a.AuthTime < t.Began.Add(-skew):
-		return Identity{}, errors.New("Keystone asked the provider to make the person sign in again, but the provider did not do so")
+		return Identity{}, errors.New("the provider did not make the person sign in again, although Keystone asked for that")
 	}
 	return a.Identity, nil
 }

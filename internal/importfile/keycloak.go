@@ -224,7 +224,7 @@ var keycloakLeftBehind = map[string]string{
 }
 
 // keycloakRules are settings of a realm that keep people out when they are false, and are not imported.
-var keycloakRules = map[string]string{ //nolint:gosec // sentences about passwords
+var keycloakRules = map[string]string{
 	"registrationAllowed":  "closed registration: in Keystone, anybody can register until you run keystone settings set KEYSTONE_REGISTRATION=off",
 	"resetPasswordAllowed": "the setting that forbids password resets: in Keystone, people can reset their password by email if a mail server is set",
 }
