@@ -121,7 +121,7 @@ const steps = {
 		const page = await consoleOf("hana");
 		expect("the help desk's first screen", new URL(page.url()).pathname, "/console/users");
 		await page.goto(`${cluster.url}/console/users?open=${ids.grace}&tab=credentials`);
-		await page.getByText("The help desk can't act for grace").waitFor();
+		await page.getByText("The help desk can't change the account of grace").waitFor();
 		await settled(page);
 		expect("the reset buttons for Grace", await page.getByRole("button", { name: "Create a link" }).count(), 0);
 		await page.goto(`${cluster.url}/console/users?open=${ids.colleague1}&tab=credentials`);
