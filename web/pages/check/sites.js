@@ -198,7 +198,7 @@ const steps = {
 		await open(atCenter, "Sites", "ship7");
 		await upload(atSite, "Import a feed", await saved(atCenter, "Download a feed"));
 		await atSite.getByText("0 added, 1 changed, 0 removed").waitFor();
-		await refused(atSite, "older than", () => upload(atSite, "Import a feed", feed));
+		await refused(atSite, "before the center replaced its key", () => upload(atSite, "Import a feed", feed));
 		await button(atSite, "Cancel").click();
 		await confirm(atSite, "Lift a block");
 		await atSite.getByText("Nobody is blocked").waitFor();
