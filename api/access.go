@@ -10,11 +10,11 @@ type Browser struct {
 	CreatedAt    time.Time `json:"created_at"`
 	LastActivity time.Time `json:"last_activity"`
 	ExpiresAt    time.Time `json:"expires_at"`
-	// Whether the user signed in to the calling application with this browser.
+	// Whether this is the browser in which the user signed in to the application that makes this request.
 	Current bool `json:"current"`
 }
 
-// Browsers lists the browsers in which a person is signed in.
+// Browsers are the browsers in which a person is signed in.
 type Browsers struct {
 	// The browsers, most recently used first.
 	Browsers []Browser `json:"browsers"`
@@ -32,8 +32,8 @@ type Grant struct {
 	ExpiresAt time.Time `json:"expires_at"`
 }
 
-// Grants lists the applications to which a person has given access.
+// Grants are the applications to which a person has given access.
 type Grants struct {
-	// The applications, the latest first.
+	// The applications, starting with the most recent consent.
 	Grants []Grant `json:"grants"`
 }

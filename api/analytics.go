@@ -2,13 +2,13 @@ package api
 
 import "time"
 
-// Analytics counts user activity over a period.
+// Analytics is the user activity over a period, per hour or per day.
 type Analytics struct {
 	Step   string          `json:"step"` // The length of each interval: hour or day, in UTC.
 	Points []ActivityPoint `json:"points"`
 }
 
-// ActivityPoint counts user activity in one hour or on one day.
+// ActivityPoint is the user activity in one hour or on one day.
 type ActivityPoint struct {
 	At           time.Time `json:"at"` // when the hour or the day begins
 	Logins       uint64    `json:"logins"`

@@ -2,13 +2,13 @@ package api
 
 import "time"
 
-// APIKeyRequest asks for an API key.
+// APIKeyRequest creates an API key.
 type APIKeyRequest struct { //nolint:revive // a Key signs tokens
-	// Name says what the key is for.
+	// A name that says what the key is for.
 	Name string `json:"name"`
 	// The scopes that the key grants. The key's owner must have these scopes. The key can't have scopes for Keystone's own API.
 	Scopes []string `json:"scopes,omitzero"`
-	// ExpiresInDays is from 1 to 730. The default is 90.
+	// The number of days until the key expires, from 1 to 730. The default is 90.
 	ExpiresInDays int64 `json:"expires_in_days,omitzero"`
 	// For a user's API key, the client_id of the application in which the key is used. The key gets that application's audiences, access
 	// rules and claims.
@@ -25,11 +25,12 @@ type APIKey struct { //nolint:revive // a Key signs tokens
 	CreatedAt   time.Time  `json:"created_at"`
 	ExpiresAt   time.Time  `json:"expires_at"`
 	LastUsedAt  *time.Time `json:"last_used_at"` // When the key was last used, to within a few minutes. Null if it was never used.
-	// Whether a restore or a recovery has suspended the key. A suspended key doesn't work until an administrator resumes it.
+	// Whether Keystone suspended the key when the cluster was restored or recovered. The key doesn't work until an administrator resumes
+	// it.
 	Suspended bool `json:"suspended,omitzero"`
 }
 
-// APIKeys are all keys of a person or a service.
+// APIKeys are all API keys of a person or a service.
 type APIKeys struct { //nolint:revive // a Key signs tokens
-	APIKeys []APIKey `json:"api_keys"` // oldest first
+	APIKeys []APIKey `json:"api_keys"` // The API keys, oldest first.
 }

@@ -13,29 +13,29 @@ type AppleApp struct {
 	BundleID string `json:"bundle_id"` // The bundle ID of the app, such as com.example.app.
 }
 
-// AssetLink is a statement of Google's Digital Asset Links about one Android app.
+// AssetLink is one statement about an Android app, in Google's Digital Asset Links format.
 type AssetLink struct {
-	Relation []string        `json:"relation"` // The permissions that the app gets.
+	Relation []string        `json:"relation"` // The permissions that Keystone's domain grants to the app.
 	Target   AssetLinkTarget `json:"target"`
 }
 
-// AssetLinkTarget is the app that an AssetLink is about.
+// AssetLinkTarget is the Android app that a Digital Asset Links statement is about.
 type AssetLinkTarget struct {
 	Namespace string `json:"namespace"` // always android_app
 	AndroidApp
 }
 
-// AppleAppSiteAssociation tells Apple's devices which apps belong to the domain.
+// AppleAppSiteAssociation is the file that tells Apple devices which apps belong to Keystone's domain.
 type AppleAppSiteAssociation struct {
 	WebCredentials AppleWebCredentials `json:"webcredentials"`
 }
 
-// AppleWebCredentials lists the apps that may use the passkeys and passwords of the domain.
+// AppleWebCredentials are the Apple apps that may use the passkeys and passwords of Keystone's domain.
 type AppleWebCredentials struct {
 	Apps []string `json:"apps"` // The apps. Each entry is a team ID, a dot and a bundle ID.
 }
 
-// RelatedOrigins tells browsers which websites may use the passkeys of the domain.
+// RelatedOrigins is the file that tells browsers which websites may use the passkeys of Keystone's domain.
 type RelatedOrigins struct {
 	Origins []string `json:"origins"` // Keystone's own origin, and the passkey_origins of clients.
 }

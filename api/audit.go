@@ -11,27 +11,29 @@ type AuditEvent struct {
 	Sequence     uint64    `json:"sequence"`
 	Hash         string    `json:"hash"`          // The hash of this event, in hexadecimal.
 	PreviousHash string    `json:"previous_hash"` // The hash of the previous event. All zeroes for the first event.
-	Time         time.Time `json:"time"`
-	Type         string    `json:"type"` // The type of the event, such as user.created.
+	Time         time.Time `json:"time"`          // When the event happened.
+	Type         string    `json:"type"`          // The type of the event, such as user.created.
 	// Who caused the event: a user ID, a client_id, "operator" or "system". If a client_id could be mistaken for a user ID, for "operator"
 	// or for "system", it gets the prefix "client:". Empty if the caller was not authenticated.
-	Actor      string `json:"actor"`
-	ActorName  string `json:"actor_name,omitzero"`  // The name of the user or client, if it still exists.
-	Target     string `json:"target"`               // The user or resource that the event is about.
-	TargetName string `json:"target_name,omitzero"` // The name of the user, client, role or scope, if it still exists.
-	Result     string `json:"result"`               // success or refused
+	Actor string `json:"actor"`
+	// The name of the user or client that caused the event. Absent if that user or client no longer exists.
+	ActorName string `json:"actor_name,omitzero"`
+	Target    string `json:"target"` // The user or resource that the event is about.
+	// The name of the user, client, role or scope that the event is about. Absent if that resource no longer exists.
+	TargetName string `json:"target_name,omitzero"`
+	Result     string `json:"result"` // Either `success` or `refused`.
 	// For a refusal, its error code. For a change of permissions, what was added and removed, such as "+admin -user".
 	Reason    string `json:"reason"`
-	IPAddress string `json:"ip_address"`
-	UserAgent string `json:"user_agent"`
+	IPAddress string `json:"ip_address"` // The IP address from which the request came.
+	UserAgent string `json:"user_agent"` // The browser or program that sent the request.
 	RequestID string `json:"request_id"`
 	SessionID string `json:"session_id,omitzero"` // The session that was started, refreshed or ended.
 	// How many identical refused requests are combined in this one event. Absent if there was only one.
 	Count uint64 `json:"count,omitzero"`
 
-	// The application that the sign-in, session or refusal belongs to.
+	// The client_id of the application that was involved in the sign-in, session or refused request.
 	ClientID string `json:"client_id,omitzero"`
-	// The ID of the user that the sign-in, session or refusal belongs to. Absent if the user is not known.
+	// The ID of the user who was involved in the sign-in, session or refused request. Absent if the user is not known.
 	UserID   string `json:"user_id,omitzero"`
 	Username string `json:"username,omitzero"` // The username that belongs to user_id, if the account still exists.
 	// The actual reason why the request was refused, such as wrong_password. The caller may have been given a less specific error.
@@ -40,23 +42,24 @@ type AuditEvent struct {
 	Explanation string `json:"explanation,omitzero"`
 	// The IDs of up to 20 other refused requests that are combined in this event, separated by spaces.
 	OtherRequestIDs string `json:"other_request_ids,omitzero"`
-	// Whether the event only continues or repeats another event, such as a token refresh or the exchange of an authorization code.
+	// Whether this is a routine event that merely continues or repeats an earlier one. Examples are a token refresh and the exchange of an
+	// authorization code.
 	Routine bool `json:"routine,omitzero"`
 
-	// The site that reported the event to this center. The sequence number and hashes then belong to that site's log. Absent if the event
-	// happened here.
+	// The site (remote cluster) that reported the event. The sequence number and hashes then belong to that site's log. Absent if the event
+	// happened in this cluster.
 	Site string `json:"site,omitzero"`
 	// The value is `gap` if some of the site's events are missing before this event. It is `fork` if this event contradicts the site's
 	// earlier events.
 	SiteBreak string `json:"site_break,omitzero"`
 }
 
-// LiveEvent is one message of a stream of events.
+// LiveEvent is one message in the live stream of audit events.
 type LiveEvent struct {
 	// The current position in the stream. When you reconnect, send this value in the parameter `after`.
 	Sequence uint64      `json:"sequence"`
 	Event    *AuditEvent `json:"event,omitzero"` // The event. Absent in messages that only keep the stream alive.
-	// Whether the client has missed so many events that the stream can't resend them all. Read the missing events from the audit log.
+	// Whether you have missed more events than the stream can resend. If so, read the missing events from the audit log.
 	Partial bool `json:"partial,omitzero"`
 }
 
@@ -69,20 +72,21 @@ type AuditEvents struct {
 	Page
 }
 
-// AuditCheckpoint is a signed statement of the hash of one audit event. The signature uses Ed25519 and covers these values, in this order:
-// the line "keystone audit checkpoint v1", sequence, hash (as 32 bytes), time (in microseconds since 1970), and `removed` (1 for true, 0
-// for false). Numbers are encoded as 8 bytes, with the most significant byte first.
+// AuditCheckpoint is a signed record of the hash of one audit event. The Ed25519 signature covers these values, in this order: the line
+// "keystone audit checkpoint v1", sequence, hash (as 32 bytes), time (in microseconds since 1970), and `removed` (1 for true, 0 for false).
+// Numbers are encoded as 8 bytes, with the most significant byte first.
 type AuditCheckpoint struct {
 	Sequence uint64    `json:"sequence"`
 	Hash     string    `json:"hash"`
 	Time     time.Time `json:"time"`
-	// Whether the events up to this checkpoint were removed, because they were too old or the log had too many events.
+	// Whether Keystone has deleted the events up to this checkpoint. Keystone deletes events if they are too old or the log has too many
+	// events.
 	Removed   bool   `json:"removed"`
 	PublicKey string `json:"key"`       // The public key, in hexadecimal.
 	Signature string `json:"signature"` // The signature, in hexadecimal.
 }
 
-// AuditCheckpoints holds the signed checkpoints for verifying the audit log.
+// AuditCheckpoints are the signed checkpoints with which you can verify the audit log.
 type AuditCheckpoints struct {
 	Sequence    uint64            `json:"sequence"` // The sequence number of the last event, or 0 if there is none.
 	Hash        string            `json:"hash"`     // The hash of the last event.

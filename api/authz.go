@@ -1,25 +1,26 @@
 package api
 
-// AuthzCheck asks whether a user or client has a permission.
+// AuthzCheck checks whether a user or client has a permission.
 type AuthzCheck struct {
 	Subject string `json:"subject"` // The ID of a user, or a client_id, as in the sub claim of tokens.
-	Scope   string `json:"scope"`
+	Scope   string `json:"scope"`   // The scope (permission) to check.
 }
 
 // AuthzVerdict is the result of a permission check.
 type AuthzVerdict struct {
 	Allowed bool `json:"allowed"`
-	// Reason is granted_by_role, granted_to_client, superuser, not_held, disabled or unknown_subject.
+	// Why access is allowed or denied: granted_by_role, granted_to_client, superuser, not_held (the user or client lacks the scope),
+	// disabled or unknown_subject.
 	Reason string   `json:"reason"`
 	Roles  []string `json:"roles"` // The names of the roles that grant the permission.
 }
 
-// AuthzBulkRequest asks for up to 1000 permission checks at once.
+// AuthzBulkRequest checks up to 1000 permissions in one request.
 type AuthzBulkRequest struct {
 	Checks []AuthzCheck `json:"checks,omitzero"`
 }
 
-// AuthzBulkResponse has the results of the permission checks, in the same order as in the request.
+// AuthzBulkResponse holds the results of the permission checks, in the same order as in the request.
 type AuthzBulkResponse struct {
 	Results []AuthzVerdict `json:"results"`
 }

@@ -6,7 +6,7 @@ const (
 	MaxPassphrase = 1000
 )
 
-// BackupRequest asks for an encrypted backup.
+// BackupRequest creates an encrypted backup.
 type BackupRequest struct {
 	// The passphrase that encrypts the backup. The passphrase needs at least 20 characters, because anybody who has the file can keep
 	// guessing without a limit.

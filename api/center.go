@@ -14,9 +14,11 @@ const (
 	FeedRetired     = "retired"
 )
 
-// SiteStatus is the state of a site's feed and of its connection to the center.
+// SiteStatus is the state of this site's feed (its copy of the center's data) and of its connection to the center.
 type SiteStatus struct {
-	// State is none, requested, applying, valid, ending, expired, clock_behind or retired.
+	// The state of the site's feed: none, requested, applying, valid, ending, expired, clock_behind or retired. `none` means that this
+	// cluster is not a site. `requested` means that the cluster has asked to join a center. `applying` means that the site is importing its
+	// first feed. `ending` means that half of the feed's lifetime has passed.
 	State       string `json:"state"`
 	Name        string `json:"name"`        // The name that the center has given this site.
 	Fingerprint string `json:"fingerprint"` // The fingerprint of this site's keys.
@@ -25,63 +27,64 @@ type SiteStatus struct {
 	CenterURL         string `json:"center_url"`
 	// The URL from which the site fetches feeds. Empty if feeds are imported as files.
 	Link string `json:"link"`
-	// LinkProblem is why the connection to the center is down. Empty if the connection works.
+	// Why the connection to the center is down. Empty if the connection works.
 	LinkProblem string `json:"link_problem"`
 
-	AsOf       *time.Time `json:"as_of"` // the date of the feed
+	AsOf       *time.Time `json:"as_of"` // When the data in the feed was current.
 	ValidUntil *time.Time `json:"valid_until"`
 	People     int        `json:"people"` // The number of people in the feed.
 	// The number of accounts that were created at the site.
 	LocalPeople int `json:"local_people"`
-	// SharesPasskeys says that passkeys of the center work here.
+	// Whether passkeys that were created at the center work at this site.
 	SharesPasskeys bool `json:"shares_passkeys"`
 	// Whether the site was restored from a backup and has not imported a feed since.
 	Restored bool `json:"restored"`
 	// The applications from the center that have no secret at this site yet.
 	ClientsWithoutSecret []string `json:"clients_without_secret"`
 	BlockCount           int      `json:"block_count"`
-	// The ways in which the feed can still be extended.
+	// The remaining options for delaying the expiry of the feed.
 	Extensions FeedExtensions `json:"extensions"`
 }
 
-// SiteEnrollment is a cluster's request to become a site of a center. The request contains no secret.
+// SiteEnrollment is a cluster's request to join a center (your main cluster) as a site. The request contains no secret.
 type SiteEnrollment struct {
-	Request     string `json:"request"`
-	Fingerprint string `json:"fingerprint"` // The fingerprint of the request, which the center shows too.
+	Request string `json:"request"`
+	// The fingerprint of the request. The center shows the same fingerprint, so that you can compare the two.
+	Fingerprint string `json:"fingerprint"`
 }
 
-// SiteLinkRequest says how a site gets its feeds.
+// SiteLinkRequest sets how a site gets its feeds (its copies of the center's data): over the network or as files.
 type SiteLinkRequest struct {
-	// Link is the URL of the center. Empty if feeds come as files.
+	// The URL of the center. Leave it empty if the site imports its feeds as files.
 	Link string `json:"link"`
 }
 
-// FeedRequest imports a feed at a site.
+// FeedRequest imports a feed (a copy of the center's users and applications) at a site.
 type FeedRequest struct {
-	Content []byte `json:"content"` // the file
-	// The center's fingerprint, which you get from its administrator. If you set this field, this cluster joins that center as a site.
+	Content []byte `json:"content"` // The content of the feed file.
+	// The center's fingerprint, which you get from the center's administrator. Setting this field makes this cluster a site of that center.
 	Fingerprint string `json:"fingerprint,omitzero"`
 	// Whether the new site will import its feeds as files, without a network connection to the center.
 	Offline bool `json:"offline,omitzero"`
-	// Whether to only check the file without importing it. This check accepts a feed regardless of which center signed it.
+	// Set to true to check the file without importing it. The check accepts a feed from any center.
 	DryRun bool `json:"dry_run,omitzero"`
 }
 
-// FeedImport describes an imported feed and the changes that it made.
+// FeedImport is the result of importing a feed (a site's copy of the center's users and applications).
 type FeedImport struct {
 	Name        string `json:"name"` // The name of the site.
 	CenterURL   string `json:"center_url"`
 	Fingerprint string `json:"fingerprint"` // The fingerprint of the key that signed the feed.
-	// Whether this site had already joined the center that signed the feed.
+	// Whether the feed comes from the center that this site had already joined.
 	Trusted    bool      `json:"trusted"`
 	AsOf       time.Time `json:"as_of"`
 	ValidUntil time.Time `json:"valid_until"`
 	People     int       `json:"people"`
 	// Whether the site had already imported this feed.
 	Repeated bool `json:"repeated"`
-	Added    int  `json:"added"` // How many people, applications, groups, roles and scopes were added.
-	Changed  int  `json:"changed"`
-	Removed  int  `json:"removed"`
+	Added    int  `json:"added"`   // How many people, applications, groups, roles and scopes were added.
+	Changed  int  `json:"changed"` // How many people, applications, groups, roles and scopes were changed.
+	Removed  int  `json:"removed"` // How many people, applications, groups, roles and scopes were removed.
 }
 
 // SiteBlocks is one page of the people whom this site has blocked.
@@ -101,6 +104,6 @@ type BlockRequest struct {
 // needs both the code and their password.
 type SetupCode struct {
 	Username  string    `json:"username"`
-	Code      string    `json:"code"` // shown only once
+	Code      string    `json:"code"` // The code. It is shown only once.
 	ExpiresAt time.Time `json:"expires_at"`
 }

@@ -5,15 +5,16 @@ import (
 	"encoding/json"
 )
 
-// Claim defines the value of a custom claim for an application. As a shorthand, you can write a string instead of an object. Keystone uses
-// that string as the value of `from`.
+// Claim is the definition of a custom claim for an application. As a shorthand, you can write a string instead of an object. Keystone uses
+// that string as the value of the field `from`.
 type Claim struct {
 	// Where the value comes from: attributes.NAME, id, roles, groups, realm_roles, client_roles.CLIENT, direct_groups, direct_group_names, or a standard claim such as email or preferred_username.
 	From string `json:"from,omitzero"`
-	// Values for people with a certain role or in a certain group. These values override the field `from`. Only the first matching entry
-	// is used, unless the claim's type is list.
+	// Values for people who have a certain role or are in a certain group. These values override the field `from`. Keystone uses only the
+	// first matching entry, unless the claim's type is `list`.
 	When []ClaimCase `json:"when,omitzero"`
-	// The default value, used if the fields `from` and `when` give no value. If both fields are absent, the claim always has this value.
+	// The value to use if neither the field `from` nor the field `when` supplies one. If you leave out both of those fields, the claim
+	// always has this value.
 	Value string `json:"value,omitzero"`
 	// The JSON type of the claim: string, list, boolean or number. The default is list for roles and groups, otherwise string.
 	Type string `json:"type,omitzero"`
@@ -21,12 +22,12 @@ type Claim struct {
 	Nested bool `json:"nested,omitzero"`
 }
 
-// ClaimCase is the value of a claim for the holders of a role, or for the members of a group.
+// ClaimCase is the claim value for people who have a certain role or are in a certain group.
 type ClaimCase struct {
 	Role string `json:"role,omitzero"` // The name of the role.
 	// The name of the group. Members of its nested groups count too.
 	Group string `json:"group,omitzero"`
-	Value string `json:"value"` // The value of the claim for these people.
+	Value string `json:"value"` // The value of the claim for people who have the role or are in the group.
 }
 
 // claimObject is a Claim without its methods.

@@ -11,7 +11,7 @@ type CreateClientRequest struct {
 	// A secret created with `keystone secret generate client` or `keystone secret generate radius`. If this field is absent, Keystone
 	// generates a secret.
 	ClientSecret         string   `json:"client_secret,omitzero"`
-	ClientType           string   `json:"client_type,omitzero"` // "confidential", which is the default, or "public"
+	ClientType           string   `json:"client_type,omitzero"` // Either "confidential" (the default) or "public".
 	IsActive             *bool    `json:"is_active,omitzero"`   // Whether the client is enabled. The default is true.
 	IsTrusted            bool     `json:"is_trusted,omitzero"`
 	Scopes               []string `json:"scopes,omitzero"` // The names of the client's scopes.
@@ -32,8 +32,8 @@ type CreateClientRequest struct {
 	SignIn
 	SAML *SAML `json:"saml,omitzero"` // The client's SAML settings. Absent if it does not use SAML.
 
-	// The values that an application needs for OpenID Connect, as lines for an environment file. The lines include the client secret only
-	// if this response shows the secret. Absent in lists, and for clients that don't use OpenID Connect.
+	// The application's OpenID Connect settings, as lines for an environment file. The lines include the client secret only if this
+	// response shows the secret. Absent in lists, and for clients that don't use OpenID Connect.
 	Environment []string `json:"environment,omitzero"`
 
 	ClientOptions
@@ -66,8 +66,8 @@ type Client struct {
 	LastUsed           *time.Time `json:"last_used"`
 	TotalRequests      int64      `json:"total_requests"`
 
-	// CacheLeaseSuspendedUntil says when the client's services may cache introspection results again. Keystone suspends the option
-	// cache_lease if these services delay revocations repeatedly. The field is set only during a suspension.
+	// When the client's services may cache introspection results again. Keystone suspends the option cache_lease if these services delay
+	// revocations repeatedly. The field is set only during a suspension.
 	CacheLeaseSuspendedUntil *time.Time `json:"cache_lease_suspended_until,omitzero"`
 
 	RedirectURIs             []string `json:"redirect_uris"`
@@ -89,15 +89,15 @@ type Client struct {
 
 	SAML *SAML `json:"saml,omitzero"` // The client's SAML settings. Absent if it does not use SAML.
 
-	// The values that an application needs for OpenID Connect, as lines for an environment file. The lines include the client secret only
-	// if this response shows the secret. Absent in lists, and for clients that don't use OpenID Connect.
+	// The application's OpenID Connect settings, as lines for an environment file. The lines include the client secret only if this
+	// response shows the secret. Absent in lists, and for clients that don't use OpenID Connect.
 	Environment []string `json:"environment,omitzero"`
 
 	CreatedAt time.Time `json:"created_at"`
 	UpdatedAt time.Time `json:"updated_at"`
 
 	ClientOptions
-	// Whether the client comes from the center of this site, and can only be changed there.
+	// Only at a site: whether the client was copied from the center (your main cluster). You can change such a client only at the center.
 	Fed bool `json:"fed,omitzero"`
 
 	// The actions that the caller may take on this client, such as rotate_credentials. Only in responses of the administration API.

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// Health says whether the answering node is able to serve requests correctly.
+// Health reports whether the node that answers can serve requests correctly.
 type Health struct {
 	Status       string `json:"status"` // "healthy" or "unhealthy"
 	Version      string `json:"version"`
@@ -16,8 +16,9 @@ type Health struct {
 
 // Cluster is the status of all nodes, as seen by the node that answers.
 type Cluster struct {
-	// True if the answering node cannot reach a leader that has a majority. The response may then be out of date. In that case the node
-	// checks only the signature and expiry of your access token, so the node may accept a token that was revoked very recently.
+	// Whether the response may be out of date. This happens if the answering node cannot reach a leader that is backed by a majority of
+	// nodes. The node then checks only the signature and expiry of your access token. It may therefore accept a token that was revoked very
+	// recently.
 	Stale     bool   `json:"stale"`
 	ReadOnly  bool   `json:"read_only"` // Whether the cluster refuses all changes because its disks are full.
 	ClusterID string `json:"cluster_id"`
@@ -26,9 +27,9 @@ type Cluster struct {
 	// The command version that the cluster uses: the version of the rules by which all nodes apply changes. Nodes that support only an
 	// earlier version cannot join.
 	Commands uint64 `json:"commands"`
-	Mixed    bool   `json:"mixed"` // Whether the nodes that answer run different versions, as during an upgrade.
-	// Whether a node's configuration keeps the cluster from finishing an upgrade. Until the upgrade is finished, the cluster can still
-	// return to the previous release.
+	Mixed    bool   `json:"mixed"` // Whether the reachable nodes run different versions of Keystone, as during an upgrade.
+	// Whether a node's configuration prevents the cluster from finishing an upgrade. You can go back to the previous release until the
+	// upgrade is finished.
 	Held  bool   `json:"held,omitempty"`
 	Nodes []Node `json:"nodes"`
 	// The current epoch: the period since all tokens were last revoked, for example by a restore. Absent if the cluster has never revoked
@@ -48,9 +49,9 @@ func (c Cluster) HoldingNodes() (names []string) {
 	return names
 }
 
-// Epoch is a period in the life of the cluster. All tokens and sessions from earlier epochs are invalid.
+// Epoch is the period since Keystone last revoked all tokens at once. All tokens and sessions from before this period are invalid.
 type Epoch struct {
-	Number   uint64    `json:"number"` // counts from 1
+	Number   uint64    `json:"number"` // The number of this period. The first number is 1.
 	RaisedAt time.Time `json:"raised_at"`
 	Reason   string    `json:"reason"`
 }
@@ -69,10 +70,10 @@ type TransferRequest struct {
 type FinishedUpgrade struct {
 	// The command version that the cluster uses now: the version of the rules by which all nodes apply changes.
 	Commands uint64 `json:"commands"`
-	Changed  bool   `json:"changed"` // false if the cluster used this version already
+	Changed  bool   `json:"changed"` // False if the cluster was already using this command version.
 }
 
-// Leadership names the leader.
+// Leadership is the node that currently leads the cluster.
 type Leadership struct {
 	Leader string `json:"leader"`
 }
@@ -86,28 +87,28 @@ type Node struct {
 	Role    string `json:"role"`
 	State   string `json:"state"` // The node's state: alive, dead or unknown.
 	Version string `json:"version"`
-	// The highest command version (version of the rules for applying changes) that the node supports. 0 if the node does not answer.
+	// The highest command version that the node supports. A command version is a version of the rules by which nodes apply changes. 0 if
+	// the node does not answer.
 	Commands uint64 `json:"commands"`
-	// The newest format of state files that the node can read. 0 if the node does not answer.
+	// The newest version of the data file format that the node can read. 0 if the node does not answer.
 	Format uint64 `json:"format"`
-	// The node's KEYSTONE_HOLD_COMMAND_VERSION. The cluster does not automatically upgrade its command version (its rules for applying
-	// changes) beyond this number.
+	// The node's setting KEYSTONE_HOLD_COMMAND_VERSION. The cluster does not automatically activate a command version above this number. A
+	// command version is a version of the rules by which nodes apply changes.
 	HoldCommands uint64 `json:"hold_commands,omitempty"`
 	AppliedIndex uint64 `json:"applied_index"`
 	Lag          uint64 `json:"lag"` // How many log entries the node is behind the leader.
-	// StateHash is the hash of the node's state at StateHashIndex, in hexadecimal digits.
+	// The hash of the node's data, in hexadecimal. The hash was computed at the log position in `state_hash_index`.
 	StateHash      string `json:"state_hash"`
 	StateHashIndex uint64 `json:"state_hash_index"`
-	// Whether this node's data matches the answering node's data, compared by state hash. Null if the two nodes have no hash for the same log
-	// index.
+	// Whether this node has the same data as the node that answers the request. Keystone compares hashes of the data. Null if the two nodes
+	// have no hashes from the same log position.
 	Agrees *bool `json:"agrees"`
 	// Fingerprints of the cluster secrets that the node accepts, starting with the secret that the node uses. A fingerprint reveals
 	// nothing about its secret.
 	Secrets []string `json:"secrets,omitzero"`
-	// The names of settings that have one value in the node's configuration and another in the cluster. The node uses the cluster's
-	// values.
+	// The settings for which the node's own configuration differs from the cluster's value. The node uses the cluster's value.
 	OtherSettings []string `json:"other_settings,omitzero"`
-	// Whether the node has a lease from the leader, which allows it to answer from its own copy of the data. Without a lease, the node
+	// Whether the leader currently permits the node to answer from its own copy of the data. Without this permission (a lease), the node
 	// refuses requests that a revocation could affect.
 	HasLease  bool       `json:"has_lease"`
 	DiskFree  uint64     `json:"disk_free_bytes"` // Free space on the disk with the node's data. 0 if it is not known.
@@ -116,15 +117,15 @@ type Node struct {
 	Trouble string `json:"trouble,omitempty"`
 	// The subfolders of the node's data folder that hold copies of damaged data.
 	DamagedCopies []string `json:"damaged_copies,omitempty"`
-	// LDAPURLs are the addresses at which the node answers LDAP.
+	// The addresses at which the node accepts LDAP connections.
 	LDAPURLs []string `json:"ldap_urls,omitempty"`
-	// Callers is how many services have this node's permission (a lease) to cache introspection results.
+	// The number of services that have this node's permission (a lease) to cache introspection results.
 	Callers int `json:"callers,omitempty"`
 	// Up to 20 services that cache introspection results and have recently delayed revocations on this node.
 	SlowCallers []SlowCaller `json:"slow_callers,omitempty"`
 }
 
-// Live says that the node's process is running.
+// Live confirms that the node's process is running.
 type Live struct {
 	Status string `json:"status"` // always "alive"
 }

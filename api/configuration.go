@@ -2,9 +2,9 @@ package api
 
 import "time"
 
-// Configuration describes how a cluster is set up. Each entry describes a whole resource, so a field that you leave out is reset to its
-// default. Secrets, the keys of directories, and the fields `is_active` and `enabled` are exceptions: they keep their values. If a whole
-// list is absent, resources of that kind are not changed.
+// Configuration is the desired setup of a cluster. Each entry describes a whole resource, so a field that you leave out is reset to its
+// default. These fields are exceptions and keep their values: secrets, `is_active`, `enabled`, and the fields that link a resource to an
+// external directory. If you leave out a whole list, Keystone does not change resources of that kind.
 type Configuration struct {
 	// The cluster's settings, by name. A setting that is left out stays as it is, and null restores the default.
 	Settings map[string]*string `json:"settings,omitzero"`
@@ -22,8 +22,8 @@ type Configuration struct {
 	Clients []ClientSpec `json:"clients,omitzero"`
 	// Site profiles, identified by their name.
 	SiteProfiles []SiteProfileSpec `json:"site_profiles,omitzero"`
-	// The sites, identified by their name. To add a site, give its entry the field `request`. A site that is missing from this list is never
-	// retired, even with `prune`.
+	// The sites, identified by their name. To add a site, include the field `request` in its entry. Keystone never retires a site because
+	// it is missing from this list, even with the option `prune`.
 	Sites []SiteSpec `json:"sites,omitzero"`
 	// The webhooks, identified by their url.
 	Webhooks []WebhookSpec `json:"webhooks,omitzero"`
@@ -31,21 +31,21 @@ type Configuration struct {
 	Looks []LookSpec `json:"looks,omitzero"`
 }
 
-// LookSpec is a logo and color in a configuration.
+// LookSpec is the logo and color of Keystone's pages, as an entry in a configuration.
 type LookSpec struct {
-	// The application whose users see this look. If it is absent, this is the organization's default logo.
+	// The application whose users see this logo and color. If this field is absent, the entry sets the organization's default logo.
 	ClientID string `json:"client_id,omitzero"`
 	LookRequest
 }
 
-// WebhookSpec is a webhook in a configuration.
+// WebhookSpec is a webhook, as an entry in a configuration.
 type WebhookSpec struct {
 	WebhookSettings
 	// The key that signs the webhook's requests: whsec_ followed by 24 to 64 random bytes in Base64.
 	Secret string `json:"secret,omitzero"`
 }
 
-// ApplyRequest makes the cluster match a configuration.
+// ApplyRequest changes the cluster to match a configuration.
 type ApplyRequest struct {
 	// The desired configuration.
 	Configuration Configuration `json:"configuration"`
@@ -63,8 +63,8 @@ const (
 	ActionDelete = "delete"
 )
 
-// Applied lists the changes that Keystone made to match a configuration. After a dry run, it lists the changes that Keystone would make.
-// The list contains no secrets.
+// Applied is the list of changes that Keystone made to match a configuration. A dry run lists the changes that Keystone would make. The
+// list contains no secrets.
 type Applied struct {
 	// Whether this was a dry run, which changes nothing.
 	DryRun bool `json:"dry_run"`
@@ -74,23 +74,25 @@ type Applied struct {
 	Unchanged int `json:"unchanged"`
 	// Remarks for people to read, such as why a resource was not deleted.
 	Notes []string `json:"notes"`
-	// The people who would lose access. Only in a dry run.
+	// A summary of the access that people would lose. Only in a dry run.
 	Loss *AccessLoss `json:"access_loss,omitzero"`
 }
 
-// AppliedChange is the change of one resource.
+// AppliedChange is a change to one resource.
 type AppliedChange struct {
-	// `create`, `update` or `delete`.
+	// The change: `create`, `update` or `delete`.
 	Action string `json:"action"`
-	// `settings`, `scope`, `role`, `group`, `provider`, `client`, `site_profile`, `site`, `webhook` or `look`.
+	// The kind of resource: `settings`, `scope`, `role`, `group`, `provider`, `client`, `site_profile`, `site`, `webhook` or `look` (the
+	// logo and color of Keystone's pages).
 	Kind string `json:"kind"`
-	// The name of the resource. For a webhook, its title or its host. Empty for settings and for the organization's look.
+	// The name of the resource. For a webhook, its title or its host. Empty for settings, and for the organization's default logo and
+	// color.
 	Name string `json:"name"`
-	// The fields that an update changes.
+	// The fields that change. Only for the action `update`.
 	Members []ChangedMember `json:"members,omitzero"`
 }
 
-// ChangedMember is a field of a resource, or a setting, whose value changes.
+// ChangedMember is a field or setting whose value changes.
 type ChangedMember struct {
 	Name string `json:"name"`
 	// The old value, as JSON. Absent if the value is the default or a secret.
@@ -99,7 +101,7 @@ type ChangedMember struct {
 	To string `json:"to,omitzero"`
 }
 
-// AccessLoss counts the enabled accounts that would lose access through a change.
+// AccessLoss is a summary of the access that people would lose through a change. Only enabled accounts are counted.
 type AccessLoss struct {
 	// How many people lose any kind of access: an application, a role, a scope, a group, an identity provider, a site, an API key or the
 	// ability to sign in.
@@ -108,7 +110,7 @@ type AccessLoss struct {
 	Applications map[string]int `json:"applications"`
 	// How many people lose a role, a scope or a group.
 	Rights int `json:"rights"`
-	// How many people can no longer sign in with each identity provider, by name.
+	// For each identity provider, by name, how many people can no longer sign in with that provider.
 	Providers map[string]int `json:"providers"`
 	// For each site, by name, how many people are removed from that site.
 	Sites map[string]int `json:"sites,omitempty"`
@@ -122,27 +124,27 @@ type AccessLoss struct {
 	APIKeys int `json:"api_keys,omitzero"`
 	// How many device passwords stop working.
 	DevicePasswords int `json:"device_passwords,omitzero"`
-	// How many people have no second factor and would have to set one up. The field `people` includes them only if they also lose access.
+	// How many people would have to set up a second factor. These people count toward the field `people` only if they also lose access.
 	SecondFactor int `json:"second_factor,omitzero"`
-	// How many people are signed out of at least one browser or application. The field `people` includes them only if they also lose
-	// access.
+	// How many people are signed out of at least one browser or application. These people count toward the field `people` only if they also
+	// lose access.
 	SignedOut int `json:"signed_out,omitzero"`
-	// The usernames of up to 20 people who are affected in any of these ways. Only for callers who may read users.
+	// The usernames of up to 20 affected people. Included only if the caller may read users.
 	Usernames []string `json:"usernames,omitzero"`
 	// Whether the caller is among the affected people.
 	AffectsCaller bool `json:"affects_caller,omitzero"`
 	// How many of the resources named in the request could not be changed. The other numbers in the response do not include these
 	// resources.
 	Refused int `json:"refused,omitzero"`
-	// The access that people lose when the grace period for setting up a second factor ends. This applies if the change sets or shortens
-	// that period.
+	// The access that people will lose when the grace period for setting up a second factor ends. Present only if the change sets or
+	// shortens that period.
 	AfterGracePeriod *GracePeriodLoss `json:"after_grace_period,omitzero"`
 	// Whether there were too many people to check them all. The numbers are then lower bounds.
 	Partial bool `json:"partial"`
 }
 
-// GracePeriodLoss counts the people who will lose access when the grace period for second factors ends. They keep their access if they set
-// up a second factor and sign in with that factor before the period ends.
+// GracePeriodLoss is the access that people will lose at the end of the grace period for second factors. To keep their access, people must
+// set up a second factor and sign in with it before then.
 type GracePeriodLoss struct {
 	// When the grace period ends.
 	At time.Time `json:"at"`

@@ -2,20 +2,20 @@ package api
 
 import "time"
 
-// Credential describes a password, key or other means by which a person or a client authenticates. The description never includes the
-// secret.
+// Credential is a password, key or other means by which a person or a client authenticates. The secret itself is never included.
 type Credential struct {
-	// Type is password, site_password, passkey, authenticator_app, recovery_codes, email_codes, sms_codes, connected_account,
-	// setup_link, setup_code, one_time_code, group_invitation, api_key, device_password or client_secret. Later releases may add types.
+	// The type of credential: password, site_password, passkey, authenticator_app, recovery_codes, email_codes, sms_codes,
+	// connected_account, setup_link, setup_code, one_time_code, group_invitation, api_key, device_password or client_secret. Later releases
+	// may add types.
 	Type  string `json:"type"`
 	Title string `json:"title"`         // The name of the type, for display.
-	ID    string `json:"id,omitzero"`   // The ID of the credential. Absent if an owner can have only one credential of this type.
-	Name  string `json:"name,omitzero"` // The name of the key, the factor or the provider.
+	ID    string `json:"id,omitzero"`   // The ID of the credential. Absent for types that exist only once per user or client.
+	Name  string `json:"name,omitzero"` // The name of the API key, second factor or identity provider.
 	// The user or client that the credential belongs to.
 	Owner CredentialParty `json:"owner"`
 	// The user or client that created the credential. Absent if the owner created it, or if the creator is not known.
 	MadeBy *CredentialParty `json:"made_by,omitzero"`
-	// Whether Keystone revokes this credential if its creator (a user or client) is locked down.
+	// Whether Keystone revokes this credential when an administrator locks down the user or client that created it.
 	EndsWithMaker bool       `json:"ends_with_maker"`
 	Suspended     bool       `json:"suspended,omitzero"` // Whether the credential is suspended, so that it does not work at present.
 	CreatedAt     *time.Time `json:"created_at"`         // When the credential was created. Null if that is not known.
@@ -25,41 +25,42 @@ type Credential struct {
 
 // CredentialParty is the user or client that owns or created a credential.
 type CredentialParty struct {
-	Kind string `json:"kind"`          // One of user, client, group, operator or deleted.
-	ID   string `json:"id,omitzero"`   // the user's id or the client_id; absent if you may not read users or clients
-	Name string `json:"name,omitzero"` // the username or the client_id; absent if you may not read users or clients
+	Kind string `json:"kind"`          // The kind of owner or creator: user, client, group, operator or deleted.
+	ID   string `json:"id,omitzero"`   // The user's ID or the client_id. Absent if you lack permission to read users or clients.
+	Name string `json:"name,omitzero"` // The username or the client_id. Absent if you lack permission to read users or clients.
 }
 
-// Credentials lists the credentials of a user or a client, and the credentials that they have created for others.
+// Credentials are the credentials of a user or client. A second list has the credentials that this user or client created for others.
 type Credentials struct {
 	Credentials []Credential `json:"credentials"`
-	// Up to 1,000 credentials that this user or client created for others. The list begins with the credentials that would keep working if
-	// their creator were locked down.
+	// Up to 1,000 credentials that this user or client created for others. Some credentials would keep working after a lock-down of their
+	// creator. Those credentials are listed first.
 	MadeForOthers []Credential `json:"made_for_others"`
-	// Whether the list `made_for_others` is incomplete, because there are more than 1,000.
+	// Whether the list `made_for_others` was cut off after 1,000 credentials.
 	Truncated bool `json:"truncated,omitzero"`
 }
 
-// MadeCredentials lists the credentials that a locked-down user or client had created for others. Credentials with ends_with_maker set to
-// true have been revoked. The others still work, so review them.
+// MadeCredentials are the credentials that a user or client created for others before being locked down. Keystone has revoked the
+// credentials whose field `ends_with_maker` is true. The other credentials still work, so review them.
 type MadeCredentials struct {
 	Credentials []Credential `json:"credentials"`        // Up to 1,000 credentials. The credentials that still work come first.
 	Truncated   bool         `json:"truncated,omitzero"` // Whether there were more credentials than are listed.
 }
 
-// SuspendedAPIKeys are the keys that a restore or a recovery has suspended. An administrator must resume or revoke each key.
+// SuspendedAPIKeys are the API keys that Keystone suspended when the cluster was restored or recovered. An administrator must resume or
+// revoke each key.
 type SuspendedAPIKeys struct {
-	APIKeys []Credential `json:"api_keys"`         // oldest first
-	Warning string       `json:"warning,omitzero"` // A warning to show before anybody resumes keys.
+	APIKeys []Credential `json:"api_keys"`         // The suspended API keys, oldest first.
+	Warning string       `json:"warning,omitzero"` // A warning that administrators should read before they resume any of these keys.
 }
 
-// SuspendedAPIKeysRequest chooses suspended keys. Set either `ids` or `all`.
+// SuspendedAPIKeysRequest selects the suspended API keys to resume or revoke. Set either the field `ids` or the field `all`.
 type SuspendedAPIKeysRequest struct {
-	IDs []string `json:"ids,omitzero"` // The IDs of suspended keys.
-	All bool     `json:"all,omitzero"` // all suspended keys
+	IDs []string `json:"ids,omitzero"` // The ID of each suspended key to select.
+	All bool     `json:"all,omitzero"` // Set to true to select all suspended keys.
 }
 
-// APIKeysChanged says which suspended keys were resumed or revoked.
+// APIKeysChanged is the list of suspended API keys that were resumed or revoked.
 type APIKeysChanged struct { //nolint:revive // a Key signs tokens
 	IDs []string `json:"ids"`
 }

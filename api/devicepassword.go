@@ -2,8 +2,7 @@ package api
 
 import "time"
 
-// DevicePasswordRequest asks for a device password. With this password, one device of a person can sign in to one LDAP or RADIUS
-// application.
+// DevicePasswordRequest creates a device password. This password lets a person sign in to one LDAP or RADIUS application from one device.
 type DevicePasswordRequest struct {
 	Name     string `json:"name"`      // The name of the device, such as Phone.
 	ClientID string `json:"client_id"` // The client_id of the application.
@@ -22,11 +21,12 @@ type DevicePassword struct {
 	ExpiresAt time.Time `json:"expires_at"` // When the device password expires.
 	// When the device password was last used, to within an hour. Absent if it was never used.
 	LastUsed time.Time `json:"last_used,omitzero"`
-	// Whether a restore or a recovery has suspended the device password. A suspended password doesn't work until the operator resumes it.
+	// Whether Keystone suspended the device password when the cluster was restored or recovered. The password doesn't work until an
+	// operator resumes it.
 	Suspended bool `json:"suspended,omitzero"`
 }
 
-// DevicePasswords lists one person's device passwords.
+// DevicePasswords are the device passwords of one person.
 type DevicePasswords struct {
-	DevicePasswords []DevicePassword `json:"device_passwords"` // oldest first
+	DevicePasswords []DevicePassword `json:"device_passwords"` // The device passwords, oldest first.
 }

@@ -9,7 +9,7 @@ const (
 	SeverityNext     = "next"     // a step in setting the cluster up
 )
 
-// Checkup lists the problems and next steps that `keystone doctor` reports.
+// Checkup is the list of problems and next steps that `keystone doctor` reports.
 type Checkup struct {
 	// The findings, the most urgent first. An empty list means that there is nothing to do.
 	Findings []Finding `json:"findings"`
@@ -19,12 +19,13 @@ type Checkup struct {
 	CheckedAt time.Time `json:"checked_at"`
 }
 
-// Finding is a warning, or something to do next.
+// Finding is one result of `keystone doctor`: a problem, a risk or a next step.
 type Finding struct {
 	// The code of the finding, such as `backup_missing`. A code never changes its meaning. No two findings in a response have the same
 	// code.
 	Code string `json:"code"`
-	// `critical`: something is broken, or is about to break. `warning`: a risk. `next`: a step in setting the cluster up.
+	// How urgent the finding is. `critical` means that something is broken or about to break. `warning` means that there is a risk. `next`
+	// marks a remaining step in setting up the cluster.
 	Severity string `json:"severity"`
 	// A sentence that describes the finding.
 	Summary string `json:"summary"`

@@ -2,7 +2,7 @@ package api
 
 import "strings"
 
-// AccessExplanation says whether a person can use an application, why, and which claims the application gets.
+// AccessExplanation explains why a person can or cannot use an application, and shows the claims that the application gets.
 type AccessExplanation struct {
 	UserID   string `json:"user_id"`
 	Username string `json:"username"`
@@ -17,7 +17,7 @@ type AccessExplanation struct {
 	Remedy string `json:"remedy,omitzero"`
 	// Whether the application is limited to some roles and groups.
 	Restricted bool `json:"restricted"`
-	// For each role or group that gives access to the application, how the person got that role or group.
+	// The roles and groups that give the person access to the application. Each entry shows how the person got that role or group.
 	Paths []AccessPath `json:"paths"`
 	// Whether the application requires a second factor.
 	SecondFactorRequired bool `json:"second_factor_required"`
@@ -25,19 +25,19 @@ type AccessExplanation struct {
 	HasSecondFactor bool     `json:"has_second_factor"`
 	Roles           []string `json:"roles"`  // All roles that the person has, including through groups.
 	Groups          []string `json:"groups"` // All groups that the person is in, including through nested groups.
-	Scopes          []string `json:"scopes"` // The scopes for which the claims are shown.
-	// The claims that the application gets, grouped by where they appear. An OAuth application has the keys access_token, id_token and
-	// userinfo. Other applications have the key saml or ldap. Introspection and proxy headers have the same claims as the access token.
-	// Empty if the person is refused.
+	Scopes          []string `json:"scopes"` // The scopes that Keystone assumed when it computed the field `claims`.
+	// The claims that the application gets, grouped by where they appear. For an OAuth application, the keys of this object are
+	// access_token, id_token and userinfo. For other applications, the key is saml or ldap. Introspection and proxy headers have the same
+	// claims as the access token. Empty if the person has no access.
 	Claims map[string]map[string]any `json:"claims"`
 }
 
-// AccessPath shows how a person gets one of the roles or groups that give access to an application.
+// AccessPath is one way in which a person has access to an application: through a role or a group.
 type AccessPath struct {
 	// The chain of groups, from the person's own group to the outermost parent. Empty if the person has the role directly.
 	Groups []string `json:"groups"`
-	// The role that gives access. The last group in the field groups has this role. Absent if membership in that group gives access by
-	// itself.
+	// The role that gives access. If the list `groups` is not empty, the person gets this role from the last group in that list. Absent if
+	// membership in that last group is enough for access.
 	Role string `json:"role,omitzero"`
 }
 
@@ -56,14 +56,14 @@ type AccessReport struct {
 	// Whether the application is limited to some roles and groups.
 	Restricted bool         `json:"restricted"`
 	Users      []AccessUser `json:"users"`
-	// The people who got their access from a site's own administrators. They can be local accounts of the site, or users from the center.
-	// They are listed only on the last page.
+	// The people who got their access from a site's own administrators. Their accounts were created at the site or came from the center.
+	// These people are listed only on the last page.
 	SiteUsers []SiteAccessUser `json:"site_users,omitzero"`
 	// The cursor for the next page, or null on the last page. A page can be short or empty even if more pages follow.
 	NextCursor *string `json:"next_cursor"`
 }
 
-// AccessUser is somebody who can use an application.
+// AccessUser is a person who can use an application.
 type AccessUser struct {
 	ID       string `json:"id"`
 	Username string `json:"username"`
@@ -71,6 +71,6 @@ type AccessUser struct {
 	FullName string `json:"full_name"`
 	// Whether the person has set up a second factor.
 	HasSecondFactor bool `json:"has_second_factor"`
-	// For each role or group that gives access to the application, how the person got that role or group.
+	// The roles and groups that give the person access to the application. Each entry shows how the person got that role or group.
 	Paths []AccessPath `json:"paths"`
 }

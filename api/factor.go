@@ -10,12 +10,12 @@ type Factor struct {
 	CreatedAt time.Time `json:"created_at"`
 	// When the factor was last used. Absent if the factor was never used.
 	LastUsedAt *time.Time `json:"last_used_at,omitzero"`
-	CodesLeft  *int       `json:"codes_left,omitzero"` // The number of unused codes, for recovery_codes.
+	CodesLeft  *int       `json:"codes_left,omitzero"` // The number of unused codes. Present only if `kind` is `recovery_codes`.
 	// The phone number, partly hidden. Present only if `kind` is `sms`.
 	Phone string `json:"phone,omitzero"`
 }
 
-// Factors are all factors of a person, the oldest first.
+// Factors are all second factors of a person, oldest first.
 type Factors struct {
 	Factors []Factor `json:"factors"`
 }
@@ -35,28 +35,28 @@ type ConfirmTOTPRequest struct {
 	Name string `json:"name,omitzero"`
 }
 
-// FactorAdded is a factor that was set up.
+// FactorAdded is the second factor that was just set up.
 type FactorAdded struct {
 	Factor Factor `json:"factor"`
 	// Recovery codes, included only when the user sets up a second factor for the first time. They are never shown again.
 	RecoveryCodes []string `json:"recovery_codes,omitzero"`
 }
 
-// RenameFactorRequest gives a factor another name.
+// RenameFactorRequest renames a second factor.
 type RenameFactorRequest struct {
 	Name string `json:"name"`
 }
 
-// SendCodeRequest asks for a code in the second step of a login.
+// SendCodeRequest sends a code by email or SMS for the second step of a sign-in.
 type SendCodeRequest struct {
 	MFAToken string `json:"mfa_token"`
 	Method   string `json:"method"`             // Either email or sms. It must be one of the methods in the second_factor_required error.
-	ClientID string `json:"client_id,omitzero"` // The same client_id as in the first request of the login.
+	ClientID string `json:"client_id,omitzero"` // The same client_id as in the first request of the sign-in.
 }
 
-// CodeSent says where a code went.
+// CodeSent confirms that a sign-in code was sent by email or SMS.
 type CodeSent struct {
-	SentTo    string    `json:"sent_to"` // the address or phone number, partly hidden
+	SentTo    string    `json:"sent_to"` // The email address or phone number to which the code was sent, partly hidden.
 	ExpiresAt time.Time `json:"expires_at"`
 	// The value is `sent`, or `queued` if the mail server has not accepted the email yet. Keystone keeps trying to send a queued email.
 	Delivery string `json:"delivery,omitzero"`

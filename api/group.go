@@ -7,7 +7,7 @@ type Group struct {
 	ID          string   `json:"id"`
 	Name        string   `json:"name"`
 	Description string   `json:"description"`
-	Roles       []string `json:"roles"`   // names
+	Roles       []string `json:"roles"`   // The names of the group's roles.
 	Parents     []string `json:"parents"` // The names of this group's parent groups.
 	// The identity provider that manages the group's members. Empty if administrators or SCIM manage them.
 	Provider string `json:"provider"`
@@ -17,13 +17,13 @@ type Group struct {
 	Protected bool `json:"protected"`
 	// The names of the groups that manage this group. Their members may add people to this group and remove people from it.
 	ManagedBy []string `json:"managed_by"`
-	// Whether people can ask this group's managers for membership after an application has refused them.
+	// Whether people who were refused by an application can ask to join this group. The group's managers decide on the request.
 	AllowRequests bool `json:"allow_requests"`
 	// The number of direct members. Counting stops at 10000.
 	MemberCount int       `json:"member_count"`
 	CreatedAt   time.Time `json:"created_at"`
 	UpdatedAt   time.Time `json:"updated_at"`
-	// Whether the group comes from the center of this site, and can only be changed there.
+	// Only at a site: whether the group was copied from the center (your main cluster). You can change such a group only at the center.
 	Fed bool `json:"fed,omitzero"`
 	Posix
 
@@ -31,9 +31,9 @@ type Group struct {
 	AllowedActions []string `json:"allowed_actions,omitzero"`
 }
 
-// Groups is one page of the groups.
+// Groups is one page of groups.
 type Groups struct {
-	Groups []Group `json:"groups"` // the groups of this page
+	Groups []Group `json:"groups"` // The groups on this page.
 	Page
 }
 
@@ -42,7 +42,7 @@ type GroupSpec struct {
 	// The group's name: any text of at most 255 characters. Letter case is ignored when names are compared.
 	Name        Patch[string]   `json:"name,omitzero"`
 	Description Patch[string]   `json:"description,omitzero"`
-	Roles       Patch[[]string] `json:"roles,omitzero"`   // names
+	Roles       Patch[[]string] `json:"roles,omitzero"`   // The names of the group's roles.
 	Parents     Patch[[]string] `json:"parents,omitzero"` // The names of this group's parent groups.
 	// The identity provider that manages the group's members.
 	Provider Patch[string] `json:"provider,omitzero"`
@@ -52,14 +52,14 @@ type GroupSpec struct {
 	Protected Patch[bool] `json:"protected,omitzero"`
 	// The names of the groups that manage this group. Their members may add people to this group and remove people from it.
 	ManagedBy Patch[[]string] `json:"managed_by,omitzero"`
-	// Whether people can ask this group's managers for membership after an application has refused them.
+	// Whether people who were refused by an application can ask to join this group. The group's managers decide on the request.
 	AllowRequests Patch[bool] `json:"allow_requests,omitzero"`
 	// The name of the group on Linux hosts. You can't use a value that another group has or ever had. To set this field, you need all
 	// administrative scopes.
 	PosixName Patch[string] `json:"posix_name,omitzero"`
-	// The group's number (GID) on Linux hosts, from 1000 to 59999 or from 65536 to 2147352574. You can't use a value that another group
-	// has or ever had. To set this field, you need all administrative scopes. Null leaves the value unchanged, both here and in
-	// posix_name.
+	// The group's number (GID) on Linux hosts, from 1000 to 59999 or from 65536 to 2147352574. You can't use a value that another group has
+	// or ever had. To set this field, you need all administrative scopes. Sending null for gid_number or posix_name leaves that field
+	// unchanged.
 	GIDNumber Patch[*int64] `json:"gid_number,omitzero"`
 }
 
@@ -70,12 +70,12 @@ const MaxMemberChanges = 1000
 type MembersRequest struct {
 	Add    []string `json:"add,omitzero"`
 	Remove []string `json:"remove,omitzero"`
-	// When the people listed in `add` lose their membership. This time also applies to listed people who are already members. If the field
-	// is absent, the memberships do not end.
+	// When the memberships of the people in the list `add` end. This time also applies to people in that list who are already members. If
+	// this field is absent, the memberships do not end.
 	Until *time.Time `json:"until,omitzero"`
 }
 
-// MembersChanged counts the people whose membership a request has changed.
+// MembersChanged holds the counts of people whose membership the request has changed.
 type MembersChanged struct {
 	Added   int `json:"added"`
 	Removed int `json:"removed"`
@@ -104,15 +104,15 @@ type ImportGroup struct {
 	ID          string   `json:"id"`
 	Name        string   `json:"name"`
 	Description string   `json:"description,omitempty"`
-	Roles       []string `json:"roles,omitempty"`       // names
-	Parents     []string `json:"parents,omitempty"`     // names
-	Provider    string   `json:"provider,omitempty"`    // name of the identity provider that decides who is a member
+	Roles       []string `json:"roles,omitempty"`       // The names of the group's roles.
+	Parents     []string `json:"parents,omitempty"`     // The names of the group's parent groups.
+	Provider    string   `json:"provider,omitempty"`    // The name of the identity provider that manages the group's members.
 	ExternalID  string   `json:"external_id,omitempty"` // The group's identifier in the other system, or in the directory that provisions it.
 	Protected   bool     `json:"protected,omitempty"`   // Whether the group is protected: the help desk can't change the accounts of its members and managers.
 	// The IDs, in the source system, of the groups that manage this group. This field uses IDs instead of names, because the managing
 	// groups may be imported after this group.
 	ManagerIDs []string `json:"manager_ids,omitempty"`
-	// Whether people can ask this group's managers for membership after an application has refused them.
+	// Whether people who were refused by an application can ask to join this group. The group's managers decide on the request.
 	AllowRequests bool      `json:"allow_requests,omitempty"`
 	Provisioned   bool      `json:"provisioned,omitempty"` // Whether a directory created the group through SCIM.
 	CreatedAt     time.Time `json:"created_at,omitzero"`

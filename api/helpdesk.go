@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// OneTimeCodeRequest asks for a code that replaces the second factor for one sign-in.
+// OneTimeCodeRequest creates a code that replaces the second factor for one sign-in.
 type OneTimeCodeRequest struct {
 	ExpiresIn int64 `json:"expires_in,omitzero"` // For how many seconds the code works, from one minute to 24 hours. The default is one hour.
 }
@@ -10,7 +10,7 @@ type OneTimeCodeRequest struct {
 // OneTimeCode is a code that replaces the second factor for one sign-in. The person still needs their password.
 type OneTimeCode struct {
 	Username  string    `json:"username"`
-	Code      string    `json:"code"` // shown only once
+	Code      string    `json:"code"` // The code. It is shown only once.
 	ExpiresAt time.Time `json:"expires_at"`
 }
 
@@ -31,11 +31,11 @@ type UsableApplications struct {
 	Truncated    bool                `json:"truncated,omitzero"` // Whether there are more applications than are listed.
 }
 
-// Offboarding lists the access that a person has lost, or would lose, through off-boarding.
+// Offboarding is the access that a person has lost through off-boarding. A preview shows the access that the person would lose.
 type Offboarding struct {
 	UserID   string `json:"user_id"`
 	Username string `json:"username"`
-	// False for a preview, which changes nothing.
+	// True if the person was off-boarded. False for a preview, which changes nothing.
 	Done bool `json:"done"`
 	// Whether the account was enabled before the off-boarding.
 	WasActive bool `json:"was_active"`
@@ -43,17 +43,17 @@ type Offboarding struct {
 	WasSuperuser bool `json:"was_superuser,omitzero"`
 	// Up to 1,000 applications that the person was allowed to use.
 	Applications []UsableApplication `json:"applications"`
-	Groups       []string            `json:"groups"`   // names of the groups that the person leaves
-	Roles        []string            `json:"roles"`    // names of the roles that the person loses; the default role stays
+	Groups       []string            `json:"groups"`   // The names of the groups from which the person is removed.
+	Roles        []string            `json:"roles"`    // The names of the roles that the person loses. The person keeps the default role.
 	Sessions     int                 `json:"sessions"` // How many sessions end, in applications and in browsers.
-	Consents     int                 `json:"consents"` // How many applications lose the consent that the person had given them.
-	// The password, second factors, API keys, links and codes that are removed.
+	Consents     int                 `json:"consents"` // The number of applications for which the person's consent is revoked.
+	// The credentials that the person loses: the password, second factors, API keys, links and codes.
 	Credentials []Credential `json:"credentials"`
 	// The person's connected accounts at identity providers. These accounts stay connected, so that the person cannot use them to sign up
 	// again.
 	Kept []Credential `json:"kept"`
 	// Up to 1,000 credentials that the person created for others. Review these credentials, because the person may still know the secrets.
 	MadeForOthers []Credential `json:"made_for_others"`
-	// The RADIUS devices to which the person may still be connected. Absent if there are none, and in a preview.
+	// The RADIUS devices to which the person may still be connected. Absent in a preview, or if there are no such devices.
 	UnconfirmedDevices *[]UnconfirmedDevice `json:"unconfirmed_devices,omitempty"`
 }

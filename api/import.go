@@ -12,29 +12,31 @@ const (
 // ImportRequest is a batch of rows from another system. The rows and the import's progress are saved in one step. Rows refer to roles and
 // scopes by name, because their IDs may differ in this cluster. Existing rows with the same ID are replaced.
 type ImportRequest struct {
-	Source string `json:"source"` // The name of the import, under which the cluster stores the cursor.
-	// The import's current cursor (its stored position), as far as the caller knows. If the cluster has stored a different cursor, another
-	// import is running.
+	// The name of the import. Keystone stores the import's cursor (its position in the source) under this name.
+	Source string `json:"source"`
+	// The cursor that you expect Keystone to have stored for this import. If the stored cursor is different, another run of the import is
+	// in progress.
 	After      string `json:"after"`
-	Cursor     string `json:"cursor"`      // The cursor to store with this batch.
+	Cursor     string `json:"cursor"`      // The import's position after this batch. Keystone stores this cursor together with the rows.
 	OnConflict string `json:"on_conflict"` // How to handle a conflict with an existing name: skip, rename or fail.
-	// Whether to only report the changes that the batch would make. A dry run ignores the cursor. A dry run does not see rows that other
-	// batches would import.
+	// Set to true to report the changes without making them. A dry run ignores the cursor. It also does not see rows that other batches
+	// would import.
 	DryRun bool `json:"dry_run,omitempty"`
-	// Whether to ignore the rate limits in the batch. Existing clients then keep their limits, and new clients get no limits of their own.
+	// Whether to ignore the rate limit fields of the imported clients. Existing clients then keep their limits, and new clients get no
+	// limits of their own.
 	IgnoreRateLimits bool `json:"ignore_rate_limits,omitempty"`
 	// Set this field if the source, such as a file, contains only some of the users or only some of their fields.
 	Partial *ImportPartial `json:"partial,omitempty"`
 
-	Scopes   []ImportScope   `json:"scopes,omitempty"`
-	Roles    []ImportRole    `json:"roles,omitempty"`
-	Groups   []ImportGroup   `json:"groups,omitempty"`
+	Scopes   []ImportScope   `json:"scopes,omitempty"` // The scopes to import.
+	Roles    []ImportRole    `json:"roles,omitempty"`  // The roles to import.
+	Groups   []ImportGroup   `json:"groups,omitempty"` // The groups to import.
 	Users    []ImportUser    `json:"users,omitempty"`
 	Clients  []ImportClient  `json:"clients,omitempty"`
 	Sessions []ImportSession `json:"sessions,omitempty"`
 	Deleted  []ImportDeleted `json:"deleted,omitempty"`
 
-	// POSIX names and numbers that are no longer in use at the source, and that nobody else may get.
+	// Linux (POSIX) names and numeric IDs that the source no longer uses. Keystone never assigns these values to anybody else.
 	FormerPosix []ImportFormerPosix `json:"former_posix,omitempty"`
 }
 
@@ -54,7 +56,7 @@ type ImportRole struct {
 	ID          string    `json:"id"`
 	Name        string    `json:"name"`
 	Description string    `json:"description,omitempty"`
-	Scopes      []string  `json:"scopes,omitempty"` // names
+	Scopes      []string  `json:"scopes,omitempty"` // The names of the role's scopes.
 	CreatedAt   time.Time `json:"created_at,omitzero"`
 	UpdatedAt   time.Time `json:"updated_at,omitzero"`
 	RoleDetails
@@ -72,7 +74,7 @@ type ImportUser struct {
 	Active            bool      `json:"is_active"`
 	Verified          bool      `json:"is_verified"`
 	Superuser         bool      `json:"is_superuser"`
-	Roles             []string  `json:"roles,omitempty"` // names
+	Roles             []string  `json:"roles,omitempty"` // The names of the user's roles.
 	LockedUntil       time.Time `json:"locked_until,omitzero"`
 	LastLogin         time.Time `json:"last_login,omitzero"`
 	PasswordChangedAt time.Time `json:"password_changed_at,omitzero"`
@@ -84,16 +86,16 @@ type ImportUser struct {
 	// The user's accounts at other identity providers, at most ten. If the field is absent, existing accounts stay. An empty list removes the
 	// accounts that this import added.
 	Identities []ImportIdentity `json:"linked_identities,omitzero"`
-	// The user's other second factors. If the field is absent, existing factors stay. An empty list removes the factors that this import
-	// added.
+	// The user's second factors other than authenticator apps. If this field is absent, the user keeps the existing factors. An empty list
+	// removes the factors that this import added.
 	Factors []ImportFactor `json:"second_factors,omitzero"`
-	// The names of the groups that the user is a direct member of. The user's groups in Keystone stay as they are until the source changes
-	// this list.
+	// The names of the groups that the user is a direct member of. Later imports change the user's groups in Keystone only if this list has
+	// changed.
 	Groups []string `json:"groups,omitzero"`
 	// Who assigned each of the user's roles and groups, and when each assignment ends. By default, Keystone records the import as the
 	// source of a role or group. For a group that has an identity provider, the default source is that provider.
 	Memberships []ImportMembership `json:"memberships,omitzero"`
-	// The user's SSH public keys at the source. Keys that were added in Keystone stay.
+	// The user's SSH public keys in the other system. The import does not remove keys that were added in Keystone.
 	SSHKeys []ImportSSHKey `json:"ssh_keys,omitempty"`
 	UserDetails
 	Posix
@@ -101,19 +103,21 @@ type ImportUser struct {
 
 // ImportIdentity is the account of a user at an identity provider.
 type ImportIdentity struct {
-	// The provider's name in Keystone, or a name that begins with the provider's kind, such as google_oauth2.
+	// The name of the identity provider in Keystone. You can also use your old system's name for the kind of provider, such as
+	// google_oauth2. That works only if Keystone has exactly one provider of that kind.
 	Provider string `json:"provider"`
 	Subject  string `json:"subject"` // The user's ID at the provider. For Microsoft, this is the object ID (oid).
 	// The account's name as the user sees it at the provider, such as an email address.
-	Account  string `json:"account,omitempty"`
-	Verbatim bool   `json:"verbatim,omitempty"` // Whether provider and subject are given exactly as Keystone stores them, as in an export.
+	Account string `json:"account,omitempty"`
+	// Set to true if the fields `provider` and `subject` have exactly the values that Keystone stores, as in a Keystone export.
+	Verbatim bool `json:"verbatim,omitempty"`
 }
 
 // ImportApp is an authenticator app (TOTP, RFC 6238) that a user has set up in another system. Its secret is stored encrypted.
 type ImportApp struct {
 	Secret   string `json:"secret"`
 	Encoding string `json:"encoding,omitempty"` // The encoding of the secret: base32 (the default), hex, or text as in Keycloak.
-	// The type of the app, which must be totp (the default). Keystone skips an app of the type `hotp`, and adds a note to the result.
+	// The type of the app. Only totp (the default) is supported. If the type is hotp, Keystone skips the app and adds a note to the result.
 	Type      string `json:"type,omitempty"`
 	Algorithm string `json:"algorithm,omitempty"` // SHA1 (the default), SHA256 or SHA512
 	Digits    int64  `json:"digits,omitempty"`    // The number of digits in a code: 6 (the default) to 8.
@@ -139,7 +143,7 @@ type ImportClient struct {
 	Type            string    `json:"client_type"`
 	Active          bool      `json:"is_active"`
 	Trusted         bool      `json:"is_trusted"`
-	Scopes          []string  `json:"scopes,omitempty"` // names
+	Scopes          []string  `json:"scopes,omitempty"` // The names of the client's scopes.
 	AccessLifetime  int64     `json:"access_token_lifetime,omitempty"`
 	RefreshLifetime int64     `json:"refresh_token_lifetime,omitempty"`
 	RatePerMinute   int64     `json:"rate_limit_per_minute,omitempty"`
@@ -156,8 +160,8 @@ type ImportClient struct {
 	ClientDetails
 }
 
-// ImportSession is a refresh token that your previous system issued and that is still valid. If the cluster is set to accept that system's
-// tokens, the first use of the refresh token creates a Keystone session.
+// ImportSession is a valid refresh token from your previous system. If Keystone is configured to accept that system's tokens, the first use
+// of the token creates a Keystone session.
 type ImportSession struct {
 	ID        string    `json:"id"`
 	UserID    string    `json:"user_id"`
@@ -170,7 +174,7 @@ type ImportSession struct {
 
 // ImportDeleted is a row that was deleted in the other system.
 type ImportDeleted struct {
-	Kind string `json:"kind"` // scope, role, group, user, client or session
+	Kind string `json:"kind"` // The kind of resource: scope, role, group, user, client or session.
 	ID   string `json:"id"`
 }
 
@@ -187,7 +191,7 @@ const (
 // ImportResponse is the result of importing a batch.
 type ImportResponse struct {
 	Cursor    string `json:"cursor"`
-	Created   int    `json:"created"`
+	Created   int    `json:"created"` // How many rows were imported as new resources.
 	Updated   int    `json:"updated"`
 	Unchanged int    `json:"unchanged"`
 	Deleted   int    `json:"deleted"`
@@ -196,13 +200,13 @@ type ImportResponse struct {
 	Notes []ImportNote `json:"notes,omitempty"`
 }
 
-// ImportNote explains the result of importing one row.
+// ImportNote is the result of importing one row.
 type ImportNote struct {
-	Kind string `json:"kind"` // scope, role, group, user, client or session
+	Kind string `json:"kind"` // The kind of resource: scope, role, group, user, client or session.
 	ID   string `json:"id"`
 	// The result for the row: created, updated, unchanged, deleted, refused or kept. "kept" means that the row was imported with changes.
 	Outcome string `json:"outcome"`
-	Field   string `json:"field,omitempty"`
+	Field   string `json:"field,omitempty"` // The field of the row that the note is about.
 	Reason  string `json:"reason"`
 }
 
@@ -210,7 +214,7 @@ type ImportNote struct {
 type ImportState struct {
 	Source    string    `json:"source"`
 	Cursor    string    `json:"cursor"`
-	Created   int64     `json:"created"`
+	Created   int64     `json:"created"` // How many rows were imported as new resources.
 	Updated   int64     `json:"updated"`
 	Unchanged int64     `json:"unchanged"`
 	Deleted   int64     `json:"deleted"`
@@ -219,13 +223,13 @@ type ImportState struct {
 	UpdatedAt time.Time `json:"updated_at"`
 }
 
-// Imports lists all imports, sorted by name.
+// Imports are all imports, sorted by name.
 type Imports struct {
 	Imports []ImportState `json:"imports"`
 }
 
-// ImportedRows lists the identifiers of imported rows. A later batch from the same source is allowed to delete these rows.
+// ImportedRows holds the identifiers of the rows that came from an import. A later batch of the same import may delete these rows.
 type ImportedRows struct {
 	IDs  []string `json:"ids"`
-	Next string   `json:"next,omitempty"` // To get more links, send this value in the field `after`. Absent if there are no more.
+	Next string   `json:"next,omitempty"` // To get the next page, send this value in the parameter `after`. Absent on the last page.
 }

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// RoleDetails holds the fields that a Keystone export adds to the documented import format of a role.
+// RoleDetails are additional fields of an imported role. Keystone writes these fields in its own exports.
 type RoleDetails struct {
 	SecondFactor  bool   `json:"second_factor,omitempty"`  // Whether people with this role need a second factor.
 	DirectoryName string `json:"directory_name,omitempty"` // The name of the group in the directory that provisions the role.
@@ -11,28 +11,29 @@ type RoleDetails struct {
 	BuiltIn       bool   `json:"built_in,omitempty"`       // Whether this is one of Keystone's built-in roles, support or audit-reader.
 }
 
-// UserDetails holds the fields that a Keystone export adds to the documented import format of a user.
+// UserDetails are additional fields of an imported user. Keystone writes these fields in its own exports.
 type UserDetails struct {
 	PreviousHashes []string `json:"previous_hashes,omitempty"` // The hashes of up to 24 earlier passwords, latest first.
-	MustConfirm    bool     `json:"must_confirm,omitempty"`    // the user cannot sign in until the email address is confirmed
-	// When the email address was confirmed. Set only if the user confirmed the address in a browser without being signed in there.
+	MustConfirm    bool     `json:"must_confirm,omitempty"`    // Whether the user must confirm the email address before signing in.
+	// When the email address was confirmed. Present only if the user confirmed it in a browser in which they were not signed in.
 	ConfirmedApart  time.Time `json:"confirmed_apart,omitzero"`
 	DirectoryName   string    `json:"directory_name,omitempty"`   // The userName in the directory that provisions the user.
-	OwningDirectory string    `json:"owning_directory,omitempty"` // name of the LDAP provider that owns the account
-	// The value is "disabled" or "locked_down" if an administrator disabled or locked down the client. SCIM and imports then cannot enable
-	// the client again.
+	OwningDirectory string    `json:"owning_directory,omitempty"` // The name of the LDAP provider that checks the account's password.
+	// The value is "disabled" or "locked_down" if an administrator disabled or locked down the account. SCIM and imports then cannot enable
+	// the account again.
 	Hold string `json:"hold,omitempty"`
 
-	MustChangePassword bool      `json:"must_change_password,omitempty"` // the person has to choose another password on the sign-in page
-	ExpiresAt          time.Time `json:"expires_at,omitzero"`            // when the account stops working
+	// Whether the person must choose a new password on the sign-in page.
+	MustChangePassword bool      `json:"must_change_password,omitempty"`
+	ExpiresAt          time.Time `json:"expires_at,omitzero"` // when the account stops working
 }
 
-// ClientDetails holds the fields that a Keystone export adds to the documented import format of a client.
+// ClientDetails are additional fields of an imported client. Keystone writes these fields in its own exports.
 type ClientDetails struct {
 	Audiences      []string `json:"audiences,omitempty"`
 	TokenFormat    string   `json:"token_format,omitempty"`
 	TokenAlgorithm string   `json:"token_algorithm,omitempty"`
-	// The hash of the secret that the client had before its secret was last replaced.
+	// The hash of the client's previous secret.
 	PreviousSecretHash  string    `json:"previous_secret_hash,omitempty"`
 	PreviousSecretUntil time.Time `json:"previous_secret_until,omitzero"` // When the previous secret expires.
 	// How the client registered itself: `registration` for dynamic client registration, or `document` for a client ID metadata document.
@@ -53,7 +54,7 @@ type ClientDetails struct {
 
 	AndroidApps    []AndroidApp `json:"android_apps,omitempty"`    // Android apps that can use passkeys.
 	AppleApps      []AppleApp   `json:"apple_apps,omitempty"`      // Apps for iOS and macOS that can use passkeys.
-	PasskeyOrigins []string     `json:"passkey_origins,omitempty"` // websites that can add passkeys
+	PasskeyOrigins []string     `json:"passkey_origins,omitempty"` // The websites on which users can add passkeys.
 
 	AllowInsecureRedirects bool `json:"allow_insecure_redirects,omitempty"` // Whether the client's redirect and logout URIs may use http:// with any host.
 
@@ -64,15 +65,17 @@ type ClientDetails struct {
 	CacheLease bool `json:"cache_lease,omitempty"`
 
 	// The value is "ldap" or "radius" for an application that uses one of these protocols instead of tokens.
-	Protocol  string `json:"protocol,omitempty"`
-	Passwords string `json:"passwords,omitempty"` // Which passwords an LDAP or RADIUS client accepts.
+	Protocol string `json:"protocol,omitempty"`
+	// Which passwords an LDAP or RADIUS client accepts: `default`, `device`, `with-code` or `alone`.
+	Passwords string `json:"passwords,omitempty"`
 
 	// Whether this client represents a set of Linux hosts.
 	Linux bool `json:"linux,omitempty"`
 	// The group whose members may use sudo on the Linux hosts. The client is not imported if the group does not exist.
 	SudoGroup string `json:"sudo_group,omitempty"`
 
-	RADIUS *RADIUSOptions `json:"radius,omitempty"` // the settings of a RADIUS client; its shared secret is never exported or imported
+	// The settings of a RADIUS client. The shared secret is never exported or imported.
+	RADIUS *RADIUSOptions `json:"radius,omitempty"`
 
 	// The Kubernetes pod or CI job that authenticates as this client. The bearer token in these settings is never exported or imported.
 	Workload *Workload `json:"workload,omitempty"`
@@ -81,20 +84,22 @@ type ClientDetails struct {
 	WebOrigins             []string `json:"web_origins,omitempty"`              // Origins of web pages that can call the OAuth endpoints with credentials.
 	DefaultScopes          []string `json:"default_scopes,omitempty"`           // Scopes that are added to every sign-in request.
 	// Whether the client's tokens have Keycloak-compatible claims.
-	KeycloakTokens bool     `json:"keycloak_tokens,omitempty"`
-	LimitRoles     bool     `json:"limit_roles,omitempty"`   // Whether the client gets only the roles in token_roles, even if that list is empty.
-	TokenRoles     []string `json:"token_roles,omitempty"`   // If set, only the roles with these names appear in the client's tokens and claims.
-	ServiceRoles   []string `json:"service_roles,omitempty"` // The names of the roles in the client's own service tokens.
+	KeycloakTokens bool `json:"keycloak_tokens,omitempty"`
+	// If true, the client's tokens contain only the roles in token_roles. If that list is empty, the tokens then contain no roles.
+	LimitRoles   bool     `json:"limit_roles,omitempty"`
+	TokenRoles   []string `json:"token_roles,omitempty"`   // If set, only the roles with these names appear in the client's tokens and claims.
+	ServiceRoles []string `json:"service_roles,omitempty"` // The names of the roles in the client's own service tokens.
 	// The names under which roles appear in Keycloak-compatible claims.
 	RoleNames map[string]RoleName `json:"role_names,omitempty"`
 }
 
 // ImportSAML is the stored registration of an application that uses SAML.
 type ImportSAML struct {
-	LogoutURI      string                `json:"logout_uri,omitempty"`
-	LogoutByForm   bool                  `json:"logout_by_form,omitempty"` // Whether logout uses the HTTP-POST binding instead of HTTP-Redirect.
-	Certificates   [][]byte              `json:"certificates,omitempty"`   // X.509 in DER
-	NameID         string                `json:"name_id,omitempty"`
+	LogoutURI    string   `json:"logout_uri,omitempty"`
+	LogoutByForm bool     `json:"logout_by_form,omitempty"` // Whether logout uses the HTTP-POST binding instead of HTTP-Redirect.
+	Certificates [][]byte `json:"certificates,omitempty"`   // The application's X.509 certificates, in DER.
+	NameID       string   `json:"name_id,omitempty"`
+	// The SAML attributes that the application gets, each with the claim that supplies its value.
 	Attributes     []ImportSAMLAttribute `json:"attributes,omitempty"`
 	SignedRequests bool                  `json:"require_signed_requests,omitempty"`
 	Unasked        bool                  `json:"idp_initiated,omitempty"`
@@ -104,7 +109,7 @@ type ImportSAML struct {
 	LogoutResponseURI string `json:"logout_response_uri,omitempty"`
 }
 
-// ImportSAMLIndex is the number by which an application names one of its assertion consumer services.
+// ImportSAMLIndex is one assertion consumer service URL of a SAML application, with the index that identifies the URL in requests.
 type ImportSAMLIndex struct {
 	Index int    `json:"index"`
 	URI   string `json:"uri"`
@@ -118,18 +123,19 @@ type ImportSAMLAttribute struct {
 
 // ImportFactor is a second factor other than an authenticator app. It contains no secret.
 type ImportFactor struct {
-	ID          string    `json:"id"`
-	Kind        string    `json:"kind"` // passkey, recovery_codes, email or sms
-	Name        string    `json:"name,omitempty"`
-	Credential  []byte    `json:"credential_id,omitempty"`   // The credential ID of a passkey.
-	PublicKey   []byte    `json:"public_key,omitempty"`      // The public key of a passkey, as a COSE key.
-	Counter     uint32    `json:"sign_count,omitempty"`      // The signature counter of a passkey.
-	Synced      bool      `json:"backup_eligible,omitempty"` // Whether a passkey can be copied between devices.
-	Transports  []string  `json:"transports,omitempty"`      // The transports that a passkey supports.
-	Model       []byte    `json:"aaguid,omitempty"`          // The AAGUID of a passkey.
-	CodeDigests [][]byte  `json:"code_digests,omitempty"`    // SHA-256 of each unused recovery code
-	Phone       string    `json:"phone,omitempty"`           // The phone number to which codes are sent.
-	Suspended   bool      `json:"suspended,omitempty"`       // Whether codes by email are suspended until the user has signed in with another second factor.
-	CreatedAt   time.Time `json:"created_at,omitzero"`
-	LastUsed    time.Time `json:"last_used,omitzero"`
+	ID          string   `json:"id"`
+	Kind        string   `json:"kind"` // The kind of factor: passkey, recovery_codes, email or sms.
+	Name        string   `json:"name,omitempty"`
+	Credential  []byte   `json:"credential_id,omitempty"`   // The credential ID of a passkey.
+	PublicKey   []byte   `json:"public_key,omitempty"`      // The public key of a passkey, as a COSE key.
+	Counter     uint32   `json:"sign_count,omitempty"`      // The signature counter of a passkey.
+	Synced      bool     `json:"backup_eligible,omitempty"` // Whether a passkey can be copied between devices.
+	Transports  []string `json:"transports,omitempty"`      // The transports that a passkey supports.
+	Model       []byte   `json:"aaguid,omitempty"`          // The AAGUID of a passkey.
+	CodeDigests [][]byte `json:"code_digests,omitempty"`    // SHA-256 of each unused recovery code
+	Phone       string   `json:"phone,omitempty"`           // The phone number to which codes are sent.
+	// Whether codes by email are suspended. The suspension ends when the user signs in with another second factor.
+	Suspended bool      `json:"suspended,omitempty"`
+	CreatedAt time.Time `json:"created_at,omitzero"`
+	LastUsed  time.Time `json:"last_used,omitzero"` // When the factor was last used.
 }

@@ -20,26 +20,27 @@ const (
 	MaxImportFileRows  = 100_000
 )
 
-// ImportPartial says that a batch's source has only part of the data. The import then does not remove data that the source lacks. The
-// batch can change only users and clients that this import created, even if another user or client has a matching ID. If a role or group
-// with the same name already exists, in any letter case, it stays unchanged. Users also get the default role.
+// ImportPartial marks an import whose source has only some of the users or fields. Keystone then keeps the data that is missing from the
+// source. The batch can change only the users and clients that this import created. Other users and clients stay unchanged, even if their
+// IDs match. An existing role or group with the same name, in any letter case, also stays unchanged. Imported users also get the default
+// role.
 type ImportPartial struct {
 	// The user fields that the source has, such as email or attributes.NAME. Other fields keep their values.
 	Fields []string `json:"fields"`
-	// Whether the source includes each group's roles and parent groups. If so, the import updates the groups that it has created.
+	// Whether the source includes each group's roles and parent groups. If so, the import updates the groups that it created earlier.
 	DefinesGroups bool `json:"defines_groups,omitempty"`
 	// The number of source rows that were left out of this batch because they could not be read. Keystone adds this number to the import's
 	// count of refused rows.
 	Refused int `json:"refused,omitempty"`
 }
 
-// ImportFileRequest is a file with people, to be previewed or imported.
+// ImportFileRequest imports a file of people, or previews that import.
 type ImportFileRequest struct {
 	FileName string `json:"file_name"` // The name of the file, such as people.csv. The format is detected from the content.
-	Content  []byte `json:"content"`   // the unchanged bytes of the file, in Base64; at most 16 MiB and 100,000 rows
+	Content  []byte `json:"content"`   // The bytes of the file, in Base64. The file can have at most 16 MiB and 100,000 rows.
 	DryRun   bool   `json:"dry_run,omitempty"`
-	// The name of the import. A file updates only people who were imported under the same name. The default is derived from file_name, or
-	// from the realm.
+	// The name of the import. A file updates only the people who were imported under the same import name. The default is derived from
+	// file_name, or from the name of the Keycloak realm.
 	Name       string `json:"name,omitempty"`
 	OnConflict string `json:"on_conflict,omitempty"` // How to handle a conflict with an existing name: skip (the default), rename or fail.
 	// The character encoding of the file, such as windows-1251 or shift_jis. Needed only if the encoding is neither Unicode nor
@@ -49,37 +50,38 @@ type ImportFileRequest struct {
 	// lists, or attributes.NAME, or "" to ignore the column. For LDIF, JSON and YAML files, use this map to name the fields that say
 	// whether an account is enabled.
 	Columns map[string]string `json:"columns,omitempty"`
-	// Whether to import the file even if an unknown column or attribute might mark accounts as disabled, locked or expired. By default such a
-	// file is refused. You can also map the column in the field `columns`.
+	// By default, Keystone refuses a file if an unknown column or attribute might mark accounts as disabled, locked or expired. Set to true
+	// to import such a file anyway. Alternatively, map that column in the field `columns`.
 	IgnoreUnknownStatus bool `json:"ignore_unknown_status,omitempty"`
-	// VerifyAddresses marks every email address in the file as verified, whatever the file says. Use this option if your organization has
+	// Set to true to mark every email address in the file as verified, whatever the file says. Use this option if your organization has
 	// assigned these addresses.
 	VerifyAddresses bool `json:"verify_addresses,omitempty"`
 }
 
-// ImportFileReport describes the contents of a file, and the result of its import or preview.
+// ImportFileReport is a summary of a file's contents, with the result of importing or previewing the file.
 type ImportFileReport struct {
-	Source   string `json:"source"`   // name of the import
+	Source   string `json:"source"`   // The name of the import.
 	Format   string `json:"format"`   // The format of the file: csv, xlsx, ldif, htpasswd, json, keycloak, auth0 or authelia.
 	Encoding string `json:"encoding"` // The encoding in which the file was read.
 	DryRun   bool   `json:"dry_run"`
-	// Whether an earlier run had already imported the beginning of this file. Those rows are not counted here.
+	// Whether this import continued an earlier run that had imported the first part of the file. The rows of that earlier run are not
+	// counted in this report.
 	Resumed  bool `json:"resumed"`
 	Finished bool `json:"finished"`
-	// If this file looks like a copy of a file that was imported earlier, the name of that earlier import. For example, "people (1).csv"
-	// looks like a copy of "people.csv". To update the people of the earlier import, import the file under the earlier import's name.
+	// The name of an earlier import whose file name is similar. For example, "people (1).csv" looks like a copy of "people.csv". To update
+	// the people from that earlier import, import the file again and send this value in the field `name`.
 	EarlierImport string `json:"earlier_import,omitempty"`
-	// The columns of a CSV file. The possible meanings of a column are listed in `fields`.
+	// The columns of a CSV file. The list `fields` has the user fields that you can map a column to.
 	Columns []ImportColumn `json:"columns,omitempty"`
 	Fields  []string       `json:"fields,omitempty"`
 	Counts  []ImportCounts `json:"counts"`
-	People  []ImportPerson `json:"people"` // The first 20 people, as they were read.
+	People  []ImportPerson `json:"people"` // The first 20 people in the file, with the values that Keystone read.
 	// Up to 1000 rows that were refused and up to 1000 rows that were imported with changes, sorted by line.
 	Notes        []ImportFileNote `json:"notes"`
 	NotesLeftOut int              `json:"notes_left_out"`
-	// WithoutPassword counts the people for whom the file has no usable password hash.
+	// The number of people who have no usable password hash in the file.
 	WithoutPassword int `json:"without_password"`
-	// UnverifiedAddresses counts the people whose email address the file does not mark as verified.
+	// The number of people whose email address is not marked as verified in the file.
 	UnverifiedAddresses int                `json:"unverified_addresses"`
 	LeftBehind          []ImportLeftBehind `json:"left_behind"`
 }
@@ -90,17 +92,17 @@ type ImportColumn struct {
 	Field  string `json:"field"` // The user field that the column is imported into. Empty if the column is ignored.
 }
 
-// ImportCounts counts the rows of one kind in a file.
+// ImportCounts are the row counts for one kind of resource in an imported file.
 type ImportCounts struct {
-	Kind      string `json:"kind"` // role, group, user or client
+	Kind      string `json:"kind"` // The kind of resource: role, group, user or client.
 	Read      int    `json:"read"`
-	Created   int    `json:"created"`
+	Created   int    `json:"created"` // How many rows were imported as new resources.
 	Updated   int    `json:"updated"`
 	Unchanged int    `json:"unchanged"`
 	Refused   int    `json:"refused"`
 }
 
-// ImportPerson is a person as read from a file.
+// ImportPerson is one person from an imported file, with the values that Keystone read.
 type ImportPerson struct {
 	Line        int      `json:"line"`
 	Username    string   `json:"username"`
@@ -112,30 +114,30 @@ type ImportPerson struct {
 	Groups      []string `json:"groups"`
 }
 
-// ImportFileNote explains the result of importing one row of a file.
+// ImportFileNote is the result of importing one row of a file.
 type ImportFileNote struct {
-	Line    int    `json:"line"`    // The line on which the row begins.
-	Kind    string `json:"kind"`    // role, group, user or client
-	Name    string `json:"name"`    // The name in the row, if it has one.
-	Outcome string `json:"outcome"` // The value is "refused" if the row was not imported, or "kept" if it was imported with changes.
-	Field   string `json:"field,omitempty"`
+	Line    int    `json:"line"`            // The line on which the row begins.
+	Kind    string `json:"kind"`            // The kind of resource: role, group, user or client.
+	Name    string `json:"name"`            // The name in the row, if it has one.
+	Outcome string `json:"outcome"`         // The value is "refused" if the row was not imported, or "kept" if it was imported with changes.
+	Field   string `json:"field,omitempty"` // The field of the row that the note is about.
 	Reason  string `json:"reason"`
 }
 
-// ImportLeftBehind describes data in the file that Keystone does not import.
+// ImportLeftBehind is a kind of data that the file contains but Keystone does not import.
 type ImportLeftBehind struct {
 	What  string `json:"what"`
 	Count int    `json:"count"`
 }
 
-// ImportInvitationsRequest asks for invitation links for imported people who cannot sign in yet.
+// ImportInvitationsRequest creates invitation links for imported people who cannot sign in yet.
 type ImportInvitationsRequest struct {
 	// The value of `next` in the previous response.
 	After     string `json:"after,omitempty"`
 	ExpiresIn int64  `json:"expires_in,omitzero"` // For how many seconds the links work. The default is 7 days.
 }
 
-// ImportInvitations are up to 100 new links. They are shown only once.
+// ImportInvitations are up to 100 new invitation links for imported people. The links are shown only once.
 type ImportInvitations struct {
 	Invitations []ImportInvitation `json:"invitations"`
 	Next        string             `json:"next,omitempty"` // To get more links, send this value in the field `after`. Absent if there are no more.

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// GroupInvitationRequest creates an invitation to join groups. People can accept it with a new account or an existing one.
+// GroupInvitationRequest creates an invitation to join groups. People can accept the invitation with a new or an existing account.
 type GroupInvitationRequest struct {
 	Groups []string `json:"groups"` // names of 1 to 20 groups
 	// A note about who or what the invitation is for. Group managers see the note, but the invited people do not.
@@ -20,9 +20,9 @@ type GroupInvitationRequest struct {
 // GroupInvitation is an invitation to join groups. Only invitations that can still be used are returned.
 type GroupInvitation struct {
 	ID        string    `json:"id"`
-	Groups    []string  `json:"groups"` // names
+	Groups    []string  `json:"groups"` // The names of the groups that invited people join.
 	Note      string    `json:"note"`
-	MadeBy    string    `json:"made_by"` // a username, a client_id, or operator
+	MadeBy    string    `json:"made_by"` // Who created the invitation: a username, a client_id or "operator".
 	MaxUses   int       `json:"max_uses"`
 	Uses      int       `json:"uses"` // How many people have used the invitation.
 	CreatedAt time.Time `json:"created_at"`
@@ -34,18 +34,18 @@ type GroupInvitation struct {
 	URL     string `json:"url,omitzero"`      // the link, shown only when the invitation is created
 	QRCode  string `json:"qr_svg,omitzero"`   // the link as a QR code, an SVG document
 	Code    string `json:"code,omitzero"`     // A short code that can be typed instead of opening the link.
-	CodeURL string `json:"code_url,omitzero"` // the page on which the code is typed
+	CodeURL string `json:"code_url,omitzero"` // The URL of the page on which the person types the short code.
 }
 
-// GroupInvitations lists the group invitations that the caller may see, oldest first.
+// GroupInvitations are the group invitations that the caller may see, oldest first.
 type GroupInvitations struct {
 	Invitations []GroupInvitation `json:"invitations"`
 }
 
-// NewAccessRequest asks the managers of a group for a membership. The request must name an application, a group or both.
+// NewAccessRequest asks a group's managers to add you to the group. Specify an application, a group or both.
 type NewAccessRequest struct {
 	Application string `json:"application,omitzero"` // The client_id of the application that you want access to.
-	// The group's name. This field is required if several groups give access to the application.
+	// The name of the group that you want to join. This field is required if several groups give access to the application.
 	Group string `json:"group,omitzero"`
 	// The reason for the request, at most 300 characters. The group's managers see the reason.
 	Reason string `json:"reason,omitzero"`
@@ -57,7 +57,7 @@ const (
 	RequestDeclined = "declined"
 )
 
-// AccessRequest is somebody's request to join a group.
+// AccessRequest is a person's request to join a group.
 type AccessRequest struct {
 	ID          string    `json:"id"`
 	UserID      string    `json:"user_id"`
@@ -66,13 +66,13 @@ type AccessRequest struct {
 	Group       string    `json:"group"`                // The name of the group.
 	Application string    `json:"application,omitzero"` // the client_id of the application that the person wants to use
 	Reason      string    `json:"reason"`
-	State       string    `json:"state"` // waiting or declined
+	State       string    `json:"state"` // Either `waiting` or `declined`.
 	CreatedAt   time.Time `json:"created_at"`
-	// If the request is pending, the time at which it expires. If the request was declined, the time from which the person can ask again.
+	// For a waiting request, when the request expires. For a declined request, when the person can ask again.
 	ExpiresAt time.Time `json:"expires_at"`
-	// MayApprove says that the caller may approve the request. Only in responses of the administration API.
+	// Whether the caller may approve the request. Only in responses of the administration API.
 	MayApprove bool `json:"may_approve,omitzero"`
-	// MayDecline says that the caller may decline the request. Only in responses of the administration API.
+	// Whether the caller may decline the request. Only in responses of the administration API.
 	MayDecline bool `json:"may_decline,omitzero"`
 }
 

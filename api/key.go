@@ -12,35 +12,36 @@ type Key struct {
 	VerifyUntil *time.Time `json:"verify_until"`
 	// The state of the key: "published" (not used for signing yet), "signing", or "retired" (used only to verify existing tokens).
 	Status string `json:"status"`
-	// PublicKey is the public half in PEM (SubjectPublicKeyInfo). Empty for the shared secret of HS256.
+	// The public key in PEM (SubjectPublicKeyInfo). Empty for an HS256 key, which is a shared secret.
 	PublicKey string `json:"public_key"`
 }
 
-// Keys lists all signing keys, in the order in which they start to sign.
+// Keys are all signing keys, in the order in which Keystone starts using them.
 type Keys struct {
 	Keys []Key `json:"keys"`
 }
 
-// RotateKeyRequest makes a new signing key.
+// RotateKeyRequest creates a new signing key.
 type RotateKeyRequest struct {
-	// Set this if a key was stolen. Keystone starts signing with the new key at once, and all tokens signed with other keys become invalid.
+	// Set to true if a key was stolen. Keystone then starts signing with the new key at once. All tokens that were signed with other keys
+	// become invalid.
 	Immediately bool `json:"immediately,omitzero"`
 }
 
-// Stats has counts for the cluster, and for the node that answers.
+// Stats are statistics about the cluster and about the node that answers.
 type Stats struct {
-	Users       int `json:"users"`
+	Users       int `json:"users"` // The number of users.
 	ActiveUsers int `json:"active_users"`
-	Clients     int `json:"clients"`
-	Roles       int `json:"roles"`
-	Scopes      int `json:"scopes"`
-	Sessions    int `json:"sessions"`
+	Clients     int `json:"clients"`  // The number of clients.
+	Roles       int `json:"roles"`    // The number of roles.
+	Scopes      int `json:"scopes"`   // The number of scopes.
+	Sessions    int `json:"sessions"` // The number of sessions.
 	Revocations int `json:"revocations"`
-	Keys        int `json:"keys"`
+	Keys        int `json:"keys"` // The number of signing keys.
 	// When the numbers were counted. A large cluster reuses recent counts instead of counting for each request.
 	CountedAt        time.Time `json:"counted_at"`
 	RememberedTokens int       `json:"remembered_tokens"` // The number of verified tokens in this node's memory.
-	StoreBytes       int64     `json:"store_bytes"`       // size of this node's state
+	StoreBytes       int64     `json:"store_bytes"`       // The size of this node's data, in bytes.
 	LogIndex         uint64    `json:"log_index"`         // The log index up to which this node has applied all changes.
 	UptimeSeconds    int64     `json:"uptime_seconds"`
 	Node             string    `json:"node"`

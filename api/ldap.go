@@ -10,19 +10,20 @@ type LDAPSettings struct {
 	BaseDN string   `json:"base_dn"` // The base DN of the directory tree that the application sees.
 	// The DN with which the application binds. The bind password is the client's secret.
 	BindDN     string `json:"bind_dn"`
-	PeopleDN   string `json:"people_dn"`   // The base of searches for people.
-	GroupsDN   string `json:"groups_dn"`   // The base of searches for groups.
-	UserFilter string `json:"user_filter"` // Finds all people.
+	PeopleDN   string `json:"people_dn"`   // The base DN for searching people.
+	GroupsDN   string `json:"groups_dn"`   // The base DN for searching groups.
+	UserFilter string `json:"user_filter"` // The search filter that finds all people.
 	// The search filter for signing in. The application replaces %s with the username or email address that the person typed.
 	LoginFilter string `json:"login_filter"`
-	GroupFilter string `json:"group_filter"` // Finds all groups.
+	GroupFilter string `json:"group_filter"` // The search filter that finds all groups.
 	// The certificate authority that the application must trust, in PEM. Absent if the node doesn't know which authority issued its
 	// certificate.
-	CACertificate string            `json:"ca_certificate,omitzero"`
-	Applications  []LDAPApplication `json:"applications"` // The same values, under the names that specific applications use.
+	CACertificate string `json:"ca_certificate,omitzero"`
+	// The same settings for specific applications, using each application's own names for the settings.
+	Applications []LDAPApplication `json:"applications"`
 }
 
-// LDAPApplication has ready-made settings for one application.
+// LDAPApplication holds ready-made LDAP settings for one application.
 type LDAPApplication struct {
 	Name     string        `json:"name"`     // The name of the application, such as gitea or nextcloud.
 	Tested   bool          `json:"tested"`   // Whether Keystone's own test suite checks these settings against the real application.
@@ -30,7 +31,7 @@ type LDAPApplication struct {
 	Settings []LDAPSetting `json:"settings"` // The settings, in the order in which to enter them.
 }
 
-// LDAPSetting is one setting of an application.
+// LDAPSetting is one LDAP setting to enter in an application.
 type LDAPSetting struct {
 	Name  string `json:"name"`  // The name of the setting in the application.
 	Value string `json:"value"` // The value to enter. Replace CLIENT_SECRET with the client's secret.

@@ -4,8 +4,8 @@ package api
 type LinuxSettings struct {
 	// The files to install. In sssd.conf, replace CLIENT_SECRET with the client's secret, which Keystone does not store.
 	Files []HostFile `json:"files"`
-	// A shell script that installs the files and asks for the secret. Save the files in the folder of the script, each in subfolders that
-	// match its full path.
+	// A shell script that installs the files and asks for the client's secret. Save each file under its full path inside the script's
+	// folder. For example, save /etc/sssd/sssd.conf as etc/sssd/sssd.conf.
 	InstallScript string   `json:"install_script"`
 	LDAPURLs      []string `json:"ldap_urls"` // The addresses of all nodes, as sssd.conf lists them.
 	Warnings      []string `json:"warnings"`  // One explanation for each node that is missing from ldap_urls.
@@ -16,5 +16,5 @@ type HostFile struct {
 	Path    string `json:"path"`    // The path of the file on the host.
 	Mode    string `json:"mode"`    // The file's permissions, in octal digits.
 	Purpose string `json:"purpose"` // The purpose of the file, in one sentence.
-	Content string `json:"content"` // Its text.
+	Content string `json:"content"` // The content of the file.
 }

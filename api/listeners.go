@@ -1,6 +1,6 @@
 package api
 
-// Listeners says how LDAP and RADIUS clients reach the node that answers, and how they check its certificate.
+// Listeners are the LDAP and RADIUS addresses of the node that answers, and the values that clients need to check the node's certificate.
 type Listeners struct {
 	// The URL for LDAP with StartTLS. Absent if KEYSTONE_LDAP is not set.
 	LDAP string `json:"ldap,omitzero"`
@@ -10,7 +10,7 @@ type Listeners struct {
 	RADIUS string `json:"radius,omitzero"`
 	// The host and port for RADIUS over TLS. Absent if KEYSTONE_RADSEC is not set.
 	RadSec string `json:"radsec,omitzero"`
-	// The name that phones and laptops expect in the certificate of a Wi-Fi network.
+	// The server name that phones and laptops should expect in the certificate when they join the Wi-Fi network.
 	ServerName string `json:"server_name,omitzero"`
 	// The certificate authority that clients must trust, in PEM. Absent if the node needs no certificate, or doesn't know which authority
 	// issued its certificate.

@@ -3,12 +3,12 @@ package api
 // LoadTestHeader carries the pass of a load test.
 const LoadTestHeader = "Keystone-Load-Test"
 
-// LoadTestRequest asks for a pass that exempts a load test from the rate limits.
+// LoadTestRequest creates a pass that exempts a load test from the rate limits.
 type LoadTestRequest struct {
 	Seconds int64 `json:"seconds"` // For how many seconds the pass is valid, from 1 to 86400.
 }
 
-// LoadTest is an exemption from the rate limits.
+// LoadTest is a pass that exempts a load test from the rate limits.
 type LoadTest struct {
 	Pass string `json:"pass"` // The pass that exempts requests from the rate limits. Send it in the header Keystone-Load-Test.
 }

@@ -2,15 +2,15 @@ package api
 
 import "time"
 
-// Membership says who assigned a group or role directly to a user, and when the assignment ends.
+// Membership is one group or role that was assigned directly to a user, with its source and end time.
 type Membership struct {
 	// The name of the group. Each entry has either the field `group` or the field `role`.
 	Group string `json:"group,omitzero"`
-	Role  string `json:"role,omitzero"` // the name
+	Role  string `json:"role,omitzero"` // The name of the role.
 	MembershipTerms
 }
 
-// MembershipTerms say who assigned a membership, when it ends, and whether it is in effect.
+// MembershipTerms are the source, end time and state of a membership.
 type MembershipTerms struct {
 	// Who assigned the membership: administrator, scim, import or provider. At a site, the value can also be center.
 	Source string `json:"source"`
@@ -18,25 +18,27 @@ type MembershipTerms struct {
 	Provider string `json:"provider,omitzero"`
 	// When the membership ends. Absent if it has no end.
 	Until *time.Time `json:"until,omitzero"`
-	// Either active, or the reason why the membership is not in effect: ended, provider_disabled or not_linked.
+	// The value is `active` if the membership is in effect. Otherwise it is `ended`, `provider_disabled` (the identity provider is
+	// disabled) or `not_linked` (the account is not linked to that provider).
 	State string `json:"state"`
 }
 
-// ImportMembership says who assigned a group or role to an imported user, and when the assignment ends.
+// ImportMembership is one group or role of an imported user, with its source and end time.
 type ImportMembership struct {
 	// The name of the group. Each entry has either the field `group` or the field `role`.
 	Group  string `json:"group,omitempty"`
-	Role   string `json:"role,omitempty"`   // the name
+	Role   string `json:"role,omitempty"`   // The name of the role.
 	Source string `json:"source,omitempty"` // Who assigned the group or role: administrator, scim, import or provider.
 	// The name of the identity provider, if `source` is `provider`.
 	Provider string    `json:"provider,omitempty"`
 	Until    time.Time `json:"until,omitzero"` // when the membership ends
 }
 
-// AccessPreviewRequest describes a change to preview without making it.
+// AccessPreviewRequest previews who would lose access through a change. The change is not made.
 type AccessPreviewRequest struct {
-	// The kind of resource: client, group, members, provider, role, scope, settings, site, site_profile or user. If the kind is `members`,
-	// set `name` to the group, and put the lists `add` and `remove` into the field `change`.
+	// The kind of resource: client, group, members, provider, role, scope, settings, site, site_profile or user. To preview changes to a
+	// group's members, use the kind `members` and set the field `name` to the group's name. Then put the lists `add` and `remove` into the
+	// field `change`.
 	Kind string `json:"kind"`
 	// The ID or name of the resource, as in its API path. Not needed for the settings.
 	Name string `json:"name,omitzero"`
@@ -48,8 +50,8 @@ type AccessPreviewRequest struct {
 	// The body of the PATCH request to preview. For a user, the body can have the fields is_active, is_superuser, roles, groups,
 	// expires_at, add_roles and remove_roles.
 	Change map[string]any `json:"change,omitzero"`
-	// Set to true if you need only the effects on sites and device passwords. If the cluster uses no sites, LDAP or RADIUS, Keystone then
-	// answers immediately without checking anything.
+	// Set to true if you need only the effects on sites and device passwords. This lets Keystone skip the check if the cluster has no
+	// sites, LDAP clients or RADIUS clients.
 	SitesOnly bool `json:"sites_only,omitzero"`
 	// Whether to preview deleting the resource instead of changing it.
 	Delete bool `json:"delete,omitzero"`

@@ -2,11 +2,11 @@ package api
 
 // PasskeyOptions are the options that a browser or a phone needs to create a passkey.
 type PasskeyOptions struct {
-	// PublicKey is for PublicKeyCredential.parseCreationOptionsFromJSON (WebAuthn Level 3 §5.1.8).
+	// The options to pass to PublicKeyCredential.parseCreationOptionsFromJSON (WebAuthn Level 3 §5.1.8).
 	PublicKey map[string]any `json:"public_key"`
 }
 
-// NewPasskeyRequest adds a passkey that was made from PasskeyOptions.
+// NewPasskeyRequest adds a passkey that a browser or phone has created with the options from Keystone.
 type NewPasskeyRequest struct {
 	// A name that distinguishes this passkey from the user's other passkeys.
 	Name       string         `json:"name"`

@@ -4,8 +4,8 @@ import "time"
 
 // UpdateProfileRequest changes the caller's own account. Fields that are absent stay as they are.
 type UpdateProfileRequest struct {
-	// The new email address. Changing it needs current_password, or a sign-in within the last five minutes. The change takes effect once the
-	// address is verified.
+	// The new email address. To change it, send current_password too, unless you signed in within the last five minutes. The change takes
+	// effect after the new address is verified.
 	Email *string `json:"email,omitzero"`
 	ProfileChange
 	// The account's password. It proves that the request to change the email address comes from the account's owner.
@@ -37,10 +37,10 @@ type UpdateUserRequest struct {
 
 // RolesRequest replaces the roles of a user.
 type RolesRequest struct {
-	Roles []string `json:"roles"` // names
+	Roles []string `json:"roles"` // The names of the user's roles.
 }
 
-// Users is one page of the list of users.
+// Users is one page of users.
 type Users struct {
 	Users []User `json:"users"`
 	Page
@@ -59,22 +59,22 @@ type EmailRequest struct {
 
 // ConfirmResetRequest sets a new password with the token from the emailed link.
 type ConfirmResetRequest struct {
-	Token       string `json:"token"`
+	Token       string `json:"token"` // The token from the emailed link.
 	NewPassword string `json:"new_password"`
 }
 
 // ConfirmEmailRequest confirms an email address with the token from the emailed link.
 type ConfirmEmailRequest struct {
-	Token string `json:"token"`
+	Token string `json:"token"` // The token from the emailed link.
 	// The account's password, which proves that the mailbox and the account belong to the same person.
 	CurrentPassword string `json:"current_password,omitzero"`
 }
 
-// SetPasswordRequest gives somebody another password.
+// SetPasswordRequest sets a new password for a user.
 type SetPasswordRequest struct {
 	// The new password. If this field is absent, Keystone generates a value.
 	NewPassword string `json:"new_password,omitzero"`
-	// MustChangePassword makes the password temporary: the person has to choose another one on the sign-in page.
+	// Set to true to make the password temporary. The person must then choose a new password on the sign-in page.
 	MustChangePassword bool `json:"must_change_password,omitzero"`
 }
 

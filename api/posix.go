@@ -1,11 +1,11 @@
 package api
 
-// Posix holds the name and numeric IDs of a user or a group on Linux hosts. If the cluster has an LDAP client, every user and group has
-// these values.
+// Posix holds the name and numeric IDs of a user or a group on Linux hosts. If the cluster has an LDAP client, every user and group has these
+// values.
 type Posix struct {
 	// The name on Linux hosts. Renaming the user or group in Keystone does not change this name.
 	PosixName string `json:"posix_name,omitzero"`
-	UIDNumber int64  `json:"uid_number,omitzero"` // the number of a user
+	UIDNumber int64  `json:"uid_number,omitzero"` // The user's numeric ID (UID) on Linux hosts.
 	// The GID of a group, or the GID of a user's primary group.
 	GIDNumber int64 `json:"gid_number,omitzero"`
 }
@@ -17,17 +17,17 @@ type PosixRequest struct {
 	PosixName *string `json:"posix_name,omitzero"`
 	// The user's UID, from 1000 to 59999 or from 65536 to 2147352574. You can't use a value that another user has or ever had.
 	UIDNumber *int64 `json:"uid_number,omitzero"`
-	// The GID of the user's primary group. If this GID belongs to a Keystone group, that group is the user's primary group only as long as
-	// the user is a member. The default is 1879048192.
+	// The GID of the user's primary group. If you use the GID of a Keystone group, the value applies only while the user is a member of
+	// that group. The default is 1879048192.
 	GIDNumber *int64 `json:"gid_number,omitzero"`
 }
 
-// ImportFormerPosix lists the POSIX names and IDs that a user or group had before it was changed or deleted. The cluster never assigns
-// these values to anybody else.
+// ImportFormerPosix holds the former Linux (POSIX) names and numeric IDs of a changed or deleted user or group. Keystone never assigns these
+// values to anybody else.
 type ImportFormerPosix struct {
-	ID      string `json:"id"`                 // The ID of the user or group, which need not exist.
-	IsGroup bool   `json:"is_group,omitempty"` // Whether the owner is a group.
-	// The first 16 bytes of the SHA-256 of each name, written like a UUID. At most 51.
+	ID      string `json:"id"`                 // The ID of the user or group. That user or group does not have to exist.
+	IsGroup bool   `json:"is_group,omitempty"` // True if `id` refers to a group, and false if it refers to a user.
+	// Up to 51 hashes of former names. Each entry is the first 16 bytes of the name's SHA-256, written like a UUID.
 	NameDigests []string `json:"name_digests,omitempty"`
-	Numbers     []int64  `json:"numbers,omitempty"` // At most 51.
+	Numbers     []int64  `json:"numbers,omitempty"` // Up to 51 former UIDs or GIDs.
 }

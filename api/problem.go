@@ -6,17 +6,17 @@ import "time"
 type Problem struct {
 	// The error code, such as invalid_grant. A code never changes its meaning.
 	Code string `json:"error"`
-	// Description describes the error in a human-readable sentence.
+	// A description of the error for people to read.
 	Description string    `json:"error_description"`
 	Timestamp   time.Time `json:"timestamp"`
 	Path        string    `json:"path,omitzero"` // The path of the request. Absent if the request could not be read.
 	// The ID for finding the request in the server's log. It is the same as the X-Request-ID header of the response.
 	RequestID string `json:"request_id"`
-	// Details says what is wrong with each field, for validation_error.
+	// The problem with each invalid field. Only for the error validation_error.
 	Details []FieldProblem `json:"details,omitzero"`
-	// RetryAfter is the number of seconds after which trying again may help.
+	// The number of seconds to wait before you try again.
 	RetryAfter int64 `json:"retry_after,omitzero"`
-	// LockedUntil is when the account can log in again, for account_locked.
+	// When the user can sign in again. Only for the error account_locked.
 	LockedUntil *time.Time `json:"locked_until,omitzero"`
 	// The token for the second step of the sign-in. It is valid for five minutes. Only for the error second_factor_required.
 	MFAToken string `json:"mfa_token,omitzero"`
@@ -25,7 +25,7 @@ type Problem struct {
 	Methods []string `json:"methods,omitzero"`
 }
 
-// FieldProblem says what is wrong with one field of a request.
+// FieldProblem is an error in one field of a request.
 type FieldProblem struct {
 	Field   string `json:"field"`
 	Message string `json:"message"`
@@ -36,14 +36,14 @@ type Message struct {
 	Message string `json:"message"`
 }
 
-// Effective confirms that a revocation is in force on all nodes. The revocation is in force even on a node that has not confirmed it,
-// because such a node must ask the leader before answering any request.
+// Effective confirms that a revocation is in force on all nodes. This includes any node that has not confirmed the revocation. Such a node
+// must ask the leader before it answers any request.
 type Effective struct {
 	Index    uint64  `json:"index"`     // The position of the change in the Raft log. Every later response reflects the change.
 	Nodes    string  `json:"nodes"`     // How many nodes have confirmed the change, out of all nodes, such as 3/3.
 	WaitedMs float64 `json:"waited_ms"` // Milliseconds from the change until it was in force on all nodes.
-	// How many services currently have permission (a lease) to cache introspection results. None of these services accepts the revoked
-	// tokens any more. Absent if no service has a lease.
+	// The number of services that have permission (a lease) to cache introspection results. All of these services now refuse the revoked
+	// tokens. Absent if there are no such services.
 	Callers int `json:"callers,omitzero"`
 	// The sites where the revocation is not in force yet. Absent if there are none.
 	PendingSites *PendingSites `json:"pending_sites,omitzero"`

@@ -1,10 +1,10 @@
 package api
 
 // ReplaceClientRequest replaces all fields of a client. Missing fields get the defaults of a new client. The client_id, the type and the
-// secret stay.
+// secret do not change.
 type ReplaceClientRequest struct {
-	ClientID             string   `json:"client_id,omitzero"`   // The same client_id as in the path, or absent.
-	ClientType           string   `json:"client_type,omitzero"` // The client's current type, or absent.
+	ClientID             string   `json:"client_id,omitzero"`   // Optional. If you send this field, it must match the client_id in the path.
+	ClientType           string   `json:"client_type,omitzero"` // Optional. If you send this field, it must match the client's current type.
 	Name                 string   `json:"name"`
 	Description          string   `json:"description,omitzero"`
 	IsActive             *bool    `json:"is_active,omitzero"` // Whether the client is enabled. The default is true.
@@ -50,9 +50,10 @@ type PatchClientRequest struct {
 	RedirectURIs Patch[[]string] `json:"redirect_uris,omitzero"`
 	// Whether the application is your own (first-party). Null restores the default. The default is true if the client has no redirect_uris,
 	// or if one of them ends with /.keystone/callback. Otherwise it is false.
-	FirstParty               Patch[*bool]    `json:"first_party,omitzero"`
-	RequestableScopes        Patch[[]string] `json:"requestable_scopes,omitzero"`
-	GrantTypes               Patch[[]string] `json:"grant_types,omitzero"`  // Null restores the default of a new client.
+	FirstParty        Patch[*bool]    `json:"first_party,omitzero"`
+	RequestableScopes Patch[[]string] `json:"requestable_scopes,omitzero"`
+	// The grant types that the client can use. Null restores the default of a new client.
+	GrantTypes               Patch[[]string] `json:"grant_types,omitzero"`
 	RequirePKCE              Patch[*bool]    `json:"require_pkce,omitzero"` // Whether the client must use PKCE. Null means true.
 	IDTokenSignedResponseAlg Patch[string]   `json:"id_token_signed_response_alg,omitzero"`
 	PostLogoutRedirectURIs   Patch[[]string] `json:"post_logout_redirect_uris,omitzero"`
@@ -78,7 +79,7 @@ type RotateSecretRequest struct {
 	GraceSeconds int64  `json:"grace_seconds,omitzero"` // How many seconds the old secret keeps working, 0 to 2592000.
 }
 
-// Clients is one page of the clients.
+// Clients is one page of clients.
 type Clients struct {
 	Clients []Client `json:"clients"`
 	Page
@@ -88,7 +89,7 @@ type Clients struct {
 type RoleRequest struct {
 	Name        string   `json:"name"`
 	Description string   `json:"description,omitzero"`
-	Scopes      []string `json:"scopes,omitzero"` // names
+	Scopes      []string `json:"scopes,omitzero"` // The names of the role's scopes.
 	// Whether people with this role need a second factor to sign in. If you leave this field out, it keeps its value.
 	SecondFactor *bool `json:"second_factor,omitzero"`
 	// Whether the role is protected: the help desk can't change the accounts of people who have it. If you leave this field out, it keeps
@@ -107,12 +108,12 @@ type PatchRoleRequest struct {
 	Protected Patch[bool] `json:"protected,omitzero"`
 }
 
-// Role is a set of scopes that users are given.
+// Role is a named set of scopes that you can give to users.
 type Role struct {
 	ID          string   `json:"id"`
 	Name        string   `json:"name"`
 	Description string   `json:"description"`
-	Scopes      []string `json:"scopes"` // names
+	Scopes      []string `json:"scopes"` // The names of the role's scopes.
 	// Whether people with this role need a second factor to sign in.
 	SecondFactor bool `json:"second_factor"`
 	// Whether the role is protected: the help desk can't change the accounts of people who have it. Roles with administrative scopes are
@@ -122,13 +123,13 @@ type Role struct {
 	BuiltIn bool `json:"built_in,omitzero"`
 	// How many users have the role. Counting stops at 10000.
 	UserCount int `json:"user_count"`
-	// Whether the role comes from the center of this site, and can only be changed there.
+	// Only at a site: whether the role was copied from the center (your main cluster). You can change such a role only at the center.
 	Fed bool `json:"fed,omitzero"`
 }
 
-// Roles is one page of the roles.
+// Roles is one page of roles.
 type Roles struct {
-	Roles []Role `json:"roles"`
+	Roles []Role `json:"roles"` // The roles on this page.
 	Page
 }
 
@@ -140,8 +141,8 @@ type PatchScopeRequest struct {
 	Action      Patch[string] `json:"action,omitzero"`
 }
 
-// Scopes is one page of the scopes.
+// Scopes is one page of scopes.
 type Scopes struct {
-	Scopes []Scope `json:"scopes"`
+	Scopes []Scope `json:"scopes"` // The scopes on this page.
 	Page
 }

@@ -12,9 +12,9 @@ type Provider struct {
 	Kind  string `json:"kind"`
 	// The address of the provider, or the entity ID of a SAML identity provider.
 	Issuer string `json:"issuer"`
-	// The ID that the provider gave Keystone. For SAML, Keystone's entity ID.
+	// The client ID that Keystone has at the provider. For SAML, this is Keystone's entity ID.
 	ClientID string `json:"client_id"`
-	// Whether there is a client secret. It is never shown.
+	// Whether a client secret is stored. Keystone never returns the secret.
 	HasClientSecret bool `json:"has_client_secret"`
 	// The address to enter at the provider as the redirect URI.
 	CallbackURL   string   `json:"callback_url"`
@@ -41,7 +41,7 @@ type Provider struct {
 	CachePasswords bool `json:"cache_passwords"`
 	// The claim or SAML attribute that lists a person's groups. If it is empty, Keystone reads "groups".
 	GroupsClaim string `json:"groups_claim"`
-	// Where a SAML identity provider finds Keystone's metadata.
+	// The URL of Keystone's metadata, which you enter at a SAML identity provider.
 	MetadataURL string `json:"metadata_url"`
 	// The URL of the SAML identity provider's metadata. Empty if the metadata was given as a document.
 	SAMLMetadataURL string `json:"saml_metadata_url"`
@@ -55,9 +55,9 @@ type Provider struct {
 	CreatedAt      time.Time `json:"created_at"`
 }
 
-// Providers are the identity providers.
+// Providers are all identity providers.
 type Providers struct {
-	// The providers, by name.
+	// The identity providers, sorted by name.
 	Providers []Provider `json:"providers"`
 }
 
@@ -65,7 +65,7 @@ type Providers struct {
 type ProviderSettings struct {
 	Name  Patch[string] `json:"name,omitzero"`
 	Title Patch[string] `json:"title,omitzero"`
-	// The ID that the provider gave Keystone.
+	// The client ID that Keystone has at the provider.
 	ClientID Patch[string] `json:"client_id,omitzero"`
 	// The client secret from the provider. For Apple, the private key in PEM. Null if the provider needs no secret.
 	ClientSecret Patch[string] `json:"client_secret,omitzero"`
@@ -75,8 +75,8 @@ type ProviderSettings struct {
 	Organizations Patch[[]string] `json:"organizations,omitzero"`
 	// Whether an account is created for people who sign in and don't have one yet, even if registration is closed.
 	SignUp Patch[bool] `json:"sign_up,omitzero"`
-	// Whether Keystone accepts the provider's check of a second factor. If false, people who have a second factor in Keystone must also
-	// use that factor.
+	// Whether a second factor that the provider has checked is enough for Keystone. If false, people who have a second factor in Keystone
+	// must also use that factor.
 	TrustMFA Patch[bool] `json:"trust_mfa,omitzero"`
 	// Whether email addresses count as verified even if the provider does not mark them as verified.
 	TrustEmail Patch[bool] `json:"trust_email,omitzero"`
@@ -116,12 +116,13 @@ type ProviderSettings struct {
 type ProviderRequest struct {
 	// The kind of provider. For every kind except oidc, the fields `issuer` and `title` have defaults.
 	Kind string `json:"kind"`
-	// The address of the provider. It can't be changed later. For an LDAP directory, change the field addresses instead.
+	// The address of the provider. You can't change this field later. To change the servers of an LDAP directory, use the field
+	// `addresses`.
 	Issuer string `json:"issuer,omitempty"`
 	ProviderSettings
 }
 
-// ProviderTest is the result of a test.
+// ProviderTest is the result of testing an identity provider.
 type ProviderTest struct {
 	Works bool `json:"works"`
 	// The problem that the test found. Empty if the test passed.
@@ -130,7 +131,7 @@ type ProviderTest struct {
 	Steps *[]ProviderTestStep `json:"steps,omitzero"`
 }
 
-// ProviderTestStep is one step of a test.
+// ProviderTestStep is one step in the test of an identity provider.
 type ProviderTestStep struct {
 	// What was tried.
 	Step  string `json:"step"`

@@ -1,6 +1,6 @@
 package api
 
-// ProxyOptions say which configuration of a reverse proxy to write. Only the kind of proxy is required.
+// ProxyOptions are the options for writing the configuration of a reverse proxy. Only the kind of proxy is required.
 type ProxyOptions struct {
 	Proxy   string   // nginx, caddy, traefik or envoy
 	Clients []string // client_ids of the websites to protect
@@ -20,6 +20,6 @@ type ProxyOptions struct {
 // ProxyConfig is the configuration of a reverse proxy.
 type ProxyConfig struct {
 	Proxy    string `json:"proxy"`     // The kind of proxy: nginx, caddy, traefik or envoy.
-	FileName string `json:"file_name"` // the usual name of the file
+	FileName string `json:"file_name"` // The name under which the file is usually saved, such as nginx.conf.
 	Text     string `json:"text"`      // The content of the file.
 }

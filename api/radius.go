@@ -2,9 +2,9 @@ package api
 
 // RADIUSOptions are the settings of a client whose protocol is radius.
 type RADIUSOptions struct {
-	// The attributes that are sent to the device in an Access-Accept. A person gets the first VLAN in the list that applies to them. Any
-	// other attribute may be listed for several of the person's groups. The person then gets only the values for the first of these
-	// groups.
+	// The attributes that Keystone sends to the device in an Access-Accept. A person gets the first VLAN in the list that applies to them.
+	// Any other attribute can also be listed for several of the person's groups. Keystone then sends only the values of the first such
+	// group.
 	Attributes []RADIUSAttribute `json:"attributes,omitempty"`
 	// Whether to accept password requests that have no Message-Authenticator. Older versions of pam_radius send such requests. Accepting
 	// them weakens the protocol.
@@ -13,11 +13,12 @@ type RADIUSOptions struct {
 	DisconnectPort int64 `json:"disconnect_port,omitzero"`
 	// Set to true to send no Disconnect-Request when a person's access ends.
 	NoDisconnect bool `json:"no_disconnect,omitzero"`
-	// SHA-256 fingerprints of the certificates that the devices must show for RadSec. Such devices may use the shared secret `radsec`.
+	// The SHA-256 fingerprints of the certificates with which devices authenticate for RadSec (RADIUS over TLS). These devices may use the
+	// shared secret `radsec`.
 	Certificates []string `json:"certificates,omitempty"`
 }
 
-// RADIUSAttribute is a VLAN, or an attribute with its value.
+// RADIUSAttribute is a VLAN or another RADIUS attribute that Keystone sends when it accepts a sign-in.
 type RADIUSAttribute struct {
 	// The group whose members get the attribute. If this field is absent, everybody gets the attribute.
 	Group     string `json:"group,omitzero"`
@@ -29,10 +30,14 @@ type RADIUSAttribute struct {
 	Integer *int64 `json:"integer,omitzero"`
 }
 
-// UnconfirmedDevice is an access point, gateway or switch that has not confirmed that it disconnected a person.
+// UnconfirmedDevice is an access point, gateway or switch to which a person may still be connected. The device has not confirmed the
+// disconnection.
 type UnconfirmedDevice struct {
-	ClientID string `json:"client_id,omitzero"` // The client_id of the RADIUS client. Absent if a node could not be reached.
-	Address  string `json:"address,omitzero"`   // The address of the device. Absent if a node could not be reached.
-	Station  string `json:"station,omitzero"`   // the person's phone or laptop, as the device named it in Calling-Station-Id
-	Reason   string `json:"reason"`             // A sentence that explains why the disconnection is not confirmed.
+	// The client_id of the RADIUS client. Absent if this entry summarizes several connections, or reports unreachable nodes.
+	ClientID string `json:"client_id,omitzero"`
+	// The address of the device. Absent if this entry summarizes several connections, or reports unreachable nodes.
+	Address string `json:"address,omitzero"`
+	// The ID of the person's phone or laptop, from the RADIUS attribute Calling-Station-Id.
+	Station string `json:"station,omitzero"`
+	Reason  string `json:"reason"` // A sentence that explains why the disconnection is not confirmed.
 }

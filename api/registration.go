@@ -24,10 +24,10 @@ type ClientMetadata struct {
 	CertBoundAccessTokens bool     `json:"tls_client_certificate_bound_access_tokens,omitzero"`
 }
 
-// ClientInformation is a client that registered itself (RFC 7591 §3.2.1).
+// ClientInformation is the registration of a client that registered itself (RFC 7591 §3.2.1).
 type ClientInformation struct {
 	ClientMetadata
-	ClientSecret    string `json:"client_secret,omitzero"` // shown once
+	ClientSecret    string `json:"client_secret,omitzero"` // The client's secret. It is shown only once.
 	SecretExpiresAt *int64 `json:"client_secret_expires_at,omitzero"`
 	IssuedAt        int64  `json:"client_id_issued_at"`
 	// The token with which the client reads, changes or deletes its registration at registration_client_uri (RFC 7592).

@@ -1,8 +1,8 @@
 package api
 
-// CreateScopeRequest creates a scope, which can then be given to roles and clients.
+// CreateScopeRequest creates a scope. You can then give the scope to roles and clients.
 type CreateScopeRequest struct {
-	Name        string `json:"name"` // by convention action:resource
+	Name        string `json:"name"` // The scope's name. The usual form is action:resource, as in read:orders.
 	Description string `json:"description,omitzero"`
 	Resource    string `json:"resource,omitzero"`
 	Action      string `json:"action,omitzero"`
@@ -15,6 +15,6 @@ type Scope struct {
 	Description string `json:"description"`
 	Resource    string `json:"resource"`
 	Action      string `json:"action"`
-	// Whether the scope comes from the center of this site, and can only be changed there.
+	// Only at a site: whether the scope was copied from the center (your main cluster). You can change such a scope only at the center.
 	Fed bool `json:"fed,omitzero"`
 }

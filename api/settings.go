@@ -3,7 +3,7 @@ package api
 // ClusterSettings are the settings that all nodes share.
 type ClusterSettings struct {
 	Settings []ClusterSetting `json:"settings"`
-	// Whether the settings can be changed. The value is false as long as some nodes run an older release that has no shared settings.
+	// Whether the settings can be changed. The value is false if any node runs an older release that does not support shared settings.
 	Changeable bool `json:"changeable"`
 }
 
@@ -13,11 +13,11 @@ type ClusterSetting struct {
 	Value       string `json:"value"`
 	Default     string `json:"default"`
 	Description string `json:"description"`
-	// The value in the configuration of the answering node, if one is set. Keystone uses this value only when it creates a new cluster.
+	// The value in the answering node's own configuration, if one is set. Keystone uses this value only when it creates a new cluster.
 	Configured *string `json:"configured,omitzero"`
 }
 
-// Look is the logo and color of Keystone's pages. Empty fields mean Keystone's default.
+// Look is the logo and color of Keystone's pages. If a field is empty, Keystone uses its default.
 type Look struct {
 	// A PNG or SVG image in Base64.
 	Logo string `json:"logo"`

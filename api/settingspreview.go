@@ -1,6 +1,6 @@
 package api
 
-// SettingsPreview describes the effects that a change of settings would have.
+// SettingsPreview holds the effects that a change of settings would have.
 type SettingsPreview struct {
 	Changed []string `json:"changed"` // the names of the settings that would get another value
 	// The side effects of changing the public URL, the issuer or the passkey domain.

@@ -8,31 +8,32 @@ const (
 	SetupReset      = "reset"
 )
 
-// SetupLinkRequest asks for a one-time link with which a person chooses a password or a passkey.
+// SetupLinkRequest creates a one-time link with which a person chooses a password or a passkey.
 type SetupLinkRequest struct {
-	// ExpiresIn is how many seconds the link works, from 60 to 30 days. The default is 7 days for an invitation and 24 hours for a reset.
+	// The number of seconds until the link expires, from 60 seconds to 30 days. The default is 7 days for an invitation and 24 hours for a
+	// reset.
 	ExpiresIn int64 `json:"expires_in,omitzero"`
-	// SendEmail sends the link to the user's address instead of returning it. When the user uses the mailed link, Keystone marks the
+	// Set to true to email the link to the user instead of returning it. When the user uses the emailed link, Keystone marks the email
 	// address as verified.
 	SendEmail bool `json:"send_email,omitzero"`
 }
 
 // SetupLink is an invitation link or a password reset link. It is shown only once, because only its hash is stored.
 type SetupLink struct {
-	Purpose  string `json:"purpose"`         // invitation or reset
+	Purpose  string `json:"purpose"`         // Either `invitation` or `reset`.
 	Username string `json:"username"`        // The username with which the person signs in afterwards.
 	URL      string `json:"url,omitzero"`    // The link. Absent if it was mailed.
-	QRCode   string `json:"qr_svg,omitzero"` // the URL as a QR code, an SVG document; absent if the link was mailed
+	QRCode   string `json:"qr_svg,omitzero"` // The link as a QR code in SVG format. Absent if the link was emailed.
 	// the email address to which the link is sent. The field `delivery` says whether the email was sent
 	SentTo    string    `json:"sent_to,omitzero"`
 	ExpiresAt time.Time `json:"expires_at"`
-	// Delivery is the state of the email: sent, queued or failed. Absent if the link was not mailed.
+	// The state of the email: sent, queued or failed. Absent if the link was not emailed.
 	Delivery string `json:"delivery,omitzero"`
-	// DeliveryProblem says why the email is queued or has failed.
+	// Why the email is queued or has failed.
 	DeliveryProblem string `json:"delivery_problem,omitzero"`
 	// A short code that can be typed instead of opening the link. Absent if the link was mailed, or if some nodes are not upgraded yet.
 	Code string `json:"code,omitzero"`
-	// CodeURL is the page on which the code is typed.
+	// The URL of the page on which the person types the short code.
 	CodeURL string `json:"code_url,omitzero"`
 }
 
@@ -48,9 +49,10 @@ type UnsentEmail struct {
 	UserID   string `json:"user_id"`
 	Username string `json:"username"`
 	Email    string `json:"email"`
-	// Purpose is setup_link (an invitation or a reset by an administrator), password_reset, verification, email_change or code.
+	// The purpose of the email: setup_link (an invitation, or a reset by an administrator), password_reset, verification, email_change or
+	// code.
 	Purpose         string    `json:"purpose"`
-	Delivery        string    `json:"delivery"`                  // queued or failed
+	Delivery        string    `json:"delivery"`                  // Either `queued` or `failed`.
 	DeliveryProblem string    `json:"delivery_problem,omitzero"` // why the email was not sent
 	Node            string    `json:"node"`                      // The node that tried to send the email. Its log has the details.
 	ExpiresAt       time.Time `json:"expires_at"`                // When the link or code expires.
@@ -58,6 +60,6 @@ type UnsentEmail struct {
 
 // UnsentEmails are the emails that have not reached the mail server.
 type UnsentEmails struct {
-	Emails []UnsentEmail `json:"emails"` // at most 1000
+	Emails []UnsentEmail `json:"emails"` // Up to 1000 unsent emails.
 	Total  int           `json:"total"`
 }

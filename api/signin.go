@@ -5,7 +5,8 @@ import "encoding/json"
 // KeySet is a JWK Set (RFC 7517 §5) as it was sent.
 type KeySet = json.RawMessage
 
-// SignIn says how an application signs people in on Keystone's pages. Fields that RFC 7591 defines have the same names here.
+// SignIn holds the settings of an application that signs people in on Keystone's pages. Fields that RFC 7591 defines have the same names
+// here.
 type SignIn struct {
 	// The URLs to which people return after signing in. The redirect_uri of a request must match one of these URLs exactly. For
 	// http://127.0.0.1 and http://[::1], the port may differ.

@@ -4,7 +4,7 @@ import "time"
 
 // SiteSpec adds or changes a site. Fields that are left out stay as they are, and null restores the default.
 type SiteSpec struct {
-	// Name has 1 to 50 lower-case letters, digits, dots, hyphens and underscores.
+	// The site's name: 1 to 50 lowercase letters, digits, dots, hyphens and underscores.
 	Name Patch[string] `json:"name,omitzero"`
 	// The output of the command `keystone site request`, which you run at the site. Send this field only when you add a site.
 	Request string `json:"request,omitzero"`
@@ -15,26 +15,26 @@ type SiteSpec struct {
 	// The accounts of these groups' members are copied to the site. The accounts of Keystone administrators are never copied.
 	Groups  Patch[[]string] `json:"groups,omitzero"`
 	Clients Patch[[]string] `json:"clients,omitzero"` // The client_id of each application that is sent to the site.
-	// Whether to send all of each person's roles and groups. By default, the site gets only the roles and groups that are used to select
-	// its people, or that one of its clients uses.
+	// Whether to send all of each person's roles and groups to the site. By default, the site gets only two kinds: the roles and groups
+	// that select its people, and those that its clients use.
 	AllRoles Patch[bool] `json:"all_roles,omitzero"`
 	// Set to true to send no password hashes to the site. People then sign in with a passkey, or with a password that is stored only at the
 	// site.
 	NoPasswords Patch[bool] `json:"no_passwords,omitzero"`
-	// How many seconds a feed is valid: one hour to 365 days. The default is 14 days.
+	// How many seconds a feed (the site's copy of the center's data) is valid, from one hour to 365 days. The default is 14 days.
 	MaxAge Patch[int64] `json:"max_age,omitzero"`
 	// The groups whose members become administrators of the site. This field alone does not copy any account to the site. The members must
 	// also be selected by the field `roles` or `groups`.
 	AdminGroups Patch[[]string] `json:"admin_groups,omitzero"`
-	// The maximum number of seconds by which an extension code can extend a feed: 0, or one hour to 90 days. For a new site, the default
-	// is 14 days. Null means 0.
+	// The maximum number of seconds by which an extension code can delay the expiry of a feed: 0, or one hour to 90 days. If you leave this
+	// field out for a new site, the limit is 14 days. Sending null sets the limit to 0.
 	MaxExtension Patch[int64] `json:"max_extension,omitzero"`
 	// The maximum number of seconds by which two site administrators can extend an expired feed: 0, or one hour to 90 days. The default is 0.
 	EmergencyExtension Patch[int64] `json:"emergency_extension,omitzero"`
 	// Security settings, by name, that the site gets instead of the center's values.
 	Settings Patch[map[string]string] `json:"settings,omitzero"`
 	// The profile that the site uses. The site's own roles, groups, clients and admin_groups are added to the profile's lists. All other
-	// limits come from the profile. If you stop using a profile for a site, the site keeps the values that it has now.
+	// limits come from the profile. If you remove the profile from a site, the site keeps its current values.
 	Profile Patch[string] `json:"profile,omitzero"`
 	// Values that replace {site.NAME} in the addresses of clients. Every site also has the variables name and host. If you send this
 	// field, it replaces all variables.
@@ -43,13 +43,13 @@ type SiteSpec struct {
 	DropPeople bool `json:"drop_people,omitzero"`
 }
 
-// SitePreviewRequest asks which user accounts and applications would be copied to a site.
+// SitePreviewRequest previews which user accounts and applications would be copied to a site.
 type SitePreviewRequest struct {
-	Site string `json:"site,omitzero"` // the name of a site that exists; empty for a new one
+	Site string `json:"site,omitzero"` // The name of an existing site. Leave it empty to preview a new site.
 	SiteSpec
 }
 
-// SitePreview lists the user accounts and applications that are copied to a site.
+// SitePreview is a preview of the user accounts and applications that would be copied to a site.
 type SitePreview struct {
 	URL string `json:"url"`
 	// The fingerprint of the site's keys. Compare this value with the fingerprint that the site shows.
@@ -65,10 +65,10 @@ type SitePreview struct {
 	Administrators SomePeople `json:"administrators"`
 	// The people whose accounts the change would remove from the site.
 	Dropped SomePeople `json:"dropped"`
-	// Whether the change must be confirmed with drop_people.
+	// Whether the change removes so many people that you must confirm it with the field `drop_people`.
 	NeedsConfirmation bool `json:"needs_confirmation"`
 	PasswordHashes    int  `json:"password_hashes"` // How many password hashes are sent.
-	// Whether passkeys work at the site, because the site's address is within the passkey domain.
+	// Whether people's passkeys work at the site. They work if the site's address is within the passkey domain.
 	SharesPasskeys bool     `json:"shares_passkeys"`
 	Roles          []string `json:"roles"`
 	Groups         []string `json:"groups"`
@@ -76,11 +76,11 @@ type SitePreview struct {
 	Scopes         []string `json:"scopes"`
 	// The applications and other items that the change removes from the site. People are not listed here.
 	Losses []string `json:"losses"`
-	// Problems that the site would have, such as an application that needs a variable which is not set.
+	// Problems that the site would have. For example, an application might need a variable that is not set.
 	Warnings []string `json:"warnings"`
 }
 
-// SomePeople counts a set of people, and lists the names of the first 100.
+// SomePeople holds a count of people, and the usernames of the first 100.
 type SomePeople struct {
 	Count     int      `json:"count"`
 	Usernames []string `json:"usernames"`
@@ -96,8 +96,8 @@ const (
 	SiteUnconfirmed = "unconfirmed"
 )
 
-// Site is a remote cluster that gets its users and applications from this cluster. They arrive in a signed and encrypted copy, called a
-// feed.
+// Site is a remote cluster that gets its users and applications from this cluster (the center). The center sends them in a signed and
+// encrypted copy, called a feed.
 type Site struct {
 	ID          string   `json:"id"`
 	Name        string   `json:"name"`
@@ -109,57 +109,58 @@ type Site struct {
 	Clients     []string `json:"clients"`
 	AllRoles    bool     `json:"all_roles"`
 	NoPasswords bool     `json:"no_passwords"`
-	MaxAge      int64    `json:"max_age"` // seconds
+	MaxAge      int64    `json:"max_age"` // How many seconds a feed (the site's copy of the center's data) is valid.
 
-	AdminGroups        []string          `json:"admin_groups"`
-	MaxExtension       int64             `json:"max_extension"`       // seconds
-	EmergencyExtension int64             `json:"emergency_extension"` // seconds
-	Settings           map[string]string `json:"settings"`            // Security settings that the site gets instead of the center's values.
-	Variables          map[string]string `json:"variables"`           // The site's variables, without the built-in name and host.
-	Profile            string            `json:"profile"`             // The name of the site's profile. Empty if it has none.
-	// The roles, groups and clients that are selected for this site in addition to those of its profile. The site's top-level fields
-	// roles, groups, clients and admin_groups include both these additions and the profile's entries. Absent if the site has no profile.
+	AdminGroups []string `json:"admin_groups"`
+	// The maximum number of seconds by which an extension code can delay the expiry of a feed.
+	MaxExtension int64 `json:"max_extension"`
+	// The maximum number of seconds by which two site administrators together can extend an expired feed.
+	EmergencyExtension int64             `json:"emergency_extension"`
+	Settings           map[string]string `json:"settings"`  // Security settings that the site gets instead of the center's values.
+	Variables          map[string]string `json:"variables"` // The site's variables, without the built-in name and host.
+	Profile            string            `json:"profile"`   // The name of the site's profile. Empty if it has none.
+	// The roles, groups and clients that this site selects in addition to the entries of its profile. The site's fields roles, groups,
+	// clients and admin_groups show the combined lists. Absent if the site has no profile.
 	Added *SiteSelection `json:"added,omitzero"`
 
 	// Why the site needs attention, the most urgent reason first: paused, expired, unconfirmed, audit_fork, ending, no_feed,
 	// disabled_applications, missing_secrets, audit_gap and older_release.
 	Attention []string `json:"attention"`
-	// Describes the settings that the center defines for this site but that do not work there.
+	// One warning for each setting from the center that does not work at this site.
 	Warnings []string `json:"warnings"`
 	// The newest feed format that the site supports: 1 for release 0.3.0, and 2 since 0.4.0.
 	Format uint64 `json:"format"`
-	// StricterSettings are the security settings that the site has made stricter, as of its last report.
+	// The security settings that are stricter at the site than the center requires, according to the site's last report.
 	StricterSettings []SiteSettingDifference `json:"stricter_settings"`
 	MissingSecrets   int                     `json:"missing_secrets"` // How many applications have no secret at the site yet, as of the site's last report.
 
 	People int `json:"people"` // The number of people in the newest feed.
-	// The time by which all feeds that were issued to this site will have expired. From then on, every revocation made so far is in force
-	// at the site.
+	// When the last feed that was issued to this site expires. By then, every revocation made so far is in force at the site.
 	Deadline *time.Time `json:"deadline"`
-	// The number of people, clients, roles and groups with a revocation that the site has not confirmed yet.
+	// The number of revocations that the site has not confirmed yet. Each person, client, role or group counts once.
 	PendingRevocations int `json:"pending_revocations"`
 
-	// When the site's last report arrived over the network. For a report that came as a file, when the site wrote the file. Null if there
-	// is no report yet.
+	// When the site's last report arrived over the network. If the report came as a file, this is when the site wrote the file. Null if
+	// there is no report yet.
 	LastContact *time.Time `json:"last_contact"`
-	// The date of the latest feed that the site has confirmed importing.
+	// When the data in the site's feed was current. This refers to the latest feed whose import the site has confirmed.
 	FeedAsOf *time.Time `json:"feed_as_of"`
-	// The expiry time of the latest feed that the site has confirmed importing.
+	// When the site's feed expires. This refers to the latest feed whose import the site has confirmed.
 	FeedValidUntil *time.Time `json:"feed_valid_until"`
 	Version        string     `json:"version"`     // The version of Keystone at the site.
 	BlockCount     int        `json:"block_count"` // how many people the site has blocked
 	// The first 500 users whom the site has blocked. Only included when you get a single site.
 	Blocks []SiteBlock `json:"blocks,omitzero"`
-	// The number of places where the center is missing entries of the site's audit log.
+	// The number of gaps in the center's copy of the site's audit log.
 	AuditGaps uint64 `json:"audit_gaps"`
-	// The number of places where the site's audit log contradicts an earlier report. This can happen after a restore.
+	// How many times the site's audit log has contradicted an earlier report from the site. This can happen after a restore from a backup.
 	AuditForks uint64 `json:"audit_forks"`
 
 	CreatedAt time.Time  `json:"created_at"`
 	RetiredAt *time.Time `json:"retired_at"`
 }
 
-// Sites is one page of the sites.
+// Sites is one page of sites.
 type Sites struct {
 	Sites []Site `json:"sites"`
 	// The fingerprint of the key that signs feeds. Empty until the first site is added.
@@ -167,25 +168,25 @@ type Sites struct {
 	Page
 }
 
-// SiteBlock stops a user from signing in at one site.
+// SiteBlock is a block that stops a user from signing in at one site.
 type SiteBlock struct {
 	UserID    string    `json:"user_id"`
 	Username  string    `json:"username"` // The username. Empty if this cluster has no such account.
 	BlockedAt time.Time `json:"blocked_at"`
 	Reason    string    `json:"reason"`
-	// Whether the site blocked the person automatically. The site does this if the person's access was revoked, and a restore of the
-	// center undid the revocation.
+	// Whether the site blocked the person automatically. This happens if a restore of the center brought back access that had been revoked.
 	Review bool `json:"review"`
-	// Whether the caller may lift this block. Only in responses of the site that has the block.
+	// Whether the caller may remove this block. Only the site itself returns this field.
 	MayLift bool `json:"may_lift,omitzero"`
 }
 
-// SiteFile is a feed or a report. The file is encrypted so that only the receiving cluster can read it.
+// SiteFile is a feed (the center's data for a site) or a report (from a site to the center). The file is encrypted so that only the
+// receiving cluster can read it.
 type SiteFile struct {
 	FileName string    `json:"file_name"`
 	Content  []byte    `json:"content"`
 	AsOf     time.Time `json:"as_of"`
-	// ValidUntil is when a feed expires.
+	// When the feed expires, if the file is a feed.
 	ValidUntil time.Time `json:"valid_until,omitzero"`
 	People     int       `json:"people,omitzero"` // The number of people, if the file is a feed.
 	// The fingerprint of the key that signed the feed.
@@ -198,10 +199,10 @@ const MaxSiteFileBytes = 23 << 20
 
 // SiteReportRequest imports a site's report at the center.
 type SiteReportRequest struct {
-	Content []byte `json:"content"` // the file
+	Content []byte `json:"content"` // The content of the report file.
 }
 
-// SiteEvent is an audit event that a site has reported. The center cannot verify it independently.
+// SiteEvent is an audit event that a site has reported. The center cannot verify the event independently.
 type SiteEvent struct {
 	AuditEvent
 	// The value is `gap` if events are missing before this event. It is `fork` if this event contradicts the site's earlier events.
@@ -220,34 +221,35 @@ type ExposedPerson struct {
 	ID       string `json:"id"`
 	Username string `json:"username"`
 	Email    string `json:"email"`
-	// Whether the hash that the site received might still match the user's current password.
+	// Whether the password needs a reset, because the site may have a hash of the user's current password.
 	NeedsReset bool `json:"needs_reset"`
-	// Whether the person has a second factor, so that the password alone is not enough to sign in here.
+	// Whether the person has a second factor. If so, the password alone is not enough to sign in at the center.
 	HasSecondFactor bool `json:"has_second_factor"`
 	// The LDAP provider that stores the password. The password can be changed only in that directory.
 	Directory string `json:"directory,omitzero"`
-	// The link with which the person chooses a new password. The link is shown only once, when you reset the old password.
+	// The link with which the person chooses a new password. The link appears only in the response to the request that resets the password.
 	ResetURL string `json:"reset_url,omitzero"`
 	// The reason why this password was not reset, or why no reset link was created.
 	Problem string `json:"problem,omitzero"`
 }
 
-// ExposedPeople is one page of the users whose password hashes were sent to a site at any time. Deleted users are not listed.
+// ExposedPeople is one page of the users whose password hashes were ever sent to a site. Deleted users are not listed.
 type ExposedPeople struct {
 	People []ExposedPerson `json:"people"`
-	// When this center was last restored from a backup. Set only if the site already existed at that time. The list is then incomplete: it
-	// leaves out accounts that were first copied to the site after the backup was made.
+	// When this center was last restored from a backup. Present only if the site already existed at that time. In that case, the list is
+	// incomplete. It lacks the accounts that were first copied to the site after the backup was made.
 	RestoredAt time.Time `json:"restored_at,omitzero"`
 	// The cursor for the next page, or null on the last page.
 	NextCursor *string `json:"next_cursor"`
 }
 
-// ResetExposedRequest resets the passwords whose hashes a retired site had received. Each request handles the next 100 people.
+// ResetExposedRequest resets the passwords of users whose password hashes were sent to a site that is now retired. Each request handles the
+// next 100 users.
 type ResetExposedRequest struct {
 	Cursor string `json:"cursor,omitzero"` // The next_cursor of the previous response.
 }
 
-// FeedKey is the key that signs feeds.
+// FeedKey is the key with which the center signs feeds (the copies of users and applications that it sends to sites).
 type FeedKey struct {
 	Fingerprint string `json:"fingerprint"`
 }
@@ -255,7 +257,7 @@ type FeedKey struct {
 // PendingSites are the sites at which a revocation is not in force yet.
 type PendingSites struct {
 	Count int `json:"count"`
-	// The time by which the revocation will be in force at all of these sites, at the latest.
+	// The latest time by which the revocation will be in force at all of these sites.
 	Deadline time.Time `json:"deadline"`
 	// Up to 20 of these sites, starting with the site whose feed expires last.
 	First []PendingSite `json:"first"`

@@ -2,9 +2,10 @@ package api
 
 import "time"
 
-// ExtensionCodeRequest asks the center for a code that delays the expiry of a site's feed.
+// ExtensionCodeRequest creates an extension code at the center. A site can use the code to delay the expiry of its feed (its copy of the
+// center's data).
 type ExtensionCodeRequest struct {
-	// The number of seconds to extend the feed by, rounded down to whole hours. The default is the site's max_extension.
+	// The number of seconds by which to delay the expiry, rounded down to whole hours. The default is the site's max_extension.
 	Duration int64 `json:"duration,omitzero"`
 }
 
@@ -12,80 +13,86 @@ type ExtensionCodeRequest struct {
 type ExtensionCode struct {
 	Site     string `json:"site"`
 	Code     string `json:"code"`     // The extension code, which has 29 characters and is shown only once.
-	Duration int64  `json:"duration"` // seconds
-	// The first 1,000 revocations that the site has not confirmed. The site's administrators should block the people in this list.
+	Duration int64  `json:"duration"` // The number of seconds by which the code delays the expiry.
+	// The first 1,000 revocations that the site has not confirmed. The revoked access may still work there, so the site's administrators
+	// should block these people.
 	Revocations []PendingRevocation `json:"revocations"`
 	// The total number of revocations that the site has not confirmed.
 	RevocationCount int `json:"revocation_count"`
 }
 
-// PendingRevocation is access that was revoked at the center, and may still work at a site.
+// PendingRevocation is a revocation that was made at the center but that a site has not confirmed. The revoked access may still work at
+// that site.
 type PendingRevocation struct {
-	// The kind of resource: user, local_account, client, group, role or other. "other" means that the site's own settings at the center
-	// were changed.
+	// The kind of resource: user, local_account, client, group, role or other. "other" means that the center's settings for this site were
+	// changed.
 	Kind string `json:"kind"`
 	ID   string `json:"id"`
-	// The name of the user, client, group or role. The name of a deleted group or role is empty. For other kinds, the name becomes empty 120
-	// days after the deletion.
+	// The name of the user, client, group or role. For a deleted group or role, the name is empty. For other deleted resources, the name
+	// becomes empty 120 days after the deletion.
 	Name string `json:"name"`
-	// What happened at the center: disabled, removed, deleted or reduced. "removed" means no longer selected for the site. "reduced" means
-	// that a password, session, membership or permission was taken away.
+	// What happened at the center: disabled, removed, deleted or reduced. "removed" means that the resource is no longer selected for the
+	// site. "reduced" means that a password, session, membership or permission was taken away.
 	Change string `json:"change"`
 }
 
-// ExtendFeedRequest uses a code from the center to delay the expiry of this site's feed (its copy of the center's users and applications).
+// ExtendFeedRequest delays the expiry of this site's feed (its copy of the center's users and applications). The request needs an extension
+// code from the center.
 type ExtendFeedRequest struct {
 	Code string `json:"code"`
 }
 
-// FeedExtensions says how a site's current feed can still be extended.
+// FeedExtensions are the remaining options for delaying the expiry of a site's feed (its copy of the center's data).
 type FeedExtensions struct {
 	// The maximum number of seconds by which an extension code can extend the feed. 0 if the feed allows no extension code.
 	MaxExtension int64 `json:"max_extension"`
-	// CodeUsed says that a code has extended this feed.
+	// Whether an extension code has already been used for this feed.
 	CodeUsed bool `json:"code_used"`
 	// The number of seconds by which two site administrators together can extend the feed after it has expired. 0 if the feed allows no
 	// emergency extension.
 	EmergencyExtension int64 `json:"emergency_extension"`
 	// Whether two administrators have used the emergency extension.
 	EmergencyUsed bool `json:"emergency_used"`
-	// The username of the administrator who has requested an emergency extension. Set until a second administrator confirms the request.
+	// The username of the administrator who has requested an emergency extension. The field is cleared when a second administrator confirms
+	// the request.
 	EmergencyRequestedBy string `json:"emergency_requested_by,omitzero"`
 }
 
-// SiteAccounts are the people to whom a site has given access locally, as of its last report.
+// SiteAccounts are the accounts to which a site's own administrators have given access, according to the site's last report.
 type SiteAccounts struct {
-	// The site's local accounts, and users from the center to whom the site has given extra roles or groups. Administrators come first.
+	// The accounts that were created at the site, and the accounts from the center that got extra roles or groups there. Administrators
+	// come first.
 	Accounts []SiteAccount `json:"accounts"`
 	// The total number of these accounts at the site. The list may be shorter, because a report has room for only several hundred accounts.
 	Total int `json:"total"`
-	// ReportedAt is the date of the report. Null if no report has listed accounts, as with a site on Keystone 0.3.0.
+	// The time of the site's report. Null if no report has listed accounts yet. Sites that run Keystone 0.3.0 do not report accounts.
 	ReportedAt *time.Time `json:"reported_at"`
 }
 
-// SiteAccount is an account to which a site has given access. It is either a local account of the site, or a user from the center who got
-// extra roles or groups there. The center cannot verify this data.
+// SiteAccount is an account to which a site's own administrators have given access. The account was either created at the site, or came
+// from the center and got extra roles or groups. The center cannot verify this data.
 type SiteAccount struct {
 	ID       string `json:"id"`
 	Username string `json:"username"` // The username. Empty if the center has disabled the account and the site no longer reports it.
-	// Whether the account was created at the site. For a user from the center, only the roles and groups that the site has added are listed.
+	// True if the account was created at the site, and false if it came from the center. For an account from the center, this entry lists
+	// only the roles and groups that the site has added.
 	Local bool `json:"local"`
-	// Active says that the account is not disabled, expired or blocked at the site.
+	// False if the account is disabled, expired or blocked at the site.
 	Active bool `json:"active"`
 	// Whether the account has administrative rights at the site.
 	Administrator   bool `json:"administrator"`
 	HasSecondFactor bool `json:"has_second_factor"`
 	// All roles that the site has given to the account, including through groups.
 	Roles []string `json:"roles"`
-	// Memberships are the roles and groups that the site has given directly.
+	// The roles and groups that the site has assigned directly to the account.
 	Memberships []SiteMembership `json:"memberships"`
 	// Whether the center has ordered the site to disable the account. The account stays active until the site imports a feed with that order.
 	DisabledByCenter bool `json:"disabled_by_center"`
 }
 
-// SiteMembership is a role or group that a site has given.
+// SiteMembership is a role or group that a site's own administrators have given to an account.
 type SiteMembership struct {
-	Kind  string    `json:"kind"` // role or group
+	Kind  string    `json:"kind"` // Either `role` or `group`.
 	Name  string    `json:"name"`
 	Until time.Time `json:"until,omitzero"`
 }
@@ -116,7 +123,7 @@ func (u SiteAccessUser) Through() string {
 	return text
 }
 
-// SiteAccountRequest names a local account of a site.
+// SiteAccountRequest identifies an account that was created at a site.
 type SiteAccountRequest struct {
-	Account string `json:"account"` // The account's ID, or its username in the site's last report.
+	Account string `json:"account"` // The account's ID, or its username as shown in the site's last report.
 }

@@ -22,32 +22,33 @@ const (
 	NotReadyFeedExpired          = "feed_expired"
 )
 
-// SiteReadiness says who could not sign in at a site now, as far as the center knows.
+// SiteReadiness is a report of the people who would be unable to sign in at a site now. The report is based on the center's data.
 type SiteReadiness struct {
 	Site     string `json:"site"`      // The name of the site.
-	Ready    int    `json:"ready"`     // how many of the selected people could sign in
-	NotReady int    `json:"not_ready"` // How many of the selected people could not sign in.
-	// Up to 100 of the people who could not sign in.
+	Ready    int    `json:"ready"`     // How many of the people selected for the site would be able to sign in there.
+	NotReady int    `json:"not_ready"` // How many of the people selected for the site would be unable to sign in there.
+	// Up to 100 of the people who would be unable to sign in.
 	People []UnreadyPerson `json:"people"`
 	// The cursor for the next page, or null on the last page.
 	NextCursor *string `json:"next_cursor"`
 }
 
-// UnreadyPerson is somebody who could not sign in at a site.
+// UnreadyPerson is a person who would be unable to sign in at a site now.
 type UnreadyPerson struct {
 	ID       string `json:"id"`
 	Username string `json:"username"`
-	Reason   string `json:"reason"` // a code, such as needs_setup_code
-	Advice   string `json:"advice"` // A sentence that gives the reason and says how to fix it.
+	Reason   string `json:"reason"` // Why the person would be unable to sign in, as a code such as needs_setup_code.
+	Advice   string `json:"advice"` // A sentence that explains the problem, and how an administrator can fix it.
 }
 
-// PersonSites says at which sites a person could sign in now.
+// PersonSites are the sites that receive a person's account. Each entry says whether the person could sign in there now.
 type PersonSites struct {
 	Sites []PersonSite `json:"sites"` // All sites that receive the person's account.
-	// MayChoosePassword says that the person signs in through OpenID Connect or SAML, and can choose a password for sites.
+	// Whether the person can choose a separate password for sites. This option is for people who sign in through an OpenID Connect or SAML
+	// identity provider.
 	MayChoosePassword bool `json:"may_choose_password"`
-	// When the person chose their password for sites. For an LDAP user, when Keystone cached the directory password. Null if the center
-	// stores no such password.
+	// When the person chose their separate password for sites. For an LDAP user, this is when Keystone cached the directory password. Null
+	// if the center stores neither password.
 	PasswordSetAt *time.Time `json:"password_set_at"`
 }
 
@@ -56,19 +57,19 @@ type PersonSite struct {
 	Name   string `json:"name"`            // The name of the site.
 	URL    string `json:"url"`             // The URL at which people sign in at the site.
 	Ready  bool   `json:"ready"`           // Whether the person could sign in at the site now.
-	Reason string `json:"reason,omitzero"` // Why the person could not sign in, as a code such as needs_setup_code.
-	Advice string `json:"advice,omitzero"` // A sentence that explains why the person could not sign in, and how an administrator can fix that.
-	// LastSignIn is the person's latest sign-in that the site has reported.
+	Reason string `json:"reason,omitzero"` // Why the person would be unable to sign in, as a code such as needs_setup_code.
+	Advice string `json:"advice,omitzero"` // A sentence that explains the problem, and how an administrator can fix it.
+	// When the person last signed in at the site, according to the site's reports.
 	LastSignIn *time.Time `json:"last_sign_in"`
 }
 
-// PasswordForSitesRequest chooses a password that works at sites only.
+// PasswordForSitesRequest sets a password that works only at sites (remote clusters).
 type PasswordForSitesRequest struct {
 	NewPassword string `json:"new_password"`
 }
 
-// SiteReview lists the people whom sites blocked after the center was restored from a backup. Their access had been revoked, and the
-// restore undid the revocation.
+// SiteReview holds the people whom sites blocked after the center was restored from a backup. These people had lost their access, but the
+// restore brought that access back.
 type SiteReview struct {
 	People []ReviewedPerson `json:"people"` // The people, sorted by username.
 }
@@ -80,19 +81,19 @@ type ReviewedPerson struct {
 	Username string `json:"username"` // The username. Empty if the account was deleted.
 	// The sites that still blocked the user when they last reported to the center.
 	Sites []string `json:"sites"`
-	// Whether the center has lifted the block. If so, the sites that are still listed have not confirmed the change yet.
+	// Whether the center has removed the block. If so, the field `sites` lists the sites that have not confirmed the removal yet.
 	Lifted bool `json:"lifted"`
 }
 
-// EndSiteReviewRequest lifts the blocks that sites set automatically after the center was restored from a backup.
+// EndSiteReviewRequest unblocks users whom sites blocked automatically after the center (your main cluster) was restored from a backup.
 type EndSiteReviewRequest struct {
 	Users []string `json:"users,omitzero"` // up to 500 usernames or ids
 	// Set to true to unblock everybody. You then don't have to list the users.
 	Everybody bool `json:"everybody,omitzero"`
 }
 
-// SiteHoldings lists the clients that were sent to a site. For each client, it shows the keys and addresses that are removed when the
-// site is retired.
+// SiteHoldings are the clients that were sent to a site. Each entry shows which keys and addresses Keystone removes from the client when
+// you retire the site.
 type SiteHoldings struct {
 	Clients []HeldClient `json:"clients"` // The clients, sorted by client_id.
 }
@@ -100,12 +101,13 @@ type SiteHoldings struct {
 // HeldClient is a client that was copied to a site.
 type HeldClient struct {
 	ClientID string `json:"client_id"`
-	// Whether the client still uses keys or certificates that were sent to the site. Retiring the site removes them from the client, which
-	// affects all sites.
+	// Whether the client still uses keys or certificates that were sent to the site. Retiring the site removes these keys and certificates
+	// from the client, which affects all other sites too.
 	Keys bool `json:"keys"`
 	// The client's redirect URIs, logout URIs and web origins that point to the site's host or its subdomains. Retiring the site removes
 	// these addresses from the client.
 	Addresses []string `json:"addresses"`
-	// The client's other redirect URIs. If any of them lead to the site, remove them yourself.
+	// The client's other redirect URIs. Keystone keeps these URIs when you retire the site. If one of them leads to the site, remove it
+	// yourself.
 	OtherAddresses []string `json:"other_addresses"`
 }

@@ -2,9 +2,9 @@ package api
 
 import "time"
 
-// SiteProfileSpec creates or changes a profile. Fields that are left out stay as they are, and null restores the default.
+// SiteProfileSpec creates or changes a site profile. Fields that are left out stay as they are, and null restores the default.
 type SiteProfileSpec struct {
-	// Name has 1 to 50 lower-case letters, digits, dots, hyphens and underscores.
+	// The profile's name: 1 to 50 lowercase letters, digits, dots, hyphens and underscores.
 	Name        Patch[string] `json:"name,omitzero"`
 	Description Patch[string] `json:"description,omitzero"`
 	// The accounts of users with one of these roles are copied to every site that uses the profile. The accounts of Keystone
@@ -17,12 +17,12 @@ type SiteProfileSpec struct {
 	// The groups whose members become administrators of a site. This field alone does not copy any account to a site. The members must
 	// also be selected by the field `roles` or `groups`.
 	AdminGroups Patch[[]string] `json:"admin_groups,omitzero"`
-	// Whether to send all of each person's roles and groups. By default, the site gets only the roles and groups that are used to select
-	// its people, or that one of its clients uses.
+	// Whether to send all of each person's roles and groups to the site. By default, the site gets only two kinds: the roles and groups
+	// that select its people, and those that its clients use.
 	AllRoles Patch[bool] `json:"all_roles,omitzero"`
-	// NoPasswords sends no password hashes.
+	// Set to true to send no password hashes to the sites that use this profile.
 	NoPasswords Patch[bool] `json:"no_passwords,omitzero"`
-	// How many seconds a feed is valid: one hour to 365 days. The default is 14 days.
+	// How many seconds a feed (the site's copy of the center's data) is valid, from one hour to 365 days. The default is 14 days.
 	MaxAge Patch[int64] `json:"max_age,omitzero"`
 	// The maximum number of seconds by which an extension code can extend a feed: 0, or one hour to 90 days. The default is 14 days.
 	MaxExtension Patch[*int64] `json:"max_extension,omitzero"`
@@ -35,7 +35,7 @@ type SiteProfileSpec struct {
 	DropPeople bool `json:"drop_people,omitzero"`
 }
 
-// SiteSelection selects the user accounts and applications that are copied to a site.
+// SiteSelection holds the roles, groups and clients that decide which accounts and applications are copied to a site.
 type SiteSelection struct {
 	Roles       []string `json:"roles"`
 	Groups      []string `json:"groups"`
@@ -43,24 +43,27 @@ type SiteSelection struct {
 	AdminGroups []string `json:"admin_groups"`
 }
 
-// SiteProfile is a shared definition of the users and applications that the center sends to several sites.
+// SiteProfile is a set of settings that several sites share. The profile selects the users and applications that the center sends to those
+// sites.
 type SiteProfile struct {
 	ID          string `json:"id"`
 	Name        string `json:"name"`
 	Description string `json:"description"`
 	SiteSelection
-	AllRoles           bool              `json:"all_roles"`
-	NoPasswords        bool              `json:"no_passwords"`
-	MaxAge             int64             `json:"max_age"`             // seconds
-	MaxExtension       int64             `json:"max_extension"`       // seconds
-	EmergencyExtension int64             `json:"emergency_extension"` // seconds
-	Settings           map[string]string `json:"settings"`            // Security settings that the sites get instead of the center's values.
-	SiteCount          int               `json:"site_count"`          // How many sites use the profile, not counting retired sites.
+	AllRoles    bool  `json:"all_roles"`
+	NoPasswords bool  `json:"no_passwords"`
+	MaxAge      int64 `json:"max_age"` // How many seconds a feed (the site's copy of the center's data) is valid.
+	// The maximum number of seconds by which an extension code can delay the expiry of a feed.
+	MaxExtension int64 `json:"max_extension"`
+	// The maximum number of seconds by which two site administrators together can extend an expired feed.
+	EmergencyExtension int64             `json:"emergency_extension"`
+	Settings           map[string]string `json:"settings"`   // Security settings that the sites get instead of the center's values.
+	SiteCount          int               `json:"site_count"` // How many sites use the profile, not counting retired sites.
 	CreatedAt          time.Time         `json:"created_at"`
 	UpdatedAt          time.Time         `json:"updated_at"`
 }
 
-// SiteProfiles are all profiles.
+// SiteProfiles are all site profiles.
 type SiteProfiles struct {
 	Profiles []SiteProfile `json:"profiles"` // The profiles, sorted by name.
 }
@@ -79,28 +82,29 @@ const (
 	AttentionOlderRelease         = "older_release"         // it ignores the center's security settings
 )
 
-// SiteSummary counts the sites that are not retired.
+// SiteSummary holds the total number of sites, and the number of sites that need attention. Retired sites are not counted.
 type SiteSummary struct {
-	Sites         int `json:"sites"`
+	Sites         int `json:"sites"`          // The number of sites.
 	NeedAttention int `json:"need_attention"` // How many sites need attention for at least one reason.
-	// The number of sites for each reason, the most urgent first. A reason that applies to no site is left out.
+	// For each reason, how many sites need attention. The most urgent reason comes first. A reason is left out if it applies to no site.
 	Reasons []AttentionCount `json:"reasons"`
 }
 
-// AttentionCount is how many sites need attention for one reason.
+// AttentionCount is the number of sites that need attention for the same reason.
 type AttentionCount struct {
-	Reason string `json:"reason"` // The reason, with the same values as a site's attention field.
-	Sites  int    `json:"sites"`
+	// Why the sites need attention. The possible values are the same as in a site's field `attention`.
+	Reason string `json:"reason"`
+	Sites  int    `json:"sites"` // The number of sites that need attention for this reason.
 }
 
-// SiteSettingDifference is a security setting that a site has made stricter.
+// SiteSettingDifference is a security setting that is stricter at a site than the center requires.
 type SiteSettingDifference struct {
 	Name     string `json:"name"`
-	Required string `json:"required"` // the value that the center sends
-	AtSite   string `json:"at_site"`  // the value in the site's last report
+	Required string `json:"required"` // The value that the center requires.
+	AtSite   string `json:"at_site"`  // The value at the site, according to the site's last report.
 }
 
-// SiteLoss is an application or another item that a change removes from sites. It is never a person.
+// SiteLoss is an application or another item that a change removes from sites. People are not listed as such items.
 type SiteLoss struct {
 	Text  string   `json:"text"`  // A sentence that describes the loss, such as "The application wiki is removed."
 	Count int      `json:"count"` // The number of affected sites.

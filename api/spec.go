@@ -22,12 +22,12 @@ type ClientOptions struct {
 	SecondFactor Patch[bool] `json:"second_factor,omitzero"`
 	// Additional claims that the application gets about people, by name. If you send this field, it replaces all existing entries.
 	Claims Patch[map[string]Claim] `json:"claims,omitzero"`
-	// Up to 5 Android apps in which users can sign in with their Keystone passkeys. Adding an app needs all administrative rights.
+	// Up to 5 Android apps in which users can sign in with their Keystone passkeys. To add an app, you need all administrative scopes.
 	AndroidApps Patch[[]AndroidApp] `json:"android_apps,omitzero"`
-	// Up to 5 apps for iOS and macOS in which users can sign in with their Keystone passkeys. Adding an app needs all administrative rights.
+	// Up to 5 apps for iOS and macOS in which users can sign in with their Keystone passkeys. To add an app, you need all administrative
+	// scopes.
 	AppleApps Patch[[]AppleApp] `json:"apple_apps,omitzero"`
-	// Up to 5 websites that can add passkeys although they are outside the passkey domain. Adding a website needs all administrative
-	// rights.
+	// Up to 5 websites outside the passkey domain on which users can add passkeys. To add a website, you need all administrative scopes.
 	PasskeyOrigins Patch[[]string] `json:"passkey_origins,omitzero"`
 	// Whether the client's redirect and logout URIs may use http:// with any host. Anybody who can read that traffic can sign in as the
 	// client's users.
@@ -45,10 +45,10 @@ type ClientOptions struct {
 	// Whether the client gets Keycloak-compatible tokens. Its access tokens then have claims such as realm_access, and its refresh tokens
 	// are JWTs.
 	KeycloakTokens Patch[bool] `json:"keycloak_tokens,omitzero"`
-	// Whether the client gets only the roles in token_roles, even if that list is empty.
+	// If true, the client's tokens contain only the roles in token_roles. If that list is empty, the tokens then contain no roles.
 	LimitRoles Patch[bool] `json:"limit_roles,omitzero"`
-	// If this list is not empty, only these roles appear in the client's tokens and claims. An empty list means all of the person's roles, or
-	// no roles if limit_roles is set.
+	// The roles that may appear in the client's tokens and claims. If this list is empty, all of the person's roles appear, unless
+	// limit_roles is true.
 	TokenRoles Patch[[]string] `json:"token_roles,omitzero"`
 	// Roles to put into the client's own service tokens if keycloak_tokens is on. These roles give the client no scopes.
 	ServiceRoles Patch[[]string] `json:"service_roles,omitzero"`
@@ -62,8 +62,10 @@ type ClientOptions struct {
 	// Set to `ldap` or `radius` for an application that sends users' passwords to Keystone instead of getting tokens. The protocol can't be
 	// changed later.
 	Protocol Patch[string] `json:"protocol,omitzero"`
-	// Which passwords an LDAP or RADIUS client accepts: `default`, `device`, `with-code` or `alone`. To choose `alone`, you need all
-	// administrative scopes.
+	// Which passwords an LDAP or RADIUS client accepts. `device` accepts only device passwords. `default` also accepts the account password
+	// if the user has no second factor and needs none. `alone` accepts device passwords and every user's account password. `with-code`
+	// accepts only the account password together with a code from an authenticator app. To choose `alone`, you need all administrative
+	// scopes.
 	Passwords Patch[string] `json:"passwords,omitzero"`
 	// The VLANs, attributes and other settings of a RADIUS client. If you send this field, it replaces the whole object.
 	RADIUS Patch[*RADIUSOptions] `json:"radius,omitzero"`

@@ -19,47 +19,47 @@ type SSHKey struct {
 	CreatedAt   time.Time `json:"created_at"`
 	// Whether the key was added after a sign-in with a second factor. Hosts that require a second factor accept only such keys.
 	SecondFactor bool `json:"second_factor"`
-	// Whether the key is suspended. A key is suspended if the person added it after signing in without a second factor, and a second
-	// factor is now required.
+	// Whether the key is suspended. This happens if a second factor is now required, but the person did not use one when adding the key.
 	Suspended bool `json:"suspended,omitzero"`
-	// Whether the key comes from the center of this site.
+	// Only at a site: whether the key was copied from the center (your main cluster).
 	Fed bool `json:"fed,omitzero"`
 }
 
 // SSHCertificate is a short-lived certificate for one person and one group of Linux hosts.
 type SSHCertificate struct {
 	ID          string    `json:"id"`
-	Serial      uint64    `json:"serial"`      // which sshd logs
-	ClientID    string    `json:"client_id"`   // of the hosts
+	Serial      uint64    `json:"serial"`      // The serial number, which appears in sshd's log.
+	ClientID    string    `json:"client_id"`   // The client_id of the client that represents the Linux hosts.
 	PosixName   string    `json:"posix_name"`  // The name of the person's account on the hosts.
 	Principal   string    `json:"principal"`   // The certificate's only principal.
 	Fingerprint string    `json:"fingerprint"` // The fingerprint of the key that was signed.
 	CreatedAt   time.Time `json:"created_at"`
-	ExpiresAt   time.Time `json:"expires_at"` // when it stops working
+	ExpiresAt   time.Time `json:"expires_at"` // When the certificate expires.
 	// The certificate, in the format of a -cert.pub file. It is shown only in the response that issues it.
 	Certificate string `json:"certificate,omitzero"`
 }
 
 // SSHCredentials are the SSH keys and certificates of one person.
 type SSHCredentials struct {
-	Keys         []SSHKey         `json:"keys"`         // oldest first
+	Keys         []SSHKey         `json:"keys"`         // The SSH keys, oldest first.
 	Certificates []SSHCertificate `json:"certificates"` // The certificates that are neither expired nor revoked, oldest first.
 }
 
-// SSHLoginRequest begins a sign-in for an SSH certificate.
+// SSHLoginRequest starts the sign-in that a person needs to get an SSH certificate.
 type SSHLoginRequest struct {
-	ClientID string `json:"client_id"` // The client_id of the group of Linux hosts.
+	ClientID string `json:"client_id"` // The client_id of the client that represents the Linux hosts.
 }
 
-// SSHCertificateRequest asks for an SSH certificate after a sign-in.
+// SSHCertificateRequest gets an SSH certificate after the person has signed in.
 type SSHCertificateRequest struct {
 	DeviceCode string `json:"device_code"` // The device code from the response that started the sign-in.
 	PublicKey  string `json:"public_key"`  // The public key to sign.
 }
 
-// SSHAuthority signs the SSH certificates of a cluster.
+// SSHAuthority is the certificate authority that signs the cluster's SSH certificates.
 type SSHAuthority struct {
-	PublicKey   string    `json:"public_key"`  // The authority's public key. Put it in the file that sshd's TrustedUserCAKeys setting names.
+	// The authority's public key. Put this key in the file that is configured as TrustedUserCAKeys for sshd.
+	PublicKey   string    `json:"public_key"`
 	Fingerprint string    `json:"fingerprint"` // The fingerprint of the authority's key, as shown by ssh-keygen -l.
 	CreatedAt   time.Time `json:"created_at"`
 }

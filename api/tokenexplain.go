@@ -1,20 +1,21 @@
 package api
 
-// TokenQuestion asks whether a token is active, and if not, why.
+// TokenQuestion checks whether a token is active. If the token is not active, the response explains why.
 type TokenQuestion struct {
 	Token string `json:"token"` // an access token or an API key
-	// The client that would introspect the token. By default, Keystone answers as if the client may introspect every token.
+	// Set this field to get the result that a specific client would get by introspection. By default, Keystone answers as it would for a
+	// client that may introspect every token.
 	ClientID string `json:"client_id,omitzero"`
 }
 
-// TokenExplanation gives the introspection result for a token, and the reason for that result.
+// TokenExplanation is the introspection result for a token, with the reason for that result.
 type TokenExplanation struct {
 	Active bool `json:"active"`
-	// `active`, or the reason as a code, such as `expired`, `revoked` or `wrong_audience`.
+	// The value is `active` for an active token. Otherwise it is a code such as `expired`, `revoked` or `wrong_audience`.
 	Reason      string   `json:"reason"`
 	Explanation string   `json:"explanation"`     // A sentence that explains the reason.
-	Remedy      string   `json:"remedy,omitzero"` // what to do about it
-	Notes       []string `json:"notes"`           // why a service may refuse the token although it is active
+	Remedy      string   `json:"remedy,omitzero"` // How to solve the problem.
+	Notes       []string `json:"notes"`           // Reasons why a service might refuse the token even though it is active.
 	Genuine     bool     `json:"genuine"`         // whether this cluster issued the token
 	// The claims in the token. They may be forged unless `genuine` is true.
 	Claims map[string]any `json:"claims,omitzero"`

@@ -4,8 +4,9 @@ import "time"
 
 // RegisterRequest creates an account for the caller. The request can't ask for any permissions.
 type RegisterRequest struct {
-	Username string `json:"username"`       // Up to 50 characters: letters from one alphabet, digits, dots, underscores, hyphens and apostrophes.
-	Email    string `json:"email,omitzero"` // The email address. It is required only if registration needs a confirmed address.
+	Username string `json:"username"` // Up to 50 characters: letters from one alphabet, digits, dots, underscores, hyphens and apostrophes.
+	// The email address. It is required only if Keystone is configured to confirm the addresses of people who register.
+	Email    string `json:"email,omitzero"`
 	Password string `json:"password"`
 	ProfileChange
 }
@@ -18,13 +19,13 @@ type CreateUserRequest struct {
 	ProfileChange
 	// The names of the user's roles. The default is the role that newly registered users get.
 	Roles      []string `json:"roles,omitzero"`
-	Groups     []string `json:"groups,omitzero"`      // names
+	Groups     []string `json:"groups,omitzero"`      // The names of the groups that the user joins.
 	IsVerified bool     `json:"is_verified,omitzero"` // Whether the email address is already verified.
 	// Whether to create the account without a password, so that nobody can sign in to it yet. Invite the user afterward with a setup link.
 	WithoutPassword bool `json:"without_password,omitzero"`
-	// MustChangePassword makes the password temporary: the person has to choose another one on the sign-in page.
+	// Set to true to make the password temporary. The person must then choose a new password on the sign-in page.
 	MustChangePassword bool `json:"must_change_password,omitzero"`
-	// ExpiresAt is when the account stops working. If this field is absent, the account does not expire.
+	// When the account stops working. If this field is absent, the account does not expire.
 	ExpiresAt *time.Time `json:"expires_at,omitzero"`
 }
 
@@ -32,15 +33,15 @@ type CreateUserRequest struct {
 type User struct {
 	ID       string `json:"id"`
 	Username string `json:"username"`
-	Email    string `json:"email"` // empty if the user has none
-	// PendingEmail is the address that the person asked for and has not verified yet.
+	Email    string `json:"email"` // The user's email address. Empty if the user has none.
+	// The new email address that the person has entered but not verified yet.
 	PendingEmail string `json:"pending_email,omitzero"`
 	Profile
 	FullName    string     `json:"full_name"`
 	IsActive    bool       `json:"is_active"`
 	IsVerified  bool       `json:"is_verified"`
 	IsSuperuser bool       `json:"is_superuser"`
-	Roles       []string   `json:"roles"`      // names
+	Roles       []string   `json:"roles"`      // The names of the roles that were assigned directly to the user.
 	Scopes      []string   `json:"scopes"`     // The names of the scopes that the person has through all roles.
 	LastLogin   *time.Time `json:"last_login"` // When the person last signed in. Null if they never did.
 	CreatedAt   time.Time  `json:"created_at"`
@@ -63,25 +64,30 @@ type User struct {
 
 	Posix // only in responses of the administration API
 
-	NoPassword         bool `json:"no_password,omitzero"`          // Keystone has no password for the account
-	MustChangePassword bool `json:"must_change_password,omitzero"` // the person has to choose another password on the sign-in page
+	NoPassword bool `json:"no_password,omitzero"` // True if Keystone has no password for the account.
+	// Whether the person must choose a new password on the sign-in page.
+	MustChangePassword bool `json:"must_change_password,omitzero"`
 	// When the account stops working. Absent if the account does not expire.
 	ExpiresAt          *time.Time `json:"expires_at,omitzero"`
 	SetupLinkExpiresAt *time.Time `json:"setup_link_expires_at,omitzero"` // When the invitation or reset link expires. Only set while the link is unused.
 	SetupLinkDelivery  string     `json:"setup_link_delivery,omitzero"`   // The value is "queued" or "failed" if the email with the invitation or reset link has not been sent.
 
-	HasSecondFactor bool `json:"has_second_factor,omitzero"` // the person has set up a passkey, an authenticator app, or codes by email or SMS
-	IsInvited       bool `json:"is_invited,omitzero"`        // the person has never signed in, has no password, and has an invitation that still works
-	SelfRegistered  bool `json:"self_registered,omitzero"`   // Whether the email address was entered at self-registration and has not been verified yet.
+	// Whether the person has set up a passkey, an authenticator app, or codes by email or SMS.
+	HasSecondFactor bool `json:"has_second_factor,omitzero"`
+	// True if the person has a valid invitation, has no password, and has never signed in.
+	IsInvited      bool `json:"is_invited,omitzero"`
+	SelfRegistered bool `json:"self_registered,omitzero"` // Whether the email address was entered at self-registration and has not been verified yet.
 
-	// Why the account is locked: administrator or failed_sign_ins. Only set if the lock has no end date. In that case, locked_until has a
-	// placeholder date in the year 9998.
+	// Why the account is locked: administrator or failed_sign_ins. Present only if the lock has no end date. In that case, locked_until has
+	// a placeholder date in the year 9998.
 	LockedBy string `json:"locked_by,omitzero"`
 	// The reason why the help desk can't change this account, such as "is in the protected group Finance". Only in responses of the
 	// administration API.
 	ProtectedBecause string `json:"protected_because,omitzero"`
 
-	Fed          bool `json:"fed,omitzero"`           // Whether the account comes from the center of this site, and can only be changed there.
+	// Only at a site: whether the account was copied from the center (your main cluster). You can change such an account only at the
+	// center.
+	Fed          bool `json:"fed,omitzero"`
 	SitePassword bool `json:"site_password,omitzero"` // Whether the password was set at this site, and works only here.
 	Blocked      bool `json:"blocked,omitzero"`       // Whether the person is blocked at this site.
 	// Whether the person has no second factor yet, and needs a setup code from an administrator to add one. This applies only at a site.
@@ -91,7 +97,7 @@ type User struct {
 	AllowedActions []string `json:"allowed_actions,omitzero"`
 }
 
-// Session is one login of a person.
+// Session is one sign-in of a person.
 type Session struct {
 	ID           string    `json:"session_id"`
 	IPAddress    string    `json:"ip_address"`
@@ -115,7 +121,7 @@ type UserSession struct {
 	UserID   string `json:"user_id"`
 	Username string `json:"username"`
 	ClientID string `json:"client_id"` // The application that the session belongs to. Empty if there is none.
-	// The caller may end this session.
+	// Whether the caller may end this session.
 	MayEnd bool `json:"may_end,omitzero"`
 }
 
@@ -125,7 +131,7 @@ type UserSessions struct {
 	Next     string        `json:"next,omitzero"` // To get more sessions, send this value in the parameter `after`. Absent if there are no more.
 }
 
-// Page says which page of a list a response contains.
+// Page is the position of one page within a list.
 type Page struct {
 	Total   int `json:"total"`
 	Number  int `json:"page"`
@@ -135,13 +141,12 @@ type Page struct {
 	NextCursor *string `json:"next_cursor"`
 }
 
-// SessionsEnded says how many sessions were ended.
+// SessionsEnded is the result of ending sessions, with the number of ended sessions.
 type SessionsEnded struct {
 	Message            string `json:"message"`
 	SessionsTerminated int    `json:"sessions_terminated"`
 	// The credentials that the user or client had created for others, if any. Only in the response to a lock-down.
 	MadeForOthers *MadeCredentials `json:"made_for_others,omitzero"`
-	// UnconfirmedDevices is only in the answer to a lock-down or a block. It lists the RADIUS devices to which the person may still be
-	// connected.
+	// The RADIUS devices to which the person may still be connected. Only in the response to locking down or blocking a user.
 	UnconfirmedDevices *[]UnconfirmedDevice `json:"unconfirmed_devices,omitempty"`
 }

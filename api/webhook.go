@@ -29,16 +29,16 @@ type Webhooks struct {
 	Webhooks []Webhook `json:"webhooks"`
 }
 
-// Receiver is a service that gets security events by the Shared Signals Framework. The service manages its own event stream.
+// Receiver is a service that gets security events through the Shared Signals Framework. The service manages its own event stream.
 type Receiver struct {
 	// The client that the service uses.
 	ClientID   string `json:"client_id"`
 	ClientName string `json:"client_name"`
-	// `push`: Keystone sends events to the URL. `poll`: the service asks for them.
+	// How the service gets events. With `push`, Keystone sends the events to the service's URL. With `poll`, the service fetches them.
 	Delivery string `json:"delivery"`
 	URL      string `json:"url,omitzero"`
-	// The state that the service has chosen (`active`, `paused` or `off`), or `behind`. The state `behind` means that delivery failed for a
-	// week, and undelivered events have since been removed from the audit log.
+	// One of `active`, `paused`, `off` or `behind`. The service itself chooses among the first three states. `behind` means that delivery
+	// failed for a week, and undelivered events have since been removed from the audit log.
 	State string `json:"state"`
 	// When the service stopped accepting events. Keystone keeps retrying until the events are delivered. Absent if delivery works.
 	FailingSince time.Time `json:"failing_since,omitzero"`
@@ -71,7 +71,7 @@ type WebhookSecret struct {
 	Secret string `json:"secret"`
 }
 
-// WebhookReplay says from which point events are sent again.
+// WebhookReplay resends a webhook's events, starting from a sequence number or a time.
 type WebhookReplay struct {
 	// Resend all events that come after this sequence number.
 	After *uint64 `json:"after,omitempty"`
@@ -79,14 +79,14 @@ type WebhookReplay struct {
 	From time.Time `json:"from,omitzero"`
 }
 
-// WebhookTest is the result of a test.
+// WebhookTest is the result of testing a webhook.
 type WebhookTest struct {
 	Works bool `json:"works"`
 	// The problem that the test found. Empty if the test passed.
 	Problem string `json:"problem"`
 }
 
-// WebhookMessage is the body of a request to a webhook.
+// WebhookMessage is the body that Keystone sends to a webhook's URL.
 type WebhookMessage struct {
 	// Up to 100 events, the oldest first.
 	Events []AuditEvent `json:"events"`

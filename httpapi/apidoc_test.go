@@ -55,6 +55,20 @@ func TestCommentsAreSentences(t *testing.T) {
 	f("", "It is in the header X-Auth-Code.", "It is in the header X-Auth-Code.")
 }
 
+func TestDescriptionsOmitTypeName(t *testing.T) {
+	f := func(name, comment, want string) {
+		t.Helper()
+		if got := description(withoutTypeName(comment, name), "", nil); got != want {
+			t.Errorf("%q became %q, want %q", comment, got, want)
+		}
+	}
+	f("Scope", "Scope is one permission.", "One permission.")
+	f("Keys", "Keys are all signing keys.", "All signing keys.")
+	f("Posix", "Posix holds the numeric IDs.", "The numeric IDs.")
+	f("KeyRequest", "KeyRequest issues a key.", "Issues a key.")
+	f("Key", "Keystone signs with this key.", "Keystone signs with this key.")
+}
+
 func apiDocSource(dir string) ([]byte, error) {
 	docs := map[string]string{}
 	files, err := filepath.Glob(filepath.Join(dir, "*.go"))
@@ -106,7 +120,7 @@ func collect(docs map[string]string, decl ast.Decl) {
 		if comment == nil {
 			comment = gen.Doc
 		}
-		docs[made.Name.Name] = description(comment.Text(), "", names)
+		docs[made.Name.Name] = description(withoutTypeName(comment.Text(), made.Name.Name), "", names)
 		for _, f := range fields.Fields.List {
 			text := strings.TrimSpace(f.Doc.Text() + f.Comment.Text())
 			for _, name := range f.Names {
@@ -116,6 +130,17 @@ func collect(docs map[string]string, decl ast.Decl) {
 			}
 		}
 	}
+}
+
+// withoutTypeName drops the name that begins a type's comment, and an "is", "are" or "holds" after it. Go's convention asks for the
+// name, but readers of the document see the description without the Go type.
+func withoutTypeName(comment, name string) string {
+	for _, opening := range []string{name + " is ", name + " are ", name + " holds ", name + " "} {
+		if rest, found := strings.CutPrefix(comment, opening); found {
+			return rest
+		}
+	}
+	return comment
 }
 
 func wireName(f *ast.Field) string {

@@ -11,8 +11,8 @@ type tag struct{ name, text string }
 var tags = []tag{
 	{"Authentication", "Obtain, refresh, check and revoke tokens. Bodies may be JSON or forms."},
 	{"OAuth 2.0", "The standard OAuth 2.0 endpoints, with form bodies and the errors of RFC 6749."},
-	{"Account", "Registration, and managing your own account."},
-	{"Sessions", "The own logins."},
+	{"Account", "Register an account, and manage your own account."},
+	{"Sessions", "List and end sessions, and sign out of browsers."},
 	{"Users", "Manage users."},
 	{"Clients", "Manage clients: the applications and services that get or introspect tokens."},
 	{"Groups", "Manage groups, which give their members roles and access to applications."},
@@ -25,10 +25,10 @@ var tags = []tag{
 	{"SSH", "Public keys and certificates for Linux hosts."},
 	{"Identity providers", "Other services with which people can sign in, such as Google and Microsoft."},
 	{"Webhooks", "Webhooks, to which Keystone sends the events of the audit log."},
-	{"Sites", "Manage sites: remote clusters that get their users from this cluster, and can sign people in without a connection to it."},
-	{"Center", "Operations at a site: import feeds, create reports, and block users."},
+	{"Sites", "Manage sites: remote clusters that get their users from this cluster, and can sign people in even without a connection to this cluster."},
+	{"Center", "Calls for a site (remote cluster): import data from the center (main cluster), create reports, and block users."},
 	{"Cluster", "The cluster's nodes, settings and statistics."},
-	{"Platform", "For monitors and tools."},
+	{"Platform", "Endpoints for monitoring and other tools."},
 }
 
 const aboutTheAPI = "Sign in users and clients, and let services check tokens.\n\n" +
@@ -57,7 +57,7 @@ var scopeTexts = map[string]string{
 	iam.ScopeAdminScopes: "Manage scopes", iam.ScopeAdminTokens: "Introspect and revoke other users' and clients' tokens",
 	iam.ScopeAdminPermissions: "Check the permissions of other users and clients", iam.ScopeAdminAudit: "Read the audit log", iam.ScopeAdminKeys: "Manage signing keys",
 	iam.ScopeAdminCluster: "See and manage the cluster", iam.ScopeAdminImport: "Import users, roles and clients from another system", iam.ScopeAdminBackup: "Back up and export all data",
-	iam.ScopeReadProfile: "Read one's own profile", iam.ScopeWriteProfile: "Change one's own profile",
+	iam.ScopeReadProfile: "Read your own profile", iam.ScopeWriteProfile: "Change your own profile",
 }
 
 // securitySchemes are the ways to say who calls. The token of the first and of the second is the same:
@@ -77,7 +77,7 @@ func securitySchemes(permissions []string) engine.Object {
 		}},
 		{"oauth2", engine.Object{
 			{"type", "oauth2"},
-			{"description", "The same token, obtained from the standard token endpoint. Each call lists the scope that it needs."},
+			{"description", "An access token from the standard OAuth token endpoint. Each call lists the scope that it needs."},
 			{"flows", engine.Object{{"password", flow}, {"clientCredentials", flow}}},
 		}},
 		{"clientBasic", engine.Object{
@@ -88,7 +88,7 @@ func securitySchemes(permissions []string) engine.Object {
 		{"metricsToken", engine.Object{
 			{"type", "http"},
 			{"scheme", "bearer"},
-			{"description", "The token for `/metrics` only, if `KEYSTONE_METRICS_TOKEN` is set."},
+			{"description", "The value of the setting `KEYSTONE_METRICS_TOKEN`, if it is set. This token works only for `/metrics`."},
 		}},
 	}
 }
@@ -97,7 +97,7 @@ var sharedParameters = map[string]engine.Object{
 	"page":     {{"name", "page"}, {"in", "query"}, {"description", "Page number, starting at 1."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}, {"default", 1}}}},
 	"per_page": {{"name", "per_page"}, {"in", "query"}, {"description", "Number of results on a page."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}, {"maximum", 100}, {"default", 20}}}},
 	"search":   {{"name", "search"}, {"in", "query"}, {"description", "Only results that contain this text, ignoring case. `%` and `_` are not wildcards."}, {"schema", engine.Object{{"type", "string"}}}},
-	"cursor":   {{"name", "cursor"}, {"in", "query"}, {"description", "The `next_cursor` of the previous page. No result is skipped or repeated, even if the list changes in the meantime. `page` is then ignored."}, {"schema", engine.Object{{"type", "string"}, {"maxLength", engine.MaxCursor}}}},
+	"cursor":   {{"name", "cursor"}, {"in", "query"}, {"description", "The `next_cursor` of the previous page. No result is skipped or repeated, even if the list changes in the meantime. If you send a cursor, the parameter `page` is ignored."}, {"schema", engine.Object{{"type", "string"}, {"maxLength", engine.MaxCursor}}}},
 	"IdempotencyKey": {
 		{"name", "Idempotency-Key"},
 		{"in", "header"},
@@ -108,18 +108,17 @@ var sharedParameters = map[string]engine.Object{
 	"Consistency": {
 		{"name", engine.HeaderConsistency},
 		{"in", "header"},
-		{"description", "How current the response must be. `strict`: it includes every change that was confirmed before the call. `bounded; ms=N`: it " +
-			"may be up to N milliseconds out of date. `local`: it may be out of date, without a limit. Without this header, the response " +
-			"includes every revocation made before the call. Only callers with client credentials can get an outdated response. Such a " +
-			"response has the header " +
-			"`Keystone-Staleness-Ms`."},
+		{"description", "How current the response must be. With `strict`, the response includes every change that was confirmed before the " +
+			"call. With `bounded; ms=N`, the response may be up to N milliseconds out of date. With `local`, there is no such limit. " +
+			"Without this header, the response includes every revocation made before the call. Only callers with client credentials can " +
+			"get an outdated response. Such a response has the header `Keystone-Staleness-Ms`."},
 		{"schema", engine.Object{{"type", "string"}, {"pattern", `^\s*([Ss]trict|[Ll]ocal|[Bb]ounded\s*;\s*ms=[0-9]{1,7})\s*$`}}},
 		{"example", "bounded; ms=500"},
 	},
 	"Strict": {
 		{"name", engine.HeaderConsistency},
 		{"in", "header"},
-		{"description", "`strict`: the response includes every change that was confirmed before the call. Without this header, the " +
+		{"description", "Send `strict` to get a response that includes every change that was confirmed before the call. Without this header, the " +
 			"response includes every revocation made before the call."},
 		{"schema", engine.Object{{"type", "string"}, {"pattern", `^\s*[Ss]trict\s*$`}}},
 		{"example", "strict"},
@@ -127,7 +126,7 @@ var sharedParameters = map[string]engine.Object{
 	"IfMatch": {
 		{"name", "If-Match"},
 		{"in", "header"},
-		{"description", "The `ETag` of the version that you have read. If the resource has changed since, nothing is changed and the response is 412."},
+		{"description", "The `ETag` of the version that you have read. If the resource has changed since then, Keystone refuses the request with status 412."},
 		{"schema", engine.Object{{"type", "string"}}},
 		{"example", `"` + engine.SampleID + `-2s"`},
 	},
@@ -142,22 +141,22 @@ var sharedParameters = map[string]engine.Object{
 
 var sharedHeaders = map[string]engine.Object{
 	"X-Request-ID":         {{"description", "The ID of the request, for finding it in the server's log."}, {"schema", engine.Object{{"type", "string"}}}, {"example", engine.SampleID}},
-	"Keystone-Index":       {{"description", "The response includes all changes up to this log index. The response to a change includes that change."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 1042}},
+	"Keystone-Index":       {{"description", "A position in the cluster's log. The response reflects all changes up to this position, including any change that this request made."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 1042}},
 	engine.HeaderStaleness: {{"description", "The response is at most this many milliseconds out of date. The header is absent if the response is current."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}}}, {"example", 120}},
 	engine.HeaderFeedAge: {{"description", "Only at a site: the age in seconds of the current feed (the site's copy of the center's " +
 		"data)."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 3600}},
 	"X-RateLimit-Limit":       {{"description", "The number of requests allowed in the current window, if the call has a rate limit."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 100}},
 	"X-RateLimit-Remaining":   {{"description", "The number of requests left in the current window."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 99}},
-	"X-RateLimit-Reset":       {{"description", "When the next request is allowed, in seconds since 1970."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", engine.SampleTime.Unix()}},
+	"X-RateLimit-Reset":       {{"description", "When the full limit will be available again if you send no more requests, in seconds since 1970."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", engine.SampleTime.Unix()}},
 	"X-Accel-Buffering":       {{"description", "Always `no`, which tells nginx to pass events on without buffering."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "no"}},
 	"X-Auth-Subject":          {{"description", "The `sub` of the token."}, {"schema", engine.Object{{"type", "string"}}}, {"example", engine.SampleID}},
 	"X-Auth-Type":             {{"description", "`access` for a person's token, or `service` for a client's own token."}, {"schema", engine.Object{{"type", "string"}, {"enum", []string{"access", "service"}}}}, {"example", "access"}},
 	"X-Auth-Client-Id":        {{"description", "The client that the token was issued to, or empty."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "billing"}},
-	"X-Auth-Username-Encoded": {{"description", "The username, percent-encoded like the claims."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "zo%C3%AB"}},
+	"X-Auth-Username-Encoded": {{"description", "The person's username, percent-encoded."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "zo%C3%AB"}},
 	"X-Auth-Username":         {{"description", "The person's username, or empty."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "alice"}},
 	"X-Auth-Scope":            {{"description", "The scopes of the token, separated by spaces."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "read:profile write:profile"}},
 	"X-Auth-Roles":            {{"description", "The person's roles, separated by spaces, or empty."}, {"schema", engine.Object{{"type", "string"}}}, {"example", "user"}},
 	"Retry-After":             {{"description", "Seconds to wait before trying again."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}}}, {"example", 12}},
-	"ETag":                    {{"description", "The version of the resource, for `If-Match` and caches."}, {"schema", engine.Object{{"type", "string"}}}, {"example", `"` + engine.SampleID + `-2s"`}},
+	"ETag":                    {{"description", "The version of the resource. Send this value in `If-Match` or `If-None-Match`."}, {"schema", engine.Object{{"type", "string"}}}, {"example", `"` + engine.SampleID + `-2s"`}},
 	"WWW-Authenticate":        {{"description", "On a 401, the accepted kinds of credentials. On a 403, the missing scope."}, {"schema", engine.Object{{"type", "string"}}}, {"example", `Bearer realm="keystone"`}},
 }

@@ -216,7 +216,7 @@ func (d *collector) responses(rt *engine.Route, about engine.Doc) engine.Object 
 	out := engine.Object{{strconv.Itoa(status), d.success(rt, about)}}
 	if about.Cached {
 		out = append(out, engine.Member{"304", engine.Object{
-			{"description", "Nothing has changed since the answer with this `ETag`."}, {"headers", d.headersOf(headerNames(rt, about))},
+			{"description", "The resource has not changed since the response with this `ETag`."}, {"headers", d.headersOf(headerNames(rt, about))},
 		}})
 	}
 	byStatus := map[int]string{}
