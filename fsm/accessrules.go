@@ -35,15 +35,15 @@ func checkNotInRules(tx *store.Tx, kind string, id iam.ID) error {
 	if naming := tx.ClientsNaming(id, 1); len(naming) > 0 {
 		c, _ := tx.Client(naming[0])
 		if slices.Contains(c.TokenRoles, id) || slices.Contains(c.ServiceRoles, id) || slices.ContainsFunc(c.RoleNames, func(n iam.RoleName) bool { return n.Role == id }) {
-			return iam.Errorf(iam.Conflict, "The client %s names this role in its token_roles, service_roles or role_names: change the client first.", c.ClientID)
+			return iam.Errorf(iam.Conflict, "The client %s uses this role in the field token_roles, service_roles or role_names. Change the client first.", c.ClientID)
 		}
 		if c.SudoGroup == id {
-			return iam.Errorf(iam.Conflict, "This group may use sudo on the Linux hosts of the client %s: change the client's sudo_group first.", c.ClientID)
+			return iam.Errorf(iam.Conflict, "The client %s allows this group to use sudo on Linux hosts. Change the client's field sudo_group first.", c.ClientID)
 		}
 		if slices.Contains(c.RADIUSSettings().Groups(), id) {
-			return iam.Errorf(iam.Conflict, "The client %s gives this group a VLAN or a RADIUS attribute: change the client first.", c.ClientID)
+			return iam.Errorf(iam.Conflict, "The client %s assigns a VLAN or a RADIUS attribute to this group. Change the client first.", c.ClientID)
 		}
-		return iam.Errorf(iam.Conflict, "The client %s names this %s in its allowed_%[2]ss or claims: change the client first.", c.ClientID, kind)
+		return iam.Errorf(iam.Conflict, "The client %s uses this %s in the field allowed_%[2]ss or claims. Change the client first.", c.ClientID, kind)
 	}
 	for _, p := range tx.SiteProfilesSelecting(id) {
 		return iam.Errorf(iam.Conflict, "The site profile %s uses this %s to select the users for its sites: change the profile first.", p.Name, kind)

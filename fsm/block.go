@@ -109,7 +109,7 @@ func (c *IssueFactorCode) apply(tx *store.Tx, m Meta) (any, error) {
 	case unusable != nil:
 		return nil, iam.Errorf(iam.Conflict, "This person can't sign in, so they can't use a code. %s", access.Usable(momentOf(tx, m), u).Reason(nil))
 	case !access.NeedsFactorCode(&tx.Reader, u):
-		return nil, iam.Errorf(iam.Conflict, "This person already has a second factor at this site, and can sign in with it to add another one. If they have lost it, reset their second factors first.")
+		return nil, iam.Errorf(iam.Conflict, "This person already has a second factor at this site, so they can sign in and add more factors themselves. If they have lost that factor, reset their second factors first.")
 	case tx.HasTicket(c.Digest):
 		return nil, iam.Errorf(iam.Conflict, "This ticket exists.")
 	}

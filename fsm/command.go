@@ -143,7 +143,7 @@ func Encode(origin Origin, at iam.Time, cmd Command) ([]byte, error) {
 	// An entry that cannot be read back would stop every node of the cluster, for ever. Text that is
 	// not UTF-8 is enough, and whoever sends a request chooses its bytes.
 	if _, _, err := decode(entry, Version()); err != nil {
-		return nil, iam.Errorf(iam.InvalidRequest, "The request contains text that is not valid UTF-8, or too many values.")
+		return nil, iam.Errorf(iam.InvalidRequest, "The request contains too many values, or contains text that is not valid UTF-8.")
 	}
 	return entry, nil
 }
@@ -204,7 +204,7 @@ func (f *FSM) Check(entry []byte) (at iam.Time, needs uint64, err error) {
 	}
 	switch {
 	case e.MinVersion > f.Version:
-		return 0, 0, iam.Errorf(iam.Conflict, "This change is not possible until all nodes run the newer Keystone: it needs command version %d, and the leader supports only version %d. Upgrade the other nodes.", e.MinVersion, f.Version)
+		return 0, 0, iam.Errorf(iam.Conflict, "This change is not possible until all nodes run the newer Keystone. The change needs command version %d (the rules for applying changes), but the leader supports only version %d. Upgrade the other nodes.", e.MinVersion, f.Version)
 	case err != nil:
 		return 0, 0, iam.Errorf(iam.InternalError, "The leader cannot make this change, because it runs another version of Keystone than the node that received the request.")
 	}
@@ -218,12 +218,12 @@ func decode(entry []byte, known uint64) (envelope, Command, error) {
 		return e, nil, fmt.Errorf("a log entry cannot be read: %w", err)
 	}
 	if e.Format != envelopeFormat || e.MinVersion > known {
-		return e, nil, fmt.Errorf("a log entry of format %d needs command version %d, and this Keystone knows format %d and version %d: start the newer version on this node too",
+		return e, nil, fmt.Errorf("a Raft log entry has format %d and needs command version %d, but this Keystone release supports only format %d and version %d: start the newer version on this node too",
 			e.Format, e.MinVersion, envelopeFormat, known)
 	}
 	build, exists := registry[e.Kind]
 	if !exists {
-		return e, nil, fmt.Errorf("a log entry holds a command of kind %d, which this Keystone does not know: start the newer version on this node too", e.Kind)
+		return e, nil, fmt.Errorf("a Raft log entry contains a command of kind %d, which this Keystone release does not support: start the newer version on this node too", e.Kind)
 	}
 	cmd := build()
 	if err := store.DecodeStrict(e.Payload, cmd); err != nil {

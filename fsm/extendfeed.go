@@ -81,7 +81,7 @@ func (c *ExtendFeed) extendByCode(tx *store.Tx, m Meta, head iam.FeedHead, term 
 
 // NoExtensionAllowed is the refusal of a code at a site whose feed allows none.
 func NoExtensionAllowed() *iam.Error {
-	return iam.Errorf(iam.Conflict, "This site's feed does not allow extension codes. The center must set --max-extension before it makes the feed.")
+	return iam.Errorf(iam.Conflict, "This site's feed does not allow extension codes. To allow them, set --max-extension at the center and import a new feed.")
 }
 
 func errExtensionTooShort(until, now iam.Time) error {
@@ -92,7 +92,7 @@ func (c *ExtendFeed) extendInEmergency(tx *store.Tx, m Meta, head iam.FeedHead, 
 	until, request := term.ValidUntil.Add(head.Allowance.Emergency()), term.Extensions
 	switch {
 	case head.Allowance.Emergency() == 0:
-		return iam.Errorf(iam.Conflict, "This site's feed does not allow an emergency extension. The center must set --emergency-extension before it makes the feed.")
+		return iam.Errorf(iam.Conflict, "This site's feed does not allow an emergency extension. To allow one, set --emergency-extension at the center and import a new feed.")
 	case request.Emergency:
 		return iam.Errorf(iam.Conflict, "The emergency extension has already been used for this feed, and it can be used only once. Import a new feed.")
 	case !term.Expired(m.At):

@@ -143,7 +143,7 @@ func (c *RemoveFactor) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, noFactor()
 	}
 	if u, ok := tx.User(c.User); ok && isLastFactor(tx, f) && NeedsSecondFactor(&tx.Reader, u) {
-		return nil, iam.Errorf(iam.Conflict, "This account needs a second factor, and this is its last one. Set up another second factor before you remove this one.")
+		return nil, iam.Errorf(iam.Conflict, "This account needs a second factor, so you can't remove its last one. Set up another second factor first.")
 	}
 	if m.Version >= 4 && isOnlyWayIn(tx, f) {
 		return nil, iam.Errorf(iam.Conflict, "This passkey is the only way to sign in to the account: add another passkey before you remove it.")

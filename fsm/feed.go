@@ -64,7 +64,7 @@ func (c *PutCenter) apply(tx *store.Tx, _ Meta) (any, error) {
 	case tx.SiteCount() > 0:
 		return nil, errIsCenter()
 	case !equal(center.Keys.ReportKey, c.Was):
-		return nil, iam.Errorf(iam.PreconditionFailed, "Somebody else made the keys of this site in the meantime: try again.")
+		return nil, iam.Errorf(iam.PreconditionFailed, "Somebody else created the keys of this site in the meantime: try again.")
 	default:
 		center.Keys = *c.Keys
 	}

@@ -66,7 +66,9 @@ func New(c Config) (*FSM, error) {
 	if err := f.understands(meta); err != nil {
 		return nil, err
 	}
-	c.Store.OnBroken(func(err error) { c.Fatal(fmt.Errorf("this node cannot keep its state and stops: %w", err)) })
+	c.Store.OnBroken(func(err error) {
+		c.Fatal(fmt.Errorf("this node is stopping, because it cannot store its data: %w", err))
+	})
 	f.applied.Store(meta.Index)
 	f.time.Store(int64(meta.Time))
 	f.needs.Store(meta.Needs)
@@ -343,7 +345,7 @@ func (f *FSM) Restore(source io.ReadCloser) error {
 	}
 	if err != nil {
 		// raft would log the error and go on with a state of which nobody knows what it is.
-		f.die(fmt.Errorf("a snapshot could not be put in place: %w", err))
+		f.die(fmt.Errorf("this node cannot replace its data with a snapshot: %w", err))
 	}
 	f.Restored()
 	f.hashes.add(meta.Index, meta.Hash)

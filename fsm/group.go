@@ -104,7 +104,7 @@ func checkGroup(tx *store.Tx, old, g iam.Group) error {
 		return iam.Errorf(iam.Conflict, "There are %d groups, which is the limit: delete some first.", iam.MaxGroups)
 	}
 	if old.ID.IsZero() && isUsedID(tx, g.ID) {
-		return iam.Errorf(iam.Conflict, "This id already belongs to a role or to a deleted group.")
+		return iam.Errorf(iam.Conflict, "A new group can't have this id, because the id belongs to a role or to a deleted group.")
 	}
 	if err := checkRoles(tx, g.Roles); err != nil || !lacks(old.Parents, g.Parents) {
 		return err
@@ -123,7 +123,7 @@ func checkNesting(tx *store.Tx, g iam.Group) error {
 		return err
 	}
 	if access.HoldingsOf(&tx.Reader, nil, g.Parents)[g.ID] {
-		return iam.Invalid("parents", "must not be the group itself, or a group inside it")
+		return iam.Invalid("parents", "must not include this group itself or any of its nested groups")
 	}
 	above := levels(g.Parents, func(id iam.ID) []iam.ID {
 		parent, _ := tx.Group(id)
@@ -131,7 +131,7 @@ func checkNesting(tx *store.Tx, g iam.Group) error {
 	})
 	within := levels([]iam.ID{g.ID}, func(id iam.ID) []iam.ID { return tx.GroupsInside(id, math.MaxInt) })
 	if above+within > iam.MaxGroupDepth {
-		return iam.Invalid("parents", "would nest groups more than %d deep", iam.MaxGroupDepth)
+		return iam.Invalid("parents", "must not nest groups more than %d levels deep", iam.MaxGroupDepth)
 	}
 	return nil
 }
@@ -194,7 +194,7 @@ func removeGroup(tx *store.Tx, m Meta, id iam.ID) error {
 		return err
 	}
 	if len(tx.GroupsInside(id, 1)) > 0 {
-		return iam.Errorf(iam.Conflict, "Other groups are inside this one: move or delete them first.")
+		return iam.Errorf(iam.Conflict, "This group contains other groups. Move or delete those groups first.")
 	}
 	return dropGroup(tx, m, id)
 }
@@ -253,7 +253,7 @@ func (c *ChangeMembers) event() Event { return Event{"group.members_changed", c.
 // Validate implements Command.
 func (c *ChangeMembers) Validate() error {
 	if len(c.Add)+len(c.Remove) > MaxMemberChanges {
-		return iam.Errorf(iam.InternalError, "Too many members for one command: at most %d.", MaxMemberChanges)
+		return iam.Errorf(iam.InternalError, "One change can add or remove at most %d members.", MaxMemberChanges)
 	}
 	return checkMoments(moment{"until", c.Until})
 }
@@ -352,7 +352,7 @@ func settleGroups(tx *store.Tx, old iam.User, u *iam.User) error {
 	}
 	u.Groups = slices.DeleteFunc(iam.SortedIDs(u.Groups), func(id iam.ID) bool { _, exists := tx.Group(id); return !exists })
 	if len(u.Groups) > iam.MaxGroupsOfUser {
-		return iam.Invalid("groups", "must have at most %d entries for one user", iam.MaxGroupsOfUser)
+		return iam.Invalid("groups", "must not put a user into more than %d groups", iam.MaxGroupsOfUser)
 	}
 	return nil
 }

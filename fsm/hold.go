@@ -27,12 +27,12 @@ func holdOfUpdatedClient(m Meta, old, n iam.Client) iam.Hold {
 }
 
 // lockedDownHere is why an import does not delete a user or client.
-const lockedDownHere = "it is locked down in Keystone, so only an administrator can delete it"
+const lockedDownHere = "this user or client is locked down in Keystone, so only an administrator can delete it"
 
 // keepHold returns the hold of an imported user or client, and whether it is active.
 func (b *importing) keepHold(here, theirs iam.Hold, active bool) (iam.Hold, bool) {
 	if b.m.Version >= 4 && active && !here.SourceMayEnable() {
-		b.note("is_active", "an administrator has disabled it in Keystone, so it stays disabled")
+		b.note("is_active", "this user or client stays disabled, because an administrator has disabled it in Keystone")
 		active = false
 	}
 	return nextHold(b.m, here, theirs, active), active

@@ -209,7 +209,7 @@ func TestImportKeepsPasswords(t *testing.T) {
 	m.wait(time.Minute)
 	m.do(&SetPassword{ID: id('u', 3), New: NewPassword{Hash: "set here", OldHash: "their better hash"}})
 	changed := with(theirs(3, "cat", "set there before"), func(u *iam.User) { u.PasswordChangedAt = m.now - 1 })
-	s.want("+0 ~0 =1 -0 !0; user unchanged password_hash: a password that is newer was set here and stays", people(changed))
+	s.want("+0 ~0 =1 -0 !0; user unchanged password_hash: the password was not imported, because the user has a newer password in Keystone", people(changed))
 	if got := m.userOf(id('u', 3)).PasswordHash; got != "set here" {
 		t.Errorf("the password that was set here is gone: %q", got)
 	}
@@ -229,7 +229,7 @@ func TestImportKeepsPasswords(t *testing.T) {
 	unusable := theirs(3, "cat", "$weird$")
 	unusable.User.PasswordHash = iam.UnusableHash
 	unusable.User.PasswordChangedAt = m.now + 2
-	s.want("+0 ~0 =1 -0 !0; user unchanged password_hash: the password that is set here stays", people(unusable))
+	s.want("+0 ~0 =1 -0 !0; user unchanged password_hash: Keystone can't check passwords against this hash, so the user keeps their current password", people(unusable))
 }
 
 // TestImportMendsUnusableHashes: a hash that nobody could verify gives way to what the source has now, though the source
@@ -240,8 +240,8 @@ func TestImportMendsUnusableHashes(t *testing.T) {
 	kept := func(hash string) ImportBatch {
 		return people(with(theirs(3, "cat", "$new$hash"), func(u *iam.User) { u.PasswordHash = hash }))
 	}
-	s.want("+1 ~0 =0 -0 !0; user created password_hash: it cannot be verified: a new password must be set", kept("!"))
-	s.want("+0 ~1 =0 -0 !0; user updated password_hash: it cannot be verified: a new password must be set", kept("!$new$hash"))
+	s.want("+1 ~0 =0 -0 !0; user created password_hash: Keystone can't check passwords against this hash: the user needs a new password", kept("!"))
+	s.want("+0 ~1 =0 -0 !0; user updated password_hash: Keystone can't check passwords against this hash: the user needs a new password", kept("!$new$hash"))
 	s.want("+0 ~0 =1 -0 !0", kept("!$new$hash"))
 	s.want("+0 ~1 =0 -0 !0", kept("$new$hash"))
 	s.want("+0 ~0 =1 -0 !0", kept("$new$hash"))
@@ -249,7 +249,7 @@ func TestImportMendsUnusableHashes(t *testing.T) {
 		t.Errorf("the hash is %q", got)
 	}
 	other := with(theirs(3, "cat", "$newer$hash"), func(u *iam.User) { u.PasswordHash, u.PasswordChangedAt = "!$newer$hash", m.now+1 })
-	s.want("+0 ~0 =1 -0 !0; user unchanged password_hash: the password that is set here stays", people(other))
+	s.want("+0 ~0 =1 -0 !0; user unchanged password_hash: Keystone can't check passwords against this hash, so the user keeps their current password", people(other))
 	if n := Needs(s.command(kept("!$new$hash"))); n != 2 {
 		t.Errorf("a node of version %d gets a hash that it would take for one of use", n)
 	}
@@ -276,7 +276,7 @@ func TestImportWithoutTimes(t *testing.T) {
 	s.want("+0 ~1 =0 -0 !0", timeless("three"))
 	m.wait(time.Second)
 	m.do(&SetPassword{ID: id('u', 3), New: NewPassword{Hash: "here", OldHash: "three"}})
-	s.want("+0 ~0 =1 -0 !0; user unchanged password_hash: a password that is newer was set here and stays", timeless("four"))
+	s.want("+0 ~0 =1 -0 !0; user unchanged password_hash: the password was not imported, because the user has a newer password in Keystone", timeless("four"))
 }
 
 // TestImportKeepsWhatWasChangedHere: the source changes what it changes, and nothing beside.
@@ -284,13 +284,13 @@ func TestImportKeepsWhatWasChangedHere(t *testing.T) {
 	m := peopled(t)
 	s := importInto(m)
 	cat := theirs(3, "cat", "h", "user", "nobody")
-	s.want("+1 ~0 =0 -0 !0; user created roles: there is no role of the name nobody", people(cat))
+	s.want("+1 ~0 =0 -0 !0; user created roles: there is no role named nobody", people(cat))
 	m.do(&LockDownUser{ID: id('u', 3)})
 	u := m.userOf(id('u', 3))
 	u.Email, u.DisplayName = "new@example.org", "Here"
 	m.do(&UpdateUser{User: u})
 	touched := with(cat, func(u *iam.User) { u.LastLogin = epoch })
-	s.want("+0 ~1 =0 -0 !0; user updated roles: there is no role of the name nobody", people(touched))
+	s.want("+0 ~1 =0 -0 !0; user updated roles: there is no role named nobody", people(touched))
 	if u := m.userOf(id('u', 3)); u.Active || u.Email != "new@example.org" || u.DisplayName != "Here" || u.LastLogin != epoch || !u.Has(roleUser) {
 		t.Errorf("what was changed here is lost: %+v", u)
 	}
@@ -386,11 +386,11 @@ func TestImportKeepsAnAdministrator(t *testing.T) {
 	s := importInto(m)
 	boss := theirs(1, "boss", "h", "admin")
 	s.want("+1 ~0 =0 -0 !0", people(boss))
-	const last = "; user refused is_active: this is the last active administrator here: appoint another one first"
+	const last = "; user refused is_active: this user is Keystone's last active administrator: create another administrator first"
 	s.want("+0 ~0 =0 -0 !1"+last, people(with(boss, func(u *iam.User) { u.Active = false })))
 	fired := theirs(1, "boss", "h")
 	s.want("+0 ~0 =0 -0 !1"+last, people(fired))
-	s.want("+0 ~0 =0 -0 !1; user refused id: this is the last active administrator here: appoint another one first",
+	s.want("+0 ~0 =0 -0 !1; user refused id: this user is Keystone's last active administrator: create another administrator first",
 		ImportBatch{Deleted: []ImportedKey{{iam.ImportUser, id('u', 1)}}})
 
 	super := with(theirs(2, "super", "h"), func(u *iam.User) { u.Superuser = true })
@@ -455,7 +455,7 @@ func TestImportOfManyHolders(t *testing.T) {
 		rows.Users = append(rows.Users, theirs(10+n, fmt.Sprint("u", n), "h", "clerk"))
 	}
 	s.bring(rows)
-	s.want("+0 ~0 =0 -0 !1; role refused id: it is held by more than 100 users: take it from them first", ImportBatch{Deleted: []ImportedKey{{iam.ImportRole, id('R', 1)}}})
+	s.want("+0 ~0 =0 -0 !1; role refused id: more than 100 users have this role: remove the role from these users first", ImportBatch{Deleted: []ImportedKey{{iam.ImportRole, id('R', 1)}}})
 	rows = ImportBatch{Deleted: []ImportedKey{{iam.ImportUser, id('u', 10)}}}
 	s.want("+0 ~0 =0 -1 !0", rows)
 	s.want("+0 ~0 =0 -1 !0", ImportBatch{Deleted: []ImportedKey{{iam.ImportRole, id('R', 1)}}})

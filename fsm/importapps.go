@@ -58,7 +58,7 @@ func (b *importing) apps(row ImportedUser, rec *iam.Imported) (changed bool) {
 		switch {
 		case here || slices.Contains(rec.Apps, f.ID):
 		case own:
-			b.note(fieldApps, "the source's authenticator app was not imported, because the user has set up a second factor in Keystone")
+			b.note(fieldApps, "the authenticator app was not imported, because the user has set up a second factor in Keystone")
 		default:
 			f.CreatedAt, f.LastUsed, f.Index = b.m.At, 0, b.m.Index
 			b.tx.PutFactor(f)

@@ -41,7 +41,7 @@ func TestImportedApps(t *testing.T) {
 		{"reset here", &ResetFactors{User: cat.User.ID}, withApps(cat, 1, 3), "+0 ~0 =1 -0 !0", ""},
 		{"a new one there", nil, withApps(cat, 4), "+0 ~1 =0 -0 !0", "4"},
 		{"codes here, and none there any more", &AddFactor{Factor: recovery(cat.User.ID, 8)}, withApps(cat), "+0 ~1 =0 -0 !0", ""},
-		{"a passkey here", &AddFactor{Factor: passkey(cat.User.ID, 9)}, withApps(cat, 5), "+0 ~0 =1 -0 !0; user unchanged authenticator_apps: the source's authenticator app was not imported, because the user has set up a second factor in Keystone", "9"},
+		{"a passkey here", &AddFactor{Factor: passkey(cat.User.ID, 9)}, withApps(cat, 5), "+0 ~0 =1 -0 !0; user unchanged authenticator_apps: the authenticator app was not imported, because the user has set up a second factor in Keystone", "9"},
 	} {
 		if c.here != nil {
 			m.do(c.here)

@@ -166,7 +166,8 @@ func DryRun(s *store.Store, now iam.Time, c *ImportBatch) (out ImportOutcome, er
 func (c *ImportBatch) apply(tx *store.Tx, m Meta) (any, error) {
 	state, known := tx.Import(c.Source)
 	if state.Cursor != c.After && !c.Rehearsal {
-		refusal := iam.Errorf(iam.Conflict, "The import is not at the position in after: read its cursor, and continue from there.")
+		refusal := iam.Errorf(iam.Conflict, "%s", m.wording("The import is at another place than this batch follows: read how far it has come and go on from there.",
+			"The field \"after\" does not match the import's stored position (cursor). Read the cursor, and continue from there."))
 		refusal.Fields = []iam.FieldError{{Field: "after", Message: "the cursor is " + state.Cursor}}
 		return nil, refusal
 	}
@@ -343,7 +344,7 @@ func (b *importing) named(field, what string, names []string, cache map[string]i
 		if len(missing) > most {
 			missing, more = missing[:most], " and more"
 		}
-		b.note(field, "there is no "+what+" of the name "+strings.Join(missing, ", ")+more)
+		b.note(field, "there is no "+what+b.m.wording(" of the name ", " named ")+strings.Join(missing, ", ")+more)
 	}
 	return distinct(found), len(missing) == 0
 }

@@ -141,7 +141,8 @@ func (b *importing) role(row ImportedRole) {
 		b.refuse(iam.ImportRole, r.ID, "id", goneHere(b.m))
 		return
 	case exists && here.Name != r.Name && (fixed(b.tx, here.Name) || !known || rec.Adopted):
-		b.refuse(iam.ImportRole, r.ID, "name", "the role keeps the name that it has here")
+		b.refuse(iam.ImportRole, r.ID, "name", b.m.wording("the role keeps the name that it has here",
+			"the import can't rename this role, so the role keeps its current name in Keystone"))
 		return
 	}
 	n := r
@@ -270,7 +271,8 @@ func (b *importing) client(row ImportedClient, last bool) (waits bool, err error
 	}
 	outcome := b.putClient(old, c, exists)
 	if b.unusable(c.SecretHash) && outcome != iam.ImportUnchanged {
-		b.note("client_secret_hash", "it cannot be verified: a new secret must be made")
+		b.note("client_secret_hash", b.m.wording("it cannot be verified: a new secret must be made",
+			"Keystone can't check secrets against this hash: create a new secret for the client"))
 	}
 	b.remember(iam.Imported{Kind: iam.ImportClient, ID: id, Marks: p.marks, Details: marks})
 	b.done(iam.ImportClient, id, outcome)
@@ -363,9 +365,11 @@ func (b *importing) takesSecret(here, source iam.Client, changed bool) bool {
 		return true
 	case !changed || source.SecretHash == here.SecretHash && bytes.Equal(source.SecretDigest, here.SecretDigest):
 	case here.SecretDigest != nil:
-		b.note("client_secret_hash", "a secret was made here and stays")
+		b.note("client_secret_hash", b.m.wording("a secret was made here and stays",
+			"the secret was not imported, because the client has a secret that was created in Keystone"))
 	case b.unusable(source.SecretHash):
-		b.note("client_secret_hash", "the secret that is set here stays")
+		b.note("client_secret_hash", b.m.wording("the secret that is set here stays",
+			"Keystone can't check secrets against this hash, so the client keeps its current secret"))
 	default:
 		return true
 	}

@@ -27,7 +27,7 @@ func (c *ImportBatch) hasDelegation() bool {
 // its holders would become the help desk or auditors.
 func (b *importing) renameBuiltInRole(role iam.Role) {
 	b.roles[role.Name] = iam.ID{}
-	b.note("name", "Keystone had a built-in role with the same name, which was renamed to "+moveBuiltInRole(b.tx, b.m, role))
+	b.note("name", "Keystone had a built-in role with the same name. The built-in role was renamed to "+moveBuiltInRole(b.tx, b.m, role))
 }
 
 // makeRoomForScope keeps an application's scope support:users and the help desk's apart. It refuses the row, and returns false, if
@@ -37,10 +37,10 @@ func (b *importing) makeRoomForScope(s iam.Scope) bool {
 		removeHelpDeskScope(b.tx, b.m)
 		clear(b.roles)
 		delete(b.scopes, s.Name)
-		b.note("name", "is also the name of Keystone's built-in help desk scope. The imported scope replaces the built-in one, so this cluster now has no help desk")
+		b.note("name", "this scope replaces Keystone's built-in help desk scope, which had the same name. This cluster now has no help desk")
 	}
 	if _, inUse := b.tx.Scope(iam.HelpDeskScopeID); inUse && b.m.Version >= iam.DelegationSince && isNamesakeOfHelpDeskScope(s) {
-		b.refuse(iam.ImportScope, s.ID, "name", "is also the name of Keystone's built-in help desk scope, which is in use: rename the scope in the source")
+		b.refuse(iam.ImportScope, s.ID, "name", "Keystone's built-in help desk scope has the same name and is in use. Rename your scope in the system that you import from")
 		return false
 	}
 	return true

@@ -69,7 +69,7 @@ func (b *importing) remove(key ImportedKey) (reason string) {
 		reason = b.removeRole(key.ID)
 	case iam.ImportGroup:
 		if removeGroup(b.tx, b.m, key.ID) != nil {
-			return "the group is still needed: a client or a site refers to it, it contains other groups, or the last administrator gets their role from it"
+			return "the group is still in use: a client or a site refers to the group, the group contains other groups, or the last administrator has the role admin through the group"
 		}
 	case iam.ImportUser:
 		u, _ := b.tx.User(key.ID)
@@ -80,7 +80,8 @@ func (b *importing) remove(key ImportedKey) (reason string) {
 			return lockedDownHere
 		}
 		if removeUser(b.tx, b.m, u) != nil {
-			return "this is the last active administrator here: appoint another one first"
+			return b.m.wording("this is the last active administrator here: appoint another one first",
+				"this user is Keystone's last active administrator: create another administrator first")
 		}
 	case iam.ImportClient:
 		c, _ := b.tx.Client(key.ID)
@@ -96,18 +97,20 @@ func (b *importing) remove(key ImportedKey) (reason string) {
 }
 
 // tooMuchAtOnce is why a row stays that others refer to, after a batch has changed thousands of rows.
-const tooMuchAtOnce = "it was not deleted yet, because this batch has already changed too many rows: the next run deletes it"
+const tooMuchAtOnce = "this row was not deleted, because the batch has already changed too many rows. The next run of the import will delete the row"
 
 func (b *importing) removeScope(id iam.ID) (reason string) {
 	s, _ := b.tx.Scope(id)
 	roles, clients := b.tx.RolesWithScope(id, maxDetached+1), b.tx.ClientsWithScope(id, maxDetached+1)
 	switch {
 	case administered(b.m, s.Name):
-		return "it is a scope of Keystone's own administration"
+		return b.m.wording("it is a scope of Keystone's own administration",
+			"Keystone's administrative scopes can't be deleted")
 	case b.m.later && len(roles)+len(clients) > 0:
 		return tooMuchAtOnce
 	case len(roles) > maxDetached || len(clients) > maxDetached:
-		return "it is held by more than 100 roles or clients: take it from them first"
+		return b.m.wording("it is held by more than 100 roles or clients: take it from them first",
+			"more than 100 roles or clients have this scope: remove the scope from them first")
 	}
 	for _, r := range roles {
 		r.Scopes = without(r.Scopes, id)
@@ -129,13 +132,15 @@ func (b *importing) removeRole(id iam.ID) (reason string) {
 	holders := b.tx.UsersWithRole(id, maxDetached+1)
 	switch {
 	case fixed(b.tx, r.Name):
-		return "it is a role that Keystone needs"
+		return b.m.wording("it is a role that Keystone needs",
+			"the roles admin, user and service, and the default role for new users, can't be deleted")
 	case checkRoleUnused(b.tx, id) != nil:
 		return "the role is still in use by a group, a client or a site"
 	case b.m.later && len(holders) > 0:
 		return tooMuchAtOnce
 	case len(holders) > maxDetached:
-		return "it is held by more than 100 users: take it from them first"
+		return b.m.wording("it is held by more than 100 users: take it from them first",
+			"more than 100 users have this role: remove the role from these users first")
 	}
 	for _, u := range holders {
 		if b.m.Version < 2 { // see demoted

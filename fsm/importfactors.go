@@ -21,7 +21,7 @@ func checkImportedFactors(r ImportedUser) error {
 			return iam.Invalid(fieldFactors, "must each have a UUID, a kind (passkey, recovery_codes, email or sms) and the fields that this kind requires")
 		}
 		if slices.ContainsFunc(r.Factors[:i], func(other iam.Factor) bool { return excludes(f, other) }) {
-			return iam.Invalid(fieldFactors, "must have different ids, and must not repeat any kind other than passkey")
+			return iam.Invalid(fieldFactors, "must each have a different id. A user can have several passkeys, but only one factor of each other kind")
 		}
 	}
 	return nil
@@ -71,7 +71,7 @@ func (b *importing) factors(row ImportedUser, rec *iam.Imported) (changed bool) 
 			changed = b.spendAsSource(stored, f) || changed
 		case slices.Contains(rec.Factors, f.ID):
 		case own || taken || len(all) >= iam.MaxFactors || slices.ContainsFunc(all, func(other iam.Factor) bool { return excludes(f, other) }):
-			b.note(fieldFactors, "the source's second factor was not imported, because the user has set up a second factor in Keystone")
+			b.note(fieldFactors, "the second factor was not imported, because the user has set up a second factor in Keystone")
 		default:
 			f.Index = b.m.Index
 			b.tx.PutFactor(f)

@@ -10,8 +10,8 @@ import (
 // get past it.
 
 const (
-	fedHere    = "it comes from the center of this site, so you must change it at the center"
-	heldByFeed = "it is still in use by data that comes from the center of this site"
+	fedHere    = "this row comes from the center of this site, so you must change the row at the center"
+	heldByFeed = "data from the center of this site still refers to this row"
 )
 
 // refusesFed leaves the row at hand out if the one that it would change is fed.

@@ -131,7 +131,7 @@ func (b *importing) mergedGroup(row ImportedGroup, g iam.Group, p *columnGroups,
 	if takes(groupSourcePart, row.Provider+theirs.ExternalID != "") {
 		provider, found := b.tx.ProviderByName(row.Provider)
 		if g.Provider, g.ExternalID = provider.ID, theirs.ExternalID; !found && row.Provider != "" {
-			b.note("provider", "there is no identity provider of this name")
+			b.note("provider", "there is no identity provider with this name")
 			p.forget(groupSourcePart)
 		}
 	}

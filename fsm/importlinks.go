@@ -15,7 +15,7 @@ func checkImportedLinks(r ImportedUser) error {
 	}
 	for _, l := range r.Links {
 		if l.User != r.User.ID || l.Check() != nil || !r.TellsLinks {
-			return iam.Invalid(fieldLinks, "must have a provider, a subject and an account of at most 255 characters")
+			return iam.Invalid(fieldLinks, "must each have a provider, a subject and an account of at most 255 characters")
 		}
 	}
 	return nil

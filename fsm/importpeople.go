@@ -72,7 +72,8 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	}
 	if _, taken := b.tx.ClientByClientID(id.String()); taken && !exists {
 		// Whoever reads the subject of a token must not take a program for a person.
-		return refuse("id", "is the client_id of a client")
+		return refuse("id", b.m.wording("is the client_id of a client",
+			"a client already uses this id as its client_id"))
 	}
 	rec.Kind, rec.ID = iam.ImportUser, id
 	u := b.merged(row, old, exists, p, &rec)
@@ -92,7 +93,8 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 		return refuse(refused.Field, refused.Message)
 	}
 	if exists && keepAnAdmin(b.tx, old, u) != nil {
-		return refuse("is_active", "this is the last active administrator here: appoint another one first")
+		return refuse("is_active", b.m.wording("this is the last active administrator here: appoint another one first",
+			"this user is Keystone's last active administrator: create another administrator first"))
 	}
 	outcome := b.takePosix(posixOwnerOfUser(u), row.Posix, b.putUser(old, u, exists))
 	apps, factors, links := b.apps(row, &rec), b.factors(row, &rec), b.links(row, &rec)
@@ -100,7 +102,8 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 		outcome = iam.ImportUpdated
 	}
 	if b.unusable(u.PasswordHash) && outcome != iam.ImportUnchanged && !(row.TellsLinks && len(b.tx.LinksOf(id)) > 0) {
-		b.note("password_hash", "it cannot be verified: a new password must be set")
+		b.note("password_hash", b.m.wording("it cannot be verified: a new password must be set",
+			"Keystone can't check passwords against this hash: the user needs a new password"))
 	}
 	rec.Marks, rec.Details = p.marks, marks
 	b.remember(rec)
@@ -207,9 +210,11 @@ func (b *importing) password(u *iam.User, source, old iam.User, changed bool, re
 	}
 	switch {
 	case newer:
-		b.note("password_hash", "a password that is newer was set here and stays")
+		b.note("password_hash", b.m.wording("a password that is newer was set here and stays",
+			"the password was not imported, because the user has a newer password in Keystone"))
 	case b.unusable(theirs):
-		b.note("password_hash", "the password that is set here stays")
+		b.note("password_hash", b.m.wording("the password that is set here stays",
+			"Keystone can't check passwords against this hash, so the user keeps their current password"))
 	default:
 		if u.PasswordChangedAt = when; rec.PasswordSet != 0 {
 			rec.PasswordSet = when
@@ -360,11 +365,12 @@ func (b *importing) session(s iam.LegacySession) {
 		return
 	case outlived(b.tx, s):
 		b.refuse(iam.ImportSession, s.ID, "issued_at", b.m.wording("everything that its user held at that time was taken back here",
-			"it was issued before all of its user's tokens were revoked in Keystone"))
+			"all tokens of this user were revoked in Keystone after this session's token was issued"))
 		return
 	}
 	if _, err := usableUser(b.tx, b.m, s.UserID); err != nil {
-		b.refuse(iam.ImportSession, s.ID, "user_id", "its user is not here or is disabled")
+		b.refuse(iam.ImportSession, s.ID, "user_id", b.m.wording("its user is not here or is disabled",
+			"the session's user does not exist in Keystone, or can't sign in"))
 		return
 	}
 	outcome := iam.ImportCreated

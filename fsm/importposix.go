@@ -43,7 +43,7 @@ func checkFormerPosix(f iam.FormerPosix) error {
 		return iam.Invalid("name_digests", "must be at most %d digests, each written like a UUID", iam.MaxFormerPosix)
 	}
 	if len(f.Numbers) > iam.MaxFormerPosix || slices.Contains(f.Numbers, 0) {
-		return iam.Invalid("numbers", "must be at most %d numbers that a user or a group can have", iam.MaxFormerPosix)
+		return iam.Invalid("numbers", "must list at most %d UIDs or GIDs, and must not include 0", iam.MaxFormerPosix)
 	}
 	return nil
 }
@@ -56,7 +56,7 @@ func (b *importing) formerPosix(theirs iam.FormerPosix) {
 	}
 	p, usable := owner.row(tx)
 	if !usable {
-		b.refuse(iam.ImportFormerPosix, theirs.Owner, "is_group", "must be true for a group and false for a user, but Keystone has the other kind under this id")
+		b.refuse(iam.ImportFormerPosix, theirs.Owner, "is_group", "does not match Keystone's data: use true if this id belongs to a group, and false if it belongs to a user")
 		return
 	}
 	names := reserveFormer(b, "name_digests", owner, &p.FormerNames, theirs.Names, tx.PosixDigestHolder)
@@ -84,10 +84,10 @@ func reserveFormer[T comparable](b *importing, field string, owner posixOwner, f
 		}
 	}
 	if taken {
-		b.note(field, "some were not reserved, because another "+owner.kind()+" in Keystone uses or once used them: check file ownership and access rules on your Linux hosts")
+		b.note(field, "some former POSIX names or numbers were not reserved, because another "+owner.kind()+" in Keystone has or had them. Check file ownership and access rules on your Linux hosts")
 	}
 	if full {
-		b.note(field, "some were left out, because the "+owner.kind()+" has reached the limit for former POSIX names or numbers")
+		b.note(field, "some former POSIX names or numbers were left out, because the "+owner.kind()+" already has the maximum number of them")
 	}
 	return added
 }

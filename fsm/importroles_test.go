@@ -27,7 +27,7 @@ func TestImportRoles(t *testing.T) {
 	if r := named("admin"); r.ID != roleAdmin || len(r.Scopes) != 2 {
 		t.Errorf("the administrators have lost something: %+v", r)
 	}
-	s.want("+1 ~0 =0 -0 !0; role created scopes: there is no scope of the name a, b, c, d, e and more", role(2, "clerk", "read:demo", "write:demo", "a", "b", "c", "d", "e", "f"))
+	s.want("+1 ~0 =0 -0 !0; role created scopes: there is no scope named a, b, c, d, e and more", role(2, "clerk", "read:demo", "write:demo", "a", "b", "c", "d", "e", "f"))
 	if out := s.want("+0 ~1 =0 -0 !0", role(2, "clerk", "read:demo")); !out.Revoked {
 		t.Error("a role has lost a scope without a word to the other nodes")
 	}
@@ -35,11 +35,11 @@ func TestImportRoles(t *testing.T) {
 	if r := named("clerks"); r.ID != id('R', 2) || !slices.Equal(r.Scopes, []iam.ID{scopeRead}) || named("clerk").Name != "" {
 		t.Errorf("got %+v", r)
 	}
-	s.want("+1 ~0 =0 -0 !0; user created roles: there is no role of the name clerk", people(theirs(3, "cat", "h", "clerk", "clerks", "admin")))
+	s.want("+1 ~0 =0 -0 !0; user created roles: there is no role named clerk", people(theirs(3, "cat", "h", "clerk", "clerks", "admin")))
 	if u := m.userOf(id('u', 3)); !u.Has(roleAdmin) || !u.Has(id('R', 2)) {
 		t.Errorf("got %+v", u)
 	}
-	s.want("+0 ~0 =0 -0 !1; role refused name: the role keeps the name that it has here", role(1, "boss"))
+	s.want("+0 ~0 =0 -0 !1; role refused name: the import can't rename this role, so the role keeps its current name in Keystone", role(1, "boss"))
 	s.want("+0 ~0 =0 -0 !1; scope refused name: a scope can't be renamed, because tokens contain its name: create a new scope instead",
 		ImportBatch{Scopes: []iam.Scope{{ID: scopeRead, Name: "other:name"}}})
 }
@@ -72,7 +72,7 @@ func TestImportClients(t *testing.T) {
 	m.do(&RotateSecret{ID: id('c', 2), Digest: digest(7)})
 	other := tool(2, "tool", "another", "read:demo")
 	other.Client.RatePerMinute = 90
-	s.want("+0 ~1 =0 -0 !0; client updated client_secret_hash: a secret was made here and stays", rows(other))
+	s.want("+0 ~1 =0 -0 !0; client updated client_secret_hash: the secret was not imported, because the client has a secret that was created in Keystone", rows(other))
 	if c := get(2); c.RatePerMinute != 90 || !slices.Equal(c.SecretDigest, digest(7)) || c.SecretHash != "" || c.Generation != made.Generation {
 		t.Errorf("got %+v", c)
 	}
@@ -103,7 +103,7 @@ func TestImportSessions(t *testing.T) {
 	expired := m.old(2, bob)
 	expired.ExpiresAt = m.now
 	rows := ImportBatch{Sessions: []iam.LegacySession{one, expired, m.old(3, id('u', 9))}}
-	const refused = "; session refused expires_at: it has expired; session refused user_id: its user is not here or is disabled"
+	const refused = "; session refused expires_at: it has expired; session refused user_id: the session's user does not exist in Keystone, or can't sign in"
 	s.want("+1 ~0 =0 -0 !2"+refused, rows)
 	m.do(redeemed(m, bob, 1, 1))
 	s.want("+0 ~0 =1 -0 !2"+refused, rows)
@@ -111,7 +111,7 @@ func TestImportSessions(t *testing.T) {
 		t.Error("a token that was used is good again")
 	}
 	m.do(&EndSessions{User: bob})
-	s.want("+0 ~0 =0 -0 !1; session refused issued_at: it was issued before all of its user's tokens were revoked in Keystone", ImportBatch{Sessions: []iam.LegacySession{m.old(4, bob)}})
+	s.want("+0 ~0 =0 -0 !1; session refused issued_at: all tokens of this user were revoked in Keystone after this session's token was issued", ImportBatch{Sessions: []iam.LegacySession{m.old(4, bob)}})
 	fresh := m.old(5, bob)
 	fresh.IssuedAt = m.now + 1
 	s.want("+1 ~0 =0 -0 !0", ImportBatch{Sessions: []iam.LegacySession{fresh}})

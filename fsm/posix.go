@@ -33,7 +33,7 @@ func (*SetPosix) event() Event { return Event{} }
 // Validate implements Command.
 func (c *SetPosix) Validate() error {
 	if c.Choice.IsZero() {
-		return iam.Errorf(iam.InvalidRequest, "Give a POSIX name or a number.")
+		return iam.Errorf(iam.InvalidRequest, "The request needs a POSIX name, a UID or a GID.")
 	}
 	if c.FromSource { // which is checked field by field
 		return nil
@@ -188,7 +188,7 @@ func checkPosixChoice(tx *store.Tx, owner posixOwner, choice iam.PosixChoice) er
 	}
 	p, field := withPosixChoice(old, choice), iam.PosixNumberField(owner.isGroup)
 	taken := func(field, what string, isCurrent bool) error {
-		text := "belonged to another " + owner.kind() + ", and is never used again because files or access rules on Linux hosts may still refer to it"
+		text := "belonged to another " + owner.kind() + " in the past. It is never used again, because files or access rules on Linux hosts may still refer to it"
 		if isCurrent {
 			text = "belongs to another " + owner.kind()
 		}
@@ -209,9 +209,9 @@ func checkPosixChoice(tx *store.Tx, owner posixOwner, choice iam.PosixChoice) er
 	case isNew && tx.SiteCount() > 0 && isOfSites:
 		return iam.Invalid(field, "must be below %d at a center, because sites assign the higher numbers", iam.FirstSitePosixNumber)
 	case choice.Name != "" && len(p.FormerNames) > iam.MaxPosixChanges:
-		return iam.Invalid("posix_name", "must be a name that this %s had before, because it has reached the limit of %d name changes", owner.kind(), iam.MaxPosixChanges)
+		return iam.Invalid("posix_name", "must be one of this %s's former names, because the limit of %d name changes has been reached", owner.kind(), iam.MaxPosixChanges)
 	case len(p.FormerNumbers) > iam.MaxPosixChanges:
-		return iam.Invalid(field, "must be a UID or GID that this %s had before, because it has reached the limit of %d number changes", owner.kind(), iam.MaxPosixChanges)
+		return iam.Invalid(field, "must be one of this %s's former UIDs or GIDs, because the limit of %d number changes has been reached", owner.kind(), iam.MaxPosixChanges)
 	}
 	return nil
 }

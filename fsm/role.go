@@ -99,7 +99,8 @@ func keepsAdministration(tx *store.Tx, m Meta, old, r iam.Role) error {
 	}
 	for _, id := range old.Scopes {
 		if scope, ok := tx.Scope(id); ok && administered(m, scope.Name) && !slices.Contains(r.Scopes, id) {
-			return iam.Errorf(iam.Conflict, "The role admin keeps the scopes of Keystone's own administration.")
+			return iam.Errorf(iam.Conflict, "%s", m.wording("The role admin keeps the scopes of Keystone's own administration.",
+				"You can't remove Keystone's administrative scopes from the role admin."))
 		}
 	}
 	return nil
@@ -155,9 +156,9 @@ func (c *DeleteRole) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Errorf(iam.Conflict, "%s", m.wording("The roles admin, user and service, and the one that new users get, cannot be deleted.",
 			"The roles admin, user and service, and the default role for new users, cannot be deleted."))
 	case r.IsPermanent():
-		return nil, iam.Errorf(iam.Conflict, "The role %s is built in and can't be deleted. If the built-in role is unchanged and assigned to nobody, you can still create your own role with the same name.", r.Name)
+		return nil, iam.Errorf(iam.Conflict, "The role %s is built in and can't be deleted. You can still create your own role with this name, if nobody has the built-in role and it is unchanged.", r.Name)
 	case len(tx.UsersWithRole(r.ID, 1)) > 0:
-		return nil, iam.Errorf(iam.Conflict, "The role is still in use.")
+		return nil, iam.Errorf(iam.Conflict, "%s", m.wording("The role is in use.", "The role is still in use. Remove the role from all users first."))
 	}
 	if err := checkRoleUnused(tx, r.ID); err != nil {
 		return nil, err
@@ -247,7 +248,7 @@ func (c *DeleteScope) event() Event { return Event{"scope.deleted", c.ID.String(
 // Validate implements Command.
 func (c *DeleteScope) Validate() error { return nil }
 
-func (c *DeleteScope) apply(tx *store.Tx, _ Meta) (any, error) {
+func (c *DeleteScope) apply(tx *store.Tx, m Meta) (any, error) {
 	s, ok := tx.Scope(c.ID)
 	if !ok {
 		return nil, iam.Errorf(iam.NotFound, "There is no such scope.")
@@ -256,7 +257,7 @@ func (c *DeleteScope) apply(tx *store.Tx, _ Meta) (any, error) {
 		return nil, err
 	}
 	if len(tx.RolesWithScope(s.ID, 1)) > 0 || len(tx.ClientsWithScope(s.ID, 1)) > 0 {
-		return nil, iam.Errorf(iam.Conflict, "The scope is still in use.")
+		return nil, iam.Errorf(iam.Conflict, "%s", m.wording("The scope is in use.", "The scope is still in use. Remove the scope from all roles and clients first."))
 	}
 	tx.DeleteScope(s.ID)
 	return nil, nil

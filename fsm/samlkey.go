@@ -39,7 +39,7 @@ func (c *PutSAMLKey) apply(tx *store.Tx, m Meta) (any, error) {
 	k.CreatedAt, k.SignFrom = m.At, max(k.SignFrom, m.At)
 	switch waits := last.SignFrom > m.At; {
 	case last.ID != c.Was:
-		return nil, iam.Errorf(iam.Conflict, "The SAML keys were changed by somebody else meanwhile.")
+		return nil, iam.Errorf(iam.Conflict, "Somebody else changed the SAML keys in the meantime. Try again.")
 	case waits && k.ID != last.ID:
 		return nil, iam.Errorf(iam.Conflict, "The next SAML certificate is already published. You can change only the date on which Keystone starts signing with it.")
 	case waits:

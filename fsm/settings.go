@@ -36,7 +36,7 @@ func (c *ChangeSettings) Validate() error {
 func (c *ChangeSettings) apply(tx *store.Tx, m Meta) (any, error) {
 	is, _ := tx.Settings()
 	if is.Version != c.Was {
-		return nil, iam.Errorf(iam.PreconditionFailed, "Somebody else changed the settings in the meantime: read them again.")
+		return nil, iam.Errorf(iam.PreconditionFailed, "Somebody else changed the settings in the meantime. Read the settings again, and then repeat your change.")
 	}
 	if _, exists := tx.RoleByName(c.Settings.DefaultRole); !exists && c.Settings.DefaultRole != is.DefaultRole {
 		return nil, iam.Invalid("DEFAULT_USER_ROLE", "must be the name of a role that exists")

@@ -69,7 +69,7 @@ func CheckSitePlace(r *store.Reader, s iam.Site, isNew bool) error {
 	case isSite:
 		return iam.Errorf(iam.Conflict, "This cluster is itself a site, so it can't have sites. Add the new site at the center.")
 	case old.Retired():
-		return iam.Errorf(iam.Conflict, "This request has the keys of a retired site, and those keys may have leaked. Set the site up again with an empty data folder.")
+		return iam.Errorf(iam.Conflict, "This enrollment request contains the keys of a retired site. Those keys may have leaked. Set the site up again with an empty data folder.")
 	case exists && isNew:
 		return iam.Errorf(iam.Conflict, "This request was already used to add the site %s. To create another feed for that site, run: keystone site feed %[1]s", old.Name)
 	case taken && !other.Retired() && other.ID != s.ID:
@@ -136,7 +136,7 @@ func (*PutFeedSource) event() Event { return Event{"site.feed_key_added", ""} }
 func (c *PutFeedSource) Validate() error {
 	s := c.Source
 	if len(s.Keys) > iam.MaxFeedKeys {
-		return iam.Errorf(iam.Conflict, "The feed key was replaced %d times, which is the limit.", iam.MaxFeedKeys-1)
+		return iam.Errorf(iam.Conflict, "The key that signs feeds can't be replaced again. It has been replaced %d times, which is the limit.", iam.MaxFeedKeys-1)
 	}
 	if len(s.Keys) == 0 || s.Recipient == "" || len(s.Sealed) == 0 ||
 		slices.ContainsFunc(s.Keys, func(k iam.FeedKey) bool { return len(k.Public) != ed25519.PublicKeySize }) {

@@ -65,18 +65,18 @@ func (c *DisableSiteAccount) checkAccount(s iam.Site, status iam.SiteStatus) err
 	case i < 0:
 		return NoSiteAccount()
 	case reported.First[i].Fed:
-		return iam.Errorf(iam.Conflict, "This account comes from the center. Disable it here with keystone user disable.")
+		return iam.Errorf(iam.Conflict, "This account is not a local account of the site. Disable the account here at the center, with: keystone user disable")
 	case reported.IsLastFullAdministrator(c.Account, status.DisabledAccounts):
 		return iam.Errorf(iam.Conflict, "This is the last local administrator of %s. Ask the site to create another administrator and to send a report. Then try again.", s.Name)
 	case len(status.DisabledAccounts) >= iam.MaxDisabledLocalAccounts:
-		return iam.Errorf(iam.Conflict, "The center has disabled %d accounts of %s, which is the limit. If the site has deleted some of these accounts, run keystone site release-account for them.", iam.MaxDisabledLocalAccounts, s.Name)
+		return iam.Errorf(iam.Conflict, "The center has already disabled %d local accounts of the site %s, which is the limit. To make room, run keystone site release-account for accounts that the site has deleted.", iam.MaxDisabledLocalAccounts, s.Name)
 	}
 	return nil
 }
 
 // NoSiteAccount is the refusal of an account that a site has not reported.
 func NoSiteAccount() *iam.Error {
-	return iam.Errorf(iam.NotFound, "The site's last report does not list this account. Import a newer report. A site on Keystone 0.3.0 reports no accounts.")
+	return iam.Errorf(iam.NotFound, "The site's last report does not list this account. Import a newer report. If the site runs Keystone 0.3.0, its reports never list accounts.")
 }
 
 // maxDisabledInStep bounds the local accounts that one step of a feed disables.

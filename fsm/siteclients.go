@@ -73,7 +73,7 @@ func (*TakeClientFromSite) event() Event { return Event{} }
 func (c *TakeClientFromSite) Validate() error {
 	const most = 500
 	if len(c.Addresses) > most {
-		return iam.Errorf(iam.InternalError, "A client has at most %d addresses.", most)
+		return iam.Errorf(iam.InternalError, "A client can have at most %d addresses.", most)
 	}
 	return nil
 }

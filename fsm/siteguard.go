@@ -59,7 +59,7 @@ func checkNotFed(before *store.Reader, m Meta, c store.Change) error {
 		}
 	case iam.Client:
 		if old, _ := before.Client(row.ID); old.Fed && (c.Deleted || !sameRow(old, row.WithLocalPart(old))) {
-			return iam.Errorf(iam.Conflict, "This application comes from the center: change it there. At this site, you can only replace the application's secret or remove it with a lock-down.")
+			return iam.Errorf(iam.Conflict, "This application comes from the center: change it there. At this site, you can only replace the application's secret, or remove the secret by locking the application down.")
 		}
 	case iam.Role:
 		old, _ := before.Role(row.ID)

@@ -41,7 +41,7 @@ func (c *PutSiteProfile) apply(tx *store.Tx, m Meta) (any, error) {
 	case taken && (other.ID != p.ID || c.IfVersion == 0):
 		return nil, iam.Errorf(iam.Conflict, "A site profile with this name already exists.")
 	case !exists && tx.SiteProfileCount() >= iam.MaxSiteProfiles:
-		return nil, iam.Errorf(iam.Conflict, "There are %d site profiles, which is the limit.", iam.MaxSiteProfiles)
+		return nil, iam.Errorf(iam.Conflict, "There are %d site profiles, which is the limit. Delete a profile first.", iam.MaxSiteProfiles)
 	}
 	if err := cmp.Or(unchanged(c.IfVersion, old.Version), checkSiteSelection(tx, p.Definition.SiteSelection)); err != nil {
 		return nil, err

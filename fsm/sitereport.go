@@ -91,7 +91,7 @@ func CheckFed(r *store.Reader, s iam.Site) error {
 	case s.Retired():
 		return retiredSite()
 	case source.Pauses(s):
-		return iam.Errorf(iam.Conflict, "The feeds of this site are paused, because the center was restored. At the center, repeat all revocations that were made after the backup, then run: keystone site resume %s", s.Name)
+		return iam.Errorf(iam.Conflict, "The feeds of this site are paused, because the center was restored from a backup. At the center, repeat all revocations that were made after that backup. Then run: keystone site resume %s", s.Name)
 	}
 	return nil
 }

@@ -60,7 +60,7 @@ var copyInTransit = regexp.MustCompile(`^(send-\d+|backup-\d+\.db|[0-9a-f-]{36}\
 // may have taken the folder for a good place to keep backups.
 func ClearSnapshots(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("the snapshot folder cannot be made: %w", err)
+		return fmt.Errorf("cannot create the snapshot folder: %w", err)
 	}
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
@@ -69,7 +69,7 @@ func ClearSnapshots(dir string) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("leftovers in %s cannot be removed: %w", dir, err)
+		return fmt.Errorf("cannot remove old temporary files from %s: %w", dir, err)
 	}
 	return nil
 }

@@ -191,6 +191,6 @@ func (f *FSM) understands(meta store.Meta) error {
 	if meta.Needs <= f.Version {
 		return nil
 	}
-	return fmt.Errorf("the state in %s was made by commands of version %d, and this Keystone knows version %d: start the newer version, nothing was changed",
+	return fmt.Errorf("the data in %s needs command version %d, but this Keystone release supports only version %d: start the newer version (nothing was changed)",
 		f.Store.Path(), meta.Needs, f.Version)
 }

@@ -26,7 +26,7 @@ func (c *WithdrawKey) event() Event { return Event{"key.withdrawn", c.ID} }
 // Validate implements Command.
 func (c *WithdrawKey) Validate() error {
 	if c.ID == "" || len(c.ID) > 128 {
-		return iam.Errorf(iam.InternalError, "The key to withdraw was not named.")
+		return iam.Errorf(iam.InternalError, "The request needs the id of the key to withdraw, with at most 128 bytes.")
 	}
 	return (&AddKey{Key: c.Next}).Validate()
 }

@@ -33,9 +33,9 @@ func (a *API) emailRoutes() []engine.Route {
 			Method: "POST", Path: "/users/email-verification/confirm", Handle: engine.Handle(a.confirmEmail), Timeout: engine.HashTimeout, Limit: engine.LimitAPI, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Confirm an email address", ID: "confirmEmailVerification", Success: "The email address is confirmed.",
-				Text: "The token in the link works only once. Also send `current_password` or the user's access token, because somebody " +
-					"else could have entered the address. If you send neither, a changed address stays unverified. If you send neither for " +
-					"a self-registered account, the account loses its password, sessions and other credentials, and is sent a reset link.",
+				Text: "The token in the link works only once. Also send `current_password` or the user's access token, " +
+					"because somebody else could have entered the address. Without either of these, a changed address stays unverified. " +
+					"A self-registered account then loses its password, sessions and other credentials, and Keystone emails a reset link.",
 			},
 		},
 	}

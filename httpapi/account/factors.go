@@ -10,8 +10,9 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-const freshLogin = "The user must have signed in within the last ten minutes, with their second factor if they have one. The access " +
-	"token must belong to a trusted client, or it must come from the password grant and have all of the user's scopes."
+const freshLogin = "The user must have signed in within the last ten minutes, with their second factor if they have one. " +
+	"The access token must come from a trusted client or from the password grant. " +
+	"In the second case, the token must have all of the user's scopes."
 
 func (a *API) factorRoutes() []engine.Route {
 	return []engine.Route{

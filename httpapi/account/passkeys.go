@@ -52,7 +52,8 @@ func (a *API) addPasskey(ctx context.Context, x *engine.Exchange, r api.NewPassk
 	}
 	added, err := a.Accounts.AddPasskey(ctx, a.owner(x), accounts.NewPasskey{Name: r.Name, JSON: string(credential), Bound: passkeysBound})
 	if iam.CodeOf(err) == iam.InvalidGrant { // which would say that the access token is not good
-		err = iam.Invalid("credential", "must be a new passkey that was created with options from the last 30 minutes. It must come from the passkey domain, or from an app or website in a client's android_apps or passkey_origins")
+		err = iam.Invalid("credential", "must be a new passkey, created with options that Keystone issued in the last 30 minutes. "+
+			"The passkey must come from the passkey domain, or from an app or website that a client lists in android_apps or passkey_origins")
 	}
 	x.Reflects(added.Index)
 	return api.FactorAdded{Factor: render.Factor(added.Factor), RecoveryCodes: added.Codes}, err

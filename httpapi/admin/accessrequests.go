@@ -26,7 +26,7 @@ func (a *API) accessRequestRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/access-requests/{id}/approve", Handle: engine.Handle(a.approveAccessRequest), Action: access.AddMembers, Managers: true, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
-				Tag: "Groups", Summary: "Approve an access request", ID: "approveAccessRequest", Success: "The person is a member of the group.", InPath: inPath,
+				Tag: "Groups", Summary: "Approve an access request", ID: "approveAccessRequest", Success: "The person is now a member of the group.", InPath: inPath,
 				Fails: []iam.Code{iam.Forbidden, iam.Conflict},
 			},
 		},

@@ -68,7 +68,7 @@ func (a *API) analytics(_ context.Context, x *engine.Exchange, _ engine.Nothing)
 	from = from.Truncate(step.span)
 	n := int(last.Sub(from)/step.span) + 1
 	if from < 0 || from > last || n > maxPoints {
-		return out, iam.Invalid("from", "must be earlier than the parameter to, by at most %d intervals (hours or days)", maxPoints)
+		return out, iam.Invalid("from", "must be before the end of the period, and the period must have at most %d intervals (hours or days)", maxPoints)
 	}
 	out.Points = make([]api.ActivityPoint, n)
 	for i := range out.Points {

@@ -29,7 +29,7 @@ func (a *API) apiKeyRoutes() []engine.Route {
 		},
 		{
 			Method: "DELETE", Path: "/users/{id}/api-keys/{key_id}", Handle: engine.Handle(a.revokeUserAPIKey), Action: access.RevokeUserKey, Revokes: true,
-			Doc: engine.Doc{Tag: "Users", Summary: "Revoke an API key of a user", ID: "revokeUserAPIKey", Success: revoked, InPath: "The id of the user, or of the key."},
+			Doc: engine.Doc{Tag: "Users", Summary: "Revoke an API key of a user", ID: "revokeUserAPIKey", Success: revoked, InPath: "`id` is the ID of the user, and `key_id` is the ID of the key."},
 		},
 		{
 			Method: "GET", Path: "/clients/{id}/api-keys", Handle: engine.Handle(a.clientAPIKeys), Permission: iam.ScopeReadClients,
@@ -44,7 +44,7 @@ func (a *API) apiKeyRoutes() []engine.Route {
 		},
 		{
 			Method: "DELETE", Path: "/clients/{id}/api-keys/{key_id}", Handle: engine.Handle(a.revokeClientAPIKey), Action: access.RevokeClientKey, Revokes: true,
-			Doc: engine.Doc{Tag: "Clients", Summary: "Revoke an API key of a service", ID: "revokeClientAPIKey", Success: revoked, InPath: "The `client_id`, or the id of the key."},
+			Doc: engine.Doc{Tag: "Clients", Summary: "Revoke an API key of a service", ID: "revokeClientAPIKey", Success: revoked, InPath: "`id` is the `client_id`, and `key_id` is the ID of the key."},
 		},
 	}
 }

@@ -21,7 +21,7 @@ func (a *API) backupRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Copy the state", ID: "backup", Success: "An archive of this node's state, followed by its SHA-256 and a signature.",
 				Text: "The archive contains password hashes, so encrypt it before you store it. The command `keystone backup create` " +
-					"does that for you. A node creates only one backup at a time. A person must have logged in within the last ten minutes. " +
+					"does that for you. A node creates only one backup at a time. If the access token belongs to a user, that user must have logged in within the last ten minutes. " +
 					"If the download is interrupted, the archive is shorter than `Content-Length`. The request is recorded in the audit log.",
 				Media: contentBytes, Schema: engine.Object{{"type", "string"}, {"format", "binary"}}, Fails: []iam.Code{iam.InsufficientLogin, iam.RateLimitExceeded, iam.TemporarilyUnavailable},
 			},
@@ -31,7 +31,7 @@ func (a *API) backupRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Create an encrypted backup", ID: "encryptedBackup", Success: "A backup file that is encrypted " +
 					"with the passphrase. It has the same format as the files from `keystone backup create`.",
-				Text: "Users must have logged in within the last ten minutes. A node creates only one backup at a time. The request " +
+				Text: "If the access token belongs to a user, that user must have logged in within the last ten minutes. A node creates only one backup at a time. The request " +
 					"is recorded in the audit log.",
 				Request: reflect.TypeFor[api.BackupRequest](),
 				Media:   contentBytes, Schema: engine.Object{{"type", "string"}, {"format", "binary"}},
@@ -43,7 +43,7 @@ func (a *API) backupRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Copy the Raft log", ID: "copyLog", Success: "The log entries that this node has applied, each as one CBOR item.",
 				Text: "Like a backup, the log contains password hashes. The command `keystone upgrade check` uses the log to test " +
-					"another version of Keystone. A person must have logged in within the last ten minutes. The request is recorded in the " +
+					"another version of Keystone. If the access token belongs to a user, that user must have logged in within the last ten minutes. The request is recorded in the " +
 					"audit log.",
 				Media: contentBytes, Schema: engine.Object{{"type", "string"}, {"format", "binary"}}, Fails: []iam.Code{iam.NotFound, iam.InsufficientLogin, iam.RateLimitExceeded, iam.TemporarilyUnavailable},
 			},

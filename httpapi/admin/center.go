@@ -29,19 +29,20 @@ func (a *API) centerRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/center/request", Handle: engine.Handle(a.requestEnrollment), Permission: iam.ScopeAdminCluster,
-			Doc: engine.Doc{Tag: tag, Summary: "Create the request to become a site", ID: "requestEnrollment", Success: "The enrollment request. Repeating the call returns the same request.", Fails: conflict},
+			Doc: engine.Doc{Tag: tag, Summary: "Create this cluster's request to become a site", ID: "requestEnrollment", Success: "The enrollment request. Repeating the call returns the same request.", Fails: conflict},
 		},
 		{
 			Method: "POST", Path: "/center/feed", Handle: engine.Handle(a.importFeed), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, BodyLimit: engine.MaxImportBody, Revokes: true, Timeout: feedTimeout, AfterDeadline: true,
 			Doc: engine.Doc{
 				Tag: tag, Summary: "Import a feed file", ID: "importFeed", Success: "The feed is applied.", Fails: []iam.Code{iam.Conflict, iam.PreconditionFailed},
-				Text: "Nothing changes if the file is damaged, truncated, outdated, expired, meant for another site, or dated more than an hour " +
-					"ahead of this site's clock. Joining a center needs all administrative rights, and turns registration off.",
+				Text: "The file is refused if it is damaged, truncated, outdated, expired or meant for another site. " +
+					"The file is also refused if its date is more than an hour ahead of this site's clock. A refused file changes nothing. " +
+					"To join a center, you need all administrative rights. Joining turns registration off.",
 			},
 		},
 		{
 			Method: "POST", Path: "/center/report", Handle: engine.Handle(a.createReport), Permission: iam.ScopeAdminCluster, Timeout: feedTimeout,
-			Doc: engine.Doc{Tag: tag, Summary: "Create a report file", ID: "createReport", Success: "The report, which only the center can read.", Fails: conflict},
+			Doc: engine.Doc{Tag: tag, Summary: "Create a report file", ID: "createReport", Success: "This site's report to the center. Only the center can decrypt the report.", Fails: conflict},
 		},
 		{
 			Method: "GET", Path: "/blocks", Handle: engine.Handle(a.siteBlocks), Permission: iam.ScopeReadUsers, AfterDeadline: true,
@@ -60,7 +61,7 @@ func (a *API) centerRoutes() []engine.Route {
 			Method: "POST", Path: "/users/{id}/setup-code", Handle: engine.Handle(a.createSetupCode), Action: access.CreateSetupCode, Created: true,
 			Doc: engine.Doc{
 				Tag: tag, Summary: "Create a code with which a user sets up a second factor at this site", ID: "createSetupCode", Success: "The code, which is shown only once.", InPath: person, Fails: conflict,
-				Text: "The code is for a user whose account comes from the center, and who needs a second factor. The user enters the " +
+				Text: "Use this if an account from the center needs a second factor at this site. The user enters the " +
 					"code after their password, and then " +
 					"sets up an authenticator app for this site. The code works once, within seven days.",
 			},

@@ -26,8 +26,8 @@ func (a *API) clientRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/clients", Handle: engine.Handle(a.clients), Permission: iam.ScopeReadClients,
 			Doc: engine.Doc{Tag: "Clients", Summary: "List clients", ID: "listClients", Success: "One page of clients.", Sorts: []string{"created_at", "client_id", "name"}, Query: []engine.Parameter{
-				{Name: "is_active", Text: "Only results for which this field has the given value, true or false.", Schema: isTrue},
-				{Name: "client_type", Text: "Only results of this type.", Schema: engine.Object{{"type", "string"}, {"enum", []string{"confidential", "public"}}}},
+				{Name: "is_active", Text: "Only active clients (`true`) or only disabled clients (`false`).", Schema: isTrue},
+				{Name: "client_type", Text: "Only clients of this type.", Schema: engine.Object{{"type", "string"}, {"enum", []string{"confidential", "public"}}}},
 				withScope,
 			}},
 		},

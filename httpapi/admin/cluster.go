@@ -16,16 +16,17 @@ func (a *API) clusterRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Get the status of the nodes", ID: "cluster", Success: "The status of all nodes, as seen by the node that answers.",
 				Text: "This call also works when the cluster has no leader. The field `agrees` says whether a node has the same data as " +
-					"the answering node. Keystone compares the hashes of both nodes' data at the same log index.",
+					"the answering node. To find out, Keystone compares hashes of the two nodes' data at the same position in the Raft log.",
 			},
 		},
 		{
 			Method: "POST", Path: "/cluster/epoch", Handle: engine.Handle(a.revokeAll), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Created: true, Idempotent: true, Revokes: true,
 			Doc: engine.Doc{
-				Tag: "Cluster", Summary: "Revoke all tokens and sessions", ID: "raiseEpoch", Success: "The new epoch, which is the " +
-					"period that begins with this revocation. All earlier tokens, sessions and mailed links are revoked on all nodes, " +
-					"including the token in the request.",
-				Text: "Use this if tokens or keys may have been stolen and you don't know which. Signing keys are replaced at once, except the shared secret of HS256.",
+				Tag: "Cluster", Summary: "Revoke all tokens and sessions", ID: "raiseEpoch", Success: "All existing tokens, sessions and emailed links " +
+					"are revoked on all nodes, including the token in the request. " +
+					"The response describes the new epoch: the period that begins with this revocation.",
+				Text: "Use this if you suspect a theft but don't know which tokens or keys were stolen. " +
+					"Keystone replaces the signing keys immediately, but does not replace the shared secret of HS256.",
 			},
 		},
 		{
@@ -49,7 +50,7 @@ func (a *API) clusterRoutes() []engine.Route {
 			Method: "POST", Path: "/cluster/nodes/{id}/demote", Handle: engine.Handle(a.demoteNode), Permission: iam.ScopeAdminCluster,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Demote a node", ID: "demoteNode", Success: "The node is a non-voter: it answers requests, but does not vote or lead until you promote it. The node still stores all of the cluster's secrets.", InPath: inPathNode, Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
-				Text: "Refused if the other nodes would have no majority, or if the node does not answer.",
+				Text: "The request is refused if this would leave the other nodes without a majority. It is also refused if the node to demote does not answer.",
 			},
 		},
 		{
@@ -63,7 +64,7 @@ func (a *API) clusterRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Finish an upgrade", ID: "finishUpgrade", Success: "The upgrade is finished: the cluster uses " +
 					"the newest command version.", Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
-				Text: "Finishes an upgrade that `KEYSTONE_HOLD_COMMAND_VERSION` has delayed. The cluster switches to the newest command " +
+				Text: "Use this if you delayed the last step of an upgrade with `KEYSTONE_HOLD_COMMAND_VERSION`. The cluster switches to the newest command " +
 					"version (its rules for applying changes). After the switch, " +
 					"the previous release cannot open the data. The request is refused unless every node answers and runs the new release.",
 			},

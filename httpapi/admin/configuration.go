@@ -47,7 +47,7 @@ func (a *API) configurationRoutes() []engine.Route {
 			Method: "POST", Path: "/access/preview", Handle: engine.Handle(inTurn(running, a.previewAccess)), Permission: iam.ScopeReadUsers,
 			Body: engine.BodyJSON, Timeout: engine.ImportTimeout,
 			Doc: engine.Doc{
-				Tag: "Cluster", Summary: "Count who would lose access through a change", ID: "previewAccess", Success: "The access that people would lose. Nothing was changed.",
+				Tag: "Cluster", Summary: "Count the people who would lose access after a change", ID: "previewAccess", Success: "The access that people would lose. Nothing was changed.",
 				Text:  "The preview needs the same permissions as the change itself. If the change would be refused, the preview is refused too.",
 				Fails: []iam.Code{iam.ValidationError, iam.Forbidden, iam.NotFound, iam.Conflict, iam.TemporarilyUnavailable},
 				Bodies: []engine.Sample{{Name: "settings", Summary: "Turn off the API keys of people", Value: engine.Object{
@@ -74,7 +74,7 @@ func inTurn[In, Out any](running chan struct{}, handle func(context.Context, *en
 func (a *API) previewAccess(ctx context.Context, x *engine.Exchange, r api.AccessPreviewRequest) (api.AccessLoss, error) {
 	changes := []string{iam.ScopeWriteUsers, iam.ScopeSupportUsers, iam.ScopeWriteClients, iam.ScopeWriteRoles, iam.ScopeWriteScopes, iam.ScopeAdminCluster}
 	if !slices.ContainsFunc(changes, x.Caller.Permissions().Grants) { // before the state is copied for a change that must be refused
-		return api.AccessLoss{}, iam.Errorf(iam.Forbidden, "To preview a change, you need the same scopes as to make the change. Your token has only read scopes.")
+		return api.AccessLoss{}, iam.Errorf(iam.Forbidden, "A preview needs the same scopes as the change itself, but your token has only read scopes.")
 	}
 	return apply.Preview(ctx, a.Resources, a.Accounts, apply.Caller{Origin: x.Origin(), By: x.Caller.Permissions()}, r)
 }

@@ -16,10 +16,10 @@ import (
 const maxMadeListed = 1000
 
 const suspendedKeysWarning = "This list also includes keys that were revoked after the backup was made, and keys whose revocation was lost in a recovery. " +
-	"Resuming such a key makes it work again. Resume only keys that you know are still needed."
+	"If you resume a revoked key, the key works again. Resume only keys that you know are still needed."
 
 func (a *API) credentialRoutes() []engine.Route {
-	const listed, fullAdmin = "The owner's credentials, and those that the owner has created for others. No secret is shown.", "You need all of Keystone's admin scopes."
+	const listed, fullAdmin = "The credentials of this user or client, and the credentials that it has created for others. No secret is shown.", "You need all of Keystone's admin scopes."
 	forbidden := []iam.Code{iam.Forbidden}
 	return []engine.Route{
 		{

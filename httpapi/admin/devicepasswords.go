@@ -30,7 +30,7 @@ func (a *API) devicePasswordRoutes() []engine.Route {
 			Method: "DELETE", Path: "/users/{id}/device-passwords/{key_id}", Handle: engine.Handle(a.revokeDevicePassword), Action: access.RevokeUserKey, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Revoke a device password of a user", ID: "revokeDevicePassword", Success: "The password is revoked on all nodes.",
-				InPath: "The id of the user, or of the device password.",
+				InPath: "`id` is the ID of the user, and `key_id` is the ID of the device password.",
 			},
 		},
 	}

@@ -33,7 +33,7 @@ var auditFilters = []engine.Parameter{
 	{Name: "type", Text: "Only events of this type, such as `user.created` or `user.*`. Separate several types with commas.", Schema: engine.Object{{"type", "string"}}},
 	{Name: "actor", Text: "Only events that this actor caused: a username, a user ID, a `client_id`, `operator` or " +
 		"`system`.", Schema: engine.Object{{"type", "string"}}},
-	{Name: "target", Text: "Only events about this ID or `client_id`, or about the user, group, role or scope with this name.", Schema: engine.Object{{"type", "string"}}},
+	{Name: "target", Text: "Only events about this target: an ID, a `client_id`, or the name of a user, group, role or scope.", Schema: engine.Object{{"type", "string"}}},
 	{Name: "result", Text: "Only events with this result.", Schema: engine.Object{{"type", "string"}, {"enum", []string{iam.AuditSuccess, iam.AuditRefused}}}},
 	{Name: "client_id", Text: "Only sign-ins, sessions and refusals at this application.", Schema: engine.Object{{"type", "string"}}},
 	{Name: "request_id", Text: "Only events with this request ID, such as an ID that an error page " +

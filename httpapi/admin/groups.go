@@ -49,7 +49,7 @@ func (a *API) groupRoutes() []engine.Route {
 			Method: "PATCH", Path: "/groups/{id}", Handle: engine.Handle(a.patchGroup), Action: access.UpdateGroup, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Groups", Summary: "Update a group", ID: "patchGroup", Success: "The updated group.", InPath: inPathGroup, Versioned: true,
-				Text: "Changing more than the description needs `admin:roles` and `admin:users`.", Fails: []iam.Code{iam.Forbidden, iam.Conflict},
+				Text: "To change any field other than the description, you need `admin:roles` and `admin:users`.", Fails: []iam.Code{iam.Forbidden, iam.Conflict},
 			},
 		},
 		{
@@ -209,7 +209,7 @@ func (a *API) groupMembers(ctx context.Context, x *engine.Exchange, _ engine.Not
 
 func (a *API) changeGroupMembers(ctx context.Context, x *engine.Exchange, r api.MembersRequest) (out api.MembersChanged, err error) {
 	if len(r.Add)+len(r.Remove) > api.MaxMemberChanges {
-		return out, iam.Invalid("add", "must list at most %d people, counting those in the field remove", api.MaxMemberChanges)
+		return out, iam.Invalid("add", "must list at most %d people, including the people in the field \"remove\"", api.MaxMemberChanges)
 	}
 	g, err := a.groupOfMembers(ctx, x)
 	if err != nil {
@@ -219,13 +219,13 @@ func (a *API) changeGroupMembers(ctx context.Context, x *engine.Exchange, r api.
 	remove, badRemove := a.Accounts.People(ctx, "remove", r.Remove)
 	until, badUntil := membershipEnd("until", r.Until, x.Now)
 	if r.Until != nil && len(r.Add) == 0 {
-		badUntil = iam.Invalid("until", "applies only to the people listed in the field add")
+		badUntil = iam.Invalid("until", "applies only to the people listed in the field \"add\"")
 	}
 	if err := cmp.Or(badAdd, badRemove, badUntil); err != nil {
 		return out, err
 	}
 	if len(iam.Without(add, remove)) < len(add) {
-		return out, iam.Invalid("remove", "must not list somebody who is also listed in the field add")
+		return out, iam.Invalid("remove", "must not list somebody who is also listed in the field \"add\"")
 	}
 	done, index, err := a.Accounts.ChangeMembers(ctx, accounts.MemberChange{Group: g.ID, Add: add, Remove: remove, Until: until, By: by(x), Origin: x.Origin()})
 	x.Reflects(index)

@@ -41,7 +41,7 @@ func (a *API) inviteImported(ctx context.Context, x *engine.Exchange, r api.Impo
 	out := api.ImportInvitations{Invitations: []api.ImportInvitation{}}
 	after, err := iam.ParseID(r.After)
 	if err != nil && r.After != "" {
-		return out, iam.Invalid("after", "must be the value of next in an earlier response")
+		return out, iam.Invalid("after", "must be the value of the field \"next\" in an earlier response")
 	}
 	links, next, err := a.Accounts.InviteImported(ctx, accounts.Target{Ref: x.Param("id"), By: by(x), Origin: x.Origin()}, after, r.ExpiresIn)
 	for _, link := range links {

@@ -20,7 +20,7 @@ func (a *API) importRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Import", Summary: "Import a batch of rows", ID: "importBatch", Success: "The result for each row. The rows and the " +
 					"import's position (cursor) are saved together, on a majority of the nodes.",
-				Text: "`after` must be the current cursor of the import. Otherwise the response is 409 and contains the cursor. If a field has not " +
+				Text: "The field `after` must contain the import's current position (cursor). Otherwise the response is 409 and contains the cursor. If a field has not " +
 					"changed in the source since the last import, the field keeps the value that it has in Keystone. A batch can have at " +
 					"most 2000 rows, and " +
 					"at most 256 KiB in Keystone's internal encoding. A batch of up to 250 KiB of JSON is always small enough. Needs all " +
@@ -56,7 +56,7 @@ func (a *API) importRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/imports/{id}/rows", Handle: engine.Handle(a.importedRows), Permission: iam.ScopeReadImport,
 			Doc: engine.Doc{
-				Tag: "Import", Summary: "List the rows of an import", ID: "importedRows", Success: "One page of IDs from the source.", InPath: "The name of the import.",
+				Tag: "Import", Summary: "List the rows of an import", ID: "importedRows", Success: "One page of the IDs that the imported rows have in the source system.", InPath: "The name of the import.",
 				Query: []engine.Parameter{
 					{Name: "kind", Text: "Only this kind.", Schema: engine.Object{{"type", "string"}, {"enum", iam.ImportKinds[iam.ImportScope:]}}},
 					{Name: "after", Text: "The value of `next` in the previous response.", Schema: engine.Object{{"type", "string"}}},
@@ -75,7 +75,7 @@ func (a *API) importStateRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/imports/{id}", Handle: engine.Handle(a.importState), Permission: iam.ScopeReadImport,
 			Doc: engine.Doc{
-				Tag: "Import", Summary: "Get the progress of an import", ID: "importState", Success: "The cursor, and the total counts of all batches.", InPath: "The name of the import.", Fails: []iam.Code{iam.NotFound},
+				Tag: "Import", Summary: "Get the progress of an import", ID: "importState", Success: "The import's position (cursor), and the row counts of all batches together.", InPath: "The name of the import.", Fails: []iam.Code{iam.NotFound},
 			},
 		},
 		{
@@ -131,7 +131,7 @@ func (a *API) importedRows(ctx context.Context, x *engine.Exchange, _ engine.Not
 	if text := x.Query("after"); text != "" {
 		var err error
 		if after, err = iam.ParseID(text); err != nil {
-			return api.ImportedRows{}, iam.Invalid("after", "must be the value of next in an earlier response")
+			return api.ImportedRows{}, iam.Invalid("after", "must be the value of the field \"next\" in an earlier response")
 		}
 	}
 	ids, last, err := a.Accounts.ImportedRows(ctx, x.Param("id"), kind, after)

@@ -17,7 +17,7 @@ func (a *API) listenerRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/listeners/replace-authority", Handle: engine.Handle(a.replaceAuthority), Permission: iam.ScopeAdminKeys,
 			Doc: engine.Doc{
-				Tag: "Keys", Summary: "Replace the certificate authority for LDAP and RADIUS", ID: "replaceAuthority", Success: "The addresses, with the new authority.",
+				Tag: "Keys", Summary: "Replace the certificate authority for LDAP and RADIUS", ID: "replaceAuthority", Success: "The LDAP and RADIUS addresses, and the new certificate authority.",
 				Text:  "Use this if the keys may have been stolen. Applications and devices can't connect until they have the new certificate.",
 				Fails: []iam.Code{iam.Conflict},
 			},

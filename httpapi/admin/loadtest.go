@@ -13,9 +13,9 @@ func (a *API) loadTestRoutes() []engine.Route {
 		Method: "POST", Path: "/clients/{id}/load-test", Handle: engine.Handle(a.startLoadTest), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 		Doc: engine.Doc{
 			Tag: "Cluster", Summary: "Exempt a load test from the rate limits", ID: "startLoadTest", Success: "The pass.", InPath: inPathClient,
-			Text: "The command `keystone bench --exempt` uses this endpoint. The `client_id` must begin with `bench-`. The response " +
-				"contains a pass. Your own requests are exempt if they carry the pass. Other users and clients can use the pass if their " +
-				"name begins with that `client_id` and a hyphen. " +
+			Text: "The command `keystone bench --exempt` uses this endpoint. The `client_id` must begin with `bench-`. " +
+				"The response contains a pass: a value that exempts your requests from the rate limits when you send it with them. " +
+				"Another user or client can also use the pass, if its name begins with that `client_id` and a hyphen. " +
 				"Limits on password guessing, registration and messages still apply. The pass ends early if the client is deleted or disabled. The request is recorded in the audit log.",
 			Fails:  []iam.Code{iam.Forbidden},
 			Bodies: []engine.Sample{{Name: "hour", Summary: "For an hour", Value: api.LoadTestRequest{Seconds: 3600}}},

@@ -22,7 +22,7 @@ func (a *API) lookRoutes() []engine.Route {
 		},
 		{
 			Method: "GET", Path: "/look", Handle: engine.Handle(a.look), Permission: iam.ScopeReadCluster,
-			Doc: engine.Doc{Tag: "Cluster", Summary: "Get the logo of Keystone's pages", ID: "look", Success: "The logo, or an empty value for the default one."},
+			Doc: engine.Doc{Tag: "Cluster", Summary: "Get the logo of Keystone's pages", ID: "look", Success: "The logo. The value is empty if the pages show the default logo."},
 		},
 		{
 			Method: "PUT", Path: "/clients/{id}/look", Handle: engine.Handle(a.setClientLook), Action: access.SetClientLook, Body: engine.BodyJSON,

@@ -23,7 +23,7 @@ func (a *API) proxyRoutes() []engine.Route {
 			Query: []engine.Parameter{
 				{Name: "proxy", Text: "`nginx` (the default), `caddy`, `traefik` or `envoy`. The file for Envoy is untested.", Schema: isText},
 				{Name: "client", Text: "The `client_id` of a website to protect. Can be repeated.", Schema: isText},
-				{Name: "upstream", Text: "The address at which the websites listen, as `URL` or `WEBSITE=URL`. `WEBSITE` is a " +
+				{Name: "upstream", Text: "The address to which the proxy forwards requests. Write `URL` for all websites, or `WEBSITE=URL` for one website. `WEBSITE` is a " +
 					"`client_id`, a host, or a host and path. Can be repeated. Default: `http://127.0.0.1:3001`.", Schema: isText},
 				{Name: "websites_only", Text: "Leave out Keystone's own host.", Schema: engine.Object{{"type", "boolean"}}},
 				{Name: "node", Text: "The address of a node. Can be repeated. Default: the addresses that the nodes announce. To use the " +
@@ -33,9 +33,9 @@ func (a *API) proxyRoutes() []engine.Route {
 					"the proxy.", Schema: engine.Object{{"type", "integer"}}},
 				{Name: "bind", Text: "The IP address to listen on. Default: all.", Schema: isText},
 				{Name: "certificates", Text: "The folder with `HOST.pem` and `HOST.key`.", Schema: isText},
-				{Name: "node_ca", Text: "If the nodes use TLS, the file with the certificate authority that issued their " +
-					"certificates.", Schema: isText},
-				{Name: "verify_address", Text: "Traefik's entry point for its own requests to Keystone. Default: `127.0.0.1:8001`.", Schema: isText},
+				{Name: "node_ca", Text: "The file with the certificate authority that issued the nodes' certificates. " +
+					"Use this parameter if the nodes use TLS.", Schema: isText},
+				{Name: "verify_address", Text: "The address of the entry point through which Traefik sends its own requests to Keystone. Default: `127.0.0.1:8001`.", Schema: isText},
 			},
 		},
 	}}
@@ -69,7 +69,7 @@ func (a *API) proxyConfig(ctx context.Context, x *engine.Exchange, _ engine.Noth
 func announcedAddresses(c api.Cluster) (all []string, err error) {
 	for _, n := range c.Nodes {
 		if n.HTTP == "" {
-			return nil, iam.Invalid("node", "is needed for every node, because the node %s does not answer and its address is not known", n.Name)
+			return nil, iam.Invalid("node", "must list the addresses of all nodes. The node %s does not answer, so Keystone can't look up its address", n.Name)
 		}
 		all = append(all, n.HTTP)
 	}

@@ -48,7 +48,7 @@ func (a *API) allSessions(_ context.Context, x *engine.Exchange, _ engine.Nothin
 	var after iam.ID
 	if text := x.Query("after"); text != "" {
 		if after, err = iam.ParseID(text); err != nil {
-			return out, iam.Invalid("after", "must be the value of next in an earlier response")
+			return out, iam.Invalid("after", "must be the value of the field \"next\" in an earlier response")
 		}
 	}
 	most := 20

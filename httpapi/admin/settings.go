@@ -17,7 +17,7 @@ func (a *API) settingRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/settings", Handle: engine.Handle(a.clusterSettings), Permission: iam.ScopeReadCluster,
 			Doc: engine.Doc{
-				Tag: "Cluster", Summary: "Get the settings of the cluster", ID: "readSettings", Success: "The settings that all nodes share, and those in the configuration of the node that answers.",
+				Tag: "Cluster", Summary: "Get the settings of the cluster", ID: "readSettings", Success: "The settings that all nodes share, and the answering node's own settings.",
 			},
 		},
 		{

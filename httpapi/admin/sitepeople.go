@@ -20,7 +20,7 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/sites/{id}/readiness", Handle: engine.Handle(a.siteReadiness), Permission: iam.ScopeReadUsers, Timeout: feedTimeout,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "List who could not sign in at a site", ID: "siteReadiness", Success: "Up to 100 people, each with the reason.", InPath: siteRef,
+				Tag: sitesTag, Summary: "List the people who would be unable to sign in at a site now", ID: "siteReadiness", Success: "Up to 100 people, each with the reason.", InPath: siteRef,
 				Query: []engine.Parameter{cursorParameter}, Fails: []iam.Code{iam.ValidationError, iam.Conflict},
 			},
 		},
@@ -38,8 +38,8 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		},
 		{
 			Method: "GET", Path: "/site-review", Handle: engine.Handle(a.siteReview), Permission: iam.ScopeReadUsers,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "List the people whom sites blocked after a restore of the " +
-				"center", ID: "siteReview", Success: "The people, as the sites have last reported them."},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "List the people that sites blocked " +
+				"after the center was restored from a backup", ID: "siteReview", Success: "The blocked people, according to each site's latest report."},
 		},
 		{
 			Method: "POST", Path: "/site-review/lift", Handle: engine.Handle(a.endSiteReview), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
@@ -54,7 +54,7 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/last-feed", Handle: engine.Handle(a.createLastFeed), Permission: iam.ScopeAdminCluster, Timeout: feedTimeout,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Create the feed that empties a retired site", ID: "createLastFeed", Success: "The feed, which has no users and no applications.", InPath: siteRef, Fails: conflict},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Create the last feed, which removes the center's data from a retired site", ID: "createLastFeed", Success: "The feed, which has no users and no applications.", InPath: siteRef, Fails: conflict},
 		},
 	}
 }

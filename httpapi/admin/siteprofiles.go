@@ -32,7 +32,7 @@ func (a *API) siteProfileRoutes() []engine.Route {
 	return []engine.Route{
 		{
 			Method: "GET", Path: "/site-summary", Handle: engine.Handle(a.siteSummary), Permission: iam.ScopeReadCluster,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Count the sites that need attention", ID: "siteSummary", Success: "The number of sites for each reason."},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Count the sites that need attention", ID: "siteSummary", Success: "The number of sites that need attention, grouped by reason."},
 		},
 		{
 			Method: "GET", Path: "/site-profiles", Handle: engine.Handle(a.siteProfiles), Permission: iam.ScopeReadCluster,

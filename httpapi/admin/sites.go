@@ -67,7 +67,7 @@ func (a *API) siteRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/resume", Handle: engine.Handle(a.resumeSite), Permission: iam.ScopeAdminCluster, Revokes: true,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Resume a site after a restore", ID: "resumeSite", Success: "The site, which gets feeds again.", Text: allRights, InPath: siteRef, Versioned: true, Fails: conflict},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Resume a site after a restore", ID: "resumeSite", Success: "The site. The center creates feeds for this site again.", Text: allRights, InPath: siteRef, Versioned: true, Fails: conflict},
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/retire", Handle: engine.Handle(a.retireSite), Permission: iam.ScopeAdminCluster, Revokes: true,

@@ -24,14 +24,14 @@ func (a *API) sshRoutes() []engine.Route {
 		{
 			Method: "DELETE", Path: "/users/{id}/ssh-keys/{key_id}", Handle: engine.Handle(a.removeUserSSHKey), Action: access.RevokeUserKey, Revokes: true,
 			Doc: engine.Doc{
-				Tag: "SSH", Summary: "Remove an SSH key of a user", ID: "removeUserSSHKey", Success: "The key is removed on all nodes.", InPath: "The id of the user, or of the key.",
+				Tag: "SSH", Summary: "Remove an SSH key of a user", ID: "removeUserSSHKey", Success: "The key is removed on all nodes.", InPath: "`id` is the ID of the user, and `key_id` is the ID of the key.",
 			},
 		},
 		{
 			Method: "DELETE", Path: "/users/{id}/ssh-certificates/{certificate_id}", Handle: engine.Handle(a.revokeUserSSHCertificate), Action: access.RevokeUserKey, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "SSH", Summary: "Revoke an SSH certificate of a user", ID: "revokeUserSSHCertificate", Success: "The certificate is on the revocation list.",
-				InPath: "The id of the user, or of the certificate.",
+				InPath: "`id` is the ID of the user, and `certificate_id` is the ID of the certificate.",
 			},
 		},
 		{

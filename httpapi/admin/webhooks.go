@@ -150,7 +150,7 @@ func (a *API) testWebhook(ctx context.Context, x *engine.Exchange, _ engine.Noth
 
 func (a *API) replayWebhook(ctx context.Context, x *engine.Exchange, r api.WebhookReplay) (api.Webhook, error) {
 	if (r.After == nil) == r.From.IsZero() {
-		return api.Webhook{}, iam.Invalid("after", "or the field from must be set, but not both")
+		return api.Webhook{}, iam.Invalid("after", "must be set unless you set the field \"from\". Do not set both fields")
 	}
 	after := a.Audit.Last()
 	if r.After != nil {

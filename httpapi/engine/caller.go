@@ -100,7 +100,7 @@ func (x *Exchange) identify() error {
 	if foreign && !x.Route.AnyAudience {
 		// Others were sent it, and could come here with it in its owner's name (RFC 9068 §4). For the
 		// same reason it must not count as a request of its owner'x.server.
-		return iam.Errorf(iam.InvalidToken, "The access token is for another audience: use one whose audience names this server.")
+		return iam.Errorf(iam.InvalidToken, "The access token is for another audience. Use a token that has this server as its audience.")
 	}
 	if x.proves = !bytes.EqualFold(scheme, bearer) || claims.KeyThumbprint != ""; x.proves {
 		if err := x.checkKey(scheme, value, claims.KeyThumbprint); err != nil {

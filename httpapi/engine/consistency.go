@@ -76,8 +76,9 @@ func (x *Exchange) consistency() (lease.Consistency, error) {
 		return c, iam.Errorf(iam.InvalidRequest, "The Keystone-Consistency header must be strict, local, or \"bounded; ms=N\", where N is a whole number up to 3600000.")
 	}
 	if c.Level != lease.Strict && (!x.Route.AllowStale || isBearer(x.HTTP.Request.Header.Peek(fasthttp.HeaderAuthorization))) {
-		return c, iam.Errorf(iam.InvalidRequest, "This request can't accept an outdated response. That is possible only if you "+
-			"authenticate with client credentials, and never when you check your own permissions. "+
+		return c, iam.Errorf(iam.InvalidRequest, "This request needs strict consistency. "+
+			"The other levels work only for introspection and permission checks, and only with client credentials. "+
+			"They never work for a check of your own permissions. "+
 			"Leave out the Keystone-Consistency header, or set it to strict.")
 	}
 	return c, nil

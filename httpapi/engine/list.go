@@ -56,7 +56,7 @@ func (x *Exchange) List(fields ...string) (List, error) {
 	if sort := x.Query("sort"); sort != "" {
 		field, direction, _ := strings.Cut(sort, ",")
 		if !slices.Contains(fields, field) || direction != "asc" && direction != "desc" {
-			return q, iam.Invalid("sort", "must be one of %s, then a comma, then asc or desc", strings.Join(fields, ", "))
+			return q, iam.Invalid("sort", "must have the form FIELD,asc or FIELD,desc, where FIELD is one of %s", strings.Join(fields, ", "))
 		}
 		q.Field, q.Descending = field, direction == "desc"
 	}

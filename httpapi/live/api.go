@@ -25,13 +25,13 @@ func (a *API) Routes() []engine.Route {
 		{
 			Method: "GET", Path: engine.BasePath + "/events", Handle: engine.Raw(a.events), Auth: engine.Bearer, Limit: engine.LimitAPI, NoStore: true,
 			Doc: engine.Doc{
-				Tag: "Audit", Summary: "Stream events", ID: "followEvents", Success: "A stream of `LiveEvent` objects that ends when the token expires or is revoked.",
-				Text: "With `read:profile` you get events about your own account, and with `read:audit` all events.\n\n" +
-					"Without an `Upgrade` header the answer is a stream of server-sent events. With `Upgrade: websocket` it is a WebSocket with one object in each message. " +
+				Tag: "Audit", Summary: "Stream events", ID: "followEvents", Success: "A stream of `LiveEvent` objects. The stream ends when the token expires or is revoked.",
+				Text: "With `read:profile`, you get events about your own account. With `read:audit`, you get all events.\n\n" +
+					"Without an `Upgrade` header, the response is a stream of server-sent events. With `Upgrade: websocket`, the response is a WebSocket with one object in each message. " +
 					"Browsers cannot set headers for a WebSocket, so they send the access token as a subprotocol: `new WebSocket(url, " +
 					"[\"keystone.v1\", \"bearer.\" + token])`. " +
 					"Keystone closes the WebSocket with code 4401 if the token is no longer valid. It uses code 1013 if the node cannot " +
-					"continue or the client reads too slowly. Reconnect with `after`.",
+					"continue or the client reads too slowly. To continue, reconnect with the parameter `after`.",
 				Headers: []string{"X-Accel-Buffering"},
 				Query: []engine.Parameter{
 					{Name: "after", Text: "Start after this sequence number: the `sequence` of the last message that you received. " +

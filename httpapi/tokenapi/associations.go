@@ -37,7 +37,7 @@ func (a *API) associationRoutes() []engine.Route {
 			Method: "GET", Path: "/webauthn", Handle: engine.Handle(a.relatedOrigins), AnyOrigin: true,
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "List the websites that can use passkeys", ID: "relatedOrigins",
-				Success: "The related origins of WebAuthn Level 3." + cached, Fails: []iam.Code{iam.NotFound},
+				Success: "The websites' origins, in the format that WebAuthn Level 3 defines for related origins." + cached, Fails: []iam.Code{iam.NotFound},
 			},
 		},
 	})

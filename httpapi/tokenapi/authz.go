@@ -14,7 +14,7 @@ func (a *API) authzRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/check", Handle: engine.Handle(a.authzCheck), Body: engine.BodyJSON, AllowStale: true,
 			Doc: engine.Doc{
-				Tag: "Authorization", Summary: "Check a permission", ID: "checkPermission", Success: "The decision, its reason, and the roles that it comes from.",
+				Tag: "Authorization", Summary: "Check a permission", ID: "checkPermission", Success: "The decision, its reason, and the roles that grant the permission.",
 				Text: "Callers can check their own permissions. To check anybody else's permissions, the caller must have `admin:permissions` or be a trusted client.", Fails: []iam.Code{iam.Forbidden},
 			},
 		},

@@ -31,7 +31,7 @@ func (a *API) cacheLeaseRoutes() []engine.Route {
 		Method: "POST", Path: engine.BasePath + "/auth/cache-lease", Handle: engine.Raw(a.cacheLease), Auth: engine.ClientOrBearer, AnyAudience: true, Body: engine.BodyJSON,
 		NoStore: true, NoLease: true, Held: true, LogDebug: true,
 		Doc: engine.Doc{
-			Tag: "Authentication", Summary: "Get or renew a lease for caching introspection results", ID: "cacheLease", Success: "The revocation notices that are newer than `ack`, and the renewed lease.",
+			Tag: "Authentication", Summary: "Get or renew a lease for caching introspection results", ID: "cacheLease", Success: "The renewed lease (permission to cache), and the revocation notices that you have not yet acknowledged with `ack`.",
 			Text: "Keystone's SDKs use this endpoint to keep a cache of introspection results up to date. The client needs the option " +
 				"`cache_lease`, and authenticates with HTTP Basic or its own service token. Send the field `caller` to open a stream, and " +
 				"then poll the stream continuously. The node answers each poll when it has revocation notices, or when the lease must be " +
@@ -51,7 +51,7 @@ func (a *API) cacheLease(x *engine.Exchange) error {
 	}
 	client := a.cachingClient(x)
 	if client == nil || a.Callers == nil {
-		return iam.Errorf(iam.Forbidden, "A cache lease needs the credentials or a service token of a client with the option cache_lease.")
+		return iam.Errorf(iam.Forbidden, "Only a client with the option cache_lease can get a cache lease. Send that client's credentials or its service token.")
 	}
 	var r api.CacheLeaseRequest
 	if err := x.Decode(&r, nil); err != nil {
@@ -106,7 +106,7 @@ func cacheLeaseRefusal(client *iam.Client, now iam.Time) error {
 	case !client.CacheLease:
 		return iam.Errorf(iam.Forbidden, "This client does not have the option cache_lease. An administrator can turn it on with keystone client update --cache-lease.")
 	case !client.MayLeaseCache(now):
-		return iam.Errorf(iam.Forbidden, "The option cache_lease of this client is suspended until %s, because its services delayed revocations. To see which services, run keystone cluster status.",
+		return iam.Errorf(iam.Forbidden, "The option cache_lease of this client is suspended until %s, because the client's services were slow to confirm revocations. To see those services, run keystone cluster status.",
 			client.CacheLeaseSuspendedUntil.Std().Format(time.RFC3339))
 	}
 	return nil

@@ -46,10 +46,10 @@ var (
 			{"acr", "pwd"},
 			{"amr", []string{"pwd"}},
 		}},
-		{Name: "inactive", Summary: "Expired, revoked, unknown, or no token at all", Value: engine.Object{{"active", false}}},
+		{Name: "inactive", Summary: "The token is expired, revoked, unknown or malformed", Value: engine.Object{{"active", false}}},
 	}
 	aboutToken = []engine.Sample{
-		{Name: "alone", Summary: "With a token or Basic in the Authorization header", Value: engine.Object{{"token", "eyJhbGciOiJFUzI1NiJ9.e30.c2ln"}}},
+		{Name: "alone", Summary: "With a bearer token or HTTP Basic credentials in the Authorization header", Value: engine.Object{{"token", "eyJhbGciOiJFUzI1NiJ9.e30.c2ln"}}},
 		{Name: "client", Summary: "With client credentials in the body", Value: engine.Object{{"token", "eyJhbGciOiJFUzI1NiJ9.e30.c2ln"}, {"client_id", "billing"}, {"client_secret", "ksc_5f0c9a"}}},
 	}
 )

@@ -25,8 +25,9 @@ func (a *API) verifyRoutes() []engine.Route {
 					"also in the headers `X-Auth-Subject`, `X-Auth-Type`, `X-Auth-Client-Id`, " +
 					"`X-Auth-Username` (UTF-8), `X-Auth-Username-Encoded` (percent-encoded), `X-Auth-Scope` and `X-Auth-Roles`. These " +
 					"headers are always present. Each mapped claim of the application is in a header `X-Auth-Claim-NAME`, " +
-					"percent-encoded. If a request already has one of these headers with a different value, Keystone refuses it with " +
-					"403, however the header name is spelled. Browsers can use a cookie instead of a token. For that, the application " +
+					"percent-encoded. If a request already has one of these headers with a different value, Keystone refuses the request with 403. " +
+					"This also applies to other spellings of the header name, such as `X_Auth_Roles`.\n\n" +
+					"Browsers can use a cookie instead of a token. For that, the application " +
 					"needs a redirect URI that has the host from `X-Forwarded-Host` and ends with `/.keystone/callback`. A browser without " +
 					"the cookie is redirected to sign in, if the proxy sends `X-Forwarded-Uri`. If you set `mode`, requests for the " +
 					"application's `open_paths` need no credentials and get no identity headers. You can also call any path below this " +
@@ -34,7 +35,10 @@ func (a *API) verifyRoutes() []engine.Route {
 				Query: []engine.Parameter{
 					{Name: "scope", Text: "Scopes that the token needs, separated by spaces. `admin:x` implies `read:x` and `write:x`.", Schema: engine.Object{{"type", "string"}}},
 					{Name: "audience", Text: "Required audience of the token. Without this parameter, tokens of third-party applications are refused.", Schema: engine.Object{{"type", "string"}}},
-					{Name: "application", Text: "The `client_id` of the application behind the proxy; you can also send it in the header `X-Required-Application`. That application's access rules, second-factor requirement and claims then apply, whichever client the token was issued to. If the parameter is absent and the required audience is a `client_id`, that client is used. Otherwise the token's own client is used.", Schema: engine.Object{{"type", "string"}}},
+					{Name: "application", Text: "The `client_id` of the application behind the proxy. " +
+						"You can also send this value in the header `X-Required-Application`. " +
+						"Keystone applies that application's access rules, second-factor requirement and claims, even if the token was issued to another client. " +
+						"The default is the required audience, if that audience is a `client_id`. Otherwise the default is the token's own client.", Schema: engine.Object{{"type", "string"}}},
 					{Name: "mode", Text: "Set this only if the proxy overwrites `X-Forwarded-Host` and `X-Forwarded-Uri`. You need this " +
 						"parameter for `open_paths`, and for sharing one sign-in between several hosts. Use `forward` if the proxy passes " +
 						"refusals and redirects on to the browser. Use `check` if the proxy understands only " +

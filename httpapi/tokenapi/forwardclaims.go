@@ -47,7 +47,7 @@ func (a *API) forwardedApps(x *engine.Exchange, audience string) (apps []*iam.Cl
 	if len(named) == 1 {
 		app, known := a.View.Client(string(named[0]))
 		if !known {
-			return nil, iam.Errorf(iam.Forbidden, "The application in the request is not a known client_id.").WithSent("application", string(named[0]))
+			return nil, iam.Errorf(iam.Forbidden, "The request specifies an application, but no client has that client_id.").WithSent("application", string(named[0]))
 		}
 		return append(apps, app), nil
 	}

@@ -19,7 +19,7 @@ func (a *API) introspectionRoutes() []engine.Route {
 			Method: "POST", Path: engine.BasePath + "/auth/introspect", Handle: engine.Raw(a.introspect), Short: a.introspectShort, Auth: engine.ClientOrBearer, AnyAudience: true, Limit: engine.LimitByClient, Body: engine.BodyOAuth, NoStore: true, LogDebug: true, AllowStale: true,
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Introspect a token", Success: "The claims of the token (RFC 7662), or only `active: false`.",
-				Text:    clientCredentials + " A person's token must hold `admin:tokens`. With `Accept: application/token-introspection+jwt` the answer is a signed JWT (RFC 9701).",
+				Text:    clientCredentials + " If the caller authenticates with a user's token, that token needs `admin:tokens`. With `Accept: application/token-introspection+jwt`, the response is a signed JWT (RFC 9701).",
 				Request: reflect.TypeFor[api.IntrospectRequest](), Response: reflect.TypeFor[api.Introspection](),
 				Also:   contentSigned,
 				Bodies: aboutToken, Answers: introspectionAnswers, Fails: []iam.Code{iam.RateLimitExceeded},
@@ -30,7 +30,7 @@ func (a *API) introspectionRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Introspect many tokens", Success: "The claims of each token, in the order of the request.",
 				Text: "Accepts 1 to 100 tokens, and counts as one request for rate limits. The client authenticates with HTTP Basic " +
-					"or a bearer token. A user's token needs `admin:tokens`. With the header `Keystone-Cache-Stream`, the response also " +
+					"or a bearer token. If the bearer token belongs to a user, it needs `admin:tokens`. With the header `Keystone-Cache-Stream`, the response also " +
 					"says how the results may be cached. For that, the client needs permission to cache (a cache lease).",
 				Request: reflect.TypeFor[api.IntrospectBatchRequest](), Response: reflect.TypeFor[api.IntrospectBatchResponse](),
 				Bodies:  []engine.Sample{{Name: "tokens", Summary: "Two tokens", Value: engine.Object{{"tokens", []string{"eyJhbGciOiJFUzI1NiJ9.e30.c2ln", "eyJhbGciOiJFUzI1NiJ9.e30.b2xk"}}}}},

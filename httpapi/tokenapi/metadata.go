@@ -29,7 +29,7 @@ func (a *API) metadataRoutes() []engine.Route {
 			Method: "GET", Path: engine.PathDiscovery, Handle: engine.Handle(a.metadata), NoLease: true, AnyOrigin: true,
 			Doc: engine.Doc{
 				Tag: "OAuth 2.0", Summary: "Get the OpenID Connect metadata", ID: "openidConfiguration",
-				Success: "The same metadata. Can be cached for five minutes.",
+				Success: "The same metadata as at `/.well-known/oauth-authorization-server`. Can be cached for five minutes.",
 				Fails:   []iam.Code{iam.NotFound},
 			},
 		},

@@ -39,7 +39,7 @@ func (a *API) revocations(x *engine.Exchange) error {
 	if text := x.Query("since"); text != "" {
 		var err error
 		if since, err = strconv.ParseInt(text, 10, 64); err != nil || since < 0 {
-			return iam.Invalid("since", "must be the value of until in an earlier response")
+			return iam.Invalid("since", "must be the value of the field \"until\" in an earlier response")
 		}
 	}
 	ctx, cancel := context.WithTimeout(x.Context(), engine.RequestTimeout)

@@ -16,7 +16,7 @@ func (a *API) codeRoutes() []engine.Route {
 			Method: "POST", Path: engine.BasePath + "/auth/send-code", Handle: engine.Handle(a.sendCode), Limit: engine.LimitAPI, Body: engine.BodyJSON, NoStore: true,
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Send a code for the second factor", ID: "sendCode", Success: "The code was sent. It works once, within ten minutes.",
-				Text: "For people who use codes by email or SMS, after the error `second_factor_required`. Then send the code and the " +
+				Text: "Call this after the error `second_factor_required`, if the user gets codes by email or SMS. Then send the code and the " +
 					"same `mfa_token` to `/api/v1/auth/token`. After a password reset by email, codes by email are refused with 409 until " +
 					"the user has signed in with another second factor.",
 				Fails:  []iam.Code{iam.InvalidGrant, iam.AccountLocked, iam.AccountDisabled, iam.Forbidden, iam.Conflict},

@@ -37,7 +37,7 @@ func (a *API) tokenRoutes() []engine.Route {
 				Fails: []iam.Code{iam.AccountDisabled, iam.AccountLocked, iam.PasswordExpired, iam.SecondFactorRequired, iam.SecondFactorUnset},
 				Bodies: []engine.Sample{
 					{Name: "password", Summary: "Name and password", Value: engine.Object{{"username", "alice"}, {"password", "Correct-horse-7"}}},
-					{Name: "otp", Summary: "The second factor, after second_factor_required", Value: engine.Object{{"mfa_token", "AQAHm8k"}, {"otp", "287082"}}},
+					{Name: "otp", Summary: "Second step, after the error second_factor_required", Value: engine.Object{{"mfa_token", "AQAHm8k"}, {"otp", "287082"}}},
 				}, Answers: []engine.Sample{tokenAnswer},
 			},
 		},
