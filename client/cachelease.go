@@ -131,7 +131,7 @@ func (c *Client) pollCacheLease(ctx context.Context, timeout time.Duration, r ap
 		return out, err
 	}
 	if out.Stream == "" || (r.Stream != "" && out.Stream != r.Stream) {
-		return out, errors.New("the response belongs to a different stream, so it does not come from Keystone")
+		return out, errors.New("the response does not come from Keystone: the ID of the cache lease stream is missing or wrong")
 	}
 	return out, nil
 }

@@ -21,7 +21,7 @@ func bootTime() time.Duration {
 func checkClock() error {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &t); err != nil {
-		return fmt.Errorf("this machine does not let Keystone read CLOCK_BOOTTIME, which it needs to time leases: allow it in the sandbox: %w", err)
+		return fmt.Errorf("the clock CLOCK_BOOTTIME cannot be read (%w). A node needs this clock to measure how long it may answer without the leader. Allow the clock in the sandbox", err)
 	}
 	return nil
 }

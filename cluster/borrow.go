@@ -87,7 +87,7 @@ func (l *stateLender) begin(from caller, request loanRequest) error {
 		return errors.New("that node is already sending its state to another node")
 	}
 	if applied := l.fsm.Applied(); applied < request.AtLeast {
-		return fmt.Errorf("that node's state ends with entry %d, but entry %d is needed", applied, request.AtLeast)
+		return fmt.Errorf("that node has applied the log only up to entry %d, but entry %d is needed", applied, request.AtLeast)
 	}
 	l.dropCopy()
 	meta, copied, err := l.snapshots.OpenLive()

@@ -119,7 +119,8 @@ func (c *Callers) ownLease() (lease.Stamp, bool) {
 func callerRefusal(err error) error {
 	switch {
 	case errors.Is(err, lease.ErrTooManyCallers):
-		refusal := iam.Errorf(iam.RateLimitExceeded, "This node has too many callers with a cache lease: the limit is %d, with at most %d for one client. Use another node, or introspect without a cache.",
+		refusal := iam.Errorf(iam.RateLimitExceeded, "Too many services have this node's permission (a cache lease) to cache introspection answers. "+
+			"The limit is %d in total, and %d per client. Use another node, or introspect without a cache.",
 			lease.MaxCallers, lease.MaxCallersOfClient)
 		refusal.RetryAfter = 10 * time.Second
 		return refusal

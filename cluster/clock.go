@@ -80,9 +80,9 @@ func (c *clockCheck) check(ctx context.Context) error {
 	all.Wait()
 	switch {
 	case 2*ahead > answered:
-		return fmt.Errorf("the clock of this machine is %s ahead of most other nodes': correct the clocks, preferably with NTP", most.Round(time.Second))
+		return fmt.Errorf("the clock of this machine is %s ahead of the clocks of most other nodes: correct the clocks, preferably with NTP", most.Round(time.Second))
 	case answered > 1 && 2*behind > answered:
-		return fmt.Errorf("the clock of this machine is %s behind most other nodes': correct the clocks, preferably with NTP", most.Round(time.Second))
+		return fmt.Errorf("the clock of this machine is %s behind the clocks of most other nodes: correct the clocks, preferably with NTP", most.Round(time.Second))
 	}
 	return nil
 }
@@ -96,8 +96,8 @@ func (c *clockCheck) behind() error {
 }
 
 func errBehindState(by time.Duration) error {
-	return fmt.Errorf("the clock of this machine is %s behind the last change of the cluster: correct the clock, preferably with NTP. If the clock is "+
-		"already correct, wait until it is past the time of that change, or stop the node and run keystone cluster recover", by.Round(time.Second))
+	return fmt.Errorf("the clock of this machine is %s behind the timestamp of the last change in the cluster: correct the clock, preferably with NTP. "+
+		"If the clock is already correct, wait until that time has passed. Alternatively, stop the node and run keystone cluster recover", by.Round(time.Second))
 }
 
 // checkJump returns an error if the machine's clock, which shows day, has jumped too far ahead to be believed. Agreement
@@ -109,7 +109,8 @@ func (l *leases) checkJump(now lease.Stamp, day time.Duration) error {
 	if l.maxJump < 0 || day-before <= l.maxJump || wasWrong {
 		return nil
 	}
-	return fmt.Errorf("the clock of this machine has jumped %s ahead, more than KEYSTONE_MAX_CLOCK_JUMP allows: set it back, or restart the node if the new time is right", (day - before).Round(time.Second))
+	return fmt.Errorf("the clock of this machine has jumped %s ahead, more than KEYSTONE_MAX_CLOCK_JUMP allows. "+
+		"If the new time is wrong, set the clock back. If it is right, restart the node", (day - before).Round(time.Second))
 }
 
 // leaderDay is the time of day that followers must agree with.

@@ -139,13 +139,13 @@ func (c *Config) check() error {
 	case !nameForm.MatchString(c.Name):
 		return fmt.Errorf("the node name %q is not usable: give 1 to 63 letters, digits, dots, hyphens or underscores", c.Name)
 	case c.DataDir == "":
-		return errors.New("no data folder was given: a node needs one to store its log and its vote")
+		return errors.New("no data folder was given: every node needs a folder for its Raft log and its election state")
 	case c.FSM == nil || c.Snapshots == nil || c.Logger == nil || c.Fatal == nil:
 		return errors.New("BUG: the cluster needs a state machine, its snapshots, a logger and Fatal")
 	case c.Secret.IsZero():
 		return errors.New("no cluster secret was given: every node of a cluster needs the same secret")
 	case c.NonVoter && len(c.Initial) > 0:
-		return errors.New("a non-voter can't be started with an initial list of nodes, because every node in that list votes: give the non-voter the address of a member to join instead")
+		return errors.New("a non-voter can't be started with --initial, because every node in that list votes. Use --join with the address of a cluster member instead")
 	}
 	for _, address := range c.Join {
 		if _, _, err := net.SplitHostPort(address); err != nil {
@@ -170,18 +170,18 @@ func (c *Config) checkInitial() error {
 		_, _, err := net.SplitHostPort(p.Address)
 		switch {
 		case !nameForm.MatchString(p.Name):
-			return fmt.Errorf("the initial list contains the invalid node name %q", p.Name)
+			return fmt.Errorf("the list in --initial contains the invalid node name %q", p.Name)
 		case err != nil:
-			return fmt.Errorf("the initial list gives node %s the address %q, which is not host:port", p.Name, p.Address)
+			return fmt.Errorf("the list in --initial gives node %s the address %q, which does not have the form host:port", p.Name, p.Address)
 		case names[p.Name]:
-			return fmt.Errorf("the initial list names %s twice: every node needs its own name", p.Name)
+			return fmt.Errorf("the list in --initial contains the name %s twice: every node needs its own name", p.Name)
 		case addresses[p.Address]:
-			return fmt.Errorf("the initial list gives the address %s to two nodes", p.Address)
+			return fmt.Errorf("the list in --initial gives the address %s to two nodes", p.Address)
 		}
 		names[p.Name], addresses[p.Address] = true, true
 	}
 	if !names[c.Name] {
-		return fmt.Errorf("this node is called %s and the initial list (%s) does not contain that name", c.Name, listText(c.Initial))
+		return fmt.Errorf("this node is called %s, but the list in --initial (%s) does not contain that name", c.Name, listText(c.Initial))
 	}
 	return nil
 }
@@ -232,7 +232,7 @@ func (c *Config) advertised(listening net.Addr) (string, error) {
 	}
 	tcp, ok := listening.(*net.TCPAddr)
 	if !ok || tcp.IP.IsUnspecified() {
-		return "", fmt.Errorf("the node listens on all addresses (%s): set the address at which the other nodes reach it with --advertise", c.Bind)
+		return "", fmt.Errorf("the node listens on all addresses (%s), so you must use --advertise to tell the other nodes which address to connect to", c.Bind)
 	}
 	return tcp.String(), nil
 }

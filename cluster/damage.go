@@ -46,7 +46,7 @@ func checkStateFitsLog(c *Config, p location, log *raftLog) error {
 	// After a restore the log begins empty, and the state file is all there is.
 	lacksEverything := len(held) == 0 && state.Index == 0 && p.Joined && len(p.Initial) == 1
 	if (lacksEntries && p.Healing == nil) || lacksEverything {
-		return boltfile.Damaged("the data", fmt.Errorf("the entries after %d are neither in the state file nor in %s", state.Index, log.path))
+		return boltfile.Damaged("the data", fmt.Errorf("the log entries after entry %d are neither in the state file nor in %s", state.Index, log.path))
 	}
 	if err := log.checkLeadsTo(state); err != nil {
 		return rejoinError{err}

@@ -16,7 +16,7 @@ import (
 const placeFormat = 1
 
 // orRecover ends the advice to join anew, which would lose the only copy of a single node.
-const orRecover = " if most other nodes are running; otherwise run keystone cluster recover"
+const orRecover = ". Joining again works only if most other nodes are running. If they are not, run keystone cluster recover"
 
 // location is cluster.json: who the owner of this data folder is, in which cluster.
 type location struct {
@@ -72,15 +72,15 @@ func openDataDir(path, name string) (*dataDir, error) {
 		return nil, fmt.Errorf("the data folder %s cannot be read: %w", path, err)
 	}
 	if d.location, err = decodeLocation(data); err != nil {
-		return nil, fmt.Errorf("%s cannot be read, restore it or let this node join again with an empty data folder%s: %w", d.file(), orRecover, err)
+		return nil, fmt.Errorf("%s cannot be read (%w). Restore the file, or let this node join again with an empty data folder%s", d.file(), err, orRecover)
 	}
 	switch {
 	case d.location.Format > placeFormat:
-		return nil, fmt.Errorf("%s was written by a newer Keystone: start that version; nothing was changed", d.file())
+		return nil, fmt.Errorf("%s was written by a newer Keystone, so nothing was changed. Use the newer version", d.file())
 	case d.location.Format < 1 || d.location.NodeID == "" || nameOf(d.location.NodeID) != d.location.Name:
 		return nil, fmt.Errorf("%s is not complete: restore the file, or let this node join again with an empty data folder%s", d.file(), orRecover)
 	case d.location.Name != name:
-		return nil, fmt.Errorf("the data in %s belongs to the node called %s and this node is called %s: use that name or another data folder", path, d.location.Name, name)
+		return nil, fmt.Errorf("the data in %s belongs to the node called %s, but this node is called %s: start this node under the first name, or use another data folder", path, d.location.Name, name)
 	}
 	return d, nil
 }
@@ -89,7 +89,7 @@ func openDataDir(path, name string) (*dataDir, error) {
 // with votes that the old id gave.
 func (d *dataDir) begin(name string) error {
 	if _, err := os.Stat(d.logFile()); err == nil {
-		return fmt.Errorf("%s is missing although %s exists: restore it, or let this node join again with an empty data folder%s", d.file(), d.logFile(), orRecover)
+		return fmt.Errorf("%s is missing although %s exists: restore the missing file, or let this node join again with an empty data folder%s", d.file(), d.logFile(), orRecover)
 	}
 	return d.write(location{Format: placeFormat, NodeID: newNodeID(name), Name: name})
 }
@@ -148,9 +148,9 @@ func (d *dataDir) settle(hasLog, hasState bool) error {
 	case p.Joined && !hasLog:
 		return boltfile.Damaged("the data in "+d.path, errors.New("the log of this node is gone, although the node is a member of a cluster"))
 	case !p.Joined && !hasLog && hasState:
-		return fmt.Errorf("the data folder %s has a state file but no log: restore the whole folder, or empty it%s", d.path, orRecover)
+		return fmt.Errorf("the data folder %s has a state file but no log: restore the whole folder, or empty it and let this node join again%s", d.path, orRecover)
 	case !p.Joined && hasLog && p.ClusterID == "":
-		return fmt.Errorf("the log in %s does not belong to the cluster that %s names: restore the whole folder, or empty it%s", d.path, d.file(), orRecover)
+		return fmt.Errorf("the log in %s does not belong to the cluster recorded in %s: restore the whole folder, or empty it and let this node join again%s", d.path, d.file(), orRecover)
 	case !p.Joined && hasLog:
 		p.Joined = true
 	case !p.Joined:

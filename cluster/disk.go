@@ -142,7 +142,7 @@ func (l carefulLog) persist(write func() error) error {
 		case err == nil:
 			return nil
 		case !store.IsFull(err):
-			l.fatal(fmt.Errorf("the log in %s cannot be written, and this node stops: %w: check the disk, and start the node again if the disk is healthy", l.disk.folder, err))
+			l.fatal(fmt.Errorf("this node stops, because the log in %s cannot be written (%w). Check the disk. If the disk is healthy, start the node again", l.disk.folder, err))
 			return err
 		case l.disk.reserve.release():
 		case !l.disk.wait(err):

@@ -72,7 +72,7 @@ func (s *self) introduce(_ context.Context, from caller, g greeting) (introducti
 	}
 	forming := s.members.empty()
 	if forming && g.Name == s.config.Name && g.NodeID != s.nodeID {
-		err := fmt.Errorf("two nodes are called %s, this node and another node that has just contacted it: give each its own name", g.Name)
+		err := fmt.Errorf("two nodes are called %s: this node, and a node that has just contacted it. Give each node its own name", g.Name)
 		s.dispute.Store(&err)
 	}
 	if forming && len(g.List) > 0 && len(s.config.Initial) > 0 {
@@ -121,7 +121,7 @@ type found struct {
 // run returns when this node is in a cluster, or an error that trying again cannot mend.
 func (f *bootstrapper) run(ctx context.Context) error {
 	if len(f.config.Join) > 0 && len(f.others()) == 0 {
-		return fmt.Errorf("this node has no data in %s and knows no other node: name a member of its cluster with --join, or create a new cluster with keystone init", f.config.DataDir)
+		return fmt.Errorf("this node has no data in %s and knows no other node. Pass the address of a cluster member to --join, or create a new cluster with keystone init", f.config.DataDir)
 	}
 	for {
 		answers, missing, err := f.greetAll(ctx)
@@ -215,7 +215,7 @@ func (f *bootstrapper) decide(ctx context.Context, answers []found, missing []st
 		switch {
 		case a.intro.ClusterID == "":
 		case formed != nil && formed.ClusterID != a.intro.ClusterID:
-			return false, fmt.Errorf("the nodes at %s and %s belong to different clusters: name the nodes of one cluster only", formed.Address, a.intro.Address)
+			return false, fmt.Errorf("the nodes at %s and %s belong to different clusters: list only addresses of nodes in the same cluster", formed.Address, a.intro.Address)
 		default:
 			// Whoever knows the founders is the better one to ask.
 			if formed == nil || len(formed.Founders) == 0 {
@@ -245,13 +245,13 @@ func (f *bootstrapper) fault(a found) error {
 	i := a.intro
 	switch {
 	case i.NodeID == f.nodeID && a.peer.Name != "":
-		return fmt.Errorf("the address %s of node %s leads to this node, which is called %s: two nodes have the same name, or the initial list is wrong", a.peer.Address, a.peer.Name, f.config.Name)
+		return fmt.Errorf("the address %s of node %s leads to this node, which is called %s. Either two nodes have the same name, or the list in --initial is wrong", a.peer.Address, a.peer.Name, f.config.Name)
 	case i.NodeID == f.nodeID:
-		return fmt.Errorf("the address %s to join leads to this node itself: give the address of another node", a.peer.Address)
+		return fmt.Errorf("the address %s in --join leads to this node itself: give the address of another node", a.peer.Address)
 	case i.Name == f.config.Name:
-		return fmt.Errorf("two nodes are called %s, this one and the one at %s: give each its own name", i.Name, a.peer.Address)
+		return fmt.Errorf("two nodes are called %s: this node, and the node at %s. Give each node its own name", i.Name, a.peer.Address)
 	case a.peer.Name != "" && a.peer.Name != i.Name:
-		return fmt.Errorf("the node at %s is called %s, and the initial list calls it %s: correct the node's name or the list", a.peer.Address, i.Name, a.peer.Name)
+		return fmt.Errorf("the node at %s is called %s, but the list in --initial calls it %s: correct the node's name or the list", a.peer.Address, i.Name, a.peer.Name)
 	case i.ClusterID == "" && a.peer.Name != "":
 		return f.compareLists(i.Name, i.List)
 	}
@@ -264,7 +264,7 @@ func (s *self) compareLists(name string, list []Peer) error {
 	if bytes.Equal(own, other) {
 		return nil
 	}
-	return fmt.Errorf("the initial lists differ: this node was given (%s), hash %.4x, and node %s was given (%s), hash %.4x: give all nodes the same list",
+	return fmt.Errorf("the initial lists differ. This node has the list %s (hash %.4x). Node %s has the list %s (hash %.4x). Give all nodes the same list in --initial",
 		listText(s.config.Initial), own, name, listText(list), other)
 }
 

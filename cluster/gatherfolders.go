@@ -150,7 +150,7 @@ func (g *Gathered) findName(configured string) error {
 	case len(names) == 1:
 		g.Name = names[0]
 	default:
-		return fmt.Errorf("cluster.json is lost, and the cluster has no node called %s: set KEYSTONE_NAME to the name of this node (one of %s); nothing was changed",
+		return fmt.Errorf("the file cluster.json, which stores this node's name, is lost. The cluster has no node called %s, so nothing was changed. Set KEYSTONE_NAME to the name of this node (one of %s)",
 			configured, strings.Join(names, ", "))
 	}
 	return nil

@@ -71,7 +71,7 @@ func SetAside(c Config, statePath string) (kept string, err error) {
 }
 
 func cannotMove(err error) error {
-	return fmt.Errorf("the damaged files cannot be moved aside: %w: check the disk, then start the node again", err)
+	return fmt.Errorf("the damaged files cannot be moved aside (%w). Check the disk, then start the node again", err)
 }
 
 // nextHealing counts another attempt, and refuses if there were too many.
@@ -81,8 +81,8 @@ func (p location) nextHealing(peers []string) (*healing, error) {
 		next.Attempts += p.Healing.Attempts
 	}
 	if next.Attempts > maxDamagedCopies {
-		return nil, fmt.Errorf("%d new copies in a row were damaged too: keep a copy of the data folder and replace the disk. Then start the node on an "+
-			"empty data folder with --join. If no majority of the nodes is left, run keystone cluster recover on the copy instead", maxDamagedCopies)
+		return nil, fmt.Errorf("this node fetched new data from the other nodes, but %d copies in a row were damaged too. Save the data folder elsewhere, and replace the disk. "+
+			"Then start the node on an empty data folder with --join. If no majority of the nodes is left, run keystone cluster recover on the saved folder instead", maxDamagedCopies)
 	}
 	return next, nil
 }

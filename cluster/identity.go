@@ -195,7 +195,7 @@ func (id *identity) identify(state tls.ConnectionState) (caller, error) {
 		return caller{}, errForeignSecret
 	}
 	if err != nil {
-		return caller{}, fmt.Errorf("its certificate is not valid; compare the clocks of both nodes: %w", err)
+		return caller{}, fmt.Errorf("its certificate is not valid (%w): compare the clocks of both nodes", err)
 	}
 	if leaf.IsCA || len(leaf.URIs) != 1 || leaf.URIs[0].Scheme != "keystone" {
 		return caller{}, errors.New("its certificate names no node")

@@ -50,16 +50,16 @@ func readLocation(folder string) (p location, err error) {
 	path := (&dataDir{path: folder}).file()
 	data, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
-		return p, fmt.Errorf("%s holds no node's data: %w: name the node's data folder with --data", folder, err)
+		return p, fmt.Errorf("%s holds no node's data (%w). Set --data to the node's data folder", folder, err)
 	}
 	if err != nil {
 		return p, fmt.Errorf("the data folder %s cannot be read: %w", folder, err)
 	}
 	if p, err = decodeLocation(data); err != nil {
-		return p, fmt.Errorf("%s cannot be read: restore it: %w", path, err)
+		return p, fmt.Errorf("%s cannot be read (%w). Restore the file", path, err)
 	}
 	if p.Format > placeFormat {
-		return p, fmt.Errorf("%s was written by a newer Keystone: start that version; nothing was changed", path)
+		return p, fmt.Errorf("%s was written by a newer Keystone, so nothing was changed. Use the newer version", path)
 	}
 	return p, nil
 }

@@ -46,7 +46,7 @@ func (f *bootstrapper) join(ctx context.Context) error {
 		case errors.As(err, &refusal) && refusal.Code != iam.TemporarilyUnavailable:
 			return errors.New(refusal.Message)
 		case healing && errors.As(err, &other) && other.replaces:
-			return rejoinError{fmt.Errorf("the data of this node was %w, and its cluster was recovered as cluster %s", store.ErrDamaged, other.theirs)}
+			return rejoinError{fmt.Errorf("the data of this node was %w, and its cluster has been recovered and now has the id %s", store.ErrDamaged, other.theirs)}
 		case errors.Is(err, errOtherCluster) && !healing: // another healing node may still be waiting for the old cluster
 			return err
 		case err != nil && !f.said.before("join"):
@@ -182,7 +182,7 @@ func (a *admission) replace(ctx context.Context, name string) error {
 			continue
 		}
 		if a.answers(ctx, old) {
-			return iam.Errorf(iam.Conflict, "Two nodes are called %s, this one and the member at %s: give each its own name.", name, old.Address)
+			return iam.Errorf(iam.Conflict, "Two nodes are called %s: this node, and the cluster member at %s. Give each node its own name.", name, old.Address)
 		}
 		if a.alive(id) {
 			return iam.Unavailable(time.Second, "The cluster has not yet confirmed that the member called %s is down.", name)

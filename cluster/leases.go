@@ -261,9 +261,9 @@ func (l *leases) clockTrouble() error {
 	}
 	switch by := l.apart.load(); {
 	case by > 0:
-		return fmt.Errorf("the clock of this machine is %s ahead of the leader's: correct the clocks, preferably with NTP", by.Round(time.Second))
+		return fmt.Errorf("the clock of this machine is %s ahead of the leader's clock: correct the clocks, preferably with NTP", by.Round(time.Second))
 	case by < 0:
-		return fmt.Errorf("the clock of this machine is %s behind the leader's: correct the clocks, preferably with NTP", -by.Round(time.Second))
+		return fmt.Errorf("the clock of this machine is %s behind the leader's clock: correct the clocks, preferably with NTP", -by.Round(time.Second))
 	}
 	return nil
 }

@@ -87,7 +87,8 @@ var errReplaced = errors.New("this node was left out when its cluster was recove
 // stranger makes a sentence of err if it says that somebody else's node answered.
 func (n *Node) stranger(address string, err error) error {
 	if errors.Is(err, errForeignSecret) {
-		return fmt.Errorf("the node at %s has a different cluster secret from this node, whose data is in %s: use the right secret, data folder or addresses; nothing was changed", address, n.config.DataDir)
+		return fmt.Errorf("the node at %s has a different cluster secret from this node, so nothing was changed. "+
+			"Check the secret, the data folder (%s) and the addresses of the other nodes", address, n.config.DataDir)
 	}
 	var other *otherClusterError
 	if !errors.As(err, &other) {
@@ -96,7 +97,7 @@ func (n *Node) stranger(address string, err error) error {
 	if other.replaces {
 		return fmt.Errorf("%w. The recovered cluster has the id %s and answers at %s: move the data folder %s aside, then start this node on an empty folder with --join %s", errReplaced, other.theirs, address, n.config.DataDir, address)
 	}
-	return fmt.Errorf("the data in %s belongs to cluster %s, but the node at %s belongs to cluster %s: use the right data folder or the right addresses; nothing was changed",
+	return fmt.Errorf("the data in %s belongs to cluster %s, but the node at %s belongs to cluster %s, so nothing was changed. Check the data folder and the addresses of the other nodes",
 		n.config.DataDir, n.self.identity.cluster(), address, other.theirs)
 }
 
@@ -122,7 +123,7 @@ func (n *Node) watch(ctx context.Context) {
 		case outSince.IsZero():
 			outSince = time.Now()
 		case time.Since(outSince) > removedFor:
-			n.fail(fmt.Errorf("this node, %s, was removed from the cluster: to add it again, empty its data folder %s and start it", n.config.Name, n.config.DataDir))
+			n.fail(fmt.Errorf("this node, %s, was removed from the cluster. To add the node again, empty its data folder %s and restart the node", n.config.Name, n.config.DataDir))
 			return
 		}
 		waitFor(ctx, pause)

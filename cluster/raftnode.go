@@ -73,7 +73,7 @@ func startRaft(c *raft.Config, fsm raft.FSM, l historyGuard, snapshots raft.Snap
 	}
 	r, err := raft.NewRaft(c, fsm, cached, l, snapshots, transport)
 	if err != nil {
-		return nil, fmt.Errorf("the log cannot be continued: %w", err)
+		return nil, fmt.Errorf("the node cannot start Raft from its log: %w", err)
 	}
 	return r, nil
 }

@@ -89,7 +89,7 @@ func changed(what string, err error) error {
 	case provesNothing(err):
 		return errors.Join(errNotLeader, err)
 	}
-	return fmt.Errorf("it is not known whether %s: check keystone cluster status: %w", what, err)
+	return fmt.Errorf("it is not known whether %s (%w). To find out, run keystone cluster status", what, err)
 }
 
 // expel removes a member once its lease is over.

@@ -136,5 +136,5 @@ func (a *admission) tell(ctx context.Context, s raft.Server, votes bool) error {
 	if err == nil || errors.As(err, &refusal) {
 		return err
 	}
-	return iam.Errorf(iam.Conflict, "Node %s does not answer, so it cannot be demoted: remove it if it is gone for good.", nameOf(string(s.ID)))
+	return iam.Errorf(iam.Conflict, "Node %s does not answer, so it cannot be demoted. If the node is permanently gone, remove it from the cluster.", nameOf(string(s.ID)))
 }

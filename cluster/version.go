@@ -116,9 +116,11 @@ func (g *versionGate) pass(ctx context.Context, e entry) error {
 	slices.Sort(holding)
 	switch {
 	case len(behind) > 0:
-		return iam.Errorf(iam.Conflict, "This change is not possible until all nodes run the newer Keystone: it needs command version %d, and %s. Upgrade the other nodes, or remove those that are gone.", e.needs, strings.Join(behind, ", "))
+		return iam.Errorf(iam.Conflict, "This change is not possible until all nodes run the newer Keystone. "+
+			"Every node must support command version %d (the rules for applying changes), but %s. Upgrade those nodes, or remove them if they are gone.", e.needs, strings.Join(behind, ", "))
 	case len(holding) > 0:
-		return iam.Errorf(iam.Conflict, "This needs command version %d, which is held back by KEYSTONE_HOLD_COMMAND_VERSION on %s. Run keystone upgrade finish first. "+
+		return iam.Errorf(iam.Conflict, "This change needs command version %d (the newer rules for applying changes). "+
+			"That version is held back by KEYSTONE_HOLD_COMMAND_VERSION on %s. Run keystone upgrade finish first. "+
 			"After you have finished the upgrade, you can't go back to the previous release.", e.needs, strings.Join(holding, ", "))
 	}
 	g.opened.Store(&opening{e.needs, term})

@@ -148,8 +148,8 @@ func doubt(t *table, columns []string) error {
 	for i, c := range columns {
 		lines[i] = yamlText(c) + ": …"
 	}
-	return fmt.Errorf("%s of the table %s may block users at the source, but its meaning is unclear. Describe it in a mapping under tables: %s: "+
-		"access: {%s}. Use one of %s, or a list of the values that allow a user to sign in. To get a mapping file to start from, run "+
+	return fmt.Errorf("%s of the table %s may block users at the source, but the import cannot tell which values block a user. Add a rule to the mapping file, under "+
+		"tables: %s: access: {%s}. A rule is one of %s, or a list of the values that allow a user to sign in. To get a mapping file to start from, run "+
 		"keystone import mapping",
 		strings.Join(columns, ", "), t.relation.name, t.tableSpec.name, strings.Join(lines, ", "), strings.Join(accessRules, ", "))
 }

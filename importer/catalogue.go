@@ -307,9 +307,9 @@ func (s *Source) notFound(ctx context.Context, conn *pgx.Conn, shape *tableSpec,
 		where = "the search path (" + path + ")"
 	}
 	if elsewhere != "" {
-		return fmt.Errorf("there is no table %s in %s, but there is one in the schema %s: name that schema with --schema", name, where, elsewhere)
+		return fmt.Errorf("there is no table %s in %s, but there is one in the schema %s: set --schema to that schema", name, where, elsewhere)
 	}
-	advice := "name it in a mapping, see keystone import mapping"
+	advice := "put the table's name in a mapping file (see keystone import mapping)"
 	if shape != usersShape {
 		advice += "; to leave the table out, set table: \"\" in the mapping"
 	}
@@ -337,7 +337,7 @@ func (s *Source) tableOf(shape *tableSpec, found *relation) (*table, error) {
 			return nil, nil
 		}
 		if f.essential && !ok && (name != "" || f.form == asID) {
-			return nil, fmt.Errorf("there is no column %s in the table %s, and users cannot be imported without it: name the right one in a mapping, see keystone import mapping", f.name, found.name)
+			return nil, fmt.Errorf("there is no column %s in the table %s, and users cannot be imported without it. Put the column's real name in a mapping file (see keystone import mapping)", f.name, found.name)
 		}
 		t.missing = append(t.missing, f.name)
 	}
@@ -350,7 +350,8 @@ func (s *Source) tableOf(shape *tableSpec, found *relation) (*table, error) {
 		return nil, fmt.Errorf("the user %s may not read %s: run %s as the table's owner, or connect as another user", s.user, what, grant)
 	}
 	if shape == usersShape && slices.Contains(t.missing, "username") && slices.Contains(t.missing, "email") {
-		return nil, fmt.Errorf("there is neither a column username nor a column email in the table %s, and people need one of them to log in: name the right column in a mapping; see keystone import mapping", found.name)
+		return nil, fmt.Errorf("there is neither a column username nor a column email in the table %s. People need a username or an email address to sign in. "+
+			"Put the column's real name in a mapping file (see keystone import mapping)", found.name)
 	}
 	if err := s.keysOf(t); err != nil {
 		return nil, err

@@ -117,7 +117,7 @@ func settingsOfURL(scheme, rest string, settings map[string]string) error {
 	scheme, _, _ = strings.Cut(scheme, "+")
 	if !slices.Contains(schemes, scheme) {
 		if scheme == "prisma" {
-			return errors.New("the URL points to one of Prisma's own services: name the PostgreSQL database itself, as postgres://user:password@host:5432/name")
+			return errors.New("the URL points to one of Prisma's own services: use the URL of the PostgreSQL database itself, in the form postgres://user:password@host:5432/name")
 		}
 		return errURL
 	}

@@ -32,7 +32,7 @@ func tlsAdvice(err error) string {
 	)
 	switch {
 	case errors.As(err, &name):
-		return fmt.Sprintf("has a certificate for another name (%v): use that name in the URL, or sslmode=verify-ca", name)
+		return fmt.Sprintf("has a certificate for another host name (%v): use that host name in the URL, or set sslmode=verify-ca", name)
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return "has a certificate from an unknown authority: add sslrootcert=FILE to the URL, with the certificate of that authority"
 	case errors.As(err, &invalid):
@@ -40,7 +40,7 @@ func tlsAdvice(err error) string {
 	case errors.As(err, &unverified):
 		return fmt.Sprintf("has a certificate that cannot be verified (%v): check sslrootcert in the URL", unverified.Err)
 	case errors.As(err, &alert) && alert.Op == "remote error":
-		return fmt.Sprintf("refuses the TLS handshake (%v): check the client certificate, sslcert and sslkey in the URL", alert.Err)
+		return fmt.Sprintf("refuses the TLS handshake (%v): check the client certificate, which is set by sslcert and sslkey in the URL", alert.Err)
 	case strings.HasSuffix(err.Error(), "server refused TLS connection"): // last, so no attempt without TLS followed; pgx has no type for it
 		return "does not offer TLS, which sslmode in the URL requires: turn on ssl at the server"
 	}
@@ -53,7 +53,7 @@ func accessAdvice(e *pgconn.PgError, user string) error {
 	case "28P01":
 		return fmt.Errorf("refuses the user %s: check the user and the password in the URL", user)
 	case "28000":
-		return fmt.Errorf("refuses the user %s: check the user, sslmode and sslcert in the URL, and pg_hba.conf (%s)", user, e.Message)
+		return fmt.Errorf("refuses the user %s (%s): check the user, sslmode and sslcert in the URL. Also check the server's pg_hba.conf", user, e.Message)
 	}
 	return rowSecurityAdvice(e, user)
 }

@@ -50,7 +50,7 @@ func TestCertificateErrorsAreNamed(t *testing.T) {
 	for _, c := range [][4]string{
 		{"127.0.0.1", port, "verify-full", "unknown authority"},
 		{"127.0.0.1", port, "verify-ca", "unknown authority"},
-		{"localhost", port, "verify-full&sslrootcert=" + root, "for another name"},
+		{"localhost", port, "verify-full&sslrootcert=" + root, "for another host name"},
 		{"127.0.0.1", port, "verify-full&sslrootcert=" + root + ".missing", "root.pem.missing"},
 		{"127.0.0.1", mutual, "require", "client certificate"},
 		{"127.0.0.1", tlsPort(t, nil), "require", "does not offer TLS"},

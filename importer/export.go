@@ -251,13 +251,15 @@ func (e *exporter) known(ctx context.Context) (index uint64, err error) {
 		return 0, err
 	case e.o.Overwrite:
 	case err == nil && owner != cluster:
-		return 0, &refusal{"this database holds a copy of another cluster, and nothing was changed: name another database, or replace that copy with --overwrite"}
+		return 0, &refusal{"this database holds a copy of another cluster, so nothing was changed. Use another database, or replace that copy with --overwrite"}
 	case err == nil && uint64(at) > now.index:
-		return 0, &refusal{fmt.Sprintf("this database holds a later state of the cluster (index %d, while this export has index %d), and nothing was changed: to replace that state anyway, add --overwrite", at, now.index)}
+		return 0, &refusal{fmt.Sprintf("this database holds a later state of the cluster than this export, so nothing was changed. "+
+			"The database is at log entry %d, and this export is at log entry %d. To replace the later state anyway, add --overwrite", at, now.index)}
 	case err != nil:
 		for _, t := range documented {
 			if !e.empty[t] {
-				return 0, &refusal{fmt.Sprintf("the table %s of this database has rows that did not come from a Keystone export, so nothing was changed. Name an empty database, or add --overwrite to delete the rows that the cluster does not have", t.name)}
+				return 0, &refusal{fmt.Sprintf("the table %s of this database has rows that did not come from a Keystone export, so nothing was changed. "+
+					"Use an empty database, or add --overwrite, which deletes all rows that are not in the cluster", t.name)}
 			}
 		}
 	}

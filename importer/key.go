@@ -65,7 +65,8 @@ func (s *Source) reference(t *table, field string) error {
 			name = own
 		}
 		if !t.relation.has(name) {
-			return fmt.Errorf("the table %s has no column %s, which is needed to link its rows to %s: in a mapping, name a view that has the column, or leave the table out with table: \"\"",
+			return fmt.Errorf("the table %s has no column %s, which is needed to link its rows to %s. In a mapping file, replace the table with a view that has the column. "+
+				"To leave the table out instead, set table: \"\"",
 				t.relation.name, name, to.relation.name)
 		}
 		t.keys[field] = append(t.keys[field], name)

@@ -58,11 +58,11 @@ func (m Mapping) check() error {
 			return fmt.Errorf("has both a table and a query for %s: remove one of them", name)
 		}
 		if s == nil {
-			return fmt.Errorf("names the table %q, which the documented schema does not have, or which is not imported: see keystone import mapping", name)
+			return fmt.Errorf("lists the table %q, which Keystone does not know or does not import. To see the valid names, run keystone import mapping", name)
 		}
 		for _, column := range slices.Sorted(maps.Keys(m.Tables[name].Columns)) {
 			if _, known := s.field(column); !known {
-				return fmt.Errorf("names the column %q of %s, which the documented schema does not have, or which is not imported: see keystone import mapping", column, name)
+				return fmt.Errorf("lists the column %q of %s, which Keystone does not know or does not import. To see the valid names, run keystone import mapping", column, name)
 			}
 		}
 	}
@@ -102,8 +102,8 @@ func (m Mapping) column(s *tableSpec, name string) string {
 func (s *Source) WriteMapping(out io.Writer) error {
 	var w strings.Builder
 	w.WriteString(`# The table and column names of the source database, for keystone import --mapping.
-# On the left are the names of the documented schema, on the right those of the database. A line that is
-# commented out uses the documented name. To leave a table or a column out, set its name to "".
+# The names on the left are from Keystone's documented schema. The names on the right are from your database.
+# If a line is commented out, the documented name is used. To leave a table or a column out, set its name to "".
 
 `)
 	if s.mapping.Schema != "" {
@@ -193,11 +193,11 @@ func (s *Source) writeAccess(w *strings.Builder, shape *tableSpec, found *relati
 		case known:
 			fmt.Fprintf(w, "      %s: %s\n", yamlText(a.name), gate{a, means}.yaml())
 		case rule == accessOneOf:
-			fmt.Fprintf(w, "      # %s: [active] # list the values that allow a user to sign in, if the import cannot tell\n", yamlText(a.name))
+			fmt.Fprintf(w, "      # %s: [active] # if the import cannot interpret this column, list the values that allow a user to sign in\n", yamlText(a.name))
 		case clear && fits:
 			fmt.Fprintf(w, "      # %s: %s\n", yamlText(a.name), g.yaml())
 		default:
-			fmt.Fprintf(w, "      %s: %s # a guess: %s, or a list of values that allow a user to sign in\n", yamlText(a.name), accessBlocked, strings.Join(accessRules, ", "))
+			fmt.Fprintf(w, "      %s: %s # a guess: check it. Choose from %s, or write a list of values that allow a user to sign in\n", yamlText(a.name), accessBlocked, strings.Join(accessRules, ", "))
 		}
 	}
 }

@@ -146,7 +146,7 @@ func foreignVersion(ctx context.Context, conn *pgx.Conn) error {
 	var newest int64
 	err = conn.QueryRow(ctx, "SELECT coalesce(max(version_id), 0) FROM "+migrationsTable+" WHERE is_applied").Scan(&newest)
 	if err == nil && newest > int64(len(entries)) {
-		return fmt.Errorf("the schema of this database was made by a newer Keystone: use that version; nothing was changed")
+		return fmt.Errorf("the schema of this database was made by a newer Keystone, so nothing was changed. Use the newer version")
 	}
 	return err
 }

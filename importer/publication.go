@@ -22,7 +22,7 @@ func (y *syncer) publish(ctx context.Context, conn *pgx.Conn) (changed bool, err
 		return false, err
 	}
 	list := strings.Join(missing, ", ")
-	incomplete := fmt.Errorf("the publication %s does not publish every change of %s: ask its owner to correct or drop it, or name another publication with --publication", name, list)
+	incomplete := fmt.Errorf("the publication %s does not publish every change of %s: ask the publication's owner to correct or drop it, or choose another publication with --publication", name, list)
 	sql := fmt.Sprintf("CREATE PUBLICATION %s FOR TABLE %s WITH (publish_via_partition_root = true)", quoted(name), list)
 	switch {
 	case exists && name != DefaultPublication:
@@ -43,7 +43,7 @@ func (y *syncer) publish(ctx context.Context, conn *pgx.Conn) (changed bool, err
 	if refused := new(pgconn.PgError); errors.As(err, &refused) {
 		switch refused.Code {
 		case "42501", "25006": // no right; read-only transactions
-			return false, &unfit{fmt.Sprintf("the user %s may not publish the tables (%s): ask their owner to run %s", y.source.user, refused.Message, sql)}
+			return false, &unfit{fmt.Sprintf("the user %s may not publish the tables (%s): ask the owner of the tables to run %s", y.source.user, refused.Message, sql)}
 		case "42710": // a table is in it already, with a filter
 			return false, incomplete
 		}
@@ -93,7 +93,8 @@ func (y *syncer) withdraw(ctx context.Context, slotToo bool) {
 		}
 	}
 	if err != nil {
-		y.o.Say(fmt.Sprintf("Warning: the publication %s or the slot %s may be left at the source, where they can block writes or fill the disk. Remove them with keystone sync --drop: %v.",
+		y.o.Say(fmt.Sprintf("Warning: the publication %s or the slot %s may still exist at the source, where they can block writes or fill the disk. "+
+			"Remove them with keystone sync --drop. The automatic cleanup failed: %v.",
 			y.o.Publication, y.o.Slot, y.source.explain(ctx, err)))
 	}
 }

@@ -477,7 +477,7 @@ func (r *reader) connect(ctx context.Context) error {
 	}
 	if _, err = conn.Exec(ctx, beginSnapshot); pooled(err) {
 		r.loose = true
-		r.say("The connection pooler in front of the database allows no transactions. Changes made during the import may therefore be imported only in part: run the command again afterwards.")
+		r.say("The connection pooler in front of the database allows no transactions. If the database changes during the import, some of those changes may be missed. Run the command again afterwards.")
 		r.disconnect(ctx)
 		return r.connect(ctx)
 	}

@@ -115,7 +115,7 @@ const appAdmin = importfile.AppAdmin
 // nameOf is what a role or scope is called here, and why that is not its name at the source.
 func (t *table) nameOf(text string) (name, reason string) {
 	if t.tableSpec == rolesShape && t.elsewhere && text == iam.RoleAdmin {
-		return appAdmin, "would give administrative rights in Keystone, and was changed to " + appAdmin + ": to keep it, add administrators: true to the mapping"
+		return appAdmin, "would give administrative rights in Keystone, and was changed to " + appAdmin + ". To keep the original name and grant those rights, add administrators: true to the mapping"
 	}
 	return importfile.TidyName(text, t.tableSpec.kind, t.tableSpec.nameForm())
 }
@@ -124,7 +124,7 @@ func (t *table) nameOf(text string) (name, reason string) {
 func (r *row) superuser() bool {
 	is := r.flag("is_superuser", false)
 	if is && r.table.elsewhere {
-		r.keep("is_superuser", "was left out, because it would give all rights over Keystone: to keep it, add administrators: true to the mapping")
+		r.keep("is_superuser", "was left out, because it would give all rights over Keystone. To grant those rights, add administrators: true to the mapping")
 		return false
 	}
 	return is
@@ -148,7 +148,7 @@ func (r *row) flag(name string, otherwise bool) bool {
 	}
 	text, ok := r.value(name)
 	if !ok {
-		r.keep(name, "is null, and counts as false")
+		r.keep(name, "is null, so it is treated as false")
 		return false
 	}
 	switch strings.ToLower(strings.TrimSpace(text)) {
@@ -157,7 +157,7 @@ func (r *row) flag(name string, otherwise bool) bool {
 	case "f", "false", "0", "n", "no", "off", "":
 		return false
 	}
-	r.keep(name, "is neither true nor false, and counts as false")
+	r.keep(name, "is neither true nor false, so it is treated as false")
 	return false
 }
 
@@ -246,7 +246,7 @@ func (r *row) until(name string) time.Time {
 	}
 	t, ok := readTime(text)
 	if !ok {
-		r.keep(name, "is not a valid time, and is treated as never ending")
+		r.keep(name, "is not a valid time, so the account is locked indefinitely")
 		return farAway
 	}
 	if iam.TimeOf(t) < 0 {
@@ -357,7 +357,7 @@ func (r *row) logins(u *api.ImportUser) {
 func (r *row) unshadow(u *api.ImportUser, id iam.ID) {
 	key, _ := r.value("id")
 	for _, name := range r.table.shadowed[key] {
-		const reason = "belongs to another user who is active. This user is disabled, so the import gave this user a different value"
+		const reason = "belongs to another user who is active, so the import gave this disabled user a different value"
 		if name == "username" {
 			u.Username = iam.OtherUsername(u.Username, id)
 			r.keep(name, reason)

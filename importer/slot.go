@@ -104,7 +104,7 @@ func (s *Source) fit(ctx context.Context, conn *pgx.Conn, sessions bool) (system
 	}
 	for _, t := range s.followed(sessions) {
 		if t.timed != "" {
-			return "", &unfit{fmt.Sprintf("%s.%s holds the time at which a user's block starts or ends, and logical replication does not report when that time is reached", t.relation.name, t.timed)}
+			return "", &unfit{fmt.Sprintf("the column %s.%s blocks or unblocks users at a set time, and logical replication does not report when that time comes", t.relation.name, t.timed)}
 		}
 		if len(t.keys) > 0 {
 			return "", &unfit{"the key of " + t.relation.name + " has several columns"}
@@ -134,7 +134,7 @@ func (s *Source) fit(ctx context.Context, conn *pgx.Conn, sessions bool) (system
 
 // replicationAdvice says how a user gets the right to replicate. Nobody may set the attribute on Amazon's servers.
 func replicationAdvice(user string) string {
-	return fmt.Sprintf("ALTER ROLE %[1]s REPLICATION allows it, or on Amazon RDS and Aurora GRANT rds_replication TO %[1]s", quoted(user))
+	return fmt.Sprintf("to grant the permission, run ALTER ROLE %[1]s REPLICATION (on Amazon RDS and Aurora: GRANT rds_replication TO %[1]s)", quoted(user))
 }
 
 // createSlot makes a slot, from which on nothing of the log is lost. It waits for the transactions that run.
@@ -146,7 +146,7 @@ func createSlot(ctx context.Context, conn *pgx.Conn, name string) (err error) {
 		case "42501":
 			return &unfit{"the user may not make a replication slot (" + refused.Message + "): " + replicationAdvice(conn.Config().User)}
 		case "53400":
-			return &unfit{"all replication slots of the source are in use: raise max_replication_slots, or drop one"}
+			return &unfit{"all replication slots of the source are in use: raise max_replication_slots, or drop a slot"}
 		}
 	}
 	return err

@@ -152,7 +152,7 @@ func (s *Source) explain(ctx context.Context, err error) error {
 	case errors.As(err, &unreachable):
 		return fmt.Errorf("%s %s", s.Where(), connectAdvice(err))
 	case lost(err):
-		return fmt.Errorf("the connection to %s was lost: run the command again when it answers", s.Where())
+		return fmt.Errorf("the connection to %s was lost: run the command again when the database answers", s.Where())
 	}
 	return err
 }
@@ -169,7 +169,7 @@ func (s *Source) refusal(e *pgconn.PgError) error {
 	case "53300":
 		return errors.New("has no free connection: close other connections, or raise max_connections")
 	case "57P01", "57P02", "57P03":
-		return errors.New("is being shut down or started: run the command again when it answers")
+		return errors.New("is being shut down or started: run the command again when the database answers")
 	case "57014":
 		return errors.New("ended a query that took too long: raise statement_timeout for the user, or add options=-cstatement_timeout=0 to the URL")
 	}

@@ -59,8 +59,8 @@ func TestWhatStandsInTheWay(t *testing.T) {
 		{name: "no user", url: as("hunter2x"), want: "refuses the user"},
 		{name: "no right", url: as("stranger"), want: "the user stranger may not read the table scopes: run GRANT SELECT ON"},
 		{name: "no right to some", url: as("reader"), want: "the user reader may not read first_name"},
-		{name: "empty", url: database(t), want: "there is no table users in the search path (public): name it in a mapping"},
-		{name: "elsewhere", url: database(t, "CREATE SCHEMA auth; SET search_path = auth; "+fill.Schema), want: "but there is one in the schema auth: name that schema with --schema"},
+		{name: "empty", url: database(t), want: "there is no table users in the search path (public): put the table's name in a mapping"},
+		{name: "elsewhere", url: database(t, "CREATE SCHEMA auth; SET search_path = auth; "+fill.Schema), want: "but there is one in the schema auth: set --schema to that schema"},
 		{name: "no such schema", url: good, mapping: Mapping{Schema: "nope"}, want: "but there is one in the schema public"},
 		{name: "no users", url: database(t, fill.Schema, "DROP TABLE users CASCADE"), want: "there is no table users"},
 		{name: "no column", url: database(t, fill.Schema, "ALTER TABLE users RENAME password_hash TO secret"), want: "there is no column password_hash in the table users"},
@@ -172,8 +172,8 @@ func TestMapping(t *testing.T) {
 		t.Errorf("%+v", user)
 	}
 	for text, want := range map[string]string{
-		"tables: {people: {}}":                           `names the table "people"`,
-		"tables: {users: {columns: {user: x}}}":          `names the column "user" of users`,
+		"tables: {people: {}}":                           `lists the table "people"`,
+		"tables: {users: {columns: {user: x}}}":          `lists the column "user" of users`,
 		"tabels: {}":                                     "field tabels not found",
 		"tables: [":                                      "cannot be read",
 		"tables: {users: {columns: {email: null}}}":      "",
@@ -360,7 +360,7 @@ func TestOddValues(t *testing.T) {
 		}
 	}
 	want := map[string]string{
-		"is_active 00000000-0000-4000-8000-000000000002":  "is neither true nor false, and counts as false",
+		"is_active 00000000-0000-4000-8000-000000000002":  "is neither true nor false, so it is treated as false",
 		"created_at 00000000-0000-4000-8000-000000000003": "is not a time of the years 1 to 9999, and was left out",
 		"id ": "is longer than 255 characters, and was cut",
 	}

@@ -239,6 +239,6 @@ type truncatedError struct{ table string }
 
 // Error implements error.
 func (e *truncatedError) Error() string {
-	return fmt.Sprintf("the table %s was emptied by TRUNCATE at the source, and sync does not copy a TRUNCATE: nothing was deleted. If you meant to "+
+	return fmt.Sprintf("the table %s was emptied by TRUNCATE at the source. The sync does not copy a TRUNCATE, so nothing was deleted in Keystone. If you meant to "+
 		"empty the table, run keystone sync --drop, then keystone import and keystone sync. Check the result with keystone verify", e.table)
 }

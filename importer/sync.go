@@ -230,7 +230,8 @@ func (y *syncer) run(ctx context.Context) error {
 		why = cannot.why
 	}
 	y.withdraw(ctx, y.o.Method != SyncPolling)
-	y.o.Say("Following by updated_at, every " + y.o.Every.String() + ": " + why + ". To find deleted rows and changed assignments, Keystone compares all data every " + y.o.FullEvery.String() + ".")
+	y.o.Say("Following by updated_at: Keystone checks that column for changes every " + y.o.Every.String() + ". Logical replication is not used, because " + why + ". " +
+		"To find deleted rows and changed assignments, Keystone compares all data every " + y.o.FullEvery.String() + ".")
 	return y.poll(ctx)
 }
 
@@ -342,7 +343,7 @@ func (y *syncer) logical(ctx context.Context, fresh string) error {
 	y.status.set(func(s *SyncStatus) { s.Method, s.Phase, s.LSN = SyncLogical, following, y.kept.lsn.String() })
 	err := y.guarded(ctx, func(ctx context.Context) error {
 		if fresh != "" {
-			y.o.Say("Reading all of the source once: " + fresh + ".")
+			y.o.Say("Reading all of the source, because " + fresh + ".")
 			if err := y.copy(ctx); err != nil {
 				return err
 			}
@@ -361,7 +362,8 @@ type slotError struct{ why string }
 
 // Error implements error.
 func (e *slotError) Error() string {
-	return "the sync has stopped and dropped its slot, so that the write-ahead log does not fill the disk of the source: " + e.why + "; make sure that the cluster keeps up, then run keystone import and keystone sync again"
+	return "the sync has stopped and dropped its slot, so that the write-ahead log does not fill the disk of the source. The cause: " + e.why + ". " +
+		"Make sure that the cluster can keep up with the changes at the source. Then run keystone import and keystone sync again"
 }
 
 // guard looks at the slot, and at the tables, which a migration may make unfit for publishing, until the context ends. A source that is away fills no disk; whoever follows it notices.

@@ -14,7 +14,8 @@ type MassDeletionError struct {
 
 // Error implements error.
 func (e *MassDeletionError) Error() string {
-	return fmt.Sprintf("%d of %d rows that came from %s no longer exist there, which looks like a mistake: nothing was deleted; check that this is the right database, and if the deletion was intended, allow it with --most-deleted %[1]d",
+	return fmt.Sprintf("%d of %d rows that came from %s no longer exist there, which looks like a mistake, so nothing was deleted. "+
+		"Check that this is the right database. If the deletion was intended, allow it with --most-deleted %[1]d",
 		e.Gone, e.Imported, e.Table)
 }
 

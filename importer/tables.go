@@ -157,7 +157,7 @@ func checkTables(ctx context.Context, conn *pgx.Conn) error {
 		case kind == "":
 			continue
 		case kind != "r" && kind != "p":
-			return fmt.Errorf("%s is a view or something else that is not a table in this database: name an empty database, or one with the documented schema", t.name)
+			return fmt.Errorf("%s exists in this database, but is a view or another object that is not a table: use an empty database, or a database with the documented schema", t.name)
 		}
 		if err := t.fits(found); err != nil {
 			return err
@@ -170,10 +170,10 @@ func (t *target) fits(found []present) error {
 	for _, want := range t.columns {
 		i := slices.IndexFunc(found, func(p present) bool { return p.name == want.name })
 		if i < 0 {
-			return fmt.Errorf("the table %s of this database has no column %s: name an empty database, or one with the documented schema", t.name, want.name)
+			return fmt.Errorf("the table %s of this database has no column %s: use an empty database, or a database with the documented schema", t.name, want.name)
 		}
 		if !slices.Contains(forms[want.form], found[i].kind) {
-			return fmt.Errorf("the column %s.%s of this database has the type %s, but needs %s: name an empty database, or one with the documented schema",
+			return fmt.Errorf("the column %s.%s of this database has the type %s, but needs %s: use an empty database, or a database with the documented schema",
 				t.name, want.name, found[i].kind, forms[want.form][0])
 		}
 	}

@@ -71,7 +71,7 @@ func targetError(ctx context.Context, config *pgx.ConnConfig, err error) error {
 	}
 	var lost net.Error
 	if errors.As(err, &lost) || pgconn.SafeToRetry(err) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return fmt.Errorf("the connection to %s was lost, and nothing was written: try again when it answers", where)
+		return fmt.Errorf("the connection to %s was lost, and nothing was written: try again when the database answers", where)
 	}
 	return err
 }
@@ -89,19 +89,19 @@ func refusalOf(e *pgconn.PgError, user string) error {
 	case "25006":
 		return errors.New("is read-only: connect to the primary instead of a standby")
 	case "53100":
-		return errors.New("has no room left on its disk, and nothing was written: make room and try again")
+		return errors.New("has no room left on its disk, so nothing was written. Free some space and try again")
 	case "53300":
 		return errors.New("has no free connection: close other connections, or raise max_connections")
 	case "55P03":
-		return errors.New("has tables that another program has locked, and nothing was written: try again when that program is done")
+		return errors.New("has tables that another program has locked, so nothing was written. Try again when that program is done")
 	case "57P01", "57P02", "57P03":
-		return errors.New("is being shut down or started, and nothing was written: try again when it answers")
+		return errors.New("is being shut down or started, so nothing was written. Try again when the database answers")
 	case "KS001":
-		return fmt.Errorf("holds rows in the table %s, which this command would delete: nothing was changed; add --drop-rows to delete them", e.Message)
+		return fmt.Errorf("holds rows in the table %s, which this command would delete. Nothing was changed. To delete the rows, add --drop-rows", e.Message)
 	case "23505", "23514", "23502", "23503":
-		return fmt.Errorf("has a constraint (%s of the table %s) that is violated by one of the cluster's rows, and nothing was written: drop the constraint, or change the row", e.ConstraintName, e.TableName)
+		return fmt.Errorf("has a constraint (%s of the table %s) that one of the exported rows violates, so nothing was written. Drop the constraint, or change the data in Keystone", e.ConstraintName, e.TableName)
 	case "22001":
-		return errors.New("has a column that is too short for one of the exported values, and nothing was written: name an empty database, or one with the documented schema")
+		return errors.New("has a column that is too short for one of the exported values, so nothing was written. Use an empty database, or a database with the documented schema")
 	}
 	return fmt.Errorf("answers with the error %s (%s), and nothing was written", e.Code, e.Message)
 }
@@ -128,7 +128,7 @@ func writable(ctx context.Context, conn *pgx.Conn) error {
 	case schema == "":
 		return fmt.Errorf("%s has no schema on the search path of the user %s: create one, or set search_path", where, conn.Config().User)
 	case !migrated && !allowed:
-		return fmt.Errorf("%s does not let the user %s create tables in the schema %s: grant it CREATE on the schema, or name another user", where, conn.Config().User, schema)
+		return fmt.Errorf("%s does not let the user %s create tables in the schema %s: grant the user CREATE on the schema, or connect as another user", where, conn.Config().User, schema)
 	}
 	return nil
 }

@@ -70,7 +70,7 @@ func (r *Reader) checkRows(meta Meta, decodeAll bool) error {
 	for _, t := range tables {
 		name := t.name()
 		if !r.inFile(name).Exists() && meta.Rows[name] > 0 { // tables that are newer than the file have no bucket either
-			return fmt.Errorf("the bucket %s is missing, which held %d rows", name, meta.Rows[name])
+			return fmt.Errorf("the bucket %s is missing, and should have %d rows", name, meta.Rows[name])
 		}
 		found, err := r.sumTable(t, &hash, decodeAll || t.indexCount() > 0 || t.hashedInPart())
 		if err != nil {
@@ -82,7 +82,7 @@ func (r *Reader) checkRows(meta Meta, decodeAll bool) error {
 			}
 		}
 		if found.rows != meta.Rows[name] && miscounted == nil {
-			miscounted = fmt.Errorf("%s: the header counts %d rows, and there are %d", name, meta.Rows[name], found.rows)
+			miscounted = fmt.Errorf("%s: the header says that there are %d rows, but there are %d", name, meta.Rows[name], found.rows)
 		}
 	}
 	if meta.Hash != hash {

@@ -25,7 +25,7 @@ var (
 	// ErrInUse means that another process has the file open.
 	ErrInUse = errors.New("the data is in use by another Keystone process: stop that process, or choose another data folder")
 	// ErrNewerFormat means that a newer Keystone wrote the file.
-	ErrNewerFormat = errors.New("the data was written by a newer Keystone: start that version; nothing was changed")
+	ErrNewerFormat = errors.New("the data was written by a newer Keystone, so nothing was changed. Use the newer version")
 	// ErrDamaged means that a file does not hold what was written to it. Any method of a Store can find that out, and all
 	// of them fail from then on.
 	ErrDamaged = boltfile.ErrDamaged

@@ -133,7 +133,7 @@ func (v *Verifier) refresh(ctx context.Context) error {
 		next.admit(c.Keys)
 	}
 	if c.Issuer != v.config.URL && c.Issuer != v.config.Issuer {
-		return fmt.Errorf("the list of revocations is from another issuer: the URL must be Keystone's public URL, which seems to be %q", c.Issuer)
+		return fmt.Errorf("the list of revocations is from another issuer: set Config.URL to Keystone's public URL, which seems to be %q", c.Issuer)
 	}
 	if err := next.take(&c); err != nil {
 		return err

@@ -32,7 +32,7 @@ const (
 	boundAsService
 )
 
-var errTooLarge = refuse(ProtocolError, "The request is too large. The limit is 16 KiB, and 256 KiB after an application has bound.")
+var errTooLarge = refuse(ProtocolError, "The request is too large. The limit is 16 KiB, or 256 KiB on a connection that is bound as an application.")
 
 // conn is one connection. It handles its requests one after another.
 type conn struct {

@@ -22,7 +22,7 @@ func (d *Directory) ChangePassword(ctx context.Context, from netip.Addr, bound l
 	s, _ := bound.(*session)
 	if len(change.User) == 0 {
 		if s == nil || s.person == nil {
-			return notAllowed("Name the user whose password is to be changed, or bind as that user.")
+			return notAllowed("The request does not say whose password to change. Add the user's DN to the request, or bind as that user.")
 		}
 		change.User, _ = ldapserver.ParseDN(s.Name()) // which is valid
 	}
@@ -57,7 +57,7 @@ func (d *Directory) ChangePassword(ctx context.Context, from netip.Addr, bound l
 // proveOldPassword is a bind that also accepts a password which has expired, since its owner can't bind first.
 func (d *Directory) proveOldPassword(ctx context.Context, from netip.Addr, client *iam.Client, change ldapserver.PasswordChange) (iam.ID, error) {
 	if client.Passwords == iam.PasswordsWithCode {
-		return iam.ID{}, notAllowed("Bind with your password and authenticator code first, or change the password on your account page.")
+		return iam.ID{}, notAllowed("To change your password here, first bind with both your password and your authenticator code. You can also change the password on your account page.")
 	}
 	user, err := d.authenticate(ctx, from, client, change.User, login.Attempt{Password: change.Old})
 	if err != nil && iam.CodeOf(err) != iam.PasswordExpired {

@@ -200,7 +200,7 @@ func (s *Jobs) keepBeside(ctx context.Context) error {
 // keepShared brings in the secret that is shared with other services.
 func (s *Jobs) keepShared(ctx context.Context) error {
 	if s.SharedSecret.IsZero() {
-		return errors.New("JWT_ALGORITHM is HS256 and JWT_SECRET_KEY is not set on the leader: set it there")
+		return errors.New("JWT_ALGORITHM is HS256, but JWT_SECRET_KEY is not set on the leader: set JWT_SECRET_KEY on that node")
 	}
 	now := s.Now()
 	key, err := token.ImportHS256([]byte(s.SharedSecret.Reveal()), now, now, s.Sealer.Seal)

@@ -23,7 +23,7 @@ const (
 // The refusals of Callers.
 var (
 	ErrTooManyCallers = errors.New("this node has too many callers")
-	ErrUnknownStream  = errors.New("this node does not know the stream")
+	ErrUnknownStream  = errors.New("this node does not know the cache lease stream")
 	ErrUnsentNotice   = errors.New("the caller acknowledges a notice that was not sent to it")
 )
 

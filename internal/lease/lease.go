@@ -39,10 +39,10 @@ const (
 // Check refuses what would be unsafe or of no use.
 func (c Config) Check() error {
 	if c.Length < Shortest || c.Length > Longest {
-		return fmt.Errorf("a lease of %s is not usable: give one from %s to %s", c.Length, Shortest, Longest)
+		return fmt.Errorf("a lease of %s is not allowed: set KEYSTONE_LEASE to a duration from %s to %s", c.Length, Shortest, Longest)
 	}
 	if c.Margin < LeastMargin || c.Margin > MaxMargin {
-		return errors.New("the safety margin of leases must be from 1 to 50 percent, because clocks never run at exactly the same speed")
+		return errors.New("the safety margin KEYSTONE_LEASE_MARGIN must be from 1 to 50 percent. A margin is needed because clocks never run at exactly the same speed")
 	}
 	return nil
 }

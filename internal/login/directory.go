@@ -82,7 +82,7 @@ func (s *Service) byDirectory(ctx context.Context, a Attempt, user iam.User, kno
 			err = s.failed(a, user, known)
 		}
 		if v.problem != nil {
-			err = iam.Unavailable(time.Second, "Your password is wrong, or cannot be checked at the moment. Try again in a moment.").Because(iam.CauseDirectoryUnreachable)
+			err = iam.Unavailable(time.Second, "Either your password is wrong, or it cannot be checked at the moment. Try again in a moment.").Because(iam.CauseDirectoryUnreachable)
 		}
 		return iam.User{}, fsm.Proof{}, err
 	}

@@ -16,7 +16,8 @@ func (s *Service) ConfirmPassword(ctx context.Context, o fsm.Origin, id iam.ID, 
 		return user, err
 	}
 	if directory := s.PasswordAt(user); directory != "" {
-		refusal := iam.Invalid("current_password", "cannot be checked here, because your password is managed by %s. To change your password, do so there. For any other change, sign in again first", directory)
+		refusal := iam.Invalid("current_password", "cannot be checked here, because your password is managed by %s. "+
+			"You can change your password only there. To make any other change here, sign in again first", directory)
 		refusal.Code = iam.InvalidRequest
 		return user, refusal
 	}

@@ -46,7 +46,7 @@ func whatNewPeopleGet(p iam.Provider) string {
 	case !p.SignUp:
 		return "get no account, because sign-up is off"
 	case p.Kind == iam.ProviderSAML && !p.TrustEmail:
-		return "get no account if they have an email address, because the provider's addresses are not trusted"
+		return "get no account if they have an email address, because Keystone is not set to trust email addresses from this provider"
 	}
 	return "get an account"
 }
@@ -62,7 +62,8 @@ func (s *Service) testAccount(r *store.Reader, p iam.Provider, person federation
 	case p.Disabled:
 		return "", errors.New("the provider is disabled")
 	case !local.ID.IsZero() && local.ID != user.ID:
-		return "", fmt.Errorf("the account %s has this name or email address, but is not linked to this directory entry: rename the account, or set its owner to this directory", local.Username)
+		return "", fmt.Errorf("the Keystone account %s has the same name or email address as this directory entry, but is not linked to the entry. "+
+			"Rename the account, or hand it over to this directory with keystone user update --owner", local.Username)
 	case !linked && !p.SignUp:
 		return "", errors.New("the person has no account and gets none, because sign-up is off")
 	case !linked:

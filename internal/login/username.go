@@ -33,7 +33,7 @@ func CheckNewUsername(name string) error {
 		return refuse("must not be a UUID")
 	}
 	if len(name) < 3 || utf8.RuneCountInString(name) > 50 || utf8.RuneCountInString(name) < 2 {
-		return refuse("must be 3 to 50 characters, or at least 2 if they are not ASCII")
+		return refuse("must be 3 to 50 characters (2 are enough if the name has a non-ASCII character)")
 	}
 	first, _ := utf8.DecodeRuneInString(name)
 	normal, err := precis.UsernameCasePreserved.String(name)

@@ -26,8 +26,10 @@ func (n *Node) clearCallers() { n.callers.Publish(n.applied(), lease.Notice{Clea
 var (
 	callersDesc      = prometheus.NewDesc("keystone_callers", "Services that currently have this node's permission (a cache lease) to cache introspection answers.", nil, nil)
 	callerLateDesc   = prometheus.NewDesc("keystone_caller_late_acks_total", "Revocation notices that were acknowledged late (after more than 100 ms) or never. Keystone sends these notices to services that cache introspection answers.", nil, nil)
-	callerPausesDesc = prometheus.NewDesc("keystone_caller_pauses_total", "How often a service was barred from caching introspection answers for a minute, because it acknowledged three notices late.", nil, nil)
-	slowCallerDesc   = prometheus.NewDesc("keystone_slow_caller_late_acks", "Late acknowledgments of the 20 slowest services that were late during the last ten minutes.",
+	callerPausesDesc = prometheus.NewDesc("keystone_caller_pauses_total", "How often Keystone stopped a service from caching introspection answers. "+
+		"This pause lasts a minute, and starts when the service has acknowledged three revocation notices late.", nil, nil)
+	slowCallerDesc = prometheus.NewDesc("keystone_slow_caller_late_acks", "Revocation notices that a service acknowledged late. "+
+		"Only services that were late in the last ten minutes are listed, and only the 20 slowest.",
 		[]string{"client_id", "caller"}, nil)
 )
 

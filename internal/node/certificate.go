@@ -38,7 +38,7 @@ func (n *Node) openCertificate() error {
 		}
 		l, err := net.Listen("tcp", c.TLS.ACME.HTTP)
 		if err != nil {
-			return fmt.Errorf("ACME challenges cannot be answered on %s: %w: choose another address with KEYSTONE_ACME_HTTP, or unset it to answer challenges over TLS", c.TLS.ACME.HTTP, err)
+			return fmt.Errorf("ACME challenges cannot be answered on %s (%w). Set KEYSTONE_ACME_HTTP to another address, or remove that setting to answer challenges over TLS", c.TLS.ACME.HTTP, err)
 		}
 		n.challenges = netutil.LimitListener(l, max(64, c.Connections.Most/16)) // anybody can connect, and each connection holds a file
 		return nil

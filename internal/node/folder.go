@@ -50,7 +50,7 @@ type folder struct {
 // --data / must not lock everybody out of the machine.
 func openFolder(path string) (*folder, error) {
 	if err := os.MkdirAll(path, 0o700); err != nil {
-		return nil, fmt.Errorf("the data folder cannot be made: %w: choose another one with --data", err)
+		return nil, fmt.Errorf("the data folder cannot be made (%w). Choose another folder with --data", err)
 	}
 	entries, err := os.ReadDir(path)
 	if err != nil {
@@ -70,7 +70,7 @@ func openFolder(path string) (*folder, error) {
 }
 
 func unreadable(err error) error {
-	return fmt.Errorf("the data folder cannot be read: %w: run this as the user that owns it, or choose another one with --data", err)
+	return fmt.Errorf("the data folder cannot be read (%w). Run this command as the user that owns the folder, or choose another folder with --data", err)
 }
 
 // ofVolumes are what file systems, storage and images put into the root of a volume.
@@ -87,7 +87,7 @@ func foreign(e fs.DirEntry) bool {
 func Lock(path string) (*os.File, error) {
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("it cannot be locked: %w: run this as the user that owns it, or choose another folder", err)
+		return nil, fmt.Errorf("it cannot be locked (%w). Run this command as the user that owns the folder, or choose another folder", err)
 	}
 	free, err := lockFile(file)
 	if err == nil && !free {
@@ -103,7 +103,7 @@ func Lock(path string) (*os.File, error) {
 	}
 	if err != nil {
 		file.Close()
-		return nil, fmt.Errorf("it cannot be locked: %w: run this as the user that owns it, or choose another folder", err)
+		return nil, fmt.Errorf("it cannot be locked (%w). Run this command as the user that owns the folder, or choose another folder", err)
 	}
 	return file, nil
 }
@@ -137,9 +137,9 @@ func (f *folder) clusterSecret(given secret.ClusterSecret, first bool) (current 
 		}
 		return current, others, nil
 	case !errors.Is(err, fs.ErrNotExist):
-		return given, nil, fmt.Errorf("the cluster secret cannot be read: %w: run this as the user that owns the file", err)
+		return given, nil, fmt.Errorf("the cluster secret cannot be read (%w). Run this command as the user that owns the file", err)
 	case !first:
-		return given, nil, fmt.Errorf("a node needs the secret of its cluster: set KEYSTONE_SECRET or KEYSTONE_SECRET_FILE, or put the file into %s", path)
+		return given, nil, fmt.Errorf("a node needs the secret of its cluster: set KEYSTONE_SECRET or KEYSTONE_SECRET_FILE, or copy the secret file from another node to %s", path)
 	}
 	current, err = f.makeSecret()
 	return current, nil, err
@@ -149,7 +149,7 @@ func (f *folder) clusterSecret(given secret.ClusterSecret, first bool) (current 
 // and a new one would open nothing in it.
 func (f *folder) makeSecret() (secret.ClusterSecret, error) {
 	if _, err := os.Stat(f.statePath()); err == nil {
-		return secret.ClusterSecret{}, fmt.Errorf("the data folder %s has data but its secret file is gone: put %s back, or set KEYSTONE_SECRET", f.path, secretName)
+		return secret.ClusterSecret{}, fmt.Errorf("the data folder %s has data, but its cluster secret is missing: restore the file %q, or set KEYSTONE_SECRET", f.path, secretName)
 	}
 	s := secret.NewClusterSecret()
 	return s, f.keepSecret(s)
@@ -157,7 +157,7 @@ func (f *folder) makeSecret() (secret.ClusterSecret, error) {
 
 func (f *folder) keepSecret(s secret.ClusterSecret) error {
 	if err := WriteFile(SecretFile(f.path), []byte(s.Reveal()+"\n")); err != nil {
-		return fmt.Errorf("the cluster secret cannot be saved: %w: free some disk space, or choose another folder with --data", err)
+		return fmt.Errorf("the cluster secret cannot be saved (%w). Free some disk space, or choose another folder with --data", err)
 	}
 	return nil
 }

@@ -98,14 +98,14 @@ func recoveryAdvice(c Config) string {
 	found, _ := Inspect(c) // without it, the advice is to restore
 	recoverCommand := "keystone cluster recover --data " + c.DataDir
 	if found.LastIndex > 0 && len(found.Missing) == 0 {
-		return fmt.Sprintf("check the disk, then continue with %s, which keeps every change up to log entry %d", recoverCommand, found.LastIndex)
+		return fmt.Sprintf("check the disk, then run %s, which keeps every change up to log entry %d", recoverCommand, found.LastIndex)
 	}
 	file, note := "BACKUP", " (no scheduled backup was found)"
 	if latest, ok := backup.Latest(c.Backup.Folder, found.ClusterID); ok {
 		file, note = filepath.Join(c.Backup.Folder, latest.Name), ""
 	}
 	if found.LastIndex > 0 {
-		return fmt.Sprintf("the log entries %s are missing: check the disk, then apply the rest of the log to your latest backup with %s --with %s%s",
+		return fmt.Sprintf("the log entries %s are missing. Check the disk. Then, to combine your latest backup with the remaining log entries, run %s --with %s%s",
 			found.MissingText(), recoverCommand, file, note)
 	}
 	return fmt.Sprintf("check the disk, then restore your latest backup into an empty data folder with keystone restore %s%s. To restore in the same place, first move %s aside",

@@ -105,7 +105,7 @@ func listen(address, flag string) (net.Listener, error) {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return nil, fmt.Errorf("the API cannot listen on %s, which another program is using: stop that program, or choose another address with %s", address, flag)
 	case err != nil:
-		return nil, fmt.Errorf("the API cannot listen on %s: %w: choose an address of this machine with %s", address, err, flag)
+		return nil, fmt.Errorf("the API cannot listen on %s (%w). Choose an address of this machine with %s", address, err, flag)
 	}
 	return l, nil
 }

@@ -48,7 +48,8 @@ func (c Config) mayBegin() error {
 	}
 	for _, file := range pendingFiles(c.DataDir) {
 		if _, err := os.Stat(file); err == nil {
-			return fmt.Errorf("a restore into the data folder %s has not succeeded, so this node would start an empty cluster there: restore the backup again, or remove %s if you want an empty cluster", c.DataDir, file)
+			return fmt.Errorf("a restore into the data folder %s has not succeeded, so this node would start an empty cluster there. "+
+				"Restore the backup again. If you do want an empty cluster, remove the file %s instead", c.DataDir, file)
 		}
 	}
 	return nil

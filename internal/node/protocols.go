@@ -78,7 +78,7 @@ func (n *Node) openProtocols() (err error) {
 }
 
 func cannotListen(setting, address string, err error) error {
-	return fmt.Errorf("can't listen on %s: %w: set %s to a free address of this machine; ports below 1024 need the capability CAP_NET_BIND_SERVICE", address, err, setting)
+	return fmt.Errorf("can't listen on %s (%w). Set %s to a free address of this machine. Ports below 1024 need the capability CAP_NET_BIND_SERVICE", address, err, setting)
 }
 
 func (n *Node) newAuthority(keys vault.Keys, settings func() iam.Settings) *authority.Service {

@@ -88,7 +88,7 @@ func (n *Node) disconnectHere(ctx context.Context, r disconnectRequest) (left []
 		left = append(left, api.UnconfirmedDevice{ClientID: u.ClientID, Address: u.Device.String(), Station: u.Station, Reason: u.Reason})
 	}
 	if more := len(all) - len(left); more > 0 {
-		left = append(left, api.UnconfirmedDevice{Reason: fmt.Sprintf("Further connections on the node %s whose disconnect is not confirmed: %d.", n.config.Name, more)})
+		left = append(left, api.UnconfirmedDevice{Reason: fmt.Sprintf("The node %s has more connections whose disconnect is not confirmed (%d more).", n.config.Name, more)})
 	}
 	return left, nil
 }

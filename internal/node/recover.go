@@ -147,7 +147,7 @@ func (f *folder) exchange(scratch string) (kept string, err error) {
 			err = errors.Join(store.SyncDir(step.from), store.SyncDir(step.to))
 		}
 		if err != nil {
-			return kept, fmt.Errorf("the data could not be replaced: %w: move the files in %s back and recover again", err, kept)
+			return kept, fmt.Errorf("the data could not be replaced (%w). Move the files in %s back into the data folder, then run keystone cluster recover again", err, kept)
 		}
 	}
 	return kept, nil
@@ -156,7 +156,7 @@ func (f *folder) exchange(scratch string) (kept string, err error) {
 // openUsed opens the folder of a node that does not run.
 func openUsed(path string) (*folder, error) {
 	if !IsUsed(path) {
-		return nil, fmt.Errorf("no node has ever used the folder %s: name the node's data folder with --data", path)
+		return nil, fmt.Errorf("no node has ever used the folder %s: set --data to the node's data folder", path)
 	}
 	return openFolder(path)
 }

@@ -102,7 +102,8 @@ func (f *folder) secretToRestore(given secret.ClusterSecret, newCluster bool) (s
 		if newCluster {
 			return secret.NewClusterSecret(), nil, true, nil
 		}
-		return s, nil, false, fmt.Errorf("a restore needs the secret of the backup's cluster: set KEYSTONE_SECRET or KEYSTONE_SECRET_FILE, put the file into %s, or make a new cluster with --force-new-cluster", SecretFile(f.path))
+		return s, nil, false, fmt.Errorf("a restore needs the secret of the backup's cluster. Set KEYSTONE_SECRET or KEYSTONE_SECRET_FILE, or copy the secret file to %s. "+
+			"If you no longer have the secret, make a new cluster with --force-new-cluster", SecretFile(f.path))
 	}
 	s, others, err = f.clusterSecret(given, false)
 	return s, others, false, err

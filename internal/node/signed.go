@@ -59,7 +59,7 @@ func (s *signedTokens) take() (digests []byte) {
 func (n *Node) shareSigned(ctx context.Context, memory *view.View) {
 	cluster.Offer(n.cluster, signedPath, func(_ context.Context, digests []byte) (bool, error) {
 		if len(digests)%digestBytes != 0 {
-			return false, errors.New("the list of digests is cut short")
+			return false, errors.New("another node sent a truncated list of token digests")
 		}
 		keys := memory.Keys()
 		for d := range slices.Chunk(digests, digestBytes) {

@@ -90,7 +90,7 @@ func (s *Service) mayAsk(c Caller, checks []Check) error {
 	own := ""
 	switch {
 	case c.Client != nil && c.Client.Type != iam.Confidential:
-		return iam.Errorf(iam.Forbidden, "A public client cannot authenticate with its client_id: send a token instead.")
+		return iam.Errorf(iam.Forbidden, "A public client cannot call this endpoint with only its client_id. Send an access token instead.")
 	case c.Client != nil:
 		own, others = c.Client.ClientID, c.Client.Trusted
 	case c.Claims != nil:

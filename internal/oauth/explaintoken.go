@@ -106,7 +106,7 @@ func (s *Service) verdictOnFlaw(flaw token.Flaw, claims map[string]any) tokenVer
 		token.NotAccessToken: {"Keystone signed this token, but it is an ID token or another token that gives no access.", "Send the access_token instead."},
 		token.UnknownKey: {
 			"The token was signed with a key that this cluster doesn't have. Another server issued the token, or the key was withdrawn or removed.",
-			fmt.Sprintf("Check where the token came from: it names the issuer %.100q.", issuer),
+			fmt.Sprintf("Check where the token came from. Its issuer (iss) is %.100q.", issuer),
 		},
 		token.RetiredKey:     {"The key that signed the token is no longer in use.", remedyReplace},
 		token.WrongSignature: {"The signature doesn't match. The token was changed or cut short, or another server made it.", "Copy the token again, or get a new one."},

@@ -12,7 +12,7 @@ import (
 // client. It returns the application's mapped claims.
 func (s *Service) AdmitForwarded(c *token.Claims, app *iam.Client) (mapped map[string]any, err error) {
 	own := c.ClientID == app.ClientID // the view has admitted it then
-	refusal := iam.Errorf(iam.Forbidden, "The application does not allow this user, or needs a second factor.")
+	refusal := iam.Errorf(iam.Forbidden, "Either the application does not allow this user, or the user must sign in with a second factor.")
 	switch {
 	case !app.Active:
 		return nil, iam.Errorf(iam.Forbidden, "The application is disabled.").Because(iam.CauseClientDisabled)

@@ -110,11 +110,12 @@ func waits(keys []iam.Key, now iam.Time) bool {
 // verify have to know it.
 func (s *Service) sharedKey(keys []iam.Key, now iam.Time) (iam.Key, error) {
 	if s.SharedKey.IsZero() {
-		return iam.Key{}, iam.Errorf(iam.Conflict, "With JWT_ALGORITHM=HS256, other services share the signing key, so Keystone can't generate a new one. Set the new JWT_SECRET_KEY on every node first, and then rotate.")
+		return iam.Key{}, iam.Errorf(iam.Conflict, "With JWT_ALGORITHM=HS256, other services share the signing key, so Keystone can't generate a new one. "+
+			"Set the new JWT_SECRET_KEY on every node first, and then run keystone key rotate.")
 	}
 	key, err := token.ImportHS256([]byte(s.SharedKey.Reveal()), now, now, s.Seal)
 	if usual := token.Usual(keys); err == nil && len(usual) > 0 && usual[len(usual)-1].ID == key.ID {
-		err = iam.Errorf(iam.Conflict, "The key in this node's JWT_SECRET_KEY is already the signing key. Set a new JWT_SECRET_KEY on every node first, and then rotate.")
+		err = iam.Errorf(iam.Conflict, "The key in this node's JWT_SECRET_KEY is already the signing key. Set a new JWT_SECRET_KEY on every node first, and then run keystone key rotate.")
 	}
 	return key, err
 }
@@ -140,7 +141,8 @@ func (s *Service) WithdrawKey(ctx context.Context, origin fsm.Origin, id string)
 	case !known:
 		return 0, iam.Errorf(iam.NotFound, "There is no such key.")
 	case key.Algorithm == "HS256":
-		return 0, iam.Errorf(iam.Conflict, "This HS256 key can't be withdrawn on its own, because other services share it. Set a new JWT_SECRET_KEY on every node, and then replace all keys at once.")
+		return 0, iam.Errorf(iam.Conflict, "This HS256 key can't be withdrawn on its own, because other services share it. "+
+			"Set a new JWT_SECRET_KEY on every node, and then replace all keys with keystone key rotate --immediately.")
 	}
 	now := s.Now()
 	next, err := token.NewKey(key.Algorithm, now, now, s.Seal)

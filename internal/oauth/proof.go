@@ -75,7 +75,8 @@ func checkBinding(c *iam.Client, b iam.Binding) error {
 	case c.BoundTokens && b.KeyThumbprint == "":
 		return iam.Errorf(iam.InvalidProof, "The DPoP header is missing: this client gets only tokens that are bound to a key (RFC 9449).")
 	case c.CertBound && b.CertThumbprint == "":
-		return iam.Errorf(iam.InvalidRequest, "This client gets only tokens that are bound to its certificate (RFC 8705): send the request with that certificate to the token endpoint in mtls_endpoint_aliases.")
+		return iam.Errorf(iam.InvalidRequest, "This client gets only tokens that are bound to its certificate (RFC 8705). "+
+			"Send the request with that certificate, and use the token endpoint listed under mtls_endpoint_aliases in the discovery document.")
 	}
 	return nil
 }

@@ -126,7 +126,8 @@ func (s *Service) rebind(session iam.Session, client *iam.Client, r request) (ia
 	case !renews(client, needsKey, session.KeyThumbprint, bound.KeyThumbprint):
 		return bound, iam.Errorf(iam.InvalidGrant, "The refresh token is bound to a key: send a DPoP proof that is signed with that key.")
 	case !renews(client, needsCert, session.CertThumbprint, bound.CertThumbprint):
-		return bound, iam.Errorf(iam.InvalidGrant, "The refresh token is bound to a certificate: send the request with that certificate to the token endpoint in mtls_endpoint_aliases.")
+		return bound, iam.Errorf(iam.InvalidGrant, "The refresh token is bound to a certificate. "+
+			"Send the request with that certificate, and use the token endpoint listed under mtls_endpoint_aliases in the discovery document.")
 	}
 	return bound, nil
 }

@@ -201,12 +201,12 @@ func (c Caller) owns(t *token.Claims) bool {
 // the log index at which they are. The access token that it came with is dead as well.
 func (s *Service) Logout(ctx context.Context, c Caller, all bool, origin fsm.Origin) (ended int, index uint64, err error) {
 	if c.Claims == nil {
-		return 0, 0, iam.Errorf(iam.Unauthorized, "This needs a bearer token.")
+		return 0, 0, iam.Errorf(iam.Unauthorized, "Signing out needs a bearer token.")
 	}
 	user, isUser := c.User()
 	if isUser && all && !c.Grants(iam.ScopeWriteProfile) {
 		// Whoever was sent a token for something else could keep its owner out everywhere.
-		return 0, 0, iam.Errorf(iam.InsufficientScope, "This token can only end its own session. To end all sessions, use a token for Keystone's own API with the scope %s.", iam.ScopeWriteProfile)
+		return 0, 0, iam.Errorf(iam.InsufficientScope, "This token can end only the session that it belongs to. To end all sessions, use a token for Keystone's own API with the scope %s.", iam.ScopeWriteProfile)
 	}
 	if isUser && !all && c.Claims.SessionID.IsZero() { // a token of the old system
 		res, err := s.State.Propose(ctx, origin, &fsm.EndLegacy{User: user, Jti: c.Claims.ID})

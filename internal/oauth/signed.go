@@ -52,7 +52,7 @@ func (s *Service) RequestObject(ctx context.Context, c *iam.Client, text string)
 	case !signed:
 		return nil, wrong("it is not signed with any of the client's keys")
 	case a.Issuer != c.ClientID || claims["client_id"] != nil && claims["client_id"] != c.ClientID:
-		return nil, wrong("its iss and client_id must be the client_id")
+		return nil, wrong("its claims iss and client_id must both be the ID of this client")
 	case issuer == "" || !slices.Contains(a.Audience, issuer):
 		return nil, wrong("its aud must include the issuer")
 	case a.ExpiresAt <= now || a.NotBefore > now+aheadOfTime.Seconds():

@@ -44,7 +44,7 @@ func (s *Service) provesWorkload(ctx context.Context, c *iam.Client, text string
 	case len(a.Audience) == 0 || slices.ContainsFunc(a.Audience, isOther):
 		return refuse(iam.CauseWorkloadAudience, "its only audience must be %s.", provider)
 	case a.ExpiresAt <= float64(now):
-		return refuse(iam.CauseWorkloadTime, "it has expired or has no exp. Read the token file again.")
+		return refuse(iam.CauseWorkloadTime, "it has expired or has no exp. The workload must read a fresh token from its token file.")
 	case a.NotBefore > ahead || a.IssuedAt > ahead:
 		return refuse(iam.CauseWorkloadTime, "its iat or nbf is in the future. Compare the clocks of the platform and of Keystone.")
 	case a.Subject != w.Subject:

@@ -10,7 +10,8 @@ func (w *writer) envoy() {
 	w.intro("Envoy: UNTESTED. This file has never been run. Try it before you rely on it.")
 	w.write(`
 #
-# Websites take only bearer tokens and API keys here. Browsers can't sign in, and open paths stay closed.
+# Behind Envoy, websites accept only bearer tokens and API keys, so browsers can't sign in.
+# Even the paths that you have opened to everybody need a token or key.
 static_resources:
   listeners:`)
 	for _, first := range w.Listeners() {

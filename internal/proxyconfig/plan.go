@@ -219,7 +219,7 @@ func (p *plan) readUpstreams(entries []string) error {
 			return iam.Invalid("upstream", "must be an address without a path, such as %s or app.example.com=%s", defaultUpstream, defaultUpstream)
 		}
 		if !slices.ContainsFunc(p.Sites, func(s *site) bool { return slices.Contains(s.names(), name) }) {
-			return iam.Invalid("upstream", "must be for a website of one of the clients: name the website by its client_id, its host, or its host and path")
+			return iam.Invalid("upstream", "must refer to a website of one of the clients. Identify the website by its client_id, its host, or its host and path")
 		}
 		byName[name] = upstream
 	}

@@ -8,7 +8,7 @@ import (
 
 func (w *writer) traefik() {
 	w.set("verify", w.Verify.HostPort(), "verifyIP", w.Verify.Name, "behind", strings.Join(w.Behind, ","), "nodeCA", w.NodeCA, "certificates", w.Certificates)
-	w.intro("Traefik 3: give this file to the file provider.")
+	w.intro("Traefik 3: load this file with Traefik's file provider.")
 	w.traefikEntryPoints()
 	w.write(`
 

@@ -79,7 +79,7 @@ func ParseLimit(s string) (Limit, error) {
 	count, err := strconv.Atoi(strings.TrimSpace(countText))
 	per := parsePer(strings.TrimSpace(perText))
 	if !found || err != nil || count < 1 || count > MaxCount || per < time.Millisecond {
-		return Limit{}, fmt.Errorf("a rate limit is a number up to %d, a slash and a length of time, such as 5/minute, 100/hour or 10/30s; or off", MaxCount)
+		return Limit{}, fmt.Errorf("a rate limit must be \"off\" or have the form NUMBER/TIME, such as 5/minute, 100/hour or 10/30s. The number can be at most %d", MaxCount)
 	}
 	return Limit{Count: count, Per: per}, nil
 }

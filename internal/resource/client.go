@@ -71,7 +71,7 @@ func (s *Service) checkIdentity(old, next iam.Client, spec api.ClientSpec) error
 	case exists:
 		return nil
 	case spec.ClientID != "" && next.ClientID != spec.ClientID:
-		return iam.Invalid("client_id", "must be the entityID of the metadata, or absent")
+		return iam.Invalid("client_id", "must be left out, or match the entityID in the SAML metadata")
 	case iam.Fold(next.ClientID) == iam.Fold(s.View.Issuer()):
 		return iam.Invalid("client_id", "must not be the same as the issuer, because Keystone uses the issuer as the client_id for sign-ins without a client")
 	}

@@ -32,7 +32,7 @@ func (s *Service) Settings() Kind[iam.Settings, api.ChangeSettingsRequest] {
 func (s *Service) planSettings(_ context.Context, by iam.Permissions, old iam.Settings, spec api.ChangeSettingsRequest) (*Plan[iam.Settings], error) {
 	switch {
 	case spec.Settings == nil:
-		return nil, iam.Invalid("settings", "must name the settings to change, with their values")
+		return nil, iam.Invalid("settings", "must contain the names and new values of the settings to change")
 	case old.Version == 0:
 		return nil, errSettingsNotShared()
 	}

@@ -40,7 +40,7 @@ func (s *Service) groupObject(e entry, m members) object {
 }
 
 func errManyMembers() error {
-	return refuse(tooMany, "The answer would name more than %d members: ask for it with excludedAttributes=members.", maxMembers)
+	return refuse(tooMany, "The response would list more than %d members. Repeat the request with excludedAttributes=members.", maxMembers)
 }
 
 // Group returns a group.

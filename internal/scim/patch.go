@@ -246,7 +246,7 @@ func (c change) applyToSome(o object, list []object, value any) error {
 	if c.part == "" {
 		sent := value.([]object)
 		if len(sent) != 1 {
-			return refuse(invalidValue, "The path at %s selects individual entries of a list, so the operation's value must be one object.", c.attr.name)
+			return refuse(invalidValue, "The path selects individual entries of the list %s, so the operation's value must be one object.", c.attr.name)
 		}
 		value = sent[0]
 	}

@@ -32,7 +32,7 @@ func (t *resourceType) read(body []byte) (object, error) {
 }
 
 func (t *resourceType) unknown() error {
-	return refuse(invalidPath, "The request names an attribute that a %s does not have: see /scim/v2/Schemas.", t.name)
+	return refuse(invalidPath, "The request contains an attribute that a %s does not have. The valid attributes are listed at /scim/v2/Schemas.", t.name)
 }
 
 // put brings a value into the type of the attribute and sets it. Names in which only letter case differs are one attribute, which

@@ -60,7 +60,7 @@ func ParseClusterSecret(text string) (ClusterSecret, error) {
 	case text == "":
 		return ClusterSecret{}, errors.New("the cluster secret is empty: it must be the text that the first node generated, which begins with kss_")
 	case !found:
-		return ClusterSecret{}, errors.New("the cluster secret does not begin with kss_: it must be the whole text that the first node made")
+		return ClusterSecret{}, errors.New("the cluster secret does not begin with kss_: copy the whole secret that the first node generated")
 	case len(text) < clusterSecretLength:
 		return ClusterSecret{}, fmt.Errorf("the cluster secret is too short: it has %d characters and must have %d", len(text), clusterSecretLength)
 	case len(text) > clusterSecretLength:

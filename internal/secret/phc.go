@@ -51,7 +51,7 @@ func (p Params) Check() error {
 	case p.Passes < 1 || p.Passes > maxPasses:
 		return fmt.Errorf("password hashing: passes must be between 1 and %d", maxPasses)
 	case p.MemoryKiB < 8*uint32(p.Lanes) || p.MemoryKiB > maxMemoryKiB:
-		return fmt.Errorf("password hashing: memory must be between 8 KiB a lane and %d KiB", maxMemoryKiB)
+		return fmt.Errorf("password hashing: memory must be at least 8 KiB per lane, and at most %d KiB in total", maxMemoryKiB)
 	case p.work() > maxWork:
 		return fmt.Errorf("password hashing: memory in KiB times passes must not be over %d", maxWork)
 	}

@@ -10,7 +10,7 @@ import (
 func accountSettings() []Setting {
 	return []Setting{
 		number(Setting{
-			Name: "KEYSTONE_INACTIVE_DAYS", Default: "0", Doc: "Keystone disables an account that has not been used for this many days. The count starts when you turn this setting on; 0 = never",
+			Name: "KEYSTONE_INACTIVE_DAYS", Default: "0", Doc: "number of days without use after which Keystone disables an account; 0 = never. Days before you turned this setting on are not counted",
 			Want: "a whole number of days from 0 to 3650, such as 90",
 		}, func(s *iam.Settings) *int64 { return &s.Accounts.InactiveDays }, 0, iam.MaxInactiveDays, 1),
 		number(Setting{
@@ -19,7 +19,7 @@ func accountSettings() []Setting {
 		}, func(s *iam.Settings) *int64 { return &s.Accounts.SessionLimit }, 0, iam.MaxSessionLimit, 1),
 		{
 			Name: "KEYSTONE_SIGN_IN_NOTICE", Doc: "text that people must accept each time they sign in on Keystone's pages",
-			Want: "plain text of at most 4000 characters, such as For authorized use only.",
+			Want: "plain text of at most 4000 characters, such as \"For authorized use only.\"",
 			set: func(s *iam.Settings, v string) error {
 				s.Accounts.Notice = strings.TrimSpace(strings.ReplaceAll(v, "\r\n", "\n"))
 				return iam.CheckText("", s.Accounts.Notice, iam.MaxNotice)

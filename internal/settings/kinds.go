@@ -53,7 +53,7 @@ func rate(name, what string, std ratelimit.Limit, of func(*iam.Rates) *iam.Rate)
 func keyPublish() Setting {
 	return Setting{
 		Name: "KEYSTONE_KEY_PUBLISH", Default: "24h",
-		Doc:  "how long Keystone waits after it publishes a new signing key before it signs with that key. Choose a longer time than your services cache the keys",
+		Doc:  "delay between publishing a new signing key and signing with it. The delay should be longer than the time for which your services cache the keys",
 		Want: "a duration from 1m to 720h, such as 24h",
 		set: func(s *iam.Settings, v string) error {
 			d, err := time.ParseDuration(v)

@@ -103,7 +103,8 @@ var table = append([]Setting{
 	}, func(s *iam.Settings) *int64 { return &s.Lockout.Minutes }, 1, 525_600, 1),
 	{
 		Name: "KEYSTONE_LOCKOUT_UNTIL_UNLOCKED", Default: "false", Want: "true or false",
-		Doc: "whether a lockout after too many wrong passwords lasts until an administrator or the help desk unlocks the account. Anybody who knows a username can then lock that account",
+		Doc: "whether an account stays locked until an administrator or the help desk unlocks it. This applies to lockouts after too many wrong passwords. " +
+			"With true, anybody who knows a username can lock that account indefinitely",
 		set: func(s *iam.Settings, v string) (err error) {
 			s.Lockout.UntilUnlocked, err = strconv.ParseBool(strings.ToLower(v))
 			return err

@@ -127,7 +127,7 @@ func (s *Service) check(ctx context.Context, p url.Values, isPushed bool) (Reque
 		}
 	}
 	if len(store.Encode(r)) > maxRequest*3/4 {
-		return r, invalid("The request is too long: state, nonce, claims and the other parameters may have 4 KiB together.")
+		return r, invalid("The request is too long: state, nonce, claims and the other parameters must not exceed 4 KiB in total.")
 	}
 	return r, nil
 }

@@ -101,7 +101,7 @@ func (s *Service) BeginUnaskedSAML(ctx context.Context, entityID, relayState str
 	}
 	r.Grant.Client = client.ClientID
 	if client.SAML == nil || !client.SAML.Unasked {
-		return r, invalid("Sign-in must be started from the application, not from Keystone. An administrator can change that with --saml-idp-initiated.")
+		return r, invalid("Sign-in must be started from the application, not from Keystone. To allow sign-in from Keystone too, an administrator can run keystone client update --saml-idp-initiated.")
 	}
 	r, err = s.samlRequest(ctx, r, client, saml.AuthnRequest{}, relayState)
 	if err != nil {
@@ -167,7 +167,7 @@ func (s *Service) samlRequest(ctx context.Context, r Request, client *iam.Client
 func (s *Service) samlClient(ctx context.Context, m *saml.Message) (*iam.Client, saml.Signature, error) {
 	client, err := s.Client(ctx, m.Issuer)
 	if err != nil || client.SAML == nil {
-		return nil, saml.Unsigned, invalid("No active application has the entity ID that the SAML message names as its Issuer.").
+		return nil, saml.Unsigned, invalid("The Issuer of the SAML message does not match the entity ID of any active application.").
 			Because(iam.CauseUnknownClient).WithSent("entity ID", m.Issuer)
 	}
 	signature, err := m.Verify(client.SAML.Certificates)

@@ -117,9 +117,9 @@ func (f *Fleet) warnings(s iam.Site) []string {
 		return all
 	}
 	if f.isOlder(s) {
-		all = append(all, "The site has not announced release 0.4.0 or later. Until the site is upgraded, it keeps its own security settings, except for the "+
-			"password rules. The site also gets no administrators from the center and accepts no extension codes. It ignores memberships that end before "+
-			"the user's account expires.")
+		all = append(all, "The site has not reported that it runs release 0.4.0 or later. "+
+			"Until the site is upgraded, it gets the password rules from the center, but keeps its other security settings. "+
+			"The site also gets no administrators from the center and accepts no extension codes. It ignores memberships that end before the user's account expires.")
 	}
 	disabled := f.disabledClients(s)
 	for _, name := range slices.Sorted(maps.Keys(disabled)) {

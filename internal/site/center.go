@@ -73,7 +73,8 @@ func (c *Center) makeFeedFile(ctx context.Context, o fsm.Origin, site iam.Site, 
 		size += len(body.Chunks[i])
 	}
 	if size > api.MaxSiteFileBytes-api.MaxSiteFileBytes/100 {
-		return api.SiteFile{}, iam.Errorf(iam.Conflict, "The feed is larger than the limit of %d MiB for a file: select fewer people, and add the others after the site has a network link to the center.", api.MaxSiteFileBytes>>20)
+		return api.SiteFile{}, iam.Errorf(iam.Conflict, "The feed is larger than the limit of %d MiB for a file. Select fewer people for the site. "+
+			"You can add the others later, when the site has a network link to the center.", api.MaxSiteFileBytes>>20)
 	}
 	head, content, err := c.issueFeed(ctx, o, s, iam.FeedMark{AsOf: asOf}, body)
 	return api.SiteFile{

@@ -38,7 +38,7 @@ func (c *Center) planDeclared(ctx context.Context, by iam.Permissions, old iam.S
 	ref := ""
 	if !old.ID.IsZero() {
 		if req, err := parseRequest(spec.Request); spec.Request != "" && (err != nil || iam.SiteID(req.ReportKey) != old.ID) {
-			return nil, iam.Invalid("request", "differs from the request that this site was added with: to replace the machines of a site, retire it first")
+			return nil, iam.Invalid("request", "differs from this site's original enrollment request. To replace the machines of a site, retire the site first")
 		}
 		ref, spec.Request = old.ID.String(), ""
 	}

@@ -74,7 +74,7 @@ func refuseOwnLimits(spec api.SiteSpec, p iam.SiteProfile) error {
 		{"settings", len(spec.Settings.Value) > 0},
 	} {
 		if field.differs {
-			return iam.Invalid(field.name, "comes from the site's profile %s: change the profile, or give the site another profile", p.Name)
+			return iam.Invalid(field.name, "is set by the site's profile %s: change the profile, or give the site another profile", p.Name)
 		}
 	}
 	return nil
@@ -107,7 +107,7 @@ func bindSelection(r *store.Reader, s *iam.SiteSelection, spec api.SiteSpec) err
 	*s = withoutDeleted(r, *s)
 	for _, id := range s.Clients {
 		if c, _ := r.Client(id); c.Registrant != "" {
-			return iam.Invalid("clients", "must be created by an administrator, because the site trusts the client's configuration, and a client that registered itself can change that configuration")
+			return iam.Invalid("clients", "must be created by an administrator. A site trusts each client's configuration, and a self-registered client can change its own configuration")
 		}
 	}
 	return nil

@@ -74,7 +74,7 @@ func parseExtensionCode(text string, key []byte) (extensionCode, error) {
 	}, text)
 	raw, err := codeAlphabet.DecodeString(text)
 	if err != nil || len(raw) != codeBytes || len(text) != codeAlphabet.EncodedLen(codeBytes) {
-		return extensionCode{}, iam.Invalid("code", "must be six groups of four letters and digits")
+		return extensionCode{}, iam.Invalid("code", "must be six groups of four characters (letters and digits)")
 	}
 	if !hmac.Equal(raw, signCode(key, raw[:codeSignedBytes])) {
 		return extensionCode{}, iam.Invalid("code", "is mistyped or is for another site: read the code back to the person at the center")
@@ -135,9 +135,10 @@ func checkExtension(r *store.Reader, s iam.Site, seconds int64) error {
 	case r.SiteFormat(s) < iam.FleetFormat:
 		return iam.Errorf(iam.Conflict, "The site %s runs Keystone 0.3.0, which accepts no extension codes. Send the site a new feed. If the site has been upgraded, first import a new report from the site.", s.Name)
 	case s.MaxExtensionSeconds == 0:
-		return iam.Errorf(iam.Conflict, "The site %s allows no extension codes. To allow them from its next feed on, run: keystone site update %[1]s --max-extension 14d", s.Name)
+		return iam.Errorf(iam.Conflict, "The site %s allows no extension codes. If you allow them, the change takes effect when the site gets its next feed. "+
+			"To allow them, run: keystone site update %[1]s --max-extension 14d", s.Name)
 	case r.SiteStatus(s.ID).Deadline == 0:
-		return iam.Errorf(iam.Conflict, "The site %s has no feed to extend yet.", s.Name)
+		return iam.Errorf(iam.Conflict, "The site %s has no feed (its copy of the center's data) yet, so there is nothing to extend.", s.Name)
 	case seconds < 3600 || seconds > s.MaxExtensionSeconds:
 		return iam.Invalid("duration", "must be between one hour and the site's maximum extension of %d hours", s.MaxExtensionSeconds/3600)
 	}
@@ -169,7 +170,8 @@ func (f *Follower) ExtendByCode(ctx context.Context, o fsm.Origin, text string) 
 // ExtendInEmergency asks for an emergency extension, or confirms the request of another administrator.
 func (f *Follower) ExtendInEmergency(ctx context.Context, by iam.Permissions, o fsm.Origin) error {
 	if by.Person.IsZero() {
-		return iam.Errorf(iam.Forbidden, "An emergency extension needs two administrators who each sign in with their own account. Use the console. Alternatively, run keystone login, and then run this command with --url.")
+		return iam.Errorf(iam.Forbidden, "An emergency extension needs two administrators who each sign in with their own account. "+
+			"Sign in to the console, or run keystone login and then repeat this command with --url.")
 	}
 	_, err := f.State.Propose(ctx, o, &fsm.ExtendFeed{Administrator: by.Person})
 	return err

@@ -85,7 +85,7 @@ func parseFrame(data []byte) (f frame, err error) {
 	case err != nil || badFormat != nil || badLength != nil || format == 0 || uint64(len(f.content)) > length:
 		return f, errDamaged()
 	case format > iam.FeedFormat:
-		return f, refuseFile("The file has format %d, and this Keystone reads format %d: upgrade this cluster.", format, iam.FeedFormat)
+		return f, refuseFile("The file has format %d, but this Keystone reads only formats up to %d. Upgrade this cluster.", format, iam.FeedFormat)
 	case uint64(len(f.content)) < length:
 		return f, refuseFile("The file is truncated: it has %d of %d bytes. Copy it again.", len(f.content), length)
 	}

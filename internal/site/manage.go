@@ -109,7 +109,7 @@ func (c *Center) bindSite(r *store.Reader, ref string, spec api.SiteSpec) (old, 
 
 func siteToChange(r *store.Reader, ref, text string) (iam.Site, error) {
 	if ref != "" && text != "" {
-		return iam.Site{}, iam.Invalid("request", "is only for a new site: to replace a site's machines, retire the site and add it again")
+		return iam.Site{}, iam.Invalid("request", "can be sent only when you add a new site. To replace a site's machines, retire the site and add it again")
 	}
 	if ref != "" {
 		return Find(r, ref)

@@ -94,13 +94,14 @@ var advice = map[string]string{
 	api.NotReadyExpired:              "The account has expired, or the person no longer has the role or group that the site selects.",
 	api.NotReadyBlocked:              "The site has blocked this person.",
 	api.NotReadyNeedsDirectorySignIn: "This person must sign in at the center once with their current directory password.",
-	api.NotReadyPasswordNotCached:    "The directory's passwords are not cached. Turn on cache_passwords for the provider, or create a reset link at the site.",
-	api.NotReadyNeedsChosenPassword:  "This person must choose a password for sites on their account page at the center.",
-	api.NotReadyWeakHash:             "The imported password hash is too weak to send to a site. This person must sign in at the center one time, so that Keystone can store a stronger hash.",
-	api.NotReadyNoPassword:           "This person has no password or passkey that works at the site. Create a reset link at the site.",
-	api.NotReadyNeedsSetupCode:       "This person needs a second factor at the site. Create a setup code there.",
-	api.NotReadyNeedsFeed:            "The site does not have this account or its current password yet. Send the site a new feed.",
-	api.NotReadyFeedExpired:          "The site's feed has expired. Send it a new one.",
+	api.NotReadyPasswordNotCached: "Keystone does not cache passwords from this person's LDAP directory, so the site cannot check the password. " +
+		"Turn on cache_passwords for the provider, or create a reset link at the site.",
+	api.NotReadyNeedsChosenPassword: "This person must choose a password for sites on their account page at the center.",
+	api.NotReadyWeakHash:            "The imported password hash is too weak to send to a site. This person must sign in at the center one time, so that Keystone can store a stronger hash.",
+	api.NotReadyNoPassword:          "This person has no password or passkey that works at the site. Create a reset link at the site.",
+	api.NotReadyNeedsSetupCode:      "This person needs a second factor at the site. At the site, create a setup code, with which the person can set up that factor.",
+	api.NotReadyNeedsFeed:           "The site does not have this account or its current password yet. Send the site a new feed.",
+	api.NotReadyFeedExpired:         "The site's feed has expired. Send it a new one.",
 }
 
 // Readiness counts the people of a site who could sign in there now, and lists up to most of the others after the given one.

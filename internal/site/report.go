@@ -92,7 +92,7 @@ func (c *Center) ImportReport(ctx context.Context, o fsm.Origin, data []byte) (i
 	case err != nil:
 		return iam.Site{}, err
 	case f.kind == frameFeed:
-		return iam.Site{}, refuseFile("The file is a feed, not a report: import it at the site that it was made for.")
+		return iam.Site{}, refuseFile("The file is a feed (data from the center for a site), not a site's report. Import the file at the site that it was made for.")
 	case f.kind != frameReport:
 		return iam.Site{}, errDamaged()
 	}
@@ -147,7 +147,7 @@ func (c *Center) openReport(ctx context.Context, encrypted []byte) (reportBody, 
 	}
 	packed, err := decryptWith(keys.identity, encrypted)
 	if err != nil { // its signature is good, so it is not damaged
-		return reportBody{}, refuseFile("The report is encrypted for another center: have the site join this center again.")
+		return reportBody{}, refuseFile("The report is encrypted for another center. At the site, run keystone site join with a new feed from this center.")
 	}
 	return parseReport(packed)
 }

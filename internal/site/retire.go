@@ -188,7 +188,8 @@ func (c *Center) checkOwnSecret(text string) error {
 	}
 	for _, mark := range c.Keys.Sealer.Marks(req.ReportKey) {
 		if slices.ContainsFunc(req.SecretMarks, func(theirs []byte) bool { return slices.Equal(mark, theirs) }) {
-			return iam.Invalid("request", "comes from a cluster that has the same cluster secret as this center: set the site up again with an empty data folder and a secret from keystone secret new")
+			return iam.Invalid("request", "comes from a cluster that has the same cluster secret as this center. Create a separate secret with keystone secret new. "+
+				"Then set the site up again with that secret and an empty data folder")
 		}
 	}
 	return nil

@@ -32,7 +32,7 @@ func (s *Service) receiver(client string) (found iam.Stream, err error) {
 		return nil
 	})
 	if err == nil && !known {
-		err = iam.Errorf(iam.NotFound, "This receiver has no such stream.")
+		err = iam.Errorf(iam.NotFound, "This client has no such Shared Signals stream.")
 	}
 	return found, err
 }

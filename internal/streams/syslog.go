@@ -73,11 +73,11 @@ func awaitReceipt(conn net.Conn, patience time.Duration) error {
 		if n, err := conn.Read(make([]byte, 1)); n == 0 {
 			return err
 		}
-		return errors.New("the server sent a response, but syslog servers never do: check the port, and whether it expects syslog+tls://")
+		return errors.New("the server sent a response, but syslog servers never do. Check the port number. If the server requires TLS, use syslog+tls://")
 	}
 	switch err := read(patience); {
 	case errors.Is(err, io.EOF):
-		return errors.New("it closed the connection early: check the port, and whether it expects syslog+tls://")
+		return errors.New("the server closed the connection early. Check the port number. If the server requires TLS, use syslog+tls://")
 	case !errors.Is(err, os.ErrDeadlineExceeded):
 		return err
 	}

@@ -52,7 +52,7 @@ func ParseKeys(text []byte) (keys []ForeignKey, err error) {
 		}
 	}
 	if len(keys) == 0 {
-		return nil, iam.Invalid("jwks", "must have a key for one of %s: P-256, RSA with 2048 to %d bits, or Ed25519", strings.Join(ForeignAlgorithms, ", "), maxRSABits)
+		return nil, iam.Invalid("jwks", "must have a key for one of the algorithms %s. The key type must be P-256, RSA with 2048 to %d bits, or Ed25519", strings.Join(ForeignAlgorithms, ", "), maxRSABits)
 	}
 	return keys, nil
 }

@@ -140,7 +140,7 @@ func generate(algorithm string) (crypto.Signer, error) {
 	case "RS256", "PS256":
 		return rsa.GenerateKey(rand.Reader, rsaBits)
 	case hs256:
-		return nil, iam.Invalid("algorithm", "HS256 uses the secret that is shared with other services, so its key cannot be made here")
+		return nil, iam.Invalid("algorithm", "must not be HS256. Keystone cannot generate an HS256 key, because that key is a secret shared with other services")
 	}
 	return nil, iam.Invalid("algorithm", "is not one that Keystone knows")
 }

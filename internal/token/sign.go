@@ -42,10 +42,10 @@ func (s *KeySet) SignAs(c *Claims, f Format, now iam.Time) (string, error) {
 // signEncoded checks the claims, and signs what encode makes of them for the mode of the signing key.
 func (s *KeySet) signEncoded(c *Claims, f Format, now iam.Time, encode func(compatible bool) ([]byte, error)) (string, error) {
 	if !c.complete() {
-		return "", errors.New("claims to be signed lack iss, sub, jti, exp, iat or type")
+		return "", errors.New("the token cannot be signed, because one of the claims iss, sub, jti, exp, iat or type is missing")
 	}
 	if c.ExpiresAt-c.IssuedAt > longestSeconds {
-		return "", errors.New("claims to be signed live longer than revocations are remembered")
+		return "", errors.New("the token cannot be signed, because it would stay valid for longer than Keystone remembers revocations")
 	}
 	k := s.signer(f.Algorithm, now)
 	if k == nil {

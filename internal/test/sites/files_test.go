@@ -83,7 +83,7 @@ func TestWrongFilesChangeNothing(t *testing.T) {
 		"is truncated: copy":                 good[:20],
 		"is damaged":                         flipped,
 		"as text":                            bytes.ReplaceAll(good, []byte("\n"), []byte("\r\n")),
-		"upgrade this":                       bytes.Replace(good, []byte("feed 1"), []byte("feed 2"), 1),
+		"Upgrade this":                       bytes.Replace(good, []byte("feed 1"), []byte("feed 2"), 1),
 		"older than the site's current feed": older,
 		"for another site":                   f.feed(other).Content,
 		"from another center":                stranger.feed(s).Content,

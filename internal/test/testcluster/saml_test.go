@@ -144,8 +144,8 @@ func TestSAML(t *testing.T) {
 	}
 	for name, refused := range map[string]struct{ address, want string }{
 		"another ACS":       {authnRequest(t, wiki, `AssertionConsumerServiceURL="https://evil.example/acs"`), "AssertionConsumerServiceURL is not registered"},
-		"an unknown entity": {authnRequest(t, "https://other.example", ""), "No active application has the entity ID"},
-		"one without SAML":  {authnRequest(t, "demo", ""), "No active application has the entity ID"},
+		"an unknown entity": {authnRequest(t, "https://other.example", ""), "does not match the entity ID of any active application"},
+		"one without SAML":  {authnRequest(t, "demo", ""), "does not match the entity ID of any active application"},
 	} {
 		if b.open(refused.address); !strings.Contains(html.UnescapeString(b.Page), refused.want) {
 			t.Errorf("%s: the page does not say %q:\n%s", name, refused.want, b.Text())
