@@ -162,7 +162,7 @@ func accessChange(f *pflag.FlagSet) (o api.ClientOptions, err error) {
 		case text == "":
 			continue
 		case !complete:
-			return o, fmt.Errorf("--claim %s needs an equals sign and a source, such as policy=attributes.policy", name)
+			return o, fmt.Errorf("--claim %s must have the form NAME=SOURCE, such as policy=attributes.policy", name)
 		case strings.HasPrefix(rule, "{"):
 			if err := json.Unmarshal([]byte(rule), &claim); err != nil {
 				return o, fmt.Errorf("--claim %s must be a JSON object, which can have the fields from, when, value, type and nested: %w", name, err)

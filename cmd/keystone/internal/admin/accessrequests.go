@@ -37,7 +37,7 @@ func requestCreateCommand() *cobra.Command {
 		if len(args) > 0 {
 			wish.Application = args[0]
 		} else if wish.Group == "" {
-			return errors.New("name the client_id of an application, or a group with --group")
+			return errors.New("say what you need access to: give an application's client_id, or use --group")
 		}
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
 			made, err := c.RequestAccess(ctx, wish)

@@ -37,7 +37,7 @@ func aboutAPIKeys(cmd *cobra.Command, run func(context.Context, *cobra.Command, 
 	cmd.Flags().StringVar(&owner.Client, "client", "", "client_id of the service that owns the key")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if (owner.User == "") == (owner.Client == "") {
-			return errors.New("name the owner with either --user or --client")
+			return errors.New("name the key's owner with either --user or --client")
 		}
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error { return run(ctx, cmd, c, owner) })
 	}
@@ -87,7 +87,7 @@ func listAPIKeys(ctx context.Context, cmd *cobra.Command, c *client.Client, owne
 func revokeAPIKey(ctx context.Context, cmd *cobra.Command, c *client.Client, owner client.KeyOwner) error {
 	id := cmd.Flags().Arg(0)
 	if _, err := iam.ParseID(id); err != nil { // it may be the secret, which must not get into a URL
-		return errors.New("name the key by its id, as keystone api-key list shows it")
+		return errors.New("give the key's ID. To see the IDs, run keystone api-key list")
 	}
 	done, err := c.RevokeAPIKey(ctx, owner, id)
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 func dumpCommand() *cobra.Command {
 	cmd := operator.Command(&cobra.Command{
 		Use:   "dump",
-		Short: "Print the configuration as a file for keystone apply",
+		Short: "Print the cluster's configuration as YAML, in the format that \"keystone apply\" reads",
 		Long: `Prints the settings, the mail server, the backup schedule, trusted authorities, scopes, roles, groups, identity
 providers, clients, webhooks and logos as YAML. The output is not a backup: it contains no secrets, no users, and no
 self-registered clients.`,
@@ -126,7 +126,7 @@ func applyPath(cmd *cobra.Command, path string, r api.ApplyRequest) error {
 func loadConfiguration(cmd *cobra.Command, path string) (*applyfile.File, error) {
 	switch path {
 	case "":
-		return nil, errors.New("name the file with -f: keystone dump prints a file that you can start from")
+		return nil, errors.New("name the configuration file with -f. To get a file that you can start from, run keystone dump")
 	case "-":
 		if tokenFile, _ := cmd.Flags().GetString("token-file"); tokenFile == "-" {
 			return nil, errors.New("the file and the token cannot both be read from standard input: name a file for one of them")

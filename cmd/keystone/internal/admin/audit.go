@@ -81,7 +81,7 @@ func auditListCommand() *cobra.Command {
 				return fmt.Errorf("the audit log cannot be read: %w", err)
 			}
 			if asJSON, _ := cmd.Flags().GetBool("json"); !asJSON && len(events.Events) == 0 && q.Actor+q.Target != "" {
-				fmt.Fprintln(cmd.ErrOrStderr(), "No events found. Check the name. A deleted user is found only by ID.")
+				fmt.Fprintln(cmd.ErrOrStderr(), "No events found. Check the name. To find a deleted user, give the user's ID.")
 			}
 			sortByTime(events.Events, q.Oldest)
 			return printEvents(cmd, events)

@@ -61,7 +61,7 @@ head. When you verify the log later, pass the saved head to --anchor.`,
 	}))
 	cmd.Flags().StringVar(&file, "file", "", "read this state file instead of asking a node")
 	cmd.Flags().StringVar(&key, "key", "", "check signatures with this public key instead of the cluster secret")
-	cmd.Flags().StringVar(&anchor, "anchor", "", "check that the log still contains this entry; give the head that an earlier run printed, as sequence:hash")
+	cmd.Flags().StringVar(&anchor, "anchor", "", "check that the log still contains this entry. Give the value of the line \"head\" from an earlier run, in the form sequence:hash")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		mark, err := parseAnchor(anchor)
 		if err != nil {
@@ -107,7 +107,7 @@ func parseAnchor(text string) (a anchor, err error) {
 	a.sequence, err = strconv.ParseUint(number, 10, 63)
 	parsed, ok := iam.ParseAuditHash(hash)
 	if a.hash = parsed; err != nil || !ok || a.sequence == 0 {
-		return a, errors.New("--anchor must be the head that keystone audit verify printed, as sequence:hash")
+		return a, errors.New("--anchor must be in the form sequence:hash. Copy the value from the line \"head\" in the output of an earlier \"keystone audit verify\"")
 	}
 	return a, nil
 }
@@ -118,13 +118,13 @@ func (a anchor) check(chain *iam.AuditChain, broken error) error {
 	case a.sequence == 0 || broken != nil:
 		return nil
 	case a.sequence > chain.Last:
-		return &iam.AuditBreak{Sequence: chain.Last + 1, What: fmt.Sprintf("it is missing: when the anchor was saved, the log reached entry %d", a.sequence)}
+		return &iam.AuditBreak{Sequence: chain.Last + 1, What: fmt.Sprintf("this entry is missing. According to --anchor, the log had already reached entry %d", a.sequence)}
 	case a.sequence < chain.First:
-		return fmt.Errorf("the anchor's entry was removed from the audit log, which now begins at %d: save a new head more often, so that the saved entry is still in the log at the next check", chain.First)
+		return fmt.Errorf("the entry that you gave with --anchor was removed from the audit log, which now begins at entry %d. Save a new value for --anchor more often, so that its entry is still in the log at the next check", chain.First)
 	case a.is == a.hash:
 		return nil
 	}
-	return &iam.AuditBreak{Sequence: a.sequence, What: fmt.Sprintf("it has the hash %s, but had %s when the anchor was saved: the log was rewritten", a.is, a.hash)}
+	return &iam.AuditBreak{Sequence: a.sequence, What: fmt.Sprintf("the entry's hash is %s, but the hash in --anchor is %s. This means that the log was rewritten", a.is, a.hash)}
 }
 
 // auditSignerFor finds what signatures can be checked with; nil is nothing.
@@ -132,7 +132,7 @@ func auditSignerFor(cmd *cobra.Command, file, key string) (*secret.AuditSigner, 
 	if key != "" {
 		n, ok := secret.AuditSignerOf(key)
 		if !ok {
-			return nil, errors.New("--key must be the key that keystone audit verify printed, 64 hexadecimal digits")
+			return nil, errors.New("--key must be 64 hexadecimal digits: use the public key that \"keystone audit verify\" printed")
 		}
 		return n, nil
 	}

@@ -176,7 +176,7 @@ func clientFlags(f *pflag.FlagSet) {
 	associationFlags(f)
 	workloadFlags(f)
 	radiusFlags(f)
-	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. With \"device\", it accepts only device passwords. With \"default\", it also accepts the account password if the user has no second factor and needs none. With \"alone\", it also accepts the account password of every user. With \"with-code\", it accepts only the account password together with a code from an authenticator app")
+	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. \"device\": only device passwords. \"default\": device passwords, and the account password of users who neither have nor need a second factor. \"alone\": device passwords, and the account password of every user. \"with-code\": only the account password together with a code from an authenticator app")
 	f.String("sudo-group", "", `for Linux hosts: the group whose members may use sudo; pass "" to allow nobody`)
 }
 
@@ -342,11 +342,11 @@ func clientRotateCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		cli.Announce(cmd, "Gave the client %s a new secret.", made.ClientID)
+		cli.Announce(cmd, "Created a new secret for the client %s.", made.ClientID)
 		if length > 0 && made.Fed { // it came without one
 			fmt.Fprintf(cmd.ErrOrStderr(), "If the client had a secret at this site, the old secret works for another %s.\n", grace)
 		} else if length > 0 && !made.IsActive {
-			fmt.Fprintf(cmd.ErrOrStderr(), "The client is disabled. If you enable it, the old secret works for another %s, unless a lock-down has revoked that secret.\n", grace)
+			fmt.Fprintf(cmd.ErrOrStderr(), "The client is disabled. If you enable the client, the old secret works for another %s. But if the client was locked down, the old secret is already revoked.\n", grace)
 		} else if length > 0 {
 			fmt.Fprintf(cmd.ErrOrStderr(), "The old secret works for another %s.\n", grace)
 		}
@@ -356,7 +356,7 @@ func clientRotateCommand() *cobra.Command {
 		if length, err := time.ParseDuration(grace); err != nil || length >= time.Second {
 			return ""
 		}
-		return "the current secret of " + args[0] + " stops working at once, so the client is refused until it uses the new secret"
+		return "the current secret of " + args[0] + " will stop working at once. Keystone will refuse the client until it uses the new secret"
 	}).Flags().StringVar(&grace, "grace", "24h", "how long the old secret keeps working")
 	cmd.Flags().String("length", "", "RADIUS: the number of characters of the shared secret, from 16 to 32 (default: 24)")
 	cli.AskOnlyAtTerminal(cmd)

@@ -38,7 +38,7 @@ func clientLDAPCommand() *cobra.Command {
 func showLDAPConnection(ctx context.Context, cmd *cobra.Command, c *client.Client, made api.Client) error {
 	settings, err := c.LDAPSettings(ctx, made.ClientID)
 	if err != nil { // the secret must not get lost
-		fmt.Fprintf(cmd.ErrOrStderr(), "%[1]s was created, but its LDAP settings can't be shown: %[2]v\nRun keystone client ldap %[1]s later.\n", made.ClientID, err)
+		fmt.Fprintf(cmd.ErrOrStderr(), "%[1]s was created, but its LDAP settings can't be shown: %[2]v\nTo see the settings, run this command later: keystone client ldap %[1]s\n", made.ClientID, err)
 		return showClient(cmd, made)
 	}
 	if asJSON, _ := cmd.Flags().GetBool("json"); asJSON {
@@ -85,7 +85,7 @@ func testedWords(a api.LDAPApplication) string {
 
 func warnWithoutLDAPListener(cmd *cobra.Command, s api.LDAPSettings) {
 	if len(s.URLs) == 0 {
-		fmt.Fprintln(cmd.ErrOrStderr(), "\nThis node does not listen for LDAP. Set KEYSTONE_LDAPS=:636 and restart it, then run keystone client ldap for its address.")
+		fmt.Fprintln(cmd.ErrOrStderr(), "\nThis node does not listen for LDAP. Set KEYSTONE_LDAPS=:636 and restart the node. Then run \"keystone client ldap\" to see the node's LDAP address.")
 	}
 }
 
@@ -98,7 +98,7 @@ func showLDAPApplication(cmd *cobra.Command, s api.LDAPSettings, name string) er
 		if asJSON, _ := cmd.Flags().GetBool("json"); asJSON {
 			return json.NewEncoder(cmd.OutOrStdout()).Encode(a)
 		}
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s\nReplace %s with the client's secret. keystone authority export prints the certificate.\nThese settings were %s.\n\n",
+		fmt.Fprintf(cmd.ErrOrStderr(), "%s\nReplace %s with the client's secret. To print the certificate, run \"keystone authority export\".\nThese settings were %s.\n\n",
 			a.Note, api.LDAPSecretPlaceholder, testedWords(a))
 		for _, setting := range a.Settings {
 			fmt.Fprintf(cmd.OutOrStdout(), "%s = %s\n", setting.Name, setting.Value)
@@ -106,5 +106,5 @@ func showLDAPApplication(cmd *cobra.Command, s api.LDAPSettings, name string) er
 		warnWithoutLDAPListener(cmd, s)
 		return nil
 	}
-	return fmt.Errorf("there are no ready settings for %q: choose one of %s, or leave out --for", name, strings.Join(known, ", "))
+	return fmt.Errorf("there are no ready-made settings for %q: choose one of %s, or leave out --for", name, strings.Join(known, ", "))
 }

@@ -38,7 +38,7 @@ func clientLinuxCommand() *cobra.Command {
 			}
 			if folder == "" {
 				printHostFiles(cmd, name, settings)
-				fmt.Fprintf(cmd.ErrOrStderr(), "In sssd.conf, %s stands for the client's secret.\n", api.LDAPSecretPlaceholder)
+				fmt.Fprintf(cmd.ErrOrStderr(), "In sssd.conf, %s is a placeholder for the client's secret.\n", api.LDAPSecretPlaceholder)
 			}
 			return nil
 		})
@@ -50,7 +50,7 @@ func clientLinuxCommand() *cobra.Command {
 func showLinuxConnection(ctx context.Context, cmd *cobra.Command, c *client.Client, made api.Client) error {
 	settings, err := c.LinuxSettings(ctx, made.ClientID)
 	if err != nil { // the secret must not get lost
-		fmt.Fprintf(cmd.ErrOrStderr(), "%[1]s was created, but its settings can't be shown: %[2]v\nRun keystone client linux %[1]s later.\n", made.ClientID, err)
+		fmt.Fprintf(cmd.ErrOrStderr(), "%[1]s was created, but its settings can't be shown: %[2]v\nTo see the settings, run this command later: keystone client linux %[1]s\n", made.ClientID, err)
 		return showClient(cmd, made)
 	}
 	defer warnOfMissingNodes(cmd, settings)
@@ -96,7 +96,7 @@ func writeHostFiles(folder string, s api.LinuxSettings) error {
 	}
 	defer func() { _ = root.Close() }()
 	if _, err := root.Stat("etc/passwd"); err == nil {
-		return errors.New("it is the root of a system: choose a new folder instead. Then run install.sh from the new folder. That script checks the host before it installs the files")
+		return errors.New("this folder contains etc/passwd, so it looks like the root of a system. Choose a new folder instead. Then run install.sh from the new folder. That script checks the host before it installs the files")
 	}
 	for _, f := range append(s.Files, api.HostFile{Path: "install.sh", Mode: "0755", Content: s.InstallScript}) {
 		name := strings.TrimPrefix(f.Path, "/")

@@ -134,7 +134,7 @@ func readSAMLCertificates(f *pflag.FlagSet, part *api.SAML) error {
 
 // nameByEntity lets a command that creates a client take the entity ID in place of the client_id, or find it in the metadata.
 func nameByEntity(cmd *cobra.Command) {
-	cmd.Flags().String("saml-entity-id", "", "the application's SAML entity ID, instead of CLIENT_ID")
+	cmd.Flags().String("saml-entity-id", "", "the application's SAML entity ID, which becomes the client_id; leave out the argument CLIENT_ID")
 	check, run := cmd.Args, cmd.RunE
 	named := func(cmd *cobra.Command, args []string) []string {
 		entity, _ := cmd.Flags().GetString("saml-entity-id")
@@ -148,7 +148,7 @@ func nameByEntity(cmd *cobra.Command) {
 			return nil
 		}
 		if cmd.Flags().Changed("saml-entity-id") {
-			return errors.New("the entity ID is the client_id of an application that uses SAML: give either --saml-entity-id or CLIENT_ID")
+			return errors.New("give either --saml-entity-id or CLIENT_ID, but not both: Keystone uses a SAML application's entity ID as its client_id")
 		}
 		return check(cmd, args)
 	}
@@ -199,7 +199,7 @@ func showSAMLConnection(ctx context.Context, cmd *cobra.Command, c *client.Clien
 		return fmt.Errorf("%s was created, but the values to enter in the application cannot be shown: %w", made.ClientID, err)
 	}
 	for _, name := range missingAttributes(made) {
-		fmt.Fprintf(cmd.ErrOrStderr(), "The application requires the attribute %q, which Keystone does not know: add it with --saml-attribute or --claim.\n", name)
+		fmt.Fprintf(cmd.ErrOrStderr(), "The application requires the attribute %q, but Keystone has no value to send for it. Add the attribute with --saml-attribute or --claim.\n", name)
 	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "%s was created. Next, enter these values in the application:\n\n", made.ClientID)
 	return printSAML(cmd, status)

@@ -129,7 +129,7 @@ func readKeys(f *pflag.FlagSet, r *api.PatchClientRequest) error {
 	case err != nil:
 		return fmt.Errorf("--jwks-file cannot be read: %w", err)
 	case !json.Valid(text):
-		return errors.New("the file of --jwks-file is not JSON: it must hold a JWK Set, such as {\"keys\": [...]}")
+		return errors.New("the file that you gave with --jwks-file is not JSON: it must contain a JWK Set, such as {\"keys\": [...]}")
 	}
 	r.JWKS = api.To(json.RawMessage(text))
 	return nil
@@ -219,22 +219,22 @@ func explainConnection(cmd *cobra.Command, made connected, unknown error) {
 	switch {
 	case behindProxy && made.FirstParty: // such a website works only as first-party, so there is nothing to choose
 	case made.FirstParty:
-		say(made.ClientID+" is a first-party application: people are not asked for consent. If somebody else runs it:", change+" --third-party")
+		say(made.ClientID+" is a first-party application: people are not asked for consent. If somebody else runs the application, change this with:", change+" --third-party")
 	default:
-		say(made.ClientID+" is a third-party application: people are asked for consent. If it is your own:", change+" --first-party")
+		say(made.ClientID+" is a third-party application: people are asked for consent. If the application is your own, change this with:", change+" --first-party")
 	}
 	switch {
 	case unknown != nil:
 		say(fmt.Sprintf("The issuer could not be read: %v To see the issuer, run:", unknown), "keystone settings show KEYSTONE_PUBLIC_URL")
 	case made.Issuer == "":
-		say("KEYSTONE_PUBLIC_URL is not set, so applications cannot find the cluster. Set it to the URL that browsers use:", "keystone settings set KEYSTONE_PUBLIC_URL=https://auth.example.com")
+		say("KEYSTONE_PUBLIC_URL is not set, so applications cannot find the cluster. Set it to the URL at which browsers reach Keystone:", "keystone settings set KEYSTONE_PUBLIC_URL=https://auth.example.com")
 	case behindProxy:
 		say("A website behind a proxy needs none of these values. Next, print the configuration for nginx, caddy or traefik:",
 			"keystone proxy config nginx --client "+made.ClientID+" --upstream HOST:PORT")
 	case made.ClientType == string(iam.Public):
 		fmt.Fprintln(cmd.ErrOrStderr(), "\nNext, enter these values in the application and sign in there.")
 	default:
-		say("Next, enter these values in the application and sign in there. If it does not support PKCE:", change+" --require-pkce=false")
+		say("Next, enter these values in the application and sign in there. If the application does not support PKCE, run:", change+" --require-pkce=false")
 	}
 }
 

@@ -107,7 +107,7 @@ func claimConditions(pairs []string) (map[string]string, error) {
 	for _, pair := range slices.DeleteFunc(pairs, func(pair string) bool { return pair == "" }) {
 		name, value, complete := strings.Cut(pair, "=")
 		if _, twice := claims[name]; twice || !complete {
-			return nil, fmt.Errorf("%q must be given once, with an equals sign and a value, such as ref=refs/heads/main", name)
+			return nil, fmt.Errorf("the claim %q must be given only once, in the form NAME=VALUE, such as ref=refs/heads/main", name)
 		}
 		claims[name] = value
 	}

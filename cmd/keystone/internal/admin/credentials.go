@@ -100,7 +100,7 @@ func suspendedKeysCommand() *cobra.Command {
 			if err := cli.Present(cmd, all, suspendedKeysHeader(), suspendedKeyRows(all.APIKeys)); err != nil || all.Warning == "" {
 				return err
 			}
-			_, err = io.WriteString(cmd.ErrOrStderr(), all.Warning+"\nNext: keystone api-key resume ID..., or keystone api-key resume --all\n")
+			_, err = io.WriteString(cmd.ErrOrStderr(), all.Warning+"\nTo make keys work again, run \"keystone api-key resume\" with their IDs or with --all.\n")
 			return err
 		})
 	}
@@ -127,7 +127,7 @@ type keyDecision struct {
 }
 
 func resumeKeysCommand() *cobra.Command {
-	return keyDecision{"these API keys will work again", "API keys resumed", "Suspended API keys that work again", true, (*client.Client).ResumeAPIKeys}.command(&cobra.Command{
+	return keyDecision{"these API keys will work again", "API keys resumed", "Number of suspended API keys that now work again", true, (*client.Client).ResumeAPIKeys}.command(&cobra.Command{
 		Use: "resume [ID...]", Short: "Make suspended API keys and device passwords work again after a restore or a recovery",
 		Long:    "Makes suspended API keys work again. The command first lists the keys that you have chosen, and asks for confirmation. Review this list, because it can include keys that were revoked after the backup was made. Those keys would work again too.",
 		Example: "  keystone api-key resume 0192f0c1-7a3e-7c44-9d6b-2f1e8a5b3c4d\n  keystone api-key resume --all --yes",
@@ -135,7 +135,7 @@ func resumeKeysCommand() *cobra.Command {
 }
 
 func discardKeysCommand() *cobra.Command {
-	return keyDecision{"these API keys will be revoked for good", "API keys revoked", "Suspended API keys that were revoked", false, (*client.Client).DiscardAPIKeys}.command(&cobra.Command{
+	return keyDecision{"these API keys will be revoked permanently", "API keys revoked", "Number of suspended API keys that were revoked", false, (*client.Client).DiscardAPIKeys}.command(&cobra.Command{
 		Use: "discard [ID...]", Short: "Permanently revoke API keys and device passwords that are suspended", Example: "  keystone api-key discard --all",
 	})
 }
@@ -147,7 +147,7 @@ func (d keyDecision) command(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().Bool("yes", false, cli.YesUsage)
 	cmd.RunE = func(cmd *cobra.Command, ids []string) error {
 		if *all == (len(ids) > 0) {
-			return errors.New("name the keys either by their ids, as keystone api-key suspended shows them, or with --all")
+			return errors.New("give either the IDs of the keys or --all. To see the IDs, run keystone api-key suspended")
 		}
 		var chosen []api.Credential
 		if err := operator.Run(cmd, func(ctx context.Context, c *client.Client) (err error) {
@@ -202,7 +202,7 @@ func (d keyDecision) preview(ctx context.Context, cmd *cobra.Command, c *client.
 	keys := suspended.APIKeys
 	for i, id := range ids { // it may be the secret, which must not be repeated
 		if !slices.ContainsFunc(keys, func(k api.Credential) bool { return k.ID == id }) {
-			return nil, fmt.Errorf("argument %d is not the id of a suspended key: see keystone api-key suspended, nothing was done", i+1)
+			return nil, fmt.Errorf("argument %d is not the id of a suspended key, so nothing was done. To see the IDs, run keystone api-key suspended", i+1)
 		}
 	}
 	keys = slices.DeleteFunc(keys, func(k api.Credential) bool { return len(ids) > 0 && !slices.Contains(ids, k.ID) })

@@ -75,7 +75,7 @@ func groupFlags(f *pflag.FlagSet) {
 	f.StringSlice("role", nil, "role that the group's members get; can be repeated")
 	f.StringArray("parent", nil, "parent group that contains this group; can be repeated")
 	f.StringArray("managed-by", nil, "another group, whose members may add people to this group and remove people from it; can be repeated")
-	f.Bool("allow-requests", false, "let people request membership from the group's managers after being refused access to an application")
+	f.Bool("allow-requests", false, "let people ask the group's managers for membership when an application refuses them access")
 	f.Bool("protected", false, "protect the group's members and managers: the help desk can't change their accounts")
 	f.String("posix-name", "", "name of the group on Linux hosts")
 	f.Int64("gid-number", 0, "numeric group ID (GID) on Linux hosts, 1000 or higher")
@@ -192,7 +192,7 @@ func membersCommand(verb, short string, request func(people []string) api.Member
 				change.Until = until
 				done, err := c.ChangeMembers(ctx, args[0], change)
 				if err != nil && total != (api.MembersChanged{}) {
-					return fmt.Errorf("the command stopped after %d people: %w", total.Added+total.Removed+total.Updated, err)
+					return fmt.Errorf("the command changed the memberships of %d people, and then failed: %w", total.Added+total.Removed+total.Updated, err)
 				} else if err != nil {
 					return err
 				}
@@ -229,7 +229,7 @@ func describeMembersChanged(verb, group string, people []string, done api.Member
 	case done.Added == 0 && done.Updated == 0:
 		return fmt.Sprintf("Nothing was changed, because %s already includes %s.", group, who)
 	}
-	return fmt.Sprintf("%s now includes %s%s (added: %d, end changed: %d).", group, who, end, done.Added, done.Updated)
+	return fmt.Sprintf("%s now includes %s%s (new members: %d, members with a new end time: %d).", group, who, end, done.Added, done.Updated)
 }
 
 // userGroupRows are the lines about a user's groups, if there are any.

@@ -39,7 +39,7 @@ func invitationCreateCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use: "create GROUP...", Short: "Create a link and a short code with which people join groups", Args: cobra.MinimumNArgs(1),
 		Long: "Creates a link and a short code with which people join groups. People without an account create their account when they use the invitation.\n\n" +
-			"To set an end time for the memberships and the new accounts, use --for or --until. The duration in --for counts from now, not from the first use of the invitation.",
+			"To set an end time for the memberships and the new accounts, use --for or --until. The duration in --for starts now, not when the invitation is first used.",
 		Example: `  keystone invitation create Guests --for 1d --note "Dana Reyes" --print slip.html
   keystone invitation create Interns Wiki --uses 20 --valid-for 48h --until 2030-06-30`,
 	}))
@@ -93,7 +93,7 @@ func printInvitation(cmd *cobra.Command, i api.GroupInvitation, sheetPath string
 	if err := writeSheet(sheetPath, printedSheet{
 		title: "Your invitation", name: strings.Join(i.Groups, ", "), url: i.URL, qr: i.QRCode, code: i.Code, codeURL: i.CodeURL, terms: terms,
 	}); err != nil {
-		return fmt.Errorf("the invitation works, but the page to print was not written: %w", err)
+		return fmt.Errorf("the invitation works, but the printable page could not be written: %w", err)
 	}
 	return nil
 }

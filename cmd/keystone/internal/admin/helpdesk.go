@@ -64,7 +64,7 @@ func userOneTimeCodeCommand() *cobra.Command {
 			return fmt.Errorf("the code was not created: %w", err)
 		}
 		cli.Announce(cmd, "Created a one-time code for %s.", code.Username)
-		defer fmt.Fprintln(cmd.ErrOrStderr(), `The user enters their password, and then chooses "Use a code from the help desk". Their second factors are not removed.`)
+		defer fmt.Fprintln(cmd.ErrOrStderr(), `The user enters their password, and then chooses "Use a code from the help desk". The user keeps their second factors.`)
 		return describe(cmd, code, table.Row{"user", code.Username}, table.Row{"code, shown only once", code.Code}, table.Row{"works until", code.ExpiresAt})
 	})
 	cmd.Flags().DurationVar(&lifetime, "for", time.Hour, "how long the code works, at most 24h")

@@ -211,7 +211,7 @@ func settingsAuthoritiesCommand() *cobra.Command {
 		change: func(api.Infrastructure) (change api.InfrastructureChange, _ error) {
 			found, err := certfile.Read(*file)
 			if err != nil {
-				return change, fmt.Errorf("the authorities cannot be read: %w", err)
+				return change, fmt.Errorf("can't read the file with the certificate authorities: %w", err)
 			}
 			return api.InfrastructureChange{AuthoritiesPEM: api.To(certfile.PEM(found...))}, nil
 		},

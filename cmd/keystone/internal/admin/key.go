@@ -45,7 +45,7 @@ func keyPublicCommand() *cobra.Command {
 			}
 			i := slices.IndexFunc(all.Keys, func(k api.Key) bool { return k.ID == kid })
 			if i < 0 || all.Keys[i].PublicKey == "" {
-				return fmt.Errorf("there is no public key %s: keystone key list shows the ids", kid)
+				return fmt.Errorf("there is no public key %s. To see the key IDs, run keystone key list", kid)
 			}
 			if asJSON, _ := cmd.Flags().GetBool("json"); asJSON {
 				return cli.Present(cmd, all.Keys[i], nil, nil)
@@ -84,7 +84,7 @@ request.`,
 		if !immediately {
 			return ""
 		}
-		return "all access tokens become invalid at once, and services refuse new tokens until they have fetched the new key"
+		return "all access tokens will become invalid at once. Each service will also refuse new tokens until it has fetched the new key"
 	}).Flags().BoolVar(&immediately, "immediately", false, "remove all other keys at once, which invalidates all tokens")
 	cli.AskOnlyAtTerminal(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -104,7 +104,7 @@ request.`,
 			if immediately {
 				cli.Announce(cmd, "Replaced all signing keys. Access tokens that were signed with the old keys are invalid.")
 			} else {
-				cli.Announce(cmd, "Created and published new signing keys. They start to sign at %s.", cli.UTC(key.SignFrom))
+				cli.Announce(cmd, "Created and published new signing keys. Keystone will start to sign tokens with the new keys at %s.", cli.UTC(key.SignFrom))
 			}
 			return printKeys(cmd, key, all.Keys...)
 		})
@@ -123,7 +123,7 @@ switches to the next published key, or creates a new key. Other keys and their t
 		Args:    cobra.ExactArgs(1),
 	}))
 	cli.Asking(cmd, func(*cobra.Command, []string) string {
-		return "all tokens that this key has signed become invalid at once"
+		return "all tokens that this key has signed will become invalid at once"
 	})
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {

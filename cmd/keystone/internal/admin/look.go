@@ -39,7 +39,7 @@ KEYSTONE_BRAND_COLOR.`,
 			r.Logo = base64.StdEncoding.EncodeToString(image)
 		}
 		if r == (api.LookRequest{}) {
-			return errors.New("set --logo or --color; to restore the default look, run keystone look reset")
+			return errors.New("give --logo or --color. To restore the default logo and color, run keystone look reset")
 		}
 		return changeLook(cmd, args, r)
 	}

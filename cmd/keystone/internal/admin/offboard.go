@@ -67,7 +67,7 @@ func userOffboardCommand() *cobra.Command {
 		if dryRun {
 			return ""
 		}
-		return "the account of " + args[0] + " is disabled, and loses its password, second factors, groups and roles for good"
+		return "the account of " + args[0] + " will be disabled, and will permanently lose its password, second factors, groups and roles"
 	})
 }
 

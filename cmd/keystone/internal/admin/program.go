@@ -39,7 +39,7 @@ func removal(what, short, example string, remove func(*client.Client, context.Co
 			fmt.Fprintf(cmd.OutOrStdout(), "%s was deleted\n", name)
 		}
 		return nil
-	}), func(_ *cobra.Command, args []string) string { return args[0] + " is removed for good" })
+	}), func(_ *cobra.Command, args []string) string { return args[0] + " will be deleted permanently" })
 }
 
 // listing is a command that shows a list, of which it asks for page after page: page appends one to the

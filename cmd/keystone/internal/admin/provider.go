@@ -96,7 +96,7 @@ func providerFlags(f *pflag.FlagSet) {
 	f.String("client-secret-file", "", "file with the client secret, or with the private key for Apple; - for standard input")
 	f.String("apple-team-id", "", "your Apple team ID")
 	f.String("apple-key-id", "", "ID of the private key, from Apple")
-	f.StringSlice("organization", nil, "Google Workspace domain or Microsoft tenant ID whose people can sign in; can be repeated (default: all)")
+	f.StringSlice("organization", nil, "allow sign-ins only from this Google Workspace domain or Microsoft tenant ID; can be repeated (default: all)")
 	f.StringSlice("address", nil, "server of an LDAP directory, such as ldaps://dc1.example.org; can be repeated, and the next server is tried if one fails")
 	f.String("base-dn", "", "base DN of people in an LDAP directory")
 	f.String("group-base-dn", "", "base DN of groups in an LDAP directory (default: the base DN of people)")
@@ -108,9 +108,9 @@ func providerFlags(f *pflag.FlagSet) {
 	f.String("saml-metadata", "", "URL or file with the metadata of a SAML identity provider")
 	f.StringArray("saml-attribute", nil, "map an attribute of a SAML identity provider to a claim, as ATTRIBUTE=CLAIM; can be repeated")
 	f.Bool("saml-sign-out", false, "sign people out of the SAML identity provider too when they sign out of Keystone")
-	f.Bool("saml-encryption", false, "add a certificate for encryption to Keystone's metadata; the SAML identity provider must use AES-GCM")
+	f.Bool("saml-encryption", false, "add an encryption certificate to Keystone's SAML metadata; the identity provider must encrypt with AES-GCM")
 	f.Bool("sign-up", false, "create accounts for new people, even if registration is closed")
-	f.Bool("trust-mfa", false, "accept a second factor that people used at the provider")
+	f.Bool("trust-mfa", false, "if a person used a second factor at the provider, accept it as their second factor in Keystone")
 	f.Bool("trust-email", false, "treat all email addresses from the provider as verified, even if the provider does not mark them as verified")
 	f.Bool("enabled", true, "whether people can sign in with the provider")
 }
@@ -149,7 +149,7 @@ func providerSettings(cmd *cobra.Command) (r api.ProviderSettings, err error) {
 		if !strings.HasPrefix(from, "http://") && !strings.HasPrefix(from, "https://") {
 			document, err := textfile.ReadFilled(from)
 			if err != nil {
-				return r, fmt.Errorf("can't read the file in --saml-metadata: %w", err)
+				return r, fmt.Errorf("can't read the file that you gave with --saml-metadata: %w", err)
 			}
 			from = string(document)
 		}
@@ -190,7 +190,7 @@ func providerCreateCommand() *cobra.Command {
 		})
 	providerFlags(cmd.Flags())
 	cmd.Flags().String("issuer", "", "URL of the provider; needed for oidc, and for your own GitLab or GitHub server")
-	cmd.Flags().String("tenant", "", "Microsoft tenant ID whose people can sign in (default: all tenants)")
+	cmd.Flags().String("tenant", "", "allow sign-ins only from the Microsoft tenant with this ID (default: all tenants)")
 	cmd.Long = "Adds a button for an identity provider to the sign-in page. KIND is google, microsoft, apple, github, gitlab, or oidc for\nany other provider that supports OpenID Connect. The command prints a redirect URI, which you register at the provider.\n\nIf KIND is ldap, people enter their password on Keystone's sign-in page. Keystone checks the password against an LDAP\ndirectory such as Active Directory. Set --client-id to the DN of an account that may search the directory.\n\nIf KIND is saml, people sign in with a SAML 2.0 identity provider. Register Keystone there with the metadata URL that\nthe command prints."
 	return cmd
 }

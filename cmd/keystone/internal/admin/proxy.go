@@ -25,7 +25,7 @@ func proxyConfigCommand() *cobra.Command {
 a sign-in for the websites of that client. Keystone finds these websites in the client's redirect URIs: each URI that
 ends with /.keystone/callback stands for one website.
 
-Run the command again when hosts, claims or nodes change. The configuration for Envoy is untested.`,
+Run the command again after you change any hosts, claims or nodes. The configuration for Envoy is untested.`,
 		Example: `  keystone proxy config nginx > /etc/nginx/conf.d/keystone.conf
   keystone proxy config caddy --client wiki --upstream 127.0.0.1:3001
   keystone proxy config traefik --client shop --upstream shop.example.com=web:80 --upstream api.example.com=api:8080

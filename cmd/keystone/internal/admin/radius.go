@@ -170,7 +170,7 @@ func showRADIUSConnection(ctx context.Context, cmd *cobra.Command, c *client.Cli
 		return showClient(cmd, made)
 	}
 	if listeners.RADIUS == "" && listeners.RadSec == "" {
-		fmt.Fprintln(cmd.ErrOrStderr(), "This node doesn't listen for RADIUS yet. Set KEYSTONE_RADIUS=:1812 or KEYSTONE_RADSEC=:2083 on each node, and restart it.")
+		fmt.Fprintln(cmd.ErrOrStderr(), "This node doesn't listen for RADIUS yet. Set KEYSTONE_RADIUS=:1812 or KEYSTONE_RADSEC=:2083 on each node, and restart the nodes.")
 	}
 	fmt.Fprintln(cmd.ErrOrStderr(), "Enter these values on the access point, gateway or switch, and add the other nodes as further servers. The secret is shown only once.")
 	rows := []table.Row{

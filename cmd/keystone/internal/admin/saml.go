@@ -60,7 +60,7 @@ func samlRotateCommand() *cobra.Command {
 	on, now := "", false
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "rotate",
-		Short: "Publish the next SAML certificate, and switch to it on a date",
+		Short: "Publish a new SAML certificate, and schedule the switch to that certificate",
 		Long: `Creates a new SAML key, and publishes its certificate next to the current certificate. Keystone starts to sign with the
 new key on the date that you give. The default is 30 days from now. Every application must have the new certificate by
 then, or nobody can sign in to that application. Some applications fetch the certificate from Keystone's metadata. In
@@ -76,7 +76,7 @@ To change the date, run the command again.`,
 		if !now {
 			return ""
 		}
-		return "nobody can sign in to a SAML application until that application has the new certificate"
+		return "each SAML application will refuse sign-ins until it has the new certificate"
 	})
 	cmd.Flags().StringVar(&on, "on", "", "date on which Keystone starts to sign with the new key, such as 2027-03-01")
 	cmd.Flags().BoolVar(&now, "now", false, "use the new key at once")
@@ -98,12 +98,12 @@ To change the date, run the command again.`,
 				return err
 			}
 			if now {
-				cli.Announce(cmd, "Switched to a new SAML certificate. Every SAML application needs it now.")
+				cli.Announce(cmd, "Switched to a new SAML certificate. Every SAML application needs the new certificate now.")
 			} else {
-				cli.Announce(cmd, "Published the next SAML certificate.")
+				cli.Announce(cmd, "Published a new SAML certificate.")
 			}
 			if last := status.Certificates[len(status.Certificates)-1]; last.Status != "signing" {
-				fmt.Fprintf(cmd.ErrOrStderr(), "Every SAML application needs the next certificate before %s.\n", moment(&last.SignFrom))
+				fmt.Fprintf(cmd.ErrOrStderr(), "Every SAML application needs the new certificate before %s.\n", moment(&last.SignFrom))
 			}
 			return printSAML(cmd, status)
 		})

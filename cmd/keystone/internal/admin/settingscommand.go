@@ -21,9 +21,9 @@ func settingsCommand() *cobra.Command {
 	cmd := cli.Group("settings", "Show and change the settings that all nodes of a cluster share", settingsShowCommand(), settingsSetCommand(), settingsUnsetCommand(),
 		settingsMailCommand(), settingsBackupsCommand(), settingsAuthoritiesCommand())
 	cmd.Long = `The cluster stores the settings that all nodes share, such as the token issuer, lifetimes, the password policy and rate
-limits. A new cluster takes their first values from the environment or configuration file of its first node. After that,
-use the settings commands, which change a value on all nodes without a restart. Settings that differ between nodes, such
-as addresses and files, stay in each node's configuration. To see those settings, run keystone config show.`
+limits. A new cluster reads the initial values from the environment or configuration file of its first node. After that,
+use "keystone settings set" to change a value on all nodes without a restart. Settings that differ between nodes, such
+as addresses and files, stay in each node's configuration. To see those settings, run "keystone config show".`
 	return cmd
 }
 
@@ -59,7 +59,7 @@ func checkShared(names []string) error {
 		}
 		for _, s := range config.Settings {
 			if strings.EqualFold(s.Env, name) {
-				return fmt.Errorf("%s is a setting of each node: change it in the node's own configuration, and restart the node", s.Env)
+				return fmt.Errorf("%s is set separately on each node: change it in the node's own configuration, and restart the node", s.Env)
 			}
 		}
 		var shared []string
@@ -69,7 +69,7 @@ func checkShared(names []string) error {
 		if meant := cli.Nearest(strings.ToUpper(name), shared); meant != "" {
 			return fmt.Errorf("there is no setting %s: did you mean %s?", name, meant)
 		}
-		return fmt.Errorf("there is no setting %s: keystone settings show lists all settings", name)
+		return fmt.Errorf("there is no setting %s. To list all settings, run keystone settings show", name)
 	}
 	return nil
 }
@@ -159,7 +159,7 @@ func changeSettings(cmd *cobra.Command, values map[string]*string, names []strin
 		}
 		announced := cli.Announce(cmd, "%s", describeSettings(before, all, names))
 		if issuer := valueOf(all, issuerSetting); issuer != valueOf(before, issuerSetting) {
-			fmt.Fprintf(cmd.ErrOrStderr(), "The issuer is now %s. Access tokens issued before are refused; clients get new ones by refreshing.\n", issuer)
+			fmt.Fprintf(cmd.ErrOrStderr(), "The issuer is now %s. Keystone refuses access tokens that were issued before this change. Clients can get new access tokens by refreshing.\n", issuer)
 		}
 		printEffects(cmd.ErrOrStderr(), effects)
 		if announced {
@@ -194,7 +194,7 @@ func describeSettings(before, after api.ClusterSettings, names []string) string 
 		was, is := shown(valueOf(before, name)), shown(valueOf(after, name))
 		lines[i] = fmt.Sprintf("Changed %s from %s to %s.", name, was, is)
 		if was == is {
-			lines[i] = fmt.Sprintf("Saved %s. It already had %s.", name, is)
+			lines[i] = fmt.Sprintf("Saved %s. The setting is unchanged (%s).", name, is)
 		}
 	}
 	return strings.Join(lines, "\n")

@@ -21,9 +21,9 @@ import (
 func siteCommand() *cobra.Command {
 	cmd := cli.Group("site", "Manage sites: remote clusters that sign people in even without a connection to your main cluster", siteImportCommand())
 	cmd.Long = `A site is a separate cluster that gets its users and applications from your main cluster, which is called the center.
-The center sends them in a feed: a signed and encrypted copy of the users and applications that you have selected for
-the site. The site fetches its feeds over a network connection (its link), or you carry them there as files. To enroll a
-site:
+The center sends the site a feed, which is a signed and encrypted copy of the users and applications that you have
+selected. The site fetches its feeds over a network connection (its link), or you carry the feeds to the site as files.
+To enroll a site:
 
   at the site:    keystone site request -o ship7.request
   at the center:  keystone site add ship7 ship7.request --group Crew --client wiki -o ship7.feed
@@ -122,7 +122,7 @@ func (s *siteCall) readRole(ctx context.Context) (err error) {
 	case client.CodeOf(err) == string(iam.InsufficientScope):
 		s.role, err = anyRole, nil
 	case client.CodeOf(err) == string(iam.NotFound):
-		err = errors.New("this node's release does not support sites: upgrade it")
+		err = errors.New("this node runs a Keystone release that does not support sites: upgrade the node")
 	case s.status.CenterFingerprint != "":
 		s.role = roleSite
 	case len(sites.Sites) > 0:
@@ -140,17 +140,17 @@ func (s siteCall) wrongCluster(at siteRole) error {
 	command := s.cmd.CommandPath()
 	switch {
 	case s.role == roleSite:
-		return fmt.Errorf("this cluster is the site %s: run %s at its center, %s", printable(s.status.Name), command, printable(s.status.CenterURL))
+		return fmt.Errorf("this cluster is the site %s: run \"%s\" at its center (your main cluster), %s", printable(s.status.Name), command, printable(s.status.CenterURL))
 	case s.role == roleCenter:
-		return fmt.Errorf("this cluster is a center: run %s at the site", command)
+		return fmt.Errorf("this cluster is a center (a main cluster that has sites): run \"%s\" at the site instead", command)
 	case at == roleCenter:
 		return errors.New("this cluster has no sites: add one with keystone site add")
 	case s.role == roleRequested:
-		return errors.New("this cluster has not joined a center yet: at the center, run keystone site add with this cluster's request. Then run keystone site join here with the feed")
+		return errors.New("this cluster has not joined a center (your main cluster) yet. At the center, run \"keystone site add\" with this cluster's request file. That command writes a feed file. Then run \"keystone site join\" here with the feed file")
 	case at&roleCenter != 0:
 		return errors.New("this cluster is neither a site nor a center: see keystone site --help")
 	}
-	return errors.New("this cluster is not a site: to enroll it, begin with keystone site request")
+	return errors.New("this cluster is not a site: to enroll it as a site, first run keystone site request")
 }
 
 // say writes a line for people, which scripts do not get.
@@ -186,7 +186,7 @@ func (s siteCall) eachPart(part func(ctx context.Context, cursor string) (next *
 		if !errors.As(err, &refusal) || refusal.Status != http.StatusTooManyRequests || refusal.RetryAfter <= 0 || refusal.RetryAfter > time.Minute {
 			return next, err
 		}
-		s.say("Waiting %s for the node's rate limit.", refusal.RetryAfter)
+		s.say("Reached the node's rate limit. Waiting %s before trying again.", refusal.RetryAfter)
 		select {
 		case <-time.After(refusal.RetryAfter):
 		case <-s.interrupted:

@@ -121,7 +121,7 @@ func (s siteCall) printSite(site api.Site) error {
 		rows = append(rows, table.Row{"retired", *site.RetiredAt})
 	}
 	if site.State == api.SitePaused {
-		defer s.suggest("Its feeds are paused, because this center was restored from a backup. Make sure that you did not retire the site after that backup was made. Then resume its feeds:", "keystone site resume "+site.Name)
+		defer s.suggest("The site's feeds are paused, because this center was restored from a backup. If you retired the site after that backup was made, retire the site again. Otherwise, resume its feeds:", "keystone site resume "+site.Name)
 	}
 	return describe(s.cmd, site, rows...)
 }
@@ -193,14 +193,14 @@ those people again. Then run this command for each of the remaining sites.`,
 		s.announce("Resumed the feeds of the site %s.", site.Name)
 		return s.printSite(site)
 	}, resumeManySites)
-	cmd.Flags().Bool("yes", false, "do not ask before many sites are resumed; required in scripts")
+	cmd.Flags().Bool("yes", false, "with --all or --profile, do not ask for confirmation; required in scripts")
 	return cmd
 }
 
 func siteRotateKeyCommand() *cobra.Command {
 	return siteSubcommand(&cobra.Command{
 		Use: "rotate-key", Short: "Replace the key that signs feeds",
-		Long:    "Replaces the key that signs feeds. The old key signs the new key, so sites accept the new key automatically with their next feed.",
+		Long:    "Replaces the key that signs feeds. Keystone uses the old key to sign the new key. Each site therefore accepts the new key automatically when the site gets its next feed.",
 		Example: "  keystone site rotate-key",
 	}, roleCenter, func(ctx context.Context, s siteCall) error {
 		key, err := s.RotateFeedKey(ctx)

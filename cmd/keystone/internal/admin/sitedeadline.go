@@ -18,7 +18,7 @@ import (
 func siteExtensionCodeCommand() *cobra.Command {
 	length := ""
 	cmd := aboutSite(&cobra.Command{
-		Use: "extension-code NAME", Short: "Create a code that keeps a site's current feed valid for longer",
+		Use: "extension-code NAME", Short: "Create a code that lets a site keep using its current feed (its copy of users and applications) for longer",
 		Long: `Creates a code that you can read to the site's administrator over the phone. With the code, the site can extend the
 validity of its current feed once. The command also lists the revocations that the site has not confirmed. Give this
 list to the site's administrator, who can then block the listed people.`,
@@ -35,7 +35,7 @@ list to the site's administrator, who can then block the listed people.`,
 			return err
 		}
 		s.announce("Created an extension code for the site %s.", code.Site)
-		defer s.say("\nAn administrator of the site enters the code in its console under Sites, or with: keystone site extend")
+		defer s.say("\nGive the code to an administrator of the site. The administrator enters the code in the site's console under Sites, or runs: keystone site extend CODE")
 		return describe(s.cmd, code, table.Row{"site", code.Site}, table.Row{"code", code.Code},
 			table.Row{"extends the feed by", shownFeedAge(code.Duration)}, table.Row{"not confirmed by the site", revocationLines(code)})
 	})
@@ -74,7 +74,7 @@ signed in with their own account. They can also use the console instead of the c
 			if emergency == (len(args) == 0) {
 				return nil
 			}
-			return errors.New("keystone site extend needs either the code from the center or --emergency")
+			return errors.New("the command \"keystone site extend\" needs either the code from the center or --emergency")
 		},
 	}, roleSite, func(ctx context.Context, s siteCall) error {
 		status, err := s.extendFeed(ctx, emergency)
@@ -82,7 +82,7 @@ signed in with their own account. They can also use the console instead of the c
 			return err
 		}
 		if status.Extensions.EmergencyRequestedBy == "" {
-			defer s.say("The feed is extended. The site still lacks the center's latest revocations. Ask the center who has lost access, and block those people with keystone site block.")
+			defer s.say("The feed is now valid for longer. The site has still not received the center's latest revocations. Ask the center's administrator who has lost access. Then block those people with \"keystone site block\".")
 		} else {
 			s.announce("Requested an emergency extension. A second administrator must confirm it within an hour.")
 		}
@@ -147,15 +147,15 @@ func siteDisableAccountCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		s.announce("Marked the account %s of the site %s to be disabled.", s.args[1], s.args[0])
-		defer s.say("The account is disabled when the site applies its next feed.")
+		s.announce("Recorded your request to disable the account %s at the site %s.", s.args[1], s.args[0])
+		defer s.say("The site will disable the account when the next feed arrives from the center.")
 		return s.printSiteAccounts(accounts)
 	})
 }
 
 func siteReleaseAccountCommand() *cobra.Command {
 	return aboutSite(&cobra.Command{
-		Use: "release-account NAME USER", Short: "Allow a site to enable one of its own accounts again after the center disabled that account",
+		Use: "release-account NAME USER", Short: "Let a site's administrators re-enable an account that you disabled with \"keystone site disable-account\"",
 		Example: "  keystone site release-account ship7 officer",
 	}, func(ctx context.Context, s siteCall) error {
 		accounts, err := s.ReleaseSiteAccount(ctx, s.args[0], s.args[1])
@@ -163,7 +163,7 @@ func siteReleaseAccountCommand() *cobra.Command {
 			return err
 		}
 		s.announce("Allowed the site %s to enable the account %s again.", s.args[0], s.args[1])
-		defer s.say("After the next feed, an administrator of the site can enable the account.")
+		defer s.say("After the site gets its next feed from the center, an administrator of the site can enable the account.")
 		return s.printSiteAccounts(accounts)
 	})
 }
@@ -184,9 +184,9 @@ func (s siteCall) printSiteAccounts(all api.SiteAccounts) error {
 		})
 	}
 	if all.ReportedAt == nil {
-		defer s.say("No report of this site has listed accounts yet. A site on Keystone 0.3.0 reports none.")
+		defer s.say("The site has not reported its accounts to the center yet. Sites that run Keystone 0.3.0 do not report their accounts.")
 	} else if more := all.Total - len(all.Accounts); more > 0 {
-		defer s.say("The site has %d more accounts than fit into a report. List them there with keystone user list.", more)
+		defer s.say("This list is incomplete, because the site's report had no room for %d more accounts. To see all accounts, run \"keystone user list\" at the site.", more)
 	}
 	return cli.Present(s.cmd, all, table.Row{"username", "origin", "state", "administrator", "second factor", "roles", "given at the site"}, rows)
 }

@@ -40,11 +40,11 @@ func requestEnrollment(ctx context.Context, s siteCall) error {
 	if err != nil {
 		return err
 	}
-	s.announce("Wrote the request to join a center to %s.", path)
+	s.announce("Wrote this cluster's enrollment request to %s.", path)
 	if asJSON, _ := s.cmd.Flags().GetBool("json"); !asJSON && out.pipe == nil {
 		fmt.Fprintln(s.cmd.OutOrStdout(), request.Request) // for whoever would rather paste it
 	}
-	defer s.say("\nTell the center's administrator the fingerprint, separately from the file. Next, at the center:\n"+
+	defer s.say("\nGive the site's fingerprint to the center's administrator. Do not send the fingerprint together with the file. Next, at the center:\n"+
 		"  keystone site add NAME %s --group GROUP --client CLIENT_ID", wordAtOtherEnd(path))
 	return describe(s.cmd, struct {
 		api.SiteEnrollment
@@ -85,7 +85,7 @@ func readRequest(cmd *cobra.Command, path string) (string, error) {
 	text := string(textfile.Decode(content))
 	start := strings.Index(text, requestFile.begins)
 	if start < 0 {
-		return "", fmt.Errorf("%s holds no request: to create the request file, run keystone site request at the site", path)
+		return "", fmt.Errorf("the file %s does not contain a site's enrollment request. To create a request file, run \"keystone site request\" at the site", path)
 	}
 	return strings.ToValidUTF8(text[start:min(len(text), start+longest)], string(utf8.RuneError)), nil
 }
@@ -97,7 +97,7 @@ func addSite(ctx context.Context, s siteCall) error {
 		return err
 	}
 	if len(spec.Groups.Value)+len(spec.Roles.Value) == 0 && spec.Profile.Value == "" {
-		return errors.New("choose who can sign in at the site with --group or --role, or give it a --profile")
+		return errors.New("use --group, --role or --profile to choose who can sign in at the site")
 	}
 	spec.Name = api.To(s.args[0])
 	if spec.Request, err = readRequest(s.cmd, s.args[1]); err != nil {
@@ -118,7 +118,7 @@ func addSite(ctx context.Context, s siteCall) error {
 		return err
 	}
 	s.showForReview(previewRows(preview))
-	question := fmt.Sprintf("the site with this fingerprint gets the accounts of %s, and of everybody who gets one of the chosen groups or roles later", countedPeople(preview.People.Count))
+	question := fmt.Sprintf("the site with this fingerprint will get the accounts of %s. The site will also get the account of anybody who is later given one of the chosen groups or roles", countedPeople(preview.People.Count))
 	if err := cli.Confirm(s.cmd, question); err != nil {
 		return err
 	}
@@ -140,7 +140,7 @@ func addConfirmedSite(s siteCall, spec api.SiteSpec, out siteOutput) error {
 		return err
 	}
 	s.announce("Added the site %s, and wrote its first feed to %s.", added.Name, feed.File)
-	defer s.say("\nTell the site's administrator the center's fingerprint, separately from the file. Next, at the site:\n"+
+	defer s.say("\nGive the center's fingerprint to the site's administrator. Do not send the fingerprint together with the file. Next, at the site:\n"+
 		"  keystone site join %s --fingerprint %s", wordAtOtherEnd(feed.File), feed.Fingerprint)
 	return describe(s.cmd, struct {
 		Site api.Site    `json:"site"`
@@ -150,7 +150,7 @@ func addConfirmedSite(s siteCall, spec api.SiteSpec, out siteOutput) error {
 
 func siteJoinCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
-		Use: "join FILE", Short: "Join a center with its first feed",
+		Use: "join FILE", Short: "Make this cluster a site, by importing the first feed file from the center",
 		Long: `Shows which center signed the feed, and asks for confirmation. From then on, that center decides who can sign in here.
 The site fetches new feeds from the center, unless you add --offline. Joining also turns off self-registration at this
 site.`,
@@ -190,7 +190,7 @@ func joinCenter(ctx context.Context, s siteCall) (err error) {
 		s.say("\nThis cluster is the site %s now.", printable(done.Name))
 	}
 	if s.role == roleRequested {
-		s.say("Registration is off, so that strangers cannot use the center's applications here.")
+		s.say("Self-registration is now turned off at this site, to keep strangers out of the applications that come from the center.")
 	}
 	if err := s.writeSecretsIfAsked(ctx); err != nil {
 		return err
@@ -210,25 +210,25 @@ func confirmCenter(ctx context.Context, s siteCall, feed []byte) (string, error)
 	}
 	s.showForReview(feedRows(seen))
 	if !cli.CanAsk(s.cmd) {
-		return "", errors.New("there is no terminal to ask for confirmation: add --fingerprint with the value from the center's administrator, nothing was done")
+		return "", errors.New("there is no terminal to ask for confirmation, so nothing was done. Get the center's fingerprint from its administrator, and pass the fingerprint with --fingerprint")
 	}
 	s.say("Compare the fingerprint with the value that the center's administrator gave you.")
 	question := "the center with this fingerprint will decide who can sign in here"
 	if s.role == roleSite && !seen.Trusted {
-		question += ", in place of the present center"
+		question += ". That center will replace the site's current center"
 	}
 	return seen.Fingerprint, cli.Confirm(s.cmd, question)
 }
 
 func (s siteCall) suggestAfterJoining(status api.SiteStatus) {
 	if !status.SharesPasskeys {
-		s.say("Passkeys of the center do not work here, because this site does not use the center's passkey domain.")
+		s.say("Passkeys that people created at the center do not work here, because this site does not use the center's passkey domain.")
 	}
 	s.suggestSecrets(status)
-	s.suggest("Some people may need a second factor, but have none that works at this site. To let such a person set up a second factor, create a setup code:", "keystone site setup-code USER")
+	s.suggest("If a user needs a second factor and has none that works at this site, create a setup code. The user can then set up a second factor here:", "keystone site setup-code USER")
 	if status.Link == "" {
-		s.suggest("Feeds come as files. Import the next feed before "+shownTime(status.ValidUntil)+":", "keystone site import FILE")
+		s.suggest("This site does not connect to the center, so you must bring each feed here as a file. Import the next feed before "+shownTime(status.ValidUntil)+":", "keystone site import FILE")
 	} else {
-		s.suggest("The site asks "+printable(status.Link)+" for new feeds. To see whether that works:", "keystone site status")
+		s.suggest("The site will fetch new feeds from "+printable(status.Link)+". To check the connection, run:", "keystone site status")
 	}
 }

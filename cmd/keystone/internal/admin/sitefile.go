@@ -54,7 +54,7 @@ func prepareOutput(cmd *cobra.Command, kind carriedKind) (siteOutput, error) {
 	given, _ := cmd.Flags().GetString("output")
 	if given == "-" {
 		if kind.binary && cli.IsTerminal(cmd.OutOrStdout()) {
-			return siteOutput{}, fmt.Errorf("a %s is binary, and standard output is a terminal: name a file with -o", kind.name)
+			return siteOutput{}, fmt.Errorf("a %s is binary data and can't be printed to a terminal: name a file with -o", kind.name)
 		}
 		out := siteOutput{kind: kind, pipe: cli.Data(cmd.OutOrStdout())}
 		cmd.SetOut(cmd.ErrOrStderr())
@@ -83,7 +83,7 @@ func (k carriedKind) mayReplace(path string) error {
 	case err != nil:
 		return fmt.Errorf("the %s cannot be written: %w", k.name, err)
 	case !info.Mode().IsRegular():
-		return fmt.Errorf("%s is not a plain file: name another with -o, or - for standard output", path)
+		return fmt.Errorf("%s is not a plain file: name another file with -o, or use \"-o -\" for standard output", path)
 	}
 	file, err := os.Open(path)
 	if err != nil {
@@ -172,7 +172,7 @@ func readCarried(cmd *cobra.Command, path string, limit int) (content []byte, er
 
 func siteFeedCommand() *cobra.Command {
 	return outputFlag(forManySites(&cobra.Command{
-		Use: "feed [NAME]", Short: "Write a feed file to carry to a site",
+		Use: "feed [NAME]", Short: "Write a feed file (a site's copy of users and applications) that you can carry to the site",
 		Long:    "Writes all data for a site into one file, which only that site can read. Each feed contains all of the site's data, so it does not matter if an earlier feed was lost.",
 		Example: "  keystone site feed ship7 -o /media/stick\n  keystone site feed --profile ships -o /media/stick",
 	}, func(ctx context.Context, s siteCall) error {

@@ -21,10 +21,10 @@ func definitionFlags(f *pflag.FlagSet) {
 	f.StringSlice("client", nil, "client_id of an application to send to the site; can be repeated")
 	f.StringArray("admin-group", nil, "group whose members are administrators at the site; this applies only to members whose accounts are copied to the site; can be repeated")
 	f.String("max-age", "", "how long a feed is valid, from 1h to 365d (default: 14d)")
-	f.String("max-extension", "", "how much longer the site may use a feed after entering an extension code from the center: 0, or 1h to 90d (default: 14d)")
-	f.String("emergency-extension", "", "how much longer the site may use an expired feed if two of its administrators agree: 0, or 1h to 90d (default: 0)")
+	f.String("max-extension", "", "longest time by which an extension code from the center can extend a feed's validity: 0, or 1h to 90d (default: 14d)")
+	f.String("emergency-extension", "", "time by which two of the site's administrators can extend an expired feed without an extension code: 0, or 1h to 90d (default: 0)")
 	f.Bool("no-passwords", false, "send no password hashes to the site. People then sign in there with a passkey, or with a separate password that works only at the site")
-	f.Bool("all-roles", false, "send all roles and groups of the site's users. By default, the site gets a role or group only if you used it to choose the site's users, or if one of the site's applications uses it")
+	f.Bool("all-roles", false, "send all roles and groups of the site's users. By default, the site gets only the roles and groups that you chose for the site, plus those that the site's applications use")
 	f.StringArray("setting", nil, "override one of the center's security settings at the site, in the form NAME=VALUE; NAME= without a value removes the override; can be repeated")
 }
 
@@ -39,8 +39,8 @@ func selectionFlags(f *pflag.FlagSet) {
 // listEditFlags change a list without naming all of it.
 func listEditFlags(f *pflag.FlagSet) {
 	for _, list := range []string{"group", "role", "client"} {
-		f.StringArray("add-"+list, nil, "add a "+list+" and keep the others; can be repeated")
-		f.StringArray("remove-"+list, nil, "remove a "+list+" and keep the others; can be repeated")
+		f.StringArray("add-"+list, nil, "add a "+list+" to the current list; can be repeated")
+		f.StringArray("remove-"+list, nil, "remove a "+list+" from the current list; can be repeated")
 	}
 }
 
@@ -117,7 +117,7 @@ func editList(f *pflag.FlagSet, list string, now []string, into *api.Patch[[]str
 	for _, name := range removed {
 		isIt := func(has string) bool { return has == name || (list == "group" && iam.Fold(has) == iam.Fold(name)) }
 		if all, _ := f.GetBool("all"); !all && !slices.ContainsFunc(kept, isIt) {
-			return fmt.Errorf("the %s %s is not in the list. If it comes from a site's profile, remove it from the profile", list, name)
+			return fmt.Errorf("can't remove the %s %s, because it is not in the list. If the site gets this %[1]s from a profile, change the profile instead", list, name)
 		}
 		kept = slices.DeleteFunc(kept, isIt)
 	}
@@ -134,7 +134,7 @@ func editedPairs(f *pflag.FlagSet, flag string, now map[string]string, tidy func
 		name, value, found := strings.Cut(pair, "=")
 		switch {
 		case !found || name == "":
-			return api.Patch[map[string]string]{}, fmt.Errorf("--%s must be NAME=VALUE, or NAME= to remove it", flag)
+			return api.Patch[map[string]string]{}, fmt.Errorf("--%s must be NAME=VALUE. To remove an entry, pass NAME= without a value", flag)
 		case value == "":
 			delete(next, tidy(name))
 		default:

@@ -29,12 +29,12 @@ func siteStatusCommand() *cobra.Command {
 
 // feedAdvice says what the states of a site mean that somebody has to act on.
 var feedAdvice = map[string]string{
-	api.FeedNone:        "This cluster is not a site. To enroll it, begin with keystone site request.",
-	api.FeedRequested:   "This cluster has not joined a center yet. At the center, run keystone site add with this cluster's request. Then run keystone site join here with the feed.",
+	api.FeedNone:        "This cluster is not a site. To enroll it as a site, first run \"keystone site request\".",
+	api.FeedRequested:   "This cluster has not joined a center yet. At the center, run \"keystone site add\" with this cluster's request file. That command writes a feed file. Then run \"keystone site join\" here with the feed file.",
 	api.FeedApplying:    "The first feed is being applied.",
 	api.FeedEnding:      "More than half of the feed's lifetime has passed. Reconnect the site to the center, or import a new feed with keystone site import.",
 	api.FeedExpired:     "The feed has expired, so only local accounts can use applications. Reconnect the site to the center, import a new feed with keystone site import, or extend the expired feed with keystone site extend.",
-	api.FeedClockBehind: "This site's clock is earlier than the creation time of the feed, so only local accounts can sign in. Correct the clock.",
+	api.FeedClockBehind: "According to this site's clock, the feed was created in the future. Only local accounts can sign in until you correct the clock.",
 	api.FeedRetired:     "The center has retired this site, so only local accounts can sign in.",
 }
 
@@ -55,7 +55,7 @@ func (s siteCall) printStatus(status api.SiteStatus) error {
 		return err
 	}
 	if s.role == roleCenter {
-		s.say("This cluster is a center: keystone site list shows its sites.")
+		s.say("This cluster is a center. To see its sites, run \"keystone site list\".")
 	} else if advice := feedAdvice[status.State]; advice != "" {
 		s.say("%s", advice)
 	}
@@ -99,13 +99,13 @@ func (s siteCall) sayFeedEffects(ctx context.Context, status api.SiteStatus, ren
 		}
 		was, is, _ := strings.Cut(strings.TrimPrefix(e.Reason, "-"), " +")
 		if was == is { // of a person, the audit log has only the name of the field
-			s.say("The local account %s has a new %s, because an account from the center has the old value.", printable(e.TargetName), printable(was))
+			s.say("The local account %s now has a different %s, because its previous %[2]s belongs to an account from the center.", printable(e.TargetName), printable(was))
 		} else {
-			s.say("The center uses the name %s, so the local entry was renamed to %s.", printable(was), printable(is))
+			s.say("The name %s was in use both at the center and at this site. The object that was created at this site is now named %s.", printable(was), printable(is))
 		}
 	}
 	if more := status.BlockCount - s.status.BlockCount; more > 0 {
-		s.suggest("The center was restored from a backup, and the restore undid some revocations. Blocked for review: "+countedPeople(more)+".", "keystone site blocks")
+		s.suggest("The center was restored from a backup, and the restore undid some revocations. This site has therefore blocked "+countedPeople(more)+" until the center's administrator reviews the blocks. To list the blocked people, run:", "keystone site blocks")
 	}
 }
 
@@ -119,7 +119,7 @@ func siteLinkCommand() *cobra.Command {
 			if off && len(args) == 0 || !off && len(args) == 1 && strings.TrimSpace(args[0]) != "" {
 				return nil
 			}
-			return errors.New("keystone site link needs either the URL of the center or --off")
+			return errors.New("the command \"keystone site link\" needs either the URL of the center or --off")
 		},
 	}, roleSite, func(ctx context.Context, s siteCall) error {
 		status, err := s.SetSiteLink(ctx, strings.Join(s.args, ""))
@@ -220,7 +220,7 @@ func blockReason(b api.SiteBlock) string {
 
 func siteSetupCodeCommand() *cobra.Command {
 	return aboutUserAtSite(&cobra.Command{
-		Use: "setup-code USER", Short: "Create a code with which a user from the center can set up a second factor at this site, if they have none yet",
+		Use: "setup-code USER", Short: "Create a code for setting up a second factor at this site, for a user from the center who has none",
 		Long:    "Creates a code with which a user sets up an authenticator app for this site. The user enters the code on the sign-in page, after their password. The code works once, and replaces any earlier code.",
 		Example: "  keystone site setup-code ada",
 	}, func(ctx context.Context, s siteCall) error {

@@ -29,7 +29,7 @@ func forManySites(cmd *cobra.Command, one, many func(context.Context, siteCall) 
 		case len(args) > 1, len(args) == 1 && args[0] == "", len(args) == 0 && !all && profile == "":
 			return fmt.Errorf("%s needs NAME, --profile or --all", cmd.CommandPath())
 		case len(args) == 1 && all, !assigns && profile != "" && (all || len(args) == 1):
-			return fmt.Errorf("%s needs only one of NAME, --profile and --all", cmd.CommandPath())
+			return fmt.Errorf("%s accepts only one of NAME, --profile and --all", cmd.CommandPath())
 		}
 		return nil
 	}
@@ -129,8 +129,8 @@ func resumeManySites(_ context.Context, s siteCall) error {
 	}
 	sites = slices.DeleteFunc(sites, func(site api.Site) bool { return site.State != api.SitePaused })
 	if len(sites) > 0 {
-		s.say("These sites are paused: %s", wrapped(siteNames(sites)))
-		if err := cli.Confirm(s.cmd, "all of these sites get feeds again, including any that you retired after the backup"); err != nil {
+		s.say("The feeds of these sites are paused: %s", wrapped(siteNames(sites)))
+		if err := cli.Confirm(s.cmd, "all of these sites will get feeds again, even sites that you retired after the backup was made"); err != nil {
 			return err
 		}
 	}
@@ -142,7 +142,7 @@ func resumeManySites(_ context.Context, s siteCall) error {
 
 func retireManySites(_ context.Context, s siteCall) (err error) {
 	if stolen, _ := s.cmd.Flags().GetBool("stolen"); stolen {
-		return errors.New("--stolen needs the name of one site, because it prints reset links for that site's people")
+		return errors.New("--stolen works for only one site at a time, because the command prints password reset links for that site's users: give the site's name")
 	}
 	var last siteOutput
 	writesFeeds := s.cmd.Flags().Changed("output")
@@ -183,10 +183,10 @@ func (s siteCall) confirmRetiring(sites []api.Site) error {
 		})
 		s.say("You are about to retire the site %s.", site.Name)
 		if s.sayHoldings(held); err != nil {
-			s.say("The client keys and addresses that belong to the site cannot be listed: %v", err)
+			s.say("Can't list the keys and addresses that will be removed from the site's clients: %v", err)
 		}
 	}
-	return cli.Confirm(s.cmd, "these sites get no more feeds, and can only be set up again with empty data folders")
+	return cli.Confirm(s.cmd, "these sites will get no more feeds from the center. To use one of them again, you will have to set it up with an empty data folder")
 }
 
 func siteNames(sites []api.Site) (names []string) {
@@ -201,7 +201,7 @@ func updateManySites(ctx context.Context, s siteCall) error {
 	f := s.cmd.Flags()
 	all, _ := f.GetBool("all")
 	if f.Changed("name") || f.Changed("site-url") || (!all && f.Changed("var")) {
-		return errors.New("--name, --site-url and --var belong to one site: give the site's name instead of --all or --profile")
+		return errors.New("--name, --site-url and --var apply to a single site: give the site's name instead of --all or --profile")
 	}
 	if profile, _ := f.GetString("profile"); !all {
 		return updateProfile(ctx, s, profile)
@@ -214,7 +214,7 @@ func updateManySites(ctx context.Context, s siteCall) error {
 	for _, site := range sites {
 		spec, preview, err := s.previewUpdate(site)
 		if err != nil {
-			return fmt.Errorf("no site was changed, because of %s: %w", site.Name, err)
+			return fmt.Errorf("no site was changed, because the preview of the change failed for the site %s: %w", site.Name, err)
 		}
 		for _, line := range lossLines(preview) {
 			s.say("%s: %s", site.Name, line)
@@ -224,7 +224,7 @@ func updateManySites(ctx context.Context, s siteCall) error {
 		specs[site.ID] = spec
 	}
 	if loses {
-		if err := cli.Confirm(s.cmd, "the sites lose the access listed above with their next feed"); err != nil {
+		if err := cli.Confirm(s.cmd, "the access listed above will be removed when each site gets its next feed"); err != nil {
 			return err
 		}
 	}

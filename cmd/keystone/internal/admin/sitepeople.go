@@ -79,14 +79,14 @@ func showSitesOfUser(ctx context.Context, s siteCall, user string) error {
 		rows = append(rows, table.Row{site.Name, yes(site.Ready), shownTime(site.LastSignIn), site.Advice})
 	}
 	if len(rows) == 0 {
-		s.say("No site selects %s.", printable(user))
+		s.say("The account of %s is not copied to any site.", printable(user))
 	}
 	return cli.Present(s.cmd, own, table.Row{"site", "ready", "last sign-in", "what to do"}, rows)
 }
 
 func siteEndCredentialsCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
-		Use: "end-credentials USER", Short: "End a person's passwords, second factors and API keys at all sites",
+		Use: "end-credentials USER", Short: "Revoke a person's passwords, second factors and API keys at all sites",
 		Long: `Revokes a person's separate password for sites. The command also revokes the credentials that were created for this
 person at any site: passwords, second factors, sessions, API keys, device passwords and links. Each site applies the
 change with its next feed. The person can still sign in at the center as before.`,
@@ -101,7 +101,7 @@ change with its next feed. The person can still sign in at the center as before.
 		if err := s.EndSiteCredentials(ctx, s.args[0]); err != nil {
 			return err
 		}
-		s.say("Each site ends the credentials of %s with its next feed.", user)
+		s.say("Each site will revoke the credentials of %s when the site gets its next feed.", user)
 		return showSitesOfUser(ctx, siteCall{Client: s.Client, cmd: s.cmd}, s.args[0])
 	})
 	cmd.Flags().Bool("yes", false, cli.YesUsage)
@@ -110,17 +110,17 @@ change with its next feed. The person can still sign in at the center as before.
 
 func siteReviewCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
-		Use: "review", Short: "List or lift the blocks that sites have set after a restore of the center",
-		Long: `Restoring the center from a backup undoes the revocations that were made after the backup. Each site blocks the affected
-people until you have reviewed them. This command lists the blocked people that the sites have reported. To unblock
-these people at all sites, use --lift or --lift-all. Each site applies the change with its next feed. These flags don't
-remove blocks that a site's own administrators have set.`,
+		Use: "review", Short: "List or unblock the people whom sites blocked after the center was restored from a backup",
+		Long: `Restoring the center from a backup undoes the revocations that were made after the backup. The sites therefore block
+everybody whose revocation was undone, until you have reviewed these people. This command lists the blocked people that
+the sites have reported. To unblock these people at all sites, use --lift or --lift-all. Each site applies the change
+with its next feed. These flags don't remove blocks that a site's own administrators have set.`,
 		Example: "  keystone site review\n  keystone site review --lift mira --lift noor\n  keystone site review --lift-all",
 	}, roleCenter, reviewSites)
 	f := cmd.Flags()
-	f.StringArray("lift", nil, "lift the blocks of this user; can be repeated")
-	f.Bool("lift-all", false, "lift everybody's blocks, including blocks that no site has reported yet")
-	f.Bool("yes", false, "do not ask before --lift-all; required in scripts")
+	f.StringArray("lift", nil, "unblock this user at all sites; can be repeated")
+	f.Bool("lift-all", false, "unblock everybody who was blocked because of the restore, including people whom no site has reported yet")
+	f.Bool("yes", false, "with --lift-all, do not ask for confirmation; required in scripts")
 	cmd.MarkFlagsMutuallyExclusive("lift", "lift-all")
 	return cmd
 }
@@ -139,7 +139,7 @@ func reviewSites(_ context.Context, s siteCall) (err error) {
 	if !request.Everybody && len(request.Users) == 0 {
 		review, err = s.SiteReview(ctx)
 	} else if review, err = s.EndSiteReview(ctx, request); err == nil {
-		s.say("Each site lifts the blocks with its next feed.")
+		s.say("Each site will unblock these people when the site gets its next feed.")
 	}
 	if err != nil {
 		return err
@@ -159,13 +159,13 @@ func (s siteCall) sayHoldings(held api.SiteHoldings) {
 	for _, c := range held.Clients {
 		name := printable(c.ClientID)
 		if c.Keys {
-			s.say("The client %s loses its keys and certificates, and needs new ones to work at other sites.", name)
+			s.say("The client %s will lose its keys and certificates, because they were sent to the site. The client will not work at other sites until you give it new keys or certificates.", name)
 		}
 		if len(c.Addresses) > 0 {
-			s.say("The client %s loses these addresses: %s", name, strings.Join(c.Addresses, ", "))
+			s.say("The client %s will lose these addresses, which point to the site: %s", name, strings.Join(c.Addresses, ", "))
 		}
 		if len(c.OtherAddresses) > 0 {
-			s.say("The client %s keeps these redirect URIs, so remove any that lead to the site: %s", name, strings.Join(c.OtherAddresses, ", "))
+			s.say("The client %s will keep the following redirect URIs. If any of them lead to the site, remove those URIs yourself: %s", name, strings.Join(c.OtherAddresses, ", "))
 		}
 	}
 }
@@ -174,7 +174,7 @@ func (s siteCall) sayHoldings(held api.SiteHoldings) {
 func (s siteCall) warnOfHoldings(left api.SiteHoldings) {
 	for _, c := range left.Clients {
 		if c.Keys || len(c.Addresses) > 0 {
-			s.say("The client %s still has keys or addresses of the site, because not all nodes are upgraded. Remove them with keystone client update.", printable(c.ClientID))
+			s.say("Keystone could not remove the site's keys or addresses from the client %s, because some nodes are not upgraded yet. Remove the keys and addresses yourself with \"keystone client update\".", printable(c.ClientID))
 		}
 	}
 }

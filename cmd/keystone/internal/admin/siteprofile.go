@@ -137,7 +137,7 @@ func updateProfile(ctx context.Context, s siteCall, name string) error {
 		return describe(s.cmd, loss, table.Row{"sites lose something", yes(spec.DropPeople)})
 	}
 	if spec.DropPeople {
-		if err := cli.Confirm(s.cmd, "the sites lose the access listed above with their next feed"); err != nil {
+		if err := cli.Confirm(s.cmd, "the access listed above will be removed when each site gets its next feed"); err != nil {
 			return err
 		}
 	}

@@ -22,7 +22,7 @@ import (
 
 func siteRetireCommand() *cobra.Command {
 	cmd := forManySites(&cobra.Command{
-		Use: "retire [NAME]", Short: "Retire a site for good, and revoke the keys, addresses and passwords that it had",
+		Use: "retire [NAME]", Short: "Retire a site permanently, and remove its keys and addresses from clients; --stolen also revokes passwords",
 		Long: `Permanently stops sending feeds to a site, and refuses the site's reports. The command removes the site's keys and redirect URIs
 from all clients. It then lists the people whose password hashes were sent to the site. With --stolen, it also
 revokes the passwords of these people, and prints a reset link for each person.
@@ -37,7 +37,7 @@ name of a single site.`,
 	}, retireSite, retireManySites)
 	cmd.Flags().Bool("yes", false, cli.YesUsage)
 	cmd.Flags().Bool("stolen", false, "also reset the passwords whose hashes were sent to the site, and print reset links")
-	cmd.Flags().StringP("output", "o", "", "file or folder for a last feed. Use it for a site that is not connected. When the site imports this feed, it deletes the data that came from the center")
+	cmd.Flags().StringP("output", "o", "", "write a last feed to this file or folder, for a site that is not connected to the center. Importing this feed at the site deletes the data that came from the center")
 	return cmd
 }
 
@@ -55,7 +55,7 @@ func retireSite(ctx context.Context, s siteCall) error {
 	}
 	held, unlisted := s.SiteHoldings(ctx, site.ID) // an older node or a caller without read:clients must still be able to retire
 	s.sayHoldings(held)
-	question := "the site " + site.Name + " gets no more feeds, and can only be set up again with an empty data folder"
+	question := "the site " + site.Name + " will get no more feeds from the center. To use the site again, you will have to set it up with an empty data folder"
 	stolen, _ := s.cmd.Flags().GetBool("stolen")
 	if stolen {
 		question += ". The site may have some users' password hashes. These users will be signed out, and will need a new password"
@@ -73,14 +73,14 @@ func retireSite(ctx context.Context, s siteCall) error {
 		s.say("If the site is not connected to the center, it still signs people in until %s.", shownTime(site.Deadline))
 	}
 	if left, _ := s.SiteHoldings(ctx, site.ID); unlisted != nil {
-		s.say("The client keys and addresses that belonged to the site cannot be listed: %v", unlisted)
+		s.say("Can't list the keys and addresses of the site's clients: %v", unlisted)
 	} else {
 		s.warnOfHoldings(left)
 	}
 	if writesFeed {
 		written, err := last.keep(s.LastSiteFeed(ctx, site.ID))
 		if err != nil {
-			return fmt.Errorf("the site is retired, but its last feed was not written; run the command again: %w", err)
+			return fmt.Errorf("the site is retired, but its last feed was not written. Fix this problem and run the command again: %w", err)
 		}
 		s.say("\nTo delete the center's data from the site, run this command at the site:\n  keystone site import %s", wordAtOtherEnd(written.File))
 	}
@@ -101,7 +101,7 @@ func listExposedOfRetired(ctx context.Context, s siteCall, site api.Site, held a
 	}
 	s.warnOfRestore(exposed)
 	if exposed.NextCursor != nil {
-		s.suggest(fmt.Sprintf("These are the first %d. To list all:", len(rows)), "keystone site exposed "+site.Name)
+		s.suggest(fmt.Sprintf("Only the first %d people are listed. To list everybody, run:", len(rows)), "keystone site exposed "+site.Name)
 	}
 	if len(rows) == 0 {
 		s.say("No password hash of any existing user was sent to the site.")
@@ -120,10 +120,10 @@ func (s siteCall) warnOfRestore(list api.ExposedPeople) {
 		}
 	}
 	if len(inDirectory) > 0 {
-		s.say("If the site was stolen, these people must change their password in their directory: %s", strings.Join(inDirectory, ", "))
+		s.say("If the site was stolen, these people must change their passwords in their LDAP directory: %s", strings.Join(inDirectory, ", "))
 	}
 	if !list.RestoredAt.IsZero() {
-		s.say("This center was restored on %s. The list lacks people whose accounts were first copied to the site after the backup was made. Reset their passwords yourself.", cli.UTC(list.RestoredAt))
+		s.say("This center was restored on %s. Accounts that were first copied to the site after the backup was made are missing from this list. Reset the passwords of those accounts yourself.", cli.UTC(list.RestoredAt))
 	}
 }
 
@@ -155,7 +155,7 @@ If the reset is interrupted, run the command again, and it continues with the re
 	f := cmd.Flags()
 	f.Bool("reset", false, "reset the listed people's passwords, end their sessions, and print reset links")
 	f.Bool("csv", false, "print CSV, for spreadsheets")
-	f.Bool("yes", false, "do not ask before --reset; required in scripts")
+	f.Bool("yes", false, "with --reset, do not ask for confirmation; required in scripts")
 	cmd.MarkFlagsMutuallyExclusive("csv", "json")
 	return cmd
 }
@@ -164,7 +164,7 @@ func resetExposed(s siteCall, site api.Site) error {
 	if site.State != api.SiteRetired {
 		return fmt.Errorf("the site is not retired, so it would receive the new passwords too: first run keystone site retire %s", site.Name)
 	}
-	if err := cli.Confirm(s.cmd, "the site "+site.Name+" may know some users' passwords. These users will be signed out, and will need a link to choose a new password"); err != nil {
+	if err := cli.Confirm(s.cmd, "the site "+site.Name+" may have some users' password hashes. These users will be signed out, and will need a link to choose a new password"); err != nil {
 		return err
 	}
 	return endExposedPasswords(s, site)
@@ -185,7 +185,7 @@ func endExposedPasswords(s siteCall, site api.Site) error {
 		})
 	}
 	if err = cmp.Or(err, list.print()); err != nil {
-		return fmt.Errorf("the reset has stopped; run the command again to reset the remaining passwords: %w", err)
+		return fmt.Errorf("the reset stopped early. To reset the remaining passwords, run the command again. The error was: %w", err)
 	}
 	links, unlinked, failed := 0, 0, 0
 	for _, p := range list.all.People {
@@ -199,11 +199,11 @@ func endExposedPasswords(s siteCall, site api.Site) error {
 		}
 	}
 	if failed == 0 {
-		s.announce("Revoked all passwords that the site %s may know.", site.Name)
+		s.announce("Revoked all passwords whose hashes were sent to the site %s.", site.Name)
 	}
 	s.say("New reset links: %d. Anybody who has a link can take over that account, so pass each link on privately. To create another link, run keystone user reset-link.", links)
 	if unlinked > 0 {
-		s.say("%s got no link; the list shows why. Their old passwords were revoked anyway.", countedPeople(unlinked))
+		s.say("%s got no reset link. The column PROBLEM shows why. Their old passwords were revoked anyway.", countedPeople(unlinked))
 	}
 	s.warnOfRestore(list.all)
 	if failed > 0 {

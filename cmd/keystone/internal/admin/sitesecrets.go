@@ -78,7 +78,7 @@ func (s siteCall) writeSecret(ctx context.Context, id, path string) error {
 		return errors.Join(err, os.Remove(path))
 	}
 	if err := node.WriteFile(path, []byte(rotated.ClientSecret+"\n")); err != nil {
-		return fmt.Errorf("the secret was created but not written to its file, so create another with keystone client rotate-secret: %w", err)
+		return fmt.Errorf("the secret was created, but could not be written to its file. Create a new secret with \"keystone client rotate-secret\". The error was: %w", err)
 	}
 	return nil
 }
@@ -100,7 +100,7 @@ func (s siteCall) writeSecretsIfAsked(ctx context.Context) error {
 		s.say("The new secret of %s is in %s.", printable(w.ClientID), w.File)
 	}
 	if err != nil {
-		return fmt.Errorf("the feed is imported, but secrets are missing: %w", err)
+		return fmt.Errorf("the feed was imported, but not all client secrets were written: %w", err)
 	}
 	return nil
 }

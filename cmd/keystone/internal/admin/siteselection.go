@@ -139,9 +139,9 @@ func updateSite(ctx context.Context, s siteCall) error {
 	s.showForReview(previewRows(preview))
 	s.warnOfReplacedLists(valuesOfSite(site).SiteSelection, spec)
 	if spec.DropPeople = preview.NeedsConfirmation; spec.DropPeople {
-		err = cli.Confirm(s.cmd, fmt.Sprintf("this removes %s from the site", countedPeople(preview.Dropped.Count)))
+		err = cli.Confirm(s.cmd, fmt.Sprintf("this change will remove %s from the site", countedPeople(preview.Dropped.Count)))
 	} else if len(lossLines(preview)) > 0 && cli.CanAsk(s.cmd) { // scripts could always do this without --yes
-		err = cli.Confirm(s.cmd, "the site loses the access listed above with its next feed")
+		err = cli.Confirm(s.cmd, "the access listed above will be removed when the site gets its next feed")
 	}
 	if err != nil {
 		return err
@@ -166,7 +166,7 @@ func (s siteCall) warnOfReplacedLists(now api.SiteSelection, spec api.SiteSpec) 
 			return slices.ContainsFunc(next, func(kept string) bool { return strings.EqualFold(kept, name) })
 		})
 		if s.cmd.Flags().Changed(flag) && len(dropped) > 0 {
-			s.say("--%s replaces the whole list, so it removes %s. To keep the others, use --add-%[1]s.", flag, printable(strings.Join(dropped, ", ")))
+			s.say("--%s replaces the whole list, so it removes %s. To add an entry and keep the existing entries, use --add-%[1]s.", flag, printable(strings.Join(dropped, ", ")))
 		}
 	}
 	warn("group", now.Groups, spec.Groups.Value)

@@ -41,7 +41,7 @@ func aboutUser(use, short, example string, run func(ctx context.Context, cmd *co
 
 func oneUser(cmd *cobra.Command, args []string) error {
 	if len(args) != 1 || args[0] == "" {
-		return fmt.Errorf("%s needs one user: an id, a username or an email address", cmd.CommandPath())
+		return fmt.Errorf("the command \"%s\" needs one user: an id, a username or an email address", cmd.CommandPath())
 	}
 	return nil
 }
@@ -267,7 +267,7 @@ func createUser(ctx context.Context, cmd *cobra.Command, c *client.Client, r api
 	if r.WithoutPassword {
 		link, err := c.CreateSetupLink(ctx, u.ID, api.SetupLinkRequest{})
 		if err != nil {
-			return fmt.Errorf("the user was created, but the link was not: %w When that is fixed, create the link with keystone user invite", err)
+			return fmt.Errorf("the user was created, but the invitation link could not be created: %w Fix the problem, and then create the link with keystone user invite", err)
 		}
 		u.SetupLinkExpiresAt = &link.ExpiresAt
 		fmt.Fprintf(cmd.ErrOrStderr(), "invitation: %s\nIt is shown only once.\n", link.URL)
@@ -301,7 +301,7 @@ func userUpdateCommand() *cobra.Command {
 	f.String("email", "", "new email address, which the person has to confirm; an empty value removes the address")
 	profileFlags(cmd)
 	f.Bool("verified", false, "whether the email address is confirmed")
-	f.String("owner", "", "system that checks the user's password: local for Keystone, or ldap:NAME for an LDAP provider. Changing the owner removes the user's password and ends all of their sessions")
+	f.String("owner", "", "system that checks the user's password: local for Keystone, or ldap:NAME for an LDAP provider. Changing this value removes the user's password and ends all of their sessions")
 	f.StringArray("group", nil, "group that the user is a member of; can be repeated; replaces all of the user's current groups")
 	f.Bool("superuser", false, "whether the person is a superuser, who has every scope")
 	f.Bool("temporary", false, "whether the person has to choose another password at the next sign-in")
@@ -349,12 +349,12 @@ func userDeleteCommand() *cobra.Command {
 		}
 		return cli.Present(cmd, api.Message{Message: "User deleted successfully"}, table.Row{"removed"}, []table.Row{{ref}})
 	}), func(_ *cobra.Command, args []string) string {
-		return "the account of " + args[0] + " and its sessions are removed for good"
+		return "the account of " + args[0] + " and its sessions will be deleted permanently"
 	}))
 }
 
 func userLockDownCommand() *cobra.Command {
-	return aboutUser("lock-down", "Block a user at once, and revoke the user's sessions and tokens, and any links and keys that the user created for others", "  keystone user lock-down ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
+	return aboutUser("lock-down", "Block a user at once and revoke their sessions and tokens; also revoke links and keys that the user created for others", "  keystone user lock-down ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
 		done, err := c.LockDownUser(ctx, ref)
 		if err != nil {
 			return fmt.Errorf("the user was not locked down: %w", err)

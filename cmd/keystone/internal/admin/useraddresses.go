@@ -49,12 +49,12 @@ func verifyAddresses(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 	var failures []error
 	for _, u := range users {
 		if u.SelfRegistered {
-			fmt.Fprintf(cmd.ErrOrStderr(), "Left out %s, who registered with %s. Check that the address belongs to this user, and then run keystone user update --verified.\n", printable(u.Username), printable(u.Email))
+			fmt.Fprintf(cmd.ErrOrStderr(), "Skipped %s, who registered themselves with the address %s. Check that the address belongs to this user, and then run \"keystone user update --verified\".\n", printable(u.Username), printable(u.Email))
 			continue
 		}
 		if !dryRun {
 			if _, err := c.UpdateUser(ctx, u.ID, api.UpdateUserRequest{IsVerified: new(true)}); err != nil {
-				failures = append(failures, fmt.Errorf("the address of %s was not verified: %w", printable(u.Username), err))
+				failures = append(failures, fmt.Errorf("can't mark the address of %s as verified: %w", printable(u.Username), err))
 				continue
 			}
 		}

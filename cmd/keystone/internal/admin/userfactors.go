@@ -50,7 +50,7 @@ func userRemoveFactorCommand() *cobra.Command {
 	example := "  keystone user remove-factor ada --id 0192f0c1-7a3e-7c44-9d6b-2f1e8a5b3c4d"
 	cmd := aboutUser("remove-factor", "Remove one second factor of a user and end the sessions that were started with that factor", example, func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
 		if id == "" {
-			return errors.New("choose the factor with --id: keystone user factors lists the IDs")
+			return errors.New("choose the factor with --id. To see the IDs, run keystone user factors")
 		}
 		done, err := c.RemoveUserFactor(ctx, ref, id)
 		if err != nil {

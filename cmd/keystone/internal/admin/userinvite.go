@@ -29,7 +29,7 @@ func userInviteCommand() *cobra.Command {
 		if err := c.DeleteSetupLink(ctx, ref); err != nil {
 			return fmt.Errorf("the link was not withdrawn: %w", err)
 		}
-		if cli.Summarize(cmd, "Withdrew the link of %s.", ref) {
+		if cli.Summarize(cmd, "Withdrew the one-time link for %s.", ref) {
 			return nil
 		}
 		return cli.Present(cmd, api.Message{Message: "Link withdrawn successfully"}, table.Row{"link withdrawn"}, []table.Row{{ref}})
@@ -79,7 +79,7 @@ func inviteUser(ctx context.Context, cmd *cobra.Command, c *client.Client, ref s
 		return fmt.Errorf("the email was not sent. %s The node's log has the details. Fix the problem and run the command again, or leave out --send and give the link to the user yourself", link.DeliveryProblem)
 	}
 	if link.Delivery == api.DeliveryQueued {
-		fmt.Fprintln(cmd.ErrOrStderr(), cmp.Or(link.DeliveryProblem, "The mail server has not answered yet."), "The node keeps trying until it is restarted. Check with keystone user unsent-emails.")
+		fmt.Fprintln(cmd.ErrOrStderr(), cmp.Or(link.DeliveryProblem, "The mail server has not answered yet."), "The node keeps trying to send the email, but stops if the node is restarted. To see whether the email is still unsent, run \"keystone user unsent-emails\".")
 	}
 	if draw, _ := f.GetBool("qr"); draw {
 		code, err := mfa.TerminalQR(link.URL)
@@ -93,7 +93,7 @@ func inviteUser(ctx context.Context, cmd *cobra.Command, c *client.Client, ref s
 			title: "Your account", name: link.Username, url: link.URL, qr: link.QRCode, code: link.Code, codeURL: link.CodeURL,
 			terms: "The link works once, until " + sheetTime(link.ExpiresAt) + ". Anybody who has it can take over the account, so keep this page to yourself.",
 		}); err != nil {
-			return fmt.Errorf("the link works, but the page to print was not written: %w", err)
+			return fmt.Errorf("the link works, but the printable page could not be written: %w", err)
 		}
 	}
 	return nil

@@ -28,7 +28,7 @@ func changeRoles(ctx context.Context, cmd *cobra.Command, c *client.Client, ref 
 	case err != nil:
 		return api.User{}, err
 	case limited && len(add) == 0:
-		return api.User{}, errors.New("--for and --until apply to the roles that you name with --add")
+		return api.User{}, errors.New("--for and --until need --add, because they set the end time of the added roles")
 	case f.Changed("set"):
 		return c.SetRoles(ctx, ref, append([]string{}, set...))
 	}
@@ -77,7 +77,7 @@ func userPasswordCommand() *cobra.Command {
 			if again := client.MayBeDone(err); again && client.CodeOf(err) == "validation_error" { // the first attempt has set it
 				err = nil
 			} else if again && !given {
-				return fmt.Errorf("it is not known whether the password was changed: %w If it was, the new password is %s", err, password)
+				return fmt.Errorf("it is not known whether the password was changed: %w If the password was changed, the new password is %s", err, password)
 			}
 			if err != nil {
 				return fmt.Errorf("the password was not changed: %w", err)
@@ -152,7 +152,7 @@ func sessionEndCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if cli.Summarize(cmd, "Sessions of %s that were ended: %d.", ref, ended) {
+			if cli.Summarize(cmd, "Number of sessions ended for %s: %d.", ref, ended) {
 				return nil
 			}
 			return cli.Present(cmd, api.SessionsEnded{Message: "Sessions terminated successfully", SessionsTerminated: ended}, table.Row{"sessions ended"}, []table.Row{{ended}})
@@ -168,7 +168,7 @@ func endOneSession(ctx context.Context, c *client.Client, ref, session string) e
 		return err
 	}
 	if !slices.ContainsFunc(list.Sessions, func(s api.Session) bool { return s.ID == session }) {
-		return fmt.Errorf("the user has no session %s: list them with keystone session list", session)
+		return fmt.Errorf("the user has no session %s. To see the user's sessions, run keystone session list USER", session)
 	}
 	return c.EndSession(ctx, session)
 }

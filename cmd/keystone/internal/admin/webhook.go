@@ -19,7 +19,7 @@ import (
 func webhookCommand() *cobra.Command {
 	return cli.Group("webhook", "Send events to other servers, by HTTPS or syslog",
 		webhookListCommand(),
-		named("show", "WEBHOOK", "Show a webhook and whether its receiver answers", "  keystone webhook show 0197a3c2-6d1e-7b60-9a7f-3f1c2b4d5e6f", func(ctx context.Context, cmd *cobra.Command, c *client.Client, id string) error {
+		named("show", "WEBHOOK", "Show a webhook, and whether the receiving server responds", "  keystone webhook show 0197a3c2-6d1e-7b60-9a7f-3f1c2b4d5e6f", func(ctx context.Context, cmd *cobra.Command, c *client.Client, id string) error {
 			hook, err := c.Webhook(ctx, id)
 			if err != nil {
 				return err
@@ -179,7 +179,7 @@ func webhookReplayCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			cli.Announce(cmd, "Started to send the chosen events to the webhook %s again.", hook.ID)
+			cli.Announce(cmd, "Started resending the chosen events to the webhook %s.", hook.ID)
 			return printWebhook(cmd, hook, hook)
 		})
 	cmd.Flags().Uint64("after", 0, "send the events after this sequence number")
@@ -197,7 +197,7 @@ func webhookKeyCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			cli.Announce(cmd, "Gave the webhook %s a new secret.", made.ID)
+			cli.Announce(cmd, "Created a new secret for the webhook %s.", made.ID)
 			return printWebhookSecret(cmd, made)
 		})
 	cmd.Long = "Creates a new secret. For 24 hours, requests are also signed with the old secret, so you can update the receiving server at any time in that period."
