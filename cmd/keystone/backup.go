@@ -103,7 +103,7 @@ type keyFlags struct {
 }
 
 func (k *keyFlags) add(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVar(&k.identities, "identity", nil, "file with age identities that can decrypt the backup; can be repeated")
+	cmd.Flags().StringArrayVar(&k.identities, "identity", nil, "file with private keys (age identities) that can decrypt the backup; can be repeated")
 	cmd.Flags().StringVar(&k.passphraseFile, "passphrase-file", "", "file with the passphrase, or - for standard input")
 }
 
@@ -120,7 +120,7 @@ func (k *keyFlags) keys(cmd *cobra.Command, file string) (keys backup.Keys, err 
 		}
 		return backup.FromPassphrase(passphrase)
 	case need == backup.NeedIdentity && len(k.identities) == 0:
-		return keys, fmt.Errorf("the backup %s is encrypted for recipients: use --identity to name a file with one recipient's private key", file)
+		return keys, fmt.Errorf("the backup %s is encrypted with public keys (age recipients): pass a file with a matching private key to --identity", file)
 	}
 	return backup.FromIdentities(k.identities)
 }
@@ -220,7 +220,7 @@ func scheduledBackupFolder(cmd *cobra.Command) (folder string, err error) {
 		case err != nil:
 			return err
 		case stored.NodeHasBackups:
-			return errors.New("the node has its own KEYSTONE_BACKUP_DIR, which is not set in this shell")
+			return errors.New("the node gets its backup folder from KEYSTONE_BACKUP_DIR, but that variable is not set in this shell")
 		case stored.Backups == nil:
 			return errors.New("no backups are scheduled")
 		}
@@ -228,7 +228,7 @@ func scheduledBackupFolder(cmd *cobra.Command) (folder string, err error) {
 		return nil
 	})
 	if err != nil {
-		return "", fmt.Errorf("name the folder, as in keystone backup list /var/backups/keystone, because %w", err)
+		return "", fmt.Errorf("can't find the backup folder: %w. Give the folder as an argument, as in keystone backup list /var/backups/keystone", err)
 	}
 	return folder, nil
 }
@@ -284,7 +284,7 @@ lists everything that was ended, suspended or lost, and what to do about it.
 If a restore fails, "keystone serve" refuses to start on that data folder, so that you don't get an empty cluster by
 mistake.
 
-Make sure that no node of the old cluster starts again. Otherwise you have two clusters with the same name.
+Make sure that no node of the old cluster starts again. Otherwise two separate clusters run with the same cluster ID.
 
 With --force-new-cluster the cluster gets a new ID. You need this flag if the backup was made with another cluster
 secret. If you give no secret, a new one is created. Keystone cannot check who made such a backup, so restore only

@@ -89,7 +89,7 @@ func (o *benchOptions) flags(cmd *cobra.Command, s bench.Scenario) {
 	f.StringVar(&o.rate, "rate", "0", "requests per second, sent on a fixed schedule (open loop). With 0, each connection waits for a response before it sends the next request (closed loop)")
 	f.BoolVar(&o.plan.Exempt, "exempt", false, "turn off rate limits for the accounts that this load test creates")
 	if s.Name != "failover" {
-		f.DurationVar(&o.plan.P99, "p99", 0, "limit for the p99 latency, such as 5ms. The command searches for the highest request rate that meets this limit, up to the value of --rate")
+		f.DurationVar(&o.plan.P99, "p99", 0, "limit for the 99th percentile of the latency, such as 5ms. The command searches for the highest request rate that meets this limit, up to the value of --rate")
 	}
 	f.DurationVar(&o.plan.Warmup, "warmup", 2*time.Second, "length of the warm-up")
 	f.DurationVar(&o.plan.Duration, "duration", duration, "length of a round")
@@ -100,14 +100,14 @@ func (o *benchOptions) flags(cmd *cobra.Command, s bench.Scenario) {
 	f.StringVar(&o.tokens, "tokens", "10000", "number of distinct tokens to introspect")
 	f.StringVar(&o.users, "users", "16", "number of users to create")
 	f.StringVar(&o.mix, "mix", "valid=90,revoked=5,expired=0,garbage=5", "mix of tokens to introspect; expired tokens take a minute to prepare")
-	f.StringVar(&o.auth, "auth", "basic", "authentication for introspection: basic or bearer")
+	f.StringVar(&o.auth, "auth", "basic", "how introspection requests authenticate: basic or bearer")
 	if s.Name == "failover" {
 		f.StringVar(&o.kill, "kill", "", "process ID of a node on this machine. The command kills that node after one third of the first round (default: you kill a node yourself)")
 	}
 	if s.Foreign {
-		f.StringVar(&o.site.TokenURL, "token-url", "", "token endpoint of any OAuth 2 server")
-		f.StringVar(&o.site.IntrospectURL, "introspect-url", "", "introspection endpoint of any OAuth 2 server")
-		f.StringVar(&o.site.RevokeURL, "revoke-url", "", "revocation endpoint of any OAuth 2 server")
+		f.StringVar(&o.site.TokenURL, "token-url", "", "token endpoint to use when you test another OAuth 2 server")
+		f.StringVar(&o.site.IntrospectURL, "introspect-url", "", "introspection endpoint to use when you test another OAuth 2 server")
+		f.StringVar(&o.site.RevokeURL, "revoke-url", "", "revocation endpoint to use when you test another OAuth 2 server")
 		f.StringVar(&o.site.ClientID, "client-id", "", "client ID to use when you test another OAuth 2 server")
 		f.StringVar(&o.secretFile, "client-secret-file", "", "file with the secret of the client in --client-id, or - for standard input (default: "+benchSecretVariable+")")
 	}
@@ -194,7 +194,7 @@ func runBench(cmd *cobra.Command, s bench.Scenario, o *benchOptions) error {
 func killer(text string, live *liveLine) (func() error, error) {
 	pid, err := strconv.Atoi(text)
 	if err != nil || pid < 2 {
-		return nil, errors.New("--kill must be the process id of a node")
+		return nil, errors.New("--kill must be the process ID of a node")
 	}
 	process, err := os.FindProcess(pid)
 	if err != nil || process.Signal(syscall.Signal(0)) != nil {

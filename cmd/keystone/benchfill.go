@@ -14,7 +14,7 @@ import (
 func benchFillCommand() *cobra.Command {
 	var data, users string
 	cmd := &cobra.Command{
-		Use: "fill", Short: "Add many users to a stopped cluster of keystone dev, for measurements", Hidden: true, Args: cobra.NoArgs,
+		Use: "fill", Short: "Add many users to a stopped test cluster, for measurements", Hidden: true, Args: cobra.NoArgs,
 		Example: "  keystone bench fill --data ./my-cluster --users 1000000",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			count, err := cli.WholeNumber("users", users, 1, 10_000_000)

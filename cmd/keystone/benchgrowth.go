@@ -31,7 +31,7 @@ measures writes with more and more concurrent requests. Creating a million users
 	}
 	f := cmd.Flags()
 	f.StringVar(&most, "most", "1000000", "maximum number of tokens and users")
-	f.StringVar(&rounds, "rounds", "1", "number of measurements for each point")
+	f.StringVar(&rounds, "rounds", "1", "number of measurements for each point of a chart")
 	f.DurationVar(&o.Duration, "duration", 3*time.Second, "length of each measurement")
 	f.StringVar(&report, "report", "", "folder for growth.json and a chart of each curve")
 	cli.JSONFlag(cmd)

@@ -22,7 +22,7 @@ func benchLimitsCommand() *cobra.Command {
 	o := limits.Options{}
 	cmd := &cobra.Command{
 		Use:   "limits",
-		Short: "Compare Keystone with the minimum cost of the same work on this machine",
+		Short: "Measure how close Keystone gets to the highest possible speed on this machine",
 		Long: `Starts three nodes and a minimal server on this machine. The command then compares each of Keystone's operations with a
 baseline, which is the least work that the operation could need. For example, the baseline for introspection is an empty
 HTTP handler. The baseline for a login is one password hash, and the baseline for a refresh is one write to an empty
@@ -39,10 +39,10 @@ With --against, the command compares this build of Keystone with another build, 
 		Args: cobra.NoArgs,
 	}
 	f := cmd.Flags()
-	f.StringVar(&rounds, "rounds", "3", "number of rounds for each row")
+	f.StringVar(&rounds, "rounds", "3", "number of rounds for each measurement")
 	f.StringVar(&connections, "connections", "64", "number of connections")
 	f.StringVar(&port, "port", "9000", "lowest HTTP port for the nodes")
-	f.StringVar(&tokens, "tokens", "1000000", "number of tokens to create for the large measurements, which normally use a million")
+	f.StringVar(&tokens, "tokens", "1000000", "number of tokens to use in the measurements with many tokens")
 	f.DurationVar(&o.Duration, "duration", 3*time.Second, "length of each measurement")
 	f.StringSliceVar(&o.Only, "only", nil, "measurements to run, comma-separated; use the row names from the result table (default: all)")
 	f.StringVar(&report, "report", "", "folder for limits.json")

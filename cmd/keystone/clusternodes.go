@@ -50,7 +50,7 @@ could not form a majority.
 
 A cluster with three voters keeps working if one voter fails. A cluster with two voters needs both of them.`,
 		Example: `  keystone cluster demote b --yes`,
-	}, "the cluster would tolerate fewer failures", "%s no longer votes", "The node %s is now a non-voter.", (*client.Client).DemoteNode)
+	}, "with fewer voters, the cluster may tolerate fewer node failures", "%s no longer votes", "The node %s is now a non-voter.", (*client.Client).DemoteNode)
 }
 
 // onNode is a command that does something with the node that it is given. Where it costs something, which is said

@@ -61,18 +61,18 @@ restoring a backup, because a restore already revokes everything.`,
 		if reason == "" {
 			return ""
 		}
-		return "everybody has to log in again"
+		return "all tokens and sessions will be revoked, and everybody has to log in again"
 	})
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if reason == "" {
-			return errors.New("give a reason with --reason: it is recorded in the audit log")
+			return errors.New("give a reason with --reason; the audit log records the reason")
 		}
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
 			e, err := c.RevokeAll(ctx, reason)
 			if err != nil {
 				return fmt.Errorf("nothing was revoked: %w", err)
 			}
-			if cli.Summarize(cmd, "Revoked all tokens and sessions, and replaced the signing keys. The cluster is now in epoch %d, and refuses all tokens from earlier epochs.", e.Number) {
+			if cli.Summarize(cmd, "Revoked all tokens and sessions, and replaced the signing keys. The cluster now refuses every token that was issued earlier (new token epoch: %d).", e.Number) {
 				return nil
 			}
 			return cli.Present(cmd, e, table.Row{"epoch", "begun", "reason"}, []table.Row{{e.Number, e.RaisedAt, e.Reason}})

@@ -37,7 +37,7 @@ func databaseOf(cmd *cobra.Command, name string) (string, error) {
 			return "", err
 		}
 		if given = v.Text; given == "" {
-			return "", fmt.Errorf("no database was given: put its URL into %s, or into --%s if it has no password", databaseVariable, name)
+			return "", fmt.Errorf("no database was given: put the database's URL into %s. If the URL contains no password, you can also pass it to --%s", databaseVariable, name)
 		}
 	}
 	return given, nil

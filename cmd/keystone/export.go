@@ -34,8 +34,8 @@ func exportCommand() *cobra.Command {
 		Short: "Export everything to a PostgreSQL database",
 		Long: `Writes a consistent copy of the cluster's data into a PostgreSQL database (14 or newer). The command creates the tables
 users, roles, scopes, service_clients, user_sessions and refresh_tokens, and the join tables between them. The manual
-describes these tables. The table refresh_tokens contains only the still valid tokens that your previous system issued
-before you moved to Keystone. Other data, such as the audit log, goes into tables whose names begin with "keystone_".
+describes these tables. The table refresh_tokens contains only tokens that your previous system issued and that are
+still valid. Other data, such as the audit log, goes into tables whose names begin with "keystone_".
 The command "keystone import" reads users, roles, scopes and clients from both sets of tables.
 
 If the database already contains an export, only the differences are written. Rows that did not come from an export are
@@ -61,11 +61,11 @@ the size of the node's state file, or twice that size with --follow.`,
 		Args: cobra.NoArgs,
 	}, "to", "write to this database")))
 	flags := cmd.Flags()
-	flags.BoolVar(&o.overwrite, "overwrite", false, "also replace rows that did not come from an export of this cluster, and rows that are newer than this cluster's data")
+	flags.BoolVar(&o.overwrite, "overwrite", false, "allow the export to replace or delete other data in its tables: rows from another source, or a newer export of this cluster")
 	flags.BoolVar(&o.apps, "authenticator-apps", false, "export the secrets of authenticator apps in plain text, for another system")
-	flags.BoolVar(&o.factors, "second-factors", false, "export all second factors; includes --authenticator-apps")
+	flags.BoolVar(&o.factors, "second-factors", false, "export all second factors, including the plain-text secrets that --authenticator-apps exports")
 	flags.BoolVar(&o.accounts, "connected-accounts", false, "export the accounts that people have at identity providers")
-	flags.BoolVar(&o.follow, "follow", false, "keep running, and keep the copy up to date")
+	flags.BoolVar(&o.follow, "follow", false, "keep running, and write every later change to the database")
 	flags.StringVar(&o.every, "every", "30s", "with --follow: how often to look for changes")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		o.json, _ = cmd.Flags().GetBool("json")
@@ -77,7 +77,7 @@ the size of the node's state file, or twice that size with --follow.`,
 			if elsewhere, _ := cmd.Flags().GetString("url"); elsewhere != "" || o.follow {
 				return errors.New("--authenticator-apps and --second-factors cannot be used with --url or --follow: run the export once, on the machine of a node")
 			}
-			fmt.Fprintln(cmd.ErrOrStderr(), "warning: the table authenticator_apps will hold secrets in plain text: delete it as soon as the other system has them")
+			fmt.Fprintln(cmd.ErrOrStderr(), "warning: the table authenticator_apps will contain secrets in plain text: delete the table as soon as the other system has imported the secrets")
 		}
 		url, err := databaseOf(cmd, "to")
 		if err != nil {
@@ -216,9 +216,9 @@ func printExport(cmd *cobra.Command, r *importer.ExportReport) error {
 func noteOmissions(cmd *cobra.Command, snapshot *importer.Snapshot, o exportOptions) {
 	meta, _ := snapshot.Store.Meta() // the export has just read it
 	if meta.Rows["factors"] > 0 && !o.factors && !o.apps {
-		fmt.Fprintln(cmd.ErrOrStderr(), "note: second factors are not in this export: --second-factors adds them")
+		fmt.Fprintln(cmd.ErrOrStderr(), "note: second factors are not in this export: to include them, add --second-factors")
 	}
 	if meta.Rows["links"] > 0 && !o.accounts {
-		fmt.Fprintln(cmd.ErrOrStderr(), "note: accounts at identity providers are not in this export: --connected-accounts adds them")
+		fmt.Fprintln(cmd.ErrOrStderr(), "note: accounts at identity providers are not in this export: to include them, add --connected-accounts")
 	}
 }

@@ -188,7 +188,7 @@ func (r *importRun) do(cmd *cobra.Command) error {
 		printImport(cmd.OutOrStdout(), report, r.notes)
 	}
 	if failure == nil && report.NothingKept() {
-		failure = errors.New("every row was refused: see the reasons above")
+		failure = errors.New("the import refused every row: see the reasons above")
 	}
 	return errors.Join(failure, err)
 }
@@ -255,10 +255,10 @@ imported hash with a hash in its own format.`,
 	}))
 	cmd.Flags().StringVar(&username, "username", "", "username")
 	cmd.Flags().StringVar(&passwordFile, "password-file", "", "file with the password, or - for standard input")
-	cmd.Flags().Lookup("url").Usage = "ask the node at this address, such as https://auth.example.org; no token is needed"
+	cmd.Flags().Lookup("url").Usage = "sign in through the node at this address, such as https://auth.example.org; no token is needed"
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if username == "" || passwordFile == "" {
-			return errors.New("a login needs --username and --password-file")
+			return errors.New("to test a login, give both --username and --password-file")
 		}
 		password, err := admin.PasswordFrom(passwordFile, cmd.InOrStdin())
 		if err != nil {
@@ -283,11 +283,11 @@ func testLogin(cmd *cobra.Command, username, password string) error {
 	use := func(ctx context.Context, c *client.Client) error {
 		tokens, err := c.Login(ctx, api.TokenRequest{Username: username, Password: password})
 		if err != nil {
-			return fmt.Errorf("the login failed (the hash: %s): %w", form, err)
+			return fmt.Errorf("the login failed (password hash: %s): %w", form, err)
 		}
 		fmt.Fprintf(cmd.OutOrStdout(), "%s logged in; the hash: %s\n", username, form)
 		if err := c.Revoke(ctx, tokens.RefreshToken); err != nil {
-			return fmt.Errorf("the login works, but its session was not ended: %w", err)
+			return fmt.Errorf("the login works, but the command could not end the test session: %w", err)
 		}
 		return nil
 	}

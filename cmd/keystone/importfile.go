@@ -73,7 +73,7 @@ func openContent(path string, stdin io.Reader) (content *io.SectionReader, close
 		case err != nil:
 			return nil, closeFile, err
 		case info.IsDir():
-			return nil, closeFile, fmt.Errorf("%s is a folder: name a file, or join the files of a Keycloak export with cat", path)
+			return nil, closeFile, fmt.Errorf("%s is a folder, but --from needs a file. If a Keycloak export has several files, combine them into one file with the command cat", path)
 		case info.Mode().IsRegular():
 			return io.NewSectionReader(file, 0, info.Size()), closeFile, nil
 		}
@@ -149,7 +149,7 @@ func (r *importRun) sendFile(ctx context.Context, cmd *cobra.Command, file *impo
 		printFileImport(cmd.OutOrStdout(), report, r.notes)
 	}
 	if failure == nil && nobodyKept(report) {
-		failure = errors.New("every person was refused: see the reasons above")
+		failure = errors.New("the import refused every person: see the reasons above")
 	}
 	if failure == nil && invitations != nil {
 		failure = inviteImported(ctx, r.o.Nodes[0], file.Source(), invitations, cmd.ErrOrStderr())

@@ -47,7 +47,7 @@ func initCommand() *cobra.Command {
 	var join string
 	cmd := &cobra.Command{
 		Use:   "init",
-		Short: "Start a cluster on this machine, or prepare it to join one",
+		Short: "Prepare this machine to start a new cluster or to join a cluster",
 		Long: `Creates the configuration and the cluster secret of this machine, and prints what to do next. Existing files are
 never overwritten.
 
@@ -59,8 +59,8 @@ With --join, you can also give the secret in KEYSTONE_SECRET or KEYSTONE_SECRET_
 asks for it at a terminal.
 
 By default, the node is named after the machine, and its API answers on this machine only. The command detects the
-address at which the other nodes can reach this node. If you are root and the folder /etc/keystone exists, the files are
-created where the systemd service expects them. Otherwise they are created in the current folder.`,
+address at which the other nodes can reach this node. The command normally creates the files in the current folder. If
+you are root and the folder /etc/keystone exists, it creates the files where the systemd service expects them.`,
 		Example: `  keystone init
   keystone init --public-url https://auth.example.com
   keystone init --name a --cluster 10.0.0.7:7400 --http 10.0.0.7:8000 --tls-cert tls.crt --tls-key tls.key
@@ -69,7 +69,7 @@ created where the systemd service expects them. Otherwise they are created in th
 	}
 	f := cmd.Flags()
 	f.StringVar(&s.name, "name", "", "name of this node, unique in its cluster (default: the machine's name)")
-	f.StringVar(&s.cluster, "cluster", "", "address at which the other nodes reach this one; if you give only a port, such as :7400, the host is detected")
+	f.StringVar(&s.cluster, "cluster", "", "address at which the other nodes reach this node; if you give only a port, such as :7400, the command detects the host")
 	f.StringVar(&s.http, "http", "127.0.0.1:8000", "address of the API; if you give only a port, such as :8000, the host from --cluster is used")
 	f.StringVar(&s.url, "public-url", "", "URL at which browsers and services will reach the new cluster, such as https://auth.example.com")
 	f.StringVar(&s.tls.CertFile, "tls-cert", "", "file with the TLS certificate of the API; needed if other machines can reach the API")
@@ -174,7 +174,7 @@ func (s *firstSteps) identity(*cobra.Command) error {
 		host = found
 	}
 	if ip := net.ParseIP(host); ip != nil && ip.IsUnspecified() {
-		return errors.New("--cluster must be the one address at which the other nodes reach this one, such as 10.0.0.7:7400")
+		return errors.New("--cluster must be a specific address at which the other nodes reach this node, such as 10.0.0.7:7400")
 	}
 	s.cluster = net.JoinHostPort(host, port)
 	if of, at, _ := net.SplitHostPort(s.http); of == "" {
@@ -186,7 +186,7 @@ func (s *firstSteps) identity(*cobra.Command) error {
 	alone := len(s.join) == 0
 	s.join = slices.DeleteFunc(s.join, func(address string) bool { return address == s.cluster }) // it may take a lost node's place
 	if len(s.join) == 0 && !alone {
-		return fmt.Errorf("--join names only %s, which is this machine: name another node in --join, or give this node another address with --cluster", s.cluster)
+		return fmt.Errorf("the only address in --join is %s, which is this node's own address: add another node to --join, or change this node's address with --cluster", s.cluster)
 	}
 	return nil
 }
@@ -217,15 +217,15 @@ func (s *firstSteps) secret(cmd *cobra.Command) error {
 	kept, err := textfile.Read(s.secretFile)
 	switch {
 	case err == nil && given != "" && strings.TrimSpace(string(kept)) != strings.TrimSpace(given):
-		return fmt.Errorf("%s holds a different secret than the one that was given: remove the wrong one; nothing was changed", s.secretFile)
+		return fmt.Errorf("the secret in %s differs from the secret that you gave: delete that file if it is wrong, or give the same secret; nothing was changed", s.secretFile)
 	case err == nil:
 		given, s.keep = string(kept), true
 	case !errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("the cluster secret cannot be read: %w: run this as the user that owns the file", err)
+		return fmt.Errorf("the cluster secret cannot be read: %w: run this command as the user that owns the file", err)
 	case given == "" && len(s.join) == 0:
 		given = secret.NewClusterSecret().Reveal()
 	case given == "":
-		return errors.New("a node that joins needs the secret of its cluster on standard input: run keystone cluster join-command on an existing node, and paste the printed line here")
+		return errors.New("--join needs the cluster secret on standard input: run keystone cluster join-command on an existing node, and paste the printed line here")
 	}
 	current, others, err := secret.ParseClusterSecrets(given)
 	if err != nil {
@@ -284,10 +284,10 @@ func (s *firstSteps) meet(cmd *cobra.Command) error {
 func (s *firstSteps) among(members []cluster.Peer) error {
 	for _, m := range members {
 		if m.Name == s.name && m.Address != s.cluster && !s.named {
-			return fmt.Errorf("the cluster has a node called %s, at %s: give this node a different name with --name; nothing was changed", m.Name, m.Address)
+			return fmt.Errorf("the cluster already has a node called %s, at %s: give this node a different name with --name; nothing was changed", m.Name, m.Address)
 		}
 		if m.Name != s.name && m.Address == s.cluster {
-			return fmt.Errorf("the cluster has a node at %s, called %s: if this machine replaces that node, give it the same --name. Otherwise choose another address with --cluster; nothing was changed", m.Address, m.Name)
+			return fmt.Errorf("the address %s already belongs to the node %s, so nothing was changed. To replace that node, pass its name to --name. Otherwise choose another address with --cluster", m.Address, m.Name)
 		}
 		if m.Address != s.cluster && m.Name != s.name && !slices.Contains(s.join, m.Address) {
 			s.join = append(s.join, m.Address)

@@ -19,8 +19,8 @@ func (s *firstSteps) yaml() string {
 	join, why := s.join, "Nodes of the cluster to contact if the data folder is empty."
 	if len(join) == 0 {
 		join = []string{s.cluster}
-		why = `Nodes of the cluster to contact if the data folder is empty. Add the other nodes after you create them. If this machine
-# loses its disk, the node then rejoins those nodes instead of starting a new cluster.`
+		why = `Nodes of the cluster to contact if the data folder is empty. After you create the other nodes, add their addresses here.
+# If this node later loses its data, it can then rejoin the cluster instead of starting a new cluster.`
 	}
 	return fmt.Sprintf(`# Configuration of this Keystone node, created by keystone init. "keystone help environment" lists all settings, and
 # "keystone config check --config FILE" checks this file.
@@ -28,15 +28,15 @@ func (s *firstSteps) yaml() string {
 # The name of this node. It must be unique in the cluster, and cannot change.
 keystone_name: %s
 
-# The address at which the other nodes reach this one, over TCP and UDP. This traffic is encrypted. If the address
+# The address at which the other nodes reach this node, over TCP and UDP. This traffic is encrypted. If the address
 # changes, correct it here and restart the node.
 keystone_cluster: %s
 
 # %s
 keystone_join: [%s]
 
-# The address of the API. If other machines can reach the API, set a certificate. Or use a proxy that terminates TLS, and set
-# keystone_http_insecure: true. A renewed certificate is loaded without a restart.
+# The address of the API. If other machines can reach the API, set a TLS certificate. The node loads a renewed
+# certificate without a restart. If a proxy terminates TLS for the node, set keystone_http_insecure: true instead.
 keystone_http: %s
 %s#keystone_trusted_proxies: 10.0.0.1
 
@@ -66,8 +66,8 @@ func (s *firstSteps) yamlShared() string {
 	return `# The cluster starts with these settings. Later, change them with "keystone settings set".
 # The URL at which browsers and services reach the cluster. It is also the issuer of the tokens.
 ` + url + `
-# Who can create an account: open (everybody), verified (everybody, who must confirm the e-mail address before the first
-# login) or off (only administrators).
+# Who can create an account: open (everybody), verified (everybody) or off (only administrators).
+# With verified, people must confirm their email address before they first sign in.
 keystone_registration: "off"
 `
 }

@@ -57,7 +57,7 @@ The old data is kept in a subfolder of the data folder. Protect that subfolder a
 		if inspect {
 			return ""
 		}
-		return "the other nodes are removed from the cluster, and everybody has to log in again (keystone cluster recover --inspect changes nothing)"
+		return "the other nodes will be removed from the cluster, and everybody has to log in again (to check this node without changing it, use --inspect)"
 	})
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c, err := config.OfNode(cmd.Flags())
@@ -87,7 +87,7 @@ The old data is kept in a subfolder of the data folder. Protect that subfolder a
 
 func warnOfClockRepair(cmd *cobra.Command, c backup.ClockRepair) {
 	if !c.ClockWas.IsZero() {
-		fmt.Fprintf(cmd.ErrOrStderr(), "The last change was dated %s. Times in the data were set back to the clock of this machine. The audit log was not changed, and neither were dates that somebody entered.\n", c.ClockWas.Format(time.RFC3339))
+		fmt.Fprintf(cmd.ErrOrStderr(), "The last change was dated %s, which is in the future. Keystone set future timestamps back to this machine's current time. It did not change the audit log or any date that a person entered.\n", c.ClockWas.Format(time.RFC3339))
 	}
 }
 

@@ -79,15 +79,15 @@ func TestRotateTheClusterSecret(t *testing.T) {
 		}
 	}
 
-	refused("begin with keystone secret rotate", c.Nodes[0], "--use")
+	refused("first run keystone secret rotate without flags", c.Nodes[0], "--use")
 	said := step("", c.Nodes[0])
 	_, line, _ := strings.Cut(said, " echo ")
 	fresh, _, _ := strings.Cut(line, " |")
 	for _, n := range c.Nodes[1:] {
 		step(fresh, n, "--with", "-")
 	}
-	refused("does not accept that secret yet", c.Nodes[0], "--use")
-	refused("holds two secrets", c.Nodes[0])
+	refused("does not yet accept the secret that this step needs", c.Nodes[0], "--use")
+	refused("already contains two secrets", c.Nodes[0])
 	rolling()
 	for _, n := range c.Nodes {
 		step("", n, "--use")

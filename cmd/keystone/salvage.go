@@ -20,7 +20,7 @@ type salvageFlags struct {
 
 func (f *salvageFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&f.paths, "with", nil, "also use this data folder of another node, or this backup; can be repeated")
-	cmd.Flags().BoolVar(&f.skipMissing, "skip-missing", false, "if some log entries are missing from all data folders and backups, skip them and apply the later entries; the skipped changes are lost")
+	cmd.Flags().BoolVar(&f.skipMissing, "skip-missing", false, "skip log entries that are in none of the data folders and backups, and apply the later entries. The changes in the skipped entries are lost")
 	f.backupKeys.add(cmd)
 }
 
@@ -29,7 +29,7 @@ func (f *salvageFlags) salvage(cmd *cobra.Command) (node.Salvage, error) {
 	for _, path := range f.paths {
 		info, err := os.Stat(path)
 		if err != nil {
-			return s, fmt.Errorf("--with needs a data folder or a backup: %w", err)
+			return s, fmt.Errorf("--with must be the path of a data folder or a backup file: %w", err)
 		}
 		if info.IsDir() {
 			s.Folders = append(s.Folders, path)
@@ -53,7 +53,7 @@ func warnOfDamage(cmd *cobra.Command, s backup.Standing) {
 		}
 	}
 	if len(s.Missing) > 0 {
-		fmt.Fprintf(w, "No intact copy of the log entries %s was found. Another node or a backup may have these changes.\n", s.MissingText())
+		fmt.Fprintf(w, "The log entries %s are missing or damaged in every source. Another node or a backup may have these changes.\n", s.MissingText())
 	}
 	if s.LostEnd != nil {
 		fmt.Fprintf(w, "The last log entries, %s, are damaged. Another node may have these changes.\n", s.LostEnd)

@@ -14,8 +14,8 @@ func secretCommand() *cobra.Command {
 		Use:   "new",
 		Short: "Print a new cluster secret",
 		Long: `Prints a secret for a new cluster. Give every node the same secret. A node reads the secret from the variable
-KEYSTONE_SECRET, from the file in KEYSTONE_SECRET_FILE, or from the file "secret" in its data folder. Anybody who has
-the secret can add nodes.`,
+KEYSTONE_SECRET, from the file whose path is in KEYSTONE_SECRET_FILE, or from the file "secret" in its data folder.
+Anybody who has the secret can add nodes.`,
 		Example: `  keystone secret new > secret && chmod 600 secret
   KEYSTONE_SECRET_FILE=./secret keystone serve --cluster 10.0.0.7:7400 --initial …`,
 		Args: cobra.NoArgs,

@@ -44,7 +44,7 @@ one after the other. Wait until each node is ready before you restart the next.
   2. keystone secret rotate --use      uses the new secret, and still accepts the old one
   3. keystone secret rotate --finish   removes the old secret
 
-Keystone refuses each step until all nodes have completed the previous step. It also refuses the last step if any data
+You can run a step only after all nodes have completed the previous step. Keystone also refuses step 3 while any data
 is still encrypted with the old secret. To see the progress, run "keystone secret status". To return to the old secret,
 run step 2 a second time; this is possible only before step 3. No secret is sent over the network, logged, or passed as
 an argument.
@@ -77,7 +77,7 @@ func (x *exchange) step(cmd *cobra.Command) error {
 	}
 	text, err := textfile.Read(x.file)
 	if err != nil {
-		return fmt.Errorf("the cluster secret cannot be read: %w: name its file with --file, and run this as the user that owns it", err)
+		return fmt.Errorf("the cluster secret cannot be read: %w: pass the secret's file to --file, and run this command as the user that owns the file", err)
 	}
 	current, others, err := secret.ParseClusterSecrets(string(text))
 	if err != nil {
@@ -137,9 +137,9 @@ func (x *exchange) begin(cmd *cobra.Command, status api.Cluster, held []secret.C
 	}
 	switch {
 	case slices.ContainsFunc(held, func(s secret.ClusterSecret) bool { return s.Reveal() == fresh.Reveal() }):
-		return fmt.Errorf("%s holds that secret already: nothing was changed", x.file)
+		return fmt.Errorf("%s already contains the new secret: nothing was changed", x.file)
 	case len(held) > 1:
-		return fmt.Errorf("%s holds two secrets: finish the current rotation first; nothing was changed", x.file)
+		return fmt.Errorf("%s already contains two secrets: finish the current rotation first; nothing was changed", x.file)
 	}
 	if err := x.ready(status, held[0], held[0]); err != nil {
 		return err
@@ -159,7 +159,7 @@ func (x *exchange) begin(cmd *cobra.Command, status api.Cluster, held []secret.C
 // use has the second secret count, which every node has to take by then.
 func (x *exchange) use(cmd *cobra.Command, status api.Cluster, held []secret.ClusterSecret) error {
 	if len(held) != 2 {
-		return fmt.Errorf("%s holds %d secrets, but this step needs an old and a new one: begin with keystone secret rotate; nothing was changed", x.file, len(held))
+		return fmt.Errorf("%s contains %d secrets, but --use needs one old and one new secret: first run keystone secret rotate without flags; nothing was changed", x.file, len(held))
 	}
 	if err := x.ready(status, secret.ClusterSecret{}, held[1]); err != nil {
 		return err
@@ -174,7 +174,7 @@ func (x *exchange) use(cmd *cobra.Command, status api.Cluster, held []secret.Clu
 // finish forgets what nobody uses and nothing needs any more.
 func (x *exchange) finish(cmd *cobra.Command, status api.Cluster, held []secret.ClusterSecret) error {
 	if len(held) == 1 {
-		return fmt.Errorf("%s holds one secret: there is nothing to finish", x.file)
+		return fmt.Errorf("%s contains only one secret, so there is no rotation to finish", x.file)
 	}
 	if err := x.ready(status, held[0], held[0]); err != nil {
 		return err
@@ -194,9 +194,9 @@ func (x *exchange) ready(status api.Cluster, counts, takes secret.ClusterSecret)
 	for _, n := range status.Nodes {
 		switch {
 		case n.State != "alive" || len(n.Secrets) == 0:
-			return fmt.Errorf("node %s does not report its secrets: start it, or remove it if it is gone for good; nothing was changed", n.Name)
+			return fmt.Errorf("node %s does not report which secrets it uses: start the node, or remove it from the cluster if it is permanently lost; nothing was changed", n.Name)
 		case !slices.Contains(n.Secrets, takes.Fingerprint()):
-			return fmt.Errorf("node %s does not accept that secret yet: run the previous step on its machine and restart it; nothing was changed", n.Name)
+			return fmt.Errorf("node %s does not yet accept the secret that this step needs: run the previous step on that node's machine, and restart the node; nothing was changed", n.Name)
 		case !counts.IsZero() && n.Secrets[0] != counts.Fingerprint():
 			return fmt.Errorf("node %s does not use the first secret in %s yet: run the previous step on every machine and restart the nodes; nothing was changed", n.Name, x.file)
 		}
@@ -210,7 +210,7 @@ func (x *exchange) write(held []secret.ClusterSecret) error {
 		lines.WriteString(s.Reveal() + "\n")
 	}
 	if err := node.WriteFile(x.file, []byte(lines.String())); err != nil {
-		return fmt.Errorf("the file of the cluster secret cannot be written: %w: run this as the user that owns it", err)
+		return fmt.Errorf("the file of the cluster secret cannot be written: %w: run this command as the user that owns the file", err)
 	}
 	return nil
 }
@@ -227,7 +227,7 @@ func secretFileOf(cmd *cobra.Command) (string, error) {
 		}
 	}
 	if c.Env["KEYSTONE_SECRET"] != "" {
-		return "", errors.New("the cluster secret comes from KEYSTONE_SECRET, which this command can't change: put the secret into a file, or rotate it by hand. For that, set the variable on all nodes in three steps, first to \"OLD NEW\", then \"NEW OLD\", then \"NEW\"")
+		return "", errors.New("the cluster secret comes from KEYSTONE_SECRET, and this command can't change a variable. Put the secret into a file, or rotate the secret by hand. To rotate by hand, set the variable on all nodes to \"OLD NEW\", then to \"NEW OLD\", and finally to \"NEW\"")
 	}
 	folder, err := operator.DataFolder(cmd.Flags())
 	if err != nil {

@@ -76,7 +76,7 @@ func holdsClusterSecret(path, want string) (bool, error) {
 		return false, fmt.Errorf("%s: %w; nothing was changed", path, err)
 	}
 	if want != "" && strings.TrimSpace(want) != strings.TrimSpace(string(text)) {
-		return false, fmt.Errorf("%s holds another secret: add --force to replace it, but only if no data and no backup was encrypted with that secret", path)
+		return false, fmt.Errorf("%s already contains a different secret. To replace that secret, add --force. Don't replace it if any data or backup was encrypted with it", path)
 	}
 	return true, nil
 }

@@ -78,15 +78,15 @@ func (r *syncRun) flags(cmd *cobra.Command) {
 	cmd.Flags().Lookup("url").Usage = "use the nodes at these addresses, comma-separated; needs a token in " + cli.TokenVariable + " or --token-file"
 	f := cli.JSONFlag(cmd).Flags()
 	f.StringVar(&r.s.Method, "method", importer.SyncAuto, "how to find changes: logical (logical replication), polling (by the column updated_at), or auto (logical if possible)")
-	f.StringVar(&r.s.Slot, "slot", "", "name of the replication slot (default: the prefix keystone_ followed by the name of the import)")
+	f.StringVar(&r.s.Slot, "slot", "", "name of the PostgreSQL replication slot (default: keystone_NAME, where NAME is the name of the import)")
 	f.StringVar(&r.s.Publication, "publication", importer.DefaultPublication, "PostgreSQL publication to use. Any publication other than the default must already exist")
-	f.StringVar(&r.slotBytes, "max-slot-bytes", "1GiB", "drop the slot and stop if the database keeps more than this much log for the slot")
+	f.StringVar(&r.slotBytes, "max-slot-bytes", "1GiB", "maximum size of the write-ahead log that PostgreSQL keeps for the replication slot. Above this size, the command drops the slot and stops")
 	f.BoolVar(&r.s.UntilIdle, "until-idle", false, "stop when Keystone has all changes")
-	f.BoolVar(&r.drop, "drop", false, "only remove the slot and the publication from the database")
+	f.BoolVar(&r.drop, "drop", false, "remove the replication slot and the default publication from the database, and exit without importing")
 	f.StringVar(&r.every, "every", "5s", "with polling: time between requests for new rows")
 	f.StringVar(&r.full, "full-every", "10m", "with polling: time between full comparisons")
-	f.StringVar(&r.overlap, "overlap", "1m", "with polling: maximum delay between a row's updated_at and the commit of that change")
-	f.StringVar(&r.most, "most-deleted", "0", "stop if more than this many rows of one table were deleted at once. With 0, the limit depends on the table's size. For a table with up to 2000 rows, the limit is 10 % of the rows, but at least 3 and at most 100 rows. For larger tables, the limit is 5 %")
+	f.StringVar(&r.overlap, "overlap", "1m", "with polling: how far each poll overlaps the previous poll. This finds changes that were committed up to this long after their updated_at")
+	f.StringVar(&r.most, "most-deleted", "0", "maximum number of rows that may be deleted from one table at a time. Above this limit, the command stops. With 0, the limit is 10 % of the table's rows (at least 3, at most 100). For a table with more than 2000 rows, it is 5 %")
 	f.BoolVar(&r.s.Sessions, "sessions", false, "also import the refresh tokens that are still valid; use this if the cluster accepts tokens from your previous system")
 	f.BoolVar(&r.s.RateLimits, "rate-limits", false, rateLimitsUsage)
 	f.StringVar(&r.s.OnConflict, "on-conflict", api.ConflictSkip, "what to do if a username, email address or client_id is already in use: skip, rename or fail")
@@ -178,7 +178,8 @@ func (r *syncRun) do(cmd *cobra.Command) (err error) {
 	err = r.syncAsking(ctx, cmd, source, live)
 	show.last(err == nil)
 	if (err == nil || errors.As(err, new(*importer.MassDeletionError))) && show.method() == importer.SyncLogical {
-		live.say("The source keeps its log for the slot " + r.s.Slot + " until sync runs again, or keystone sync --drop removes it.")
+		live.say("The source database keeps its write-ahead log for the replication slot " + r.s.Slot +
+			", so that log keeps growing. Run keystone sync again, or remove the slot with keystone sync --drop.")
 	}
 	return err
 }
@@ -201,7 +202,7 @@ func (r *syncRun) syncAsking(ctx context.Context, cmd *cobra.Command, source *im
 		}
 		answer := make(chan error, 1)
 		go func() {
-			answer <- cli.Confirm(cmd, fmt.Sprintf("this deletes %d of the %d %s that were imported, because the database no longer has them", mass.Gone, mass.Imported, mass.Table))
+			answer <- cli.Confirm(cmd, fmt.Sprintf("Keystone will delete %d of the %d imported %s, because the source database no longer has them", mass.Gone, mass.Imported, mass.Table))
 		}()
 		select {
 		case <-ctx.Done():

@@ -26,7 +26,7 @@ import (
 )
 
 func upgradeCommand() *cobra.Command {
-	return cli.Group("upgrade", "Test a new version, and finish an upgrade", upgradeCheckCommand(), upgradeFinishCommand(), upgradeReplayCommand())
+	return cli.Group("upgrade", "Test a new version of Keystone, or finish an upgrade", upgradeCheckCommand(), upgradeFinishCommand(), upgradeReplayCommand())
 }
 
 func upgradeFinishCommand() *cobra.Command {
@@ -83,7 +83,7 @@ The copies are created in TMPDIR, where only your user can read them, and are de
 		Args: cobra.ExactArgs(1),
 	})
 	config.AddFlags(cmd.Flags(), "data")
-	cmd.Flags().DurationVar(&wait, "wait", 0, "for a running node: how long to collect changes after copying its state")
+	cmd.Flags().DurationVar(&wait, "wait", 0, "how long to collect new changes from a running node, after the command has copied the node's data")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		folder, err := operator.DataFolder(cmd.Flags())
 		if err != nil {
@@ -139,7 +139,7 @@ func checkUpgrade(ctx context.Context, program, folder string, wait time.Duratio
 		return c, err
 	}
 	if c.Present, err = backup.ReplayFolder(first, programVersion()); err != nil {
-		return c, fmt.Errorf("this program cannot process the data, so there is nothing to compare with: %w", err)
+		return c, fmt.Errorf("the current version cannot process the node's data, so the two versions can't be compared: %w", err)
 	}
 	if c.New, err = replayBy(ctx, program, second); err != nil {
 		return c, err

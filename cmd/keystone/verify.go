@@ -26,19 +26,20 @@ func verifyCommand() *cobra.Command {
 check an export. It reports which fields differ, but never shows their values. It exits with an error if it finds any
 difference.
 
-The following cases don't count as differences. The words in parentheses say in which column of the output a case is counted.
+The following cases don't count as differences:
   - roles and scopes with the same name but another ID
   - usernames and email addresses that differ in upper and lower case
   - a client that has no access_token_lifetime on one side, and the cluster's default lifetime on the other
   - address ranges in another order
-  - a password hash in a format that Keystone cannot verify: the user has to reset the password (must reset)
+  - a password hash in a format that Keystone cannot verify, so that the user needs a new password (column "must reset")
 
 Normal use of Keystone causes the following cases, so they count as differences only with --strict:
-  - rows that were created in Keystone (own); an imported row that was deleted in the database always counts as a difference
-  - a later or higher last_login, locked_until, last_used, total_requests or updated_at (moved on)
-  - a password that was changed later in Keystone than in the database (moved on)
-  - a password hash that Keystone replaced at a login (hashed anew)
+  - rows that were created in Keystone (column "own")
+  - a later or higher last_login, locked_until, last_used, total_requests or updated_at (column "moved on")
+  - a password that was changed later in Keystone than in the database (column "moved on")
+  - a password hash that Keystone replaced at a login (column "hashed anew")
 
+An imported row that was later deleted in the database always counts as a difference.
 Sessions, refresh tokens and mailed links are not compared.`,
 		Example: `  keystone verify --from postgres://reader@db.example.org/auth
   keystone verify --from postgres://reader@db.example.org/reports --strict --json`,

@@ -32,7 +32,7 @@ func PassphraseFrom(cmd *cobra.Command, file string, fresh bool) (passphrase str
 		}
 	}
 	if fresh && len(passphrase) < shortestPassphrase {
-		return "", fmt.Errorf("a passphrase needs at least %d characters: anybody who has the backup can try any number of guesses", shortestPassphrase)
+		return "", fmt.Errorf("a passphrase needs at least %d characters, because anybody who has the backup can try any number of guesses", shortestPassphrase)
 	}
 	return passphrase, nil
 }

@@ -162,14 +162,14 @@ func (r *resolution) settleAddress() {
 func (s Setting) Complaint(source, value string, err error) error {
 	switch {
 	case s.Want == "": // the cluster secrets
-		return fmt.Errorf("%s: %w; for a new cluster, create one with keystone secret new", source, err)
+		return fmt.Errorf("%s: %w; for a new cluster, create a secret with keystone secret new", source, err)
 	case s.Secret:
 		return fmt.Errorf("%s must be %s", source, s.Want)
 	}
 	if len(value) > 40 {
 		value = value[:40] + "…"
 	}
-	return fmt.Errorf("%s must be %s, and is %q", source, s.Want, value)
+	return fmt.Errorf("%s must be %s, but it is %q", source, s.Want, value)
 }
 
 // consequences are what follows from several settings together, and what does not fit together. Each
@@ -198,7 +198,7 @@ var consequences = []struct {
 	}},
 	{[]string{"PASSWORD_MIN_LENGTH", "PASSWORD_MAX_LENGTH"}, func(c *Config) error {
 		if c.Node.Settings.Passwords.MinLength > c.Node.Settings.Passwords.MaxLength {
-			return errors.New("PASSWORD_MIN_LENGTH must not be greater than PASSWORD_MAX_LENGTH: no password could be chosen")
+			return errors.New("PASSWORD_MIN_LENGTH must not be greater than PASSWORD_MAX_LENGTH, because no password could meet both limits")
 		}
 		return nil
 	}},
@@ -240,7 +240,7 @@ func machineName() string {
 func (c *Config) finishCluster() error {
 	n := &c.Node
 	if c.announced != "" && n.Advertise != "" && n.Advertise != c.announced {
-		return errors.New("--cluster and --advertise both give the address at which other nodes reach this one: leave one out")
+		return errors.New("--cluster and --advertise both give the address at which other nodes reach this node: use only one of the two flags")
 	}
 	if n.NonVoter && len(n.Join) == 0 {
 		return errors.New("--non-voter needs --join: a non-voter can only join an existing cluster")
@@ -263,12 +263,12 @@ func (c *Config) finishCluster() error {
 		}
 		n.Advertise = either(n.Advertise, n.Initial[own].Address)
 	case n.Bind == "" && n.Advertise == "":
-		return errors.New("--join needs --cluster: the address at which the other nodes reach this one, such as 10.0.0.7:7400")
+		return errors.New("--join needs --cluster: the address at which the other nodes reach this node, such as 10.0.0.7:7400")
 	}
 	n.Bind, n.Advertise = either(n.Bind, n.Advertise), either(n.Advertise, n.Bind)
 	host, _, err := net.SplitHostPort(n.Advertise)
 	if ip := net.ParseIP(host); err == nil && (host == "" || ip != nil && ip.IsUnspecified()) {
-		return fmt.Errorf("the other nodes cannot reach this one at %s: add --advertise with the address at which they can reach it, such as 10.0.0.7:7400", n.Advertise)
+		return fmt.Errorf("the other nodes cannot reach this node at %s: add --advertise with an address that they can reach, such as 10.0.0.7:7400", n.Advertise)
 	}
 	return nil
 }

@@ -130,7 +130,7 @@ func TestRefusals(t *testing.T) {
 			t.Errorf("flags %q, environment %q: %q does not begin with %q, or holds a secret or a line break", args, environ, text, want)
 		}
 	}
-	f("", "ACCESS_TOKEN_EXPIRE_MINUTES=soon", "ACCESS_TOKEN_EXPIRE_MINUTES must be a whole number of minutes from 1 to 1440, such as 15, and is \"soon\"")
+	f("", "ACCESS_TOKEN_EXPIRE_MINUTES=soon", "ACCESS_TOKEN_EXPIRE_MINUTES must be a whole number of minutes from 1 to 1440, such as 15, but it is \"soon\"")
 	f("", "ACCESS_TOKEN_EXPIRE_MINUTES=0", "ACCESS_TOKEN_EXPIRE_MINUTES must be")
 	f("", "ACCESS_TOKEN_EXPIRE_MINUTES=1441", "ACCESS_TOKEN_EXPIRE_MINUTES must be")
 	f("", "ACCESS_TOKEN_EXPIRE_MINUTES=9223372036854775807", "ACCESS_TOKEN_EXPIRE_MINUTES must be")
@@ -160,7 +160,7 @@ func TestRefusals(t *testing.T) {
 	f("", "DEFAULT_USER_ROLE=a;b", "DEFAULT_USER_ROLE must be the name of a role")
 	f("--http 8000", "", "--http must be an address such as 127.0.0.1:8000")
 	for _, open := range []string{":8000", "0.0.0.0:8000", "10.0.0.7:8000", "[::]:8000", "auth.example.com:8000"} {
-		f("--http "+open, "", "without TLS the API may only listen on this machine, but other machines can reach "+open+": set KEYSTONE_TLS_CERT")
+		f("--http "+open, "", "the API needs TLS, because other machines can reach "+open+". Set KEYSTONE_TLS_CERT")
 	}
 	f("--http :8000 --tls-cert a", "", "KEYSTONE_TLS_CERT and KEYSTONE_TLS_KEY name a certificate and its key: set both")
 	f("", "KEYSTONE_ACME_DOMAINS=a.example.com", "KEYSTONE_ACME_AGREE=true is missing: ")
@@ -191,8 +191,8 @@ func TestRefusals(t *testing.T) {
 	f("--name a --initial a=10.0.0.1:7400 --join 10.0.0.1:7400", "", "--initial and --join exclude each other")
 	f("--join 10.0.0.1", "", "--join must be addresses")
 	f("--join 10.0.0.1:7400", "", "--join needs --cluster")
-	f("--cluster 0.0.0.0:7400 --join 10.0.0.1:7400", "", "the other nodes cannot reach this one at 0.0.0.0:7400")
-	f("--cluster :7400", "", "the other nodes cannot reach this one at :7400")
+	f("--cluster 0.0.0.0:7400 --join 10.0.0.1:7400", "", "the other nodes cannot reach this node at 0.0.0.0:7400")
+	f("--cluster :7400", "", "the other nodes cannot reach this node at :7400")
 	f("--cluster 10.0.0.1:7400,10.0.0.2:7400 --advertise 10.0.0.3:7400", "", "--cluster and --advertise both give the address")
 }
 

@@ -90,7 +90,7 @@ func entriesOf(path string, top *yaml.Node) (configFile, []error) {
 		name := fmt.Sprintf("%s:%d: %s", path, key.Line, key.Value)
 		s, err := settingOf(key)
 		if before := seen[strings.ToLower(key.Value)]; before != 0 && key.Kind == yaml.ScalarNode {
-			err = fmt.Errorf("is set in line %d already: remove one of the two", before)
+			err = fmt.Errorf("is already set in line %d: remove one of the two lines", before)
 		}
 		seen[strings.ToLower(key.Value)] = key.Line
 		var text string
@@ -147,18 +147,18 @@ func (s Setting) textOf(content *yaml.Node) (string, error) {
 	case content.Kind == yaml.SequenceNode && s.list:
 		return listOf(content)
 	case content.Kind == yaml.SequenceNode:
-		return "", fmt.Errorf("must be %s, and is a list", want)
+		return "", fmt.Errorf("must be %s, but it is a list", want)
 	case content.Kind == yaml.AliasNode:
 		return "", errors.New("must not be an alias: write the value itself instead of a YAML reference")
 	}
-	return "", fmt.Errorf("must be %s, and is a nested block", want)
+	return "", fmt.Errorf("must be %s, but it is a nested block", want)
 }
 
 func listOf(content *yaml.Node) (string, error) {
 	var items []string
 	for _, item := range content.Content {
 		if item.Kind != yaml.ScalarNode || item.Value == "" || isNull(item) || strings.Contains(item.Value, ",") {
-			return "", fmt.Errorf("must be a list of single values, but line %d is not one", item.Line)
+			return "", fmt.Errorf("must be a list of single values, but the item in line %d is empty, is nested or contains a comma", item.Line)
 		}
 		items = append(items, item.Value)
 	}

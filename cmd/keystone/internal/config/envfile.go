@@ -44,7 +44,7 @@ func parseEnvFile(path, text string) (file configFile, problems []error) {
 		}
 		found := assignment.FindStringSubmatch(lines[i])
 		if found == nil {
-			return file, append(problems, fmt.Errorf("%s:%d: a .env file has lines such as JWT_ISSUER=keystone-auth", path, i+1))
+			return file, append(problems, fmt.Errorf("%s:%d: each line of a .env file must have the form NAME=VALUE, such as JWT_ISSUER=keystone-auth", path, i+1))
 		}
 		first := i
 		variable, name := strings.ToUpper(found[1]), fmt.Sprintf("%s:%d: %s", path, i+1, found[1])
@@ -115,7 +115,7 @@ func EnvFileRemarks(folder, named string) []string {
 		file, _ := parseEnvFile(named, string(textfile.Decode(text)))
 		for _, e := range file {
 			if e.looksExpanded {
-				remarks = append(remarks, e.name+" contains $ and a name, but Keystone does not expand variables: write the actual value, or use single quotes to keep the text as it is")
+				remarks = append(remarks, e.name+" contains a reference such as $NAME, but Keystone does not expand variables: write the actual value, or use single quotes to keep the text as it is")
 			}
 		}
 	}

@@ -23,7 +23,7 @@ func TestEnvFile(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"PORT=1\nhunter2":                               "FILE:2: a .env file has lines such as",
+		"PORT=1\nhunter2":                               "FILE:2: each line of a .env file must have the form NAME=VALUE, such as",
 		"JWT_SECRET_KEY=\"hunter2":                      "FILE:1: JWT_SECRET_KEY has quotation marks",
 		"JWT_SECRET_KEY='a'hunter2":                     "FILE:1: JWT_SECRET_KEY has quotation marks",
 		"JWT_SECRET_KEY=${hunter2}":                     "FILE:1: JWT_SECRET_KEY refers to another variable",

@@ -44,9 +44,9 @@ func OwnAddress(join []string) (string, error) {
 	case len(private) == 1:
 		return private[0].String(), nil
 	case len(private) == 0:
-		return "", errors.New("this machine has no private address: use --cluster to give the address at which the other nodes reach it, such as 10.0.0.7:7400")
+		return "", errors.New("this machine has no private address: use --cluster to give the address at which the other nodes reach this node, such as 10.0.0.7:7400")
 	}
-	return "", fmt.Errorf("this machine has several addresses: use --cluster to give the one at which the other nodes reach it, such as %s:7400", private[0])
+	return "", fmt.Errorf("this machine has several addresses: use --cluster to give the address at which the other nodes reach this node, such as %s:7400", private[0])
 }
 
 // routeTo is the address that packets to there would come from. None is sent.

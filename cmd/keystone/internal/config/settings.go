@@ -32,11 +32,11 @@ var Settings = []Setting{
 		Set:  address(func(c *Config) *string { return &c.HTTP }),
 	},
 	{
-		Env: "HOST", Std: "127.0.0.1", Doc: "host of the API address, if KEYSTONE_HTTP is not set",
+		Env: "HOST", Std: "127.0.0.1", Doc: "host on which the API listens; ignored if KEYSTONE_HTTP is set",
 		Set: text(func(c *Config) *string { return &c.Host }, nil),
 	},
 	{
-		Env: "PORT", Std: "8000", Doc: "port of the API address, if KEYSTONE_HTTP is not set",
+		Env: "PORT", Std: "8000", Doc: "port on which the API listens; ignored if KEYSTONE_HTTP is set",
 		Want: "a port number from 0 to 65535",
 		Set: func(c *Config, v string) error {
 			_, err := strconv.ParseUint(v, 10, 16)
@@ -57,7 +57,7 @@ var Settings = []Setting{
 		Set:  clusterAddress,
 	},
 	{
-		Flag: "advertise", Env: "KEYSTONE_ADVERTISE", Doc: "address at which the other nodes reach this one, if it differs from --cluster",
+		Flag: "advertise", Env: "KEYSTONE_ADVERTISE", Doc: "address at which the other nodes reach this node, if it differs from --cluster",
 		Want: "an address such as 10.0.0.7:7400",
 		Set:  address(func(c *Config) *string { return &c.Node.Advertise }),
 	},
@@ -86,7 +86,7 @@ var Settings = []Setting{
 		},
 	},
 	{
-		Env: "KEYSTONE_SECRET_PREVIOUS", Secret: true, Doc: "previous cluster secret, during a rotation",
+		Env: "KEYSTONE_SECRET_PREVIOUS", Secret: true, Doc: "old cluster secret, which the node still accepts while you rotate the secret",
 		Set: previousSecrets,
 	},
 	{
@@ -206,12 +206,12 @@ var Settings = []Setting{
 		Set:  text(func(c *Config) *string { return &c.Mail.SMTP.Hello }, helloForm),
 	},
 	{
-		Env: "KEYSTONE_PASSWORD_RESET_URL", Doc: "your own page for choosing a new password, which posts the token to /api/v1/users/password-reset/confirm (default: Keystone's page, if KEYSTONE_PUBLIC_URL is set)",
+		Env: "KEYSTONE_PASSWORD_RESET_URL", Doc: "URL of your own page for choosing a new password. The page must post the token to /api/v1/users/password-reset/confirm (default: Keystone's page, if KEYSTONE_PUBLIC_URL is set)",
 		Want: "a URL that contains {token}, such as https://app.example.com/reset?token={token}",
 		Set:  linkTemplate(func(c *Config) *string { return &c.Node.Links.Reset }),
 	},
 	{
-		Env: "KEYSTONE_EMAIL_VERIFICATION_URL", Doc: "your own page for confirming an email address, which posts the token to /api/v1/users/email-verification/confirm (default: Keystone's page, if KEYSTONE_PUBLIC_URL is set)",
+		Env: "KEYSTONE_EMAIL_VERIFICATION_URL", Doc: "URL of your own page for confirming an email address. The page must post the token to /api/v1/users/email-verification/confirm (default: Keystone's page, if KEYSTONE_PUBLIC_URL is set)",
 		Want: "a URL that contains {token}, such as https://app.example.com/verify?token={token}",
 		Set:  linkTemplate(func(c *Config) *string { return &c.Node.Links.Verify }),
 	},
@@ -272,7 +272,7 @@ var Settings = []Setting{
 		Set:  count(func(c *Config) *int { return &c.Node.Hasher.Workers }, 1, 1024),
 	},
 	{
-		Env: "KEYSTONE_HASH_QUEUE", Doc: "number of passwords that can wait to be hashed (default: 32 for each worker)",
+		Env: "KEYSTONE_HASH_QUEUE", Doc: "maximum number of passwords in the queue for hashing (default: 32 times KEYSTONE_HASH_WORKERS)",
 		Want: "a whole number from 1 to 100000",
 		Set:  count(func(c *Config) *int { return &c.Node.Hasher.Queue }, 1, 100_000),
 	},

@@ -37,7 +37,7 @@ func leaseMargin() Setting {
 
 func staleReads() Setting {
 	return Setting{
-		Env: "KEYSTONE_STALE_READS", Std: "0s", Doc: "lets this node answer from its own copy of the data when it cannot reach the other nodes. The value is the maximum age of that copy. Such answers have the header Keystone-Staleness-Ms. With 0s, the node refuses requests instead",
+		Env: "KEYSTONE_STALE_READS", Std: "0s", Doc: "maximum age of the data that this node may use for answers when it cannot reach the other nodes. Such answers have the header Keystone-Staleness-Ms. With 0s, the node refuses requests instead",
 		Want: "a duration from 0s to 1h, such as 30s",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.StaleReads, err = time.ParseDuration(v)
@@ -48,7 +48,7 @@ func staleReads() Setting {
 
 func electionTimeout() Setting {
 	return Setting{
-		Env: "KEYSTONE_ELECTION_TIMEOUT", Std: "500ms", Doc: "how long voting nodes wait for an unresponsive leader before they elect a new one. If a majority is possible only across a slow network connection, set this value on every node to eight times the round-trip time of that connection",
+		Env: "KEYSTONE_ELECTION_TIMEOUT", Std: "500ms", Doc: "how long voting nodes wait for an unresponsive leader before they elect a new one. If the nodes need a slow network link to form a majority, use eight times that link's round-trip time, on every node",
 		Want: "a duration from 500ms to 10s",
 		Set: func(c *Config, v string) error {
 			d, err := time.ParseDuration(v)
@@ -95,7 +95,7 @@ func drainTime() Setting {
 
 func minFreeDisk() Setting {
 	return Setting{
-		Env: "KEYSTONE_MIN_FREE_DISK_MIB", Std: "64", Doc: "minimum free disk space in MiB. If the leader has less, it passes the leadership to another node; 0 = never",
+		Env: "KEYSTONE_MIN_FREE_DISK_MIB", Std: "64", Doc: "minimum free disk space in MiB. If the leader has less free space, it passes the leadership to another node; 0 turns this off",
 		Want: "a whole number from 0 to 1048576",
 		Set: func(c *Config, v string) error {
 			mib, err := strconv.ParseUint(v, 10, 64)
@@ -107,7 +107,7 @@ func minFreeDisk() Setting {
 
 func commitNotices() Setting {
 	return Setting{
-		Env: "KEYSTONE_COMMIT_NOTICES", Std: "true", Doc: "notify followers of committed changes at once. With false, followers wait for the next Raft message, which makes changes and revocations some milliseconds slower",
+		Env: "KEYSTONE_COMMIT_NOTICES", Std: "true", Doc: "whether the leader tells the other nodes immediately that a change is committed. If false, they learn this from the next Raft message, so changes and revocations take a few milliseconds longer",
 		Want: "true or false",
 		Set: func(c *Config, v string) error {
 			on, err := strconv.ParseBool(v)

@@ -12,7 +12,7 @@ import (
 func outboundAllow() Setting {
 	return Setting{
 		Env: "KEYSTONE_OUTBOUND_ALLOW", list: true,
-		Doc: "addresses that Keystone may connect to although they are blocked by default. By default, Keystone does not connect to its own machine, to link-local " +
+		Doc: "addresses to unblock for outgoing connections. By default, Keystone does not connect to its own machine, to link-local " +
 			"addresses or to the cluster port. Give host names or IP addresses, with or without a port, or networks, comma-separated " +
 			"(default: none; private networks are always allowed)",
 		Want: "a list such as localhost:3000,apps.example.com,169.254.7.0/24",

@@ -29,7 +29,7 @@ func smsURL() Setting {
 func smsSecret() Setting {
 	return Setting{
 		Env: "KEYSTONE_SMS_SECRET", Secret: true, Doc: "key that signs requests to the SMS webhook (Standard Webhooks); write whsec_ followed by the output of openssl rand -base64 32",
-		Want: "whsec_ and 24 to 64 bytes in Base64",
+		Want: "the prefix whsec_ followed by 24 to 64 bytes in Base64",
 		Set: func(c *Config, v string) error {
 			c.Node.SMS.Secret = secret.NewText(v)
 			_, err := mail.ParseWebhookSecret(v)

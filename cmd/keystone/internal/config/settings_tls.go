@@ -170,9 +170,9 @@ func (c *Config) FinishTLS() error {
 	case t.Enabled() || c.Insecure || Loopback(c.Node.HTTP):
 		return nil
 	}
-	return fmt.Errorf("without TLS the API may only listen on this machine, but other machines can reach %s: set KEYSTONE_TLS_CERT and KEYSTONE_TLS_KEY, "+
-		"or KEYSTONE_ACME_DOMAINS, "+
-		"or KEYSTONE_HTTP_INSECURE=true if a proxy in front terminates TLS", c.Node.HTTP)
+	return fmt.Errorf("the API needs TLS, because other machines can reach %s. Set KEYSTONE_TLS_CERT and KEYSTONE_TLS_KEY, "+
+		"or set KEYSTONE_ACME_DOMAINS. "+
+		"If a proxy in front of the node terminates TLS, set KEYSTONE_HTTP_INSECURE=true instead", c.Node.HTTP)
 }
 
 // finishMTLS reads the authorities of applications.

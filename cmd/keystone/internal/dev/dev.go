@@ -73,7 +73,7 @@ Use this command only for trying Keystone and for tests, because it stores the p
 	f.StringVar(&port, "port", "8000", "HTTP port of the cluster; the individual nodes use the next higher ports")
 	f.StringVar(&demoPort, "demo-port", "8090", "HTTP port of the demo application; if the default port is in use, the next free port is used")
 	f.BoolVar(&o.noDemo, "no-demo", false, "leave the demo application out")
-	f.BoolVar(&o.site, "site", false, "also run a site that gets its users from this cluster; the command remembers this choice until you pass --site=false")
+	f.BoolVar(&o.site, "site", false, "also run a site, which is a separate cluster that gets its users from this cluster. The command remembers this choice until you pass --site=false")
 	f.StringVar(&o.data, "data", DefaultData, "folder for the data of all nodes")
 	f.BoolVar(&o.json, "json", false, "print one line of JSON when the nodes are ready, and everything else on standard error")
 	f.BoolVar(&o.noRateLimit, "no-rate-limit", false, "disable all rate limits")
@@ -137,7 +137,7 @@ func (f *fleet) run(ctx context.Context, out io.Writer, terminal bool) error {
 			return err
 		}
 		if err := f.dev.Demo.serve(ctx, f.dev.publicURL()); err != nil {
-			fmt.Fprintf(f.progress, "keystone: there is no demo application, because it cannot reach Keystone at %s: %v\n", f.dev.publicURL(), err)
+			fmt.Fprintf(f.progress, "keystone: the demo application was not started, because it cannot reach Keystone at %s: %v\n", f.dev.publicURL(), err)
 			f.dev.Demo.listeners = nil
 		}
 		if err := f.dev.setUpSite(ctx, f.progress); err != nil {

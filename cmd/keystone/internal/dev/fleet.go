@@ -62,7 +62,7 @@ func (f *fleet) start(i int) error {
 	n := f.dev.allNodes()[i]
 	folder := f.dev.Folder(n)
 	if err := os.MkdirAll(folder, 0o700); err != nil {
-		return fmt.Errorf("the folder of %s cannot be made: %w: start with another --data", n.Name, err)
+		return fmt.Errorf("the folder of %s cannot be made: %w: choose another data folder with --data", n.Name, err)
 	}
 	if err := node.WriteFile(node.SecretFile(folder), []byte(f.dev.secretOf(n)+"\n")); err != nil {
 		return fmt.Errorf("can't write the cluster secret of %s: %w", n.Name, err)
@@ -73,11 +73,11 @@ func (f *fleet) start(i int) error {
 	}
 	log, err := os.OpenFile(f.log(i), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
-		return fmt.Errorf("the log of %s cannot be written: %w: start with another --data", n.Name, err)
+		return fmt.Errorf("the log of %s cannot be written: %w: choose another data folder with --data", n.Name, err)
 	}
 	defer log.Close() // the process has its own handle
 	if f.logFrom[i], err = log.Seek(0, io.SeekEnd); err != nil {
-		return fmt.Errorf("the log of %s cannot be written: %w: start with another --data", n.Name, err)
+		return fmt.Errorf("the log of %s cannot be written: %w: choose another data folder with --data", n.Name, err)
 	}
 	cmd := exec.Command(program, f.arguments(n)...)
 	cmd.Env = append(nodeEnvironment(os.Environ()), PublicURLVariable+"="+f.dev.publicURL()) // the last one counts
@@ -203,7 +203,7 @@ func (f *fleet) ended(e exit) {
 		return
 	}
 	f.running[e.index] = nil
-	fmt.Fprintf(f.progress, "%s (pid %d) is down: %s; kill -HUP %d starts it again\n",
+	fmt.Fprintf(f.progress, "%s (pid %d) is down: %s; to start the node again, run kill -HUP %d\n",
 		f.dev.allNodes()[e.index].Name, e.cmd.Process.Pid, f.how(e), os.Getpid())
 }
 

@@ -83,7 +83,7 @@ func (l *siteLink) pass(to, from net.Conn) {
 func linkCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "link cut|restore", Short: "Disconnect or reconnect the test cluster and its site",
-		Long:      "Disconnects or reconnects the test site and its center, which \"keystone dev --site\" started. After you cut the connection, the two clusters cannot reach each other. They stay disconnected even after a restart.",
+		Long:      "Cuts or restores the connection between the main test cluster and its site. \"keystone dev --site\" starts these two clusters. After you cut the connection, they cannot reach each other, even after a restart.",
 		Example:   "  keystone dev link cut\n  keystone dev link restore --data ./my-cluster",
 		ValidArgs: []string{"cut", "restore"},
 		Args: func(_ *cobra.Command, args []string) error {
@@ -97,7 +97,7 @@ func linkCommand() *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		d := &Cluster{Path: *data}
 		if err := d.Read(); errors.Is(err, fs.ErrNotExist) || err == nil && d.Site == nil {
-			return fmt.Errorf("%s has no site: start keystone dev --site, or name its folder with --data", *data)
+			return fmt.Errorf("the data folder %s has no site: run \"keystone dev --site\" first, or pass the right data folder to --data", *data)
 		} else if err != nil {
 			return err
 		}

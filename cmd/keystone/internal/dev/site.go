@@ -103,7 +103,7 @@ func (d *Cluster) prepareSite(o devOptions, known bool) error {
 		patience = patience.Add(3 * time.Second)
 	}
 	inUse := func(port int) error {
-		return fmt.Errorf("port %d, which the site needs, is in use: choose others with --port, such as --port %d", port, otherPort(d.Port))
+		return fmt.Errorf("port %d, which the site needs, is in use: choose other ports with --port, such as --port %d", port, otherPort(d.Port))
 	}
 	if d.isClusterPort(s.node.Port) || !freeBy(patience, PortIsFree, s.node.address()) {
 		return inUse(s.node.Port)

@@ -80,10 +80,10 @@ func (d *Cluster) file() string { return filepath.Join(d.Path, devFile) }
 func (d *Cluster) Read() error {
 	text, err := os.ReadFile(d.file())
 	if err != nil {
-		return fmt.Errorf("the saved state of keystone dev cannot be read: %w: start with another --data", err)
+		return fmt.Errorf("the saved state of keystone dev cannot be read: %w: choose another data folder with --data", err)
 	}
 	if err := json.Unmarshal(text, d); err != nil || len(d.Nodes) == 0 {
-		return fmt.Errorf("%s is broken: restore the file from a copy, or start with another --data", d.file())
+		return fmt.Errorf("%s is broken: restore the file from a copy, or choose another data folder with --data", d.file())
 	}
 	return nil
 }
@@ -117,10 +117,10 @@ func devFolder(path string) (string, error) {
 	}
 	entries, err := os.ReadDir(path)
 	if err != nil {
-		return "", fmt.Errorf("the data folder cannot be read: %w: run this as the user that owns it, or choose another one with --data", err)
+		return "", fmt.Errorf("the data folder cannot be read: %w: run this command as the user that owns the folder, or choose another folder with --data", err)
 	}
 	if _, err := os.Stat(filepath.Join(path, "dev.lock")); err != nil && len(entries) > 0 {
-		return "", fmt.Errorf("the folder %s contains %s, and is not a data folder of keystone dev: choose an empty one", path, entries[0].Name())
+		return "", fmt.Errorf("the folder %s is not empty (it contains %s), and \"keystone dev\" did not create it: choose an empty folder", path, entries[0].Name())
 	}
 	return path, nil
 }
@@ -144,11 +144,11 @@ func (d *Cluster) prepare(o devOptions) error {
 	}
 	if known {
 		if o.nodesSet && o.nodes != len(d.Nodes) {
-			return fmt.Errorf("the data in %s belongs to a cluster of %d nodes: leave --nodes out, or start with another --data", d.Path, len(d.Nodes))
+			return fmt.Errorf("the data in %s belongs to a cluster of %d nodes: leave --nodes out, or choose another data folder with --data", d.Path, len(d.Nodes))
 		}
 	} else {
 		if err := os.WriteFile(filepath.Join(d.Path, ".gitignore"), []byte("*\n"), 0o600); err != nil { // there are secrets in it
-			return fmt.Errorf("the data folder cannot be written: %w: start with another --data", err)
+			return fmt.Errorf("the data folder cannot be written: %w: choose another data folder with --data", err)
 		}
 		d.Secret = secret.NewClusterSecret().Reveal()
 		for i := range o.nodes {
@@ -197,7 +197,7 @@ func (d *Cluster) save() error {
 		err = node.WriteFile(d.file(), append(text, '\n'))
 	}
 	if err != nil {
-		return fmt.Errorf("the ports and credentials cannot be saved: %w: start with another --data", err)
+		return fmt.Errorf("the ports and credentials cannot be saved: %w: choose another data folder with --data", err)
 	}
 	return nil
 }
@@ -212,16 +212,16 @@ func (d *Cluster) claimPorts(known bool) error {
 	for i := range d.Nodes {
 		n := &d.Nodes[i]
 		if d.isClusterPort(n.Port) {
-			return fmt.Errorf("port %d, which %s needs, is already a cluster port of the nodes: choose others with --port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
+			return fmt.Errorf("port %d, which %s needs, is already reserved for traffic between the nodes: choose other ports with --port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
 		}
 		if !freeBy(patience, PortIsFree, n.address()) {
-			return fmt.Errorf("port %d, which %s needs, is in use: choose others with --port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
+			return fmt.Errorf("port %d, which %s needs, is in use: choose other ports with --port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
 		}
 		if n.ClusterPort == 0 {
 			n.ClusterPort = d.pickPort()
 		}
 		if !freeBy(patience, freeForCluster, n.clusterAddress()) {
-			return fmt.Errorf("port %d, the cluster port of %s, is in use: stop the program that uses it, or start with another --data", n.ClusterPort, n.Name)
+			return fmt.Errorf("port %d, which %s needs for traffic between the nodes, is in use: stop the program that uses it, or choose another data folder with --data", n.ClusterPort, n.Name)
 		}
 	}
 	return nil
@@ -389,7 +389,7 @@ func (d *Cluster) makeClient(ctx context.Context, operator *client.Client) error
 		return err
 	})
 	if client.CodeOf(err) == string(iam.Conflict) {
-		return errors.New("it already exists, but its secret was lost when an earlier start was interrupted: start with another --data")
+		return errors.New("an earlier start created this client, but was interrupted before it saved the client's secret: choose a new data folder with --data")
 	}
 	if err != nil {
 		return err

@@ -67,7 +67,7 @@ test user keeps these roles and groups. To get a token without them, name anothe
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		d := &Cluster{Path: *data}
 		if err := d.Read(); errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("%s holds no cluster of keystone dev: start keystone dev in this folder, or name its data folder with --data", *data)
+			return fmt.Errorf("there is no test cluster in %s: run \"keystone dev\" first, or pass the test cluster's data folder to --data", *data)
 		} else if err != nil {
 			return err
 		}
@@ -195,7 +195,7 @@ func (d *Cluster) prepareTestUser(ctx context.Context, operator *client.Client, 
 		return err
 	}
 	if user.Bio != mark {
-		return fmt.Errorf("%s is not a test user, so this command doesn't know their password: choose a new name for --user", t.user)
+		return fmt.Errorf("%s is not a test user, so this command doesn't know the user's password: pass an unused name to --user", t.user)
 	}
 	for _, scope := range t.scopes { // a role for each, so that other test users don't get it
 		role := "test-" + strings.NewReplacer(":", "-", "*", "all").Replace(scope)

@@ -151,7 +151,7 @@ func SocketClient(cmd *cobra.Command) (folder string, c *client.Client, err erro
 	socket := node.Socket(folder)
 	if _, err := os.Stat(socket); err != nil {
 		if errors.Is(err, os.ErrPermission) {
-			return "", nil, fmt.Errorf("the data folder %s belongs to another user: run this as the user that runs the node", folder)
+			return "", nil, fmt.Errorf("the data folder %s belongs to another user: run this command as the same user as the node", folder)
 		}
 		return "", nil, ErrNoNode(folder)
 	}
@@ -161,7 +161,7 @@ func SocketClient(cmd *cobra.Command) (folder string, c *client.Client, err erro
 
 // ErrNoNode says that no node runs on a data folder.
 func ErrNoNode(folder string) error {
-	return fmt.Errorf("no node runs on the data folder %s: start one, or name its data folder with --data, KEYSTONE_DATA or --config", folder)
+	return fmt.Errorf("no node runs on the data folder %s: start a node, or give the data folder of a running node with --data, KEYSTONE_DATA or --config", folder)
 }
 
 // DataFolder is the folder that the flags, the environment or a configuration name. If none of them does, it is

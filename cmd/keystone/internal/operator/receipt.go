@@ -33,19 +33,19 @@ func confirmation(done api.Effective) string {
 	if confirmed == all {
 		return "All nodes have confirmed."
 	}
-	return fmt.Sprintf("%s of %s nodes have confirmed. The other nodes refuse requests until they have the change.", confirmed, all)
+	return fmt.Sprintf("%s of %s nodes have confirmed. The other nodes refuse requests until they have received the change.", confirmed, all)
 }
 
 // printCachesAndSites names the services that have confirmed a revocation too, and the sites that have not.
 func printCachesAndSites(w io.Writer, done api.Effective) {
 	if done.Callers > 0 {
-		fmt.Fprintf(w, "Services with a cache lease that have confirmed too: %d.\n", done.Callers)
+		fmt.Fprintf(w, "Services that cache token checks have also confirmed (%d in total).\n", done.Callers)
 	}
 	pending := done.PendingSites
 	if pending == nil {
 		return
 	}
-	fmt.Fprintln(w, "Pending at these sites until their next feed. The change takes effect there no later than:")
+	fmt.Fprintln(w, "Pending at these sites until they get their next update (feed). Each site applies the change no later than the time shown:")
 	for _, site := range pending.First {
 		fmt.Fprintf(w, "  %s  %s\n", cli.UTC(site.Deadline), site.Name)
 	}

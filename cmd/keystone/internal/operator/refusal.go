@@ -177,7 +177,7 @@ func describeNotFound(cmd *cobra.Command, description string) string {
 		return fmt.Sprintf("there is no %s %q", kind, args[at])
 	}
 	if flag := cmd.Flags().Lookup(kind); flag != nil && flag.Changed {
-		return fmt.Sprintf("%s names a %s that does not exist", cli.FlagWithValue(flag), kind)
+		return fmt.Sprintf("%s refers to a %s that does not exist", cli.FlagWithValue(flag), kind)
 	}
 	return ""
 }

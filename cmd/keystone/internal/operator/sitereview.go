@@ -52,11 +52,11 @@ func withSiteReview(ctx context.Context, cmd *cobra.Command, c *client.Client, u
 // printLastingLoss prints the losses that undoing the change may not repair. It returns what to confirm, or "" if there are none.
 func printLastingLoss(w io.Writer, loss api.AccessLoss) (question string) {
 	if loss.DevicePasswords > 0 && loss.People > 1 {
-		fmt.Fprintf(w, "Device passwords that this change ends: %d. Undoing the change does not bring them back.\n", loss.DevicePasswords)
+		fmt.Fprintf(w, "This change revokes device passwords (%d in total). They stay revoked even if you undo the change.\n", loss.DevicePasswords)
 		question = "the owners of these device passwords will have to create new ones"
 	}
 	if PrintSiteLoss(w, loss) {
-		question = "the sites lose the access listed above with their next feed"
+		question = "each site will remove the access listed above when it gets its next update (feed) from this cluster"
 	}
 	return question
 }

@@ -77,7 +77,7 @@ func authorityReplaceCommand() *cobra.Command {
 		return printAuthority(cmd, a)
 	}))
 	return cli.Asking(cmd, func(*cobra.Command, []string) string {
-		return "all SSH certificates will be revoked, and hosts will need the new public key before they accept new ones"
+		return "all SSH certificates will be revoked, and hosts will need the new public key before they accept new certificates"
 	})
 }
 

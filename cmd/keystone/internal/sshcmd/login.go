@@ -91,7 +91,7 @@ func obtainIdentity(cmd *cobra.Command, hosts string) (id identity, err error) {
 	parsed, _, _, _, err := ssh.ParseAuthorizedKey([]byte(issued.Certificate))
 	certificate, ok := parsed.(*ssh.Certificate)
 	if err != nil || !ok || !bytes.Equal(certificate.Key.Marshal(), key.Marshal()) {
-		return id, errors.New("the answer is not a certificate for the key that was sent: check --url")
+		return id, errors.New("the server did not return a certificate for your key: check --url")
 	}
 	return identity{private, certificate, issued}, nil
 }

@@ -33,7 +33,7 @@ Each file is replaced atomically. If a download fails or is damaged, the command
 error.`,
 		Example: "  keystone ssh sync --url https://auth.example.org --dir /etc/ssh/keystone",
 	})
-	dir := cmd.Flags().String("dir", "/etc/ssh/keystone", "folder for the two files")
+	dir := cmd.Flags().String("dir", "/etc/ssh/keystone", "folder in which to save the authority's public key and the revocation list")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c, err := connect(cmd)
 		if err != nil {
@@ -68,13 +68,13 @@ func fetchHostFiles(ctx context.Context, c *client.Client) (authority, list []by
 	}
 	key, err := sshkey.Parse(authority)
 	if err != nil {
-		return nil, nil, fmt.Errorf("the answer for %s is not one SSH public key: check --url", authorityFile)
+		return nil, nil, fmt.Errorf("the data downloaded for %s is not a single SSH public key: check --url", authorityFile)
 	}
 	if list, err = c.SSHRevocationList(ctx); err != nil {
 		return nil, nil, err
 	}
 	if err := sshkey.CheckRevocationList(list, key.PublicKey); err != nil {
-		return nil, nil, fmt.Errorf("the answer for %s can't be used: %w", revocationFile, err)
+		return nil, nil, fmt.Errorf("the data downloaded for %s can't be used: %w", revocationFile, err)
 	}
 	return append(bytes.TrimSpace(ssh.MarshalAuthorizedKey(key.PublicKey)), " keystone\n"...), list, nil
 }
