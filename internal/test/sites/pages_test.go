@@ -71,7 +71,7 @@ func TestPagesAtASite(t *testing.T) {
 	s := f.startSite("ship7", 1)
 
 	passkey.Origin = shipURL
-	if b := s.usePasskey(passkey).Follow("nav-account").Shows("Add passkeys to your central account"); strings.Contains(b.Page, "passkey-add") {
+	if b := s.usePasskey(passkey).Follow("nav-account").Shows("Add them to your central account"); strings.Contains(b.Page, "passkey-add") {
 		t.Error("the site offers to overwrite the center's passkey")
 	}
 	f.usePasskey(passkey).Shows(`id="fault"`) // what a site is told opens nothing at the center

@@ -210,7 +210,7 @@ func checkSSHPage(v *visitor) {
 	}
 	b.submit("public_key", "no-pty "+key).shows("are not supported")
 	b.submit("public_key", key, "name", strings.Repeat("x", 101)).shows("at most 100 characters")
-	b.submit("public_key", key+" ada@pc\r\n").shows("The SSH key is added.").shows("ada@pc")
+	b.submit("public_key", key+" ada@pc\r\n").shows("The SSH key was added.").shows("ada@pc")
 	b.submit("public_key", key).shows("already added")
 	all, err := v.operator.SSHCredentials(t.Context(), v.name)
 	if err != nil || len(all.Keys) != 1 || all.Keys[0].PublicKey != key || all.Keys[0].SecondFactor {
@@ -220,7 +220,7 @@ func checkSSHPage(v *visitor) {
 	if _, err := stranger.account().RemoveSSHKey(t.Context(), "", all.Keys[0].ID); client.CodeOf(err) != "not_found" {
 		t.Errorf("somebody else removes the key: %v", err)
 	}
-	if b.submit("remove-key", all.Keys[0].ID).shows("The SSH key is removed."); strings.Contains(b.Page, "ada@pc") {
+	if b.submit("remove-key", all.Keys[0].ID).shows("The SSH key was removed."); strings.Contains(b.Page, "ada@pc") {
 		t.Error("the key is still listed")
 	}
 	b.open(issuer + "/account/activity").shows("SSH key added").shows("SSH key removed")

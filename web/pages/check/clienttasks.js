@@ -59,7 +59,7 @@ export const clientTasks = ({ cluster, open, read, create }) => ({
 		await page.getByLabel("Let its services cache token checks").check();
 		await save(page);
 		await openTab(page, "Overview");
-		await page.getByText("Its services can cache token checks").waitFor();
+		await page.getByText("Services that use this client can cache the results of token checks").waitFor();
 		await page.context().close();
 	},
 

@@ -87,7 +87,7 @@ const tasks = {
 		await page.getByRole("button", { name: "New user" }).click();
 		await page.getByLabel("Email", { exact: true }).fill("olga@example.com");
 		await page.getByLabel("Username").fill("olga");
-		await page.getByLabel("With a password from you").check();
+		await page.getByLabel("With a password that you give them").check();
 		await page.getByLabel("They must choose another password").uncheck();
 		await page.getByRole("checkbox", { name: "storekeeper" }).check();
 		await page.getByRole("button", { name: "Create user" }).click();

@@ -49,7 +49,7 @@ export const listTasks = ({ open, read, create }) => ({
 		const page = await open({ path: "/settings" });
 		await page.getByLabel("Search settings").fill("second factor");
 		await page.getByRole("link", { name: "Who needs a second factor" }).click();
-		await page.getByLabel("Value").selectOption("For everybody");
+		await page.getByLabel("Value").selectOption("Everybody");
 		await page.getByRole("button", { name: "Save" }).click();
 		await page.getByText(/Nothing changes until .* would have to set up a second factor by then/).waitFor();
 		await look(page, "grace period");

@@ -106,7 +106,7 @@ const steps = {
 		await fingerprint.fill(centerFingerprint);
 		await button(atSite, "Join").click();
 		await atSite.getByRole("link", { name: "See what is left to do" }).click();
-		await atSite.getByText("4 fed, 1 local").waitFor();
+		await atSite.getByText("4 from the center, 1 local").waitFor();
 		await look("status", atSite);
 		expect("Ada and Elif sign in", `${await signsIn(site, "ada")} ${await signsIn(site, "elif")}`, "true false");
 	},
@@ -169,7 +169,7 @@ const steps = {
 		await openTab(atCenter, "Blocks (1)");
 		await atCenter.getByRole("link", { name: "bruno" }).click();
 		await confirm(atCenter, "Disable");
-		await atCenter.getByText(/Pending at 1 site: ship7\. The change takes effect at each site with its next feed, or at the latest on \w+ \d/).waitFor();
+		await atCenter.getByText(/Pending at 1 site: ship7\. The change takes effect at each site with the site's next update \(feed\), or at the latest on \w+ \d/).waitFor();
 		await go(atCenter, "Sites");
 		await atCenter.getByRole("row", { name: /ship7.* in 21 days 1 1 Active/ }).waitFor(); // the deadline includes 14 days for an extension code
 		await look("sites", atCenter);
@@ -216,7 +216,7 @@ const steps = {
 		await atCenter.getByText("The site gets the change with its next feed").waitFor();
 		await atSite.getByText("answered with status 404").waitFor();
 		await confirm(atSite, "Change the link", (question) => question.getByLabel("Address").fill(center.url));
-		await atSite.getByText("1 fed, 1 local").waitFor();
+		await atSite.getByText("1 from the center, 1 local").waitFor();
 	},
 
 	async "a profile takes over, and the list says which sites need attention"() {

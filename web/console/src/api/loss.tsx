@@ -50,7 +50,7 @@ function described(loss: Schemas["AccessLoss"]): string {
 		loss.affects_caller && "This includes you",
 		...afterGracePeriod(loss.after_grace_period),
 		loss.refused && `The change would be refused for ${loss.refused} of the selected entries`,
-		loss.partial && "There were too many people to check them all",
+		loss.partial && "This list may be incomplete, because there were too many people to check",
 	];
 	return parts.flatMap((part) => (part ? [`${part}.`] : [])).join(" ");
 }
@@ -77,6 +77,6 @@ export async function confirmLoss(planned: Planned, button = "Save"): Promise<vo
 	const warning = loss && described(loss);
 	if (warning) {
 		warned = { change, at: Date.now() };
-		throw { error_description: `Nothing was changed yet. ${warning} Choose “${button}” again to confirm.` };
+		throw { error_description: `Nothing was changed yet. ${warning} To make the change anyway, choose “${button}” again.` };
 	}
 }

@@ -75,7 +75,7 @@ export function APIKeys({ of, ...owner }: Owner & { of: Schemas["User"] | Schema
 								{keys.map((key) => (
 									<li key={key.id}>
 										<span>
-											<bdi>{key.name}</bdi> <span className="quiet">{[key.suspended && "suspended until a full administrator resumes it on the Backups page", key.application, key.scopes.join(" "), `until ${exactly(key.expires_at)}`].filter(Boolean).join(" · ")}</span>
+											<bdi>{key.name}</bdi> <span className="quiet">{[key.suspended && "suspended until an administrator with all administrative scopes resumes it on the Backups page", key.application, key.scopes.join(" "), `until ${exactly(key.expires_at)}`].filter(Boolean).join(" · ")}</span>
 										</span>
 										<Time at={key.last_used_at} empty="never used" />
 									</li>

@@ -11,7 +11,7 @@ import { Time, exactly } from "../ui/time";
 const createAction = (id: string): Action => ({
 	label: "Create a device password",
 	icon: Smartphone,
-	question: "Anybody who has the device password can sign in to one application as this person. If this person needs a second factor, they must create the device password themselves, on their account page.",
+	question: "Anybody who has the device password can sign in to one application as this person. You can't create a device password for a person who needs a second factor. That person must create it on their own account page.",
 	fields: (
 		<>
 			<Field label="Name of the device" name="name" required placeholder="Phone" autoFocus />
@@ -57,7 +57,7 @@ export function DevicePasswords({ user }: { user: Schemas["User"] }) {
 									<li key={one.id}>
 										<span>
 											<bdi>{one.name}</bdi>{" "}
-											<span className="quiet">{[one.suspended && "suspended until a full administrator resumes it on the Backups page", one.client_id, `until ${exactly(one.expires_at)}`].filter(Boolean).join(" · ")}</span>
+											<span className="quiet">{[one.suspended && "suspended until an administrator with all administrative scopes resumes it on the Backups page", one.client_id, `until ${exactly(one.expires_at)}`].filter(Boolean).join(" · ")}</span>
 										</span>
 										<Time at={one.last_used} empty="never used" />
 									</li>

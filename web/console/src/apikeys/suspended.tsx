@@ -66,7 +66,7 @@ export function SuspendedKeys() {
 								))}
 							</ul>
 						) : (
-							<p className="quiet">Nothing is suspended. After a restore or a recovery of the cluster, all API keys and device passwords are suspended until you resume them here.</p>
+							<p className="quiet">Nothing is suspended. When you restore or recover the cluster, Keystone suspends all API keys and device passwords. You can then resume them here.</p>
 						)}
 						<Actions actions={actions(keys, warning ?? "")} />
 					</>

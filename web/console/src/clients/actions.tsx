@@ -44,7 +44,7 @@ const lockDown = (client: Client): Action => ({
 	label: "Lock down",
 	icon: ShieldAlert,
 	danger: true,
-	question: `${client.fed ? "Lock" : "Disable"} ${client.name}${client.fed ? " out of this site" : ""} and revoke all its ${credentialsOf(client)}? Use this if the client's secret was leaked.`,
+	question: `${client.fed ? `Block ${client.name} at this site` : `Disable ${client.name}`} and revoke all its ${credentialsOf(client)}? Use this if the client's secret was leaked.`,
 	loss: client.fed ? undefined : { kind: "client", name: client.client_id, change: { is_active: false } },
 	run: async () => {
 		const ended = await must(call.POST("/api/v1/admin/clients/{id}/lock-down", pathOf(client)));

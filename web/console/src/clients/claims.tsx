@@ -118,7 +118,7 @@ function ClaimFields({ row, number, change }: { row: Row; number: number; change
 				<Select label="Type" name="type" options={types} value={row.type} onChange={({ target }) => change({ type: target.value })} />
 			</div>
 			{(row.nested || row.name.includes(".")) && <Check label="Dots create nested objects" name="nested" checked={row.nested} onChange={({ target }) => change({ nested: target.checked })} />}
-			{row.cases.length > 0 && <p className="hint">These values override the claim's usual value. A claim of the type “list” gets all matching values. Any other claim gets only the first matching value.</p>}
+			{row.cases.length > 0 && <p className="hint">A row below matches if the person has the row's group or role. The row's value then replaces the claim's usual value. If several rows match, a claim of the type “list” gets all their values. Any other claim gets only the first matching value.</p>}
 			{row.cases.map((one, i) => (
 				<CaseFields key={one.id} one={one} number={i + 1} change={(changed) => change({ cases: replaced(row.cases, one.id, changed) })} />
 			))}

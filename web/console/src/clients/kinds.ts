@@ -73,7 +73,7 @@ export const kinds: Kind[] = [
 	{
 		id: "service",
 		title: "Service",
-		about: "No people sign in. A program calls other services in its own name, or checks tokens.",
+		about: "A program calls other services in its own name, or checks tokens. People don't sign in to this program.",
 		icon: SquareTerminal,
 		settings: { client_type: "confidential", grant_types: ["client_credentials"], require_pkce: false },
 	},

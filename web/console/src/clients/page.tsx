@@ -120,7 +120,7 @@ function Overview({ client }: { client: Client }) {
 						["Audiences", lines(client.audiences)],
 						["Trusted", client.is_trusted && "Can check other people's permissions and introspect every token"],
 						["Tokens", tokensOf(client)],
-						["Cache lease", client.cache_lease && !client.cache_lease_suspended_until && "Its services can cache token checks"],
+						["Cache lease", client.cache_lease && !client.cache_lease_suspended_until && "Services that use this client can cache the results of token checks"],
 						["Cache lease suspended until", client.cache_lease_suspended_until && <Time key="suspended" at={client.cache_lease_suspended_until} />],
 						["Allowed networks", lines(client.allowed_ips)],
 						["Last used", <Time key="used" at={client.last_used} />],

@@ -53,7 +53,7 @@ export default function ClientPasskeys({ client }: { client: Editable<Client> })
 			{(row) => (
 				<>
 					<Note tone="warn">
-						<p>An app that you list here can request any user's passkey and sign in as that user. You therefore need all administrative rights to add an app. You don't need to list apps that sign in through the system browser.</p>
+						<p>An app that you list here can request any user's passkey and sign in as that user. You therefore need all administrative scopes to add an app. If an app signs people in through the system browser, you don't need to list it.</p>
 					</Note>
 					<AppLines
 						legend="Android apps"
@@ -71,7 +71,7 @@ export default function ClientPasskeys({ client }: { client: Editable<Client> })
 						apps={row.apple_apps}
 						write={(app) => [`${app.team_id}.${app.bundle_id}`]}
 					/>
-					<Lines label="Other websites" name="passkey_origins" values={row.passkey_origins ?? []} placeholder="https://example.de" hint="People can add a passkey on these websites, although the websites are outside the passkey domain. One website per line." />
+					<Lines label="Other websites" name="passkey_origins" values={row.passkey_origins ?? []} placeholder="https://example.de" hint="Enter websites outside the passkey domain (the domain that passkeys are bound to), one per line. People can then add a passkey on these websites too." />
 				</>
 			)}
 		</EditCard>

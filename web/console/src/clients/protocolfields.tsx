@@ -8,14 +8,14 @@ type Attribute = Schemas["RADIUSAttribute"];
 type RADIUS = Client["radius"];
 
 export function passwordModes(protocol?: string): [value: string, label: string][] {
-	const usual = "Device passwords. People without a second factor can also use their account password";
+	const usual = "Device passwords. People who have no second factor can also use their account password";
 	const others: [string, string][] = [
 		["device", "Device passwords only"],
 		["with-code", "The account password, followed by an authenticator code"],
 		["alone", "Everybody's account password, without a second factor (unsafe)"],
 	];
 	// Without a choice, a sign-in by EAP accepts only device passwords.
-	return protocol === "radius" ? [["", "Device passwords. People without a second factor can also use their account password, but not for Wi-Fi"], ["default", usual], ...others] : [["", usual], ...others];
+	return protocol === "radius" ? [["", "Device passwords. People who have no second factor can also use their account password, except for Wi-Fi"], ["default", usual], ...others] : [["", usual], ...others];
 }
 
 // modeOf is the value of passwordModes that a client has.
@@ -95,7 +95,7 @@ function Attributes({ start, put }: { start: Attribute[]; put: (radius: RADIUS) 
 	const [rows, setRows] = useState(start.map((row, key) => ({ key, row })));
 	const add = () => setRows([...rows, { key: (rows.at(-1)?.key ?? 0) + 1, row: {} }]);
 	return (
-		<FieldGroup<RADIUS> legend="VLANs and attributes" name="radius" put={put} hint="A person gets the first VLAN in the list that applies to them. If several of the person's groups have the same attribute, the values of the first such group are used.">
+		<FieldGroup<RADIUS> legend="VLANs and attributes" name="radius" put={put} hint="If several VLANs apply to a person, the person gets the first one in the list. If several of the person's groups set the same attribute, Keystone uses the first group's values.">
 			{rows.map(({ key, row }, i) => (
 				<AttributeRow key={key} row={row} number={i + 1} remove={() => setRows(rows.filter((other) => other.key !== key))} />
 			))}
@@ -118,12 +118,12 @@ function RADIUSFields({ start }: { start: RADIUS }) {
 				<summary>More settings for devices</summary>
 				<div className="fields">
 					<Field label="Port for Disconnect-Request" name="disconnect_port" type="number" min={1} max={65535} defaultValue={radius?.disconnect_port} placeholder="3799" />
-					<Check label="Send no Disconnect-Request" name="no_disconnect" defaultChecked={radius?.no_disconnect} hint="A person who loses access then stays connected until the device next checks with Keystone." />
+					<Check label="Send no Disconnect-Request" name="no_disconnect" defaultChecked={radius?.no_disconnect} hint="With this option, people who lose access stay connected until the network device checks with Keystone again." />
 					<Check
 						label="Accept requests without a Message-Authenticator"
 						name="message_authenticator_optional"
 						defaultChecked={radius?.message_authenticator_optional}
-						hint="Turn this on only for devices that can't send a Message-Authenticator, such as older versions of pam_radius. Attackers can then forge RADIUS responses more easily."
+						hint="Turn this on only for devices that can't send a Message-Authenticator, such as older versions of pam_radius. This option makes it easier for attackers to forge RADIUS responses."
 					/>
 					<Lines label="Certificates of RadSec devices" name="certificates" values={radius?.certificates} hint="SHA-256 fingerprints, one per line." />
 				</div>

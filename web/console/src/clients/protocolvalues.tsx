@@ -30,7 +30,7 @@ function Values({ all, secret }: { all: [label: string, text: string | undefined
 function NoListener({ settings }: { settings: string }) {
 	return (
 		<Note tone="warn">
-			<p>This node does not listen for this protocol. Set {settings} in its configuration, and restart it.</p>
+			<p>This protocol is turned off on this node. Set {settings} in the node's configuration, and restart the node.</p>
 		</Note>
 	);
 }
@@ -93,7 +93,7 @@ function LinuxValues({ client }: { client: Client }) {
 								<p>{warning}</p>
 							</Note>
 						))}
-						<Snippet label="Write the files to a folder (run this on a node, or run “keystone login” first and add --url)" text={`keystone client linux ${id} --output ${id}-setup`} />
+						<Snippet label="Run this on a node to write the files to a folder. On another machine, run “keystone login” first and add --url" text={`keystone client linux ${id} --output ${id}-setup`} />
 						<Snippet label="Copy the folder to each host, and run these commands there" text={`sudo apt install sssd-ldap libnss-sss libpam-sss openssh-server curl\nsudo ${id}-setup/install.sh`} />
 						<p className="quiet">The script asks for the client's secret, and replaces CLIENT_SECRET in sssd.conf with that secret.</p>
 						<Select label="Show a file" name="file" options={files.map(({ path }): [string, string] => [path, path])} value={chosen} onChange={(event) => choose(event.target.value)} />
@@ -132,7 +132,7 @@ const replaceAuthority: Action = {
 	label: "Replace the certificate authority",
 	icon: RefreshCw,
 	danger: true,
-	question: "Create a new certificate authority? Do this only if its keys may have been stolen. All LDAP applications, Linux hosts, RadSec devices and Wi-Fi devices will need the new certificate before they can connect again.",
+	question: "Create a new certificate authority? Do this only if the current authority's keys may have been stolen. All LDAP applications, Linux hosts, RadSec devices and Wi-Fi devices will need the new certificate before they can connect again.",
 	run: async () => {
 		await must(call.POST("/api/v1/admin/listeners/replace-authority"));
 		return <Note tone="good">The authority is replaced. Download the new certificate, and install it everywhere.</Note>;

@@ -45,9 +45,9 @@ export function NewSAML({ back, done }: { back: () => void; done: (client: Clien
 				value={from}
 				onChange={(event) => choose(event.target.value)}
 				options={[
-					["url", "Read them from an address"],
+					["url", "Fetch it from a URL"],
 					["file", "Upload a file"],
-					["none", "It has no metadata: enter its addresses"],
+					["none", "No metadata: enter the application's addresses by hand"],
 				]}
 			/>
 			{from === "url" && <Field key="url" label="Address of the metadata" name="saml.metadata_url" type="url" required placeholder="https://wiki.example.com/saml/metadata" />}
@@ -185,7 +185,7 @@ export function SAMLSettings({ client }: { client: Editable<Client> }) {
 					<Field label="Its address for responses" name="logout_response_uri" type="url" defaultValue={saml.logout_response_uri} hint="Fill this in only if the application receives logout responses at a different address." />
 					<Lines label="Certificates of the application" name="certificates" values={saml.certificates} hint="In PEM format. Keystone uses these certificates to verify the application's signed requests." />
 					<Check label="Requests must be signed" name="require_signed_requests" defaultChecked={saml.require_signed_requests} />
-					<Check label="Sign-in can begin at Keystone" name="idp_initiated" defaultChecked={saml.idp_initiated} hint="People can start from “My applications”. Use this for applications that send no SAML requests, such as the AWS console." />
+					<Check label="Sign-in can begin at Keystone" name="idp_initiated" defaultChecked={saml.idp_initiated} hint="People can open the application from Keystone's “My applications” page. Use this for applications that send no SAML requests, such as the AWS console." />
 				</>
 			)}
 		</EditCard>

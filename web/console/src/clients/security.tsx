@@ -77,7 +77,7 @@ function SecurityFields({ client }: { client: Client }) {
 			{client.client_type === "confidential" && (
 				<>
 					<p className="quiet">Instead of a secret, the client can authenticate with its own keys or a TLS certificate. Enter one of the following.</p>
-					<Field label="Address of its public keys" name="jwks_uri" type="url" defaultValue={client.jwks_uri} placeholder="https://app.example.com/jwks.json" />
+					<Field label="URL of the client's public keys" name="jwks_uri" type="url" defaultValue={client.jwks_uri} placeholder="https://app.example.com/jwks.json" />
 					<Lines label="Public keys" name="jwks" values={client.jwks && [JSON.stringify(client.jwks, null, 2)]} placeholder='{"keys": [...]}' hint="As a JWK Set." />
 					<Field
 						label="Name in its certificates"

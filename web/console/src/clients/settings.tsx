@@ -71,7 +71,7 @@ export function SignIn({ client }: { client: Editable<Client> }) {
 				<>
 					<Lines label="Redirect URIs" name="redirect_uris" values={client.redirect_uris} hint="People return here after signing in. One address per line." />
 					<InsecureRedirects checked={client.allow_insecure_redirects} />
-					<Check label="Allow addresses that end with /*" name="allow_wildcard_redirects" defaultChecked={client.allow_wildcard_redirects ?? false} hint="Every page below that path can then receive people's authorization codes." />
+					<Check label="Allow addresses that end with /*" name="allow_wildcard_redirects" defaultChecked={client.allow_wildcard_redirects ?? false} hint="If a redirect URI ends with /*, every page below its path can receive people's authorization codes." />
 					{(kindOf(client).id === "proxy" || Boolean(client.open_paths?.length)) && (
 						<>
 							<input type="hidden" name="has_open_paths" />
@@ -130,7 +130,7 @@ export function Tokens({ client }: { client: Editable<Client> }) {
 								name="cache_lease"
 								defaultChecked={client.cache_lease ?? false}
 								disabled={!mayLease && !client.cache_lease}
-								hint="Revocations still take effect at once. If a service does not respond, a revocation can take up to a second. You need the scope admin:cluster to turn this on."
+								hint="Revocations still take effect at once. But a service that does not respond can delay a revocation by up to a second. You need the scope admin:cluster to turn this option on."
 							/>
 						</>
 					)}

@@ -9,7 +9,7 @@ const replaceSSHAuthority: Action = {
 	label: "Replace the SSH authority",
 	icon: RefreshCw,
 	danger: true,
-	question: "Create a new SSH authority? Do this only if its key may have been stolen. Creating a new authority revokes all SSH certificates, for every group of hosts.",
+	question: "Create a new SSH certificate authority? Do this only if the current authority's key may have been stolen. Creating a new authority revokes all SSH certificates, for every group of hosts.",
 	run: async () => {
 		await must(call.POST("/api/v1/admin/ssh-authority/replace"));
 		return <Note tone="good">The SSH authority is replaced. Install its new public key on every host that doesn't fetch the key automatically.</Note>;

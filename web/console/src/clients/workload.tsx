@@ -48,7 +48,7 @@ export function ClientWorkload({ client }: { client: Editable<Client> }) {
 		<EditCard title="Workload identity" of={client} read={readWorkload}>
 			{({ workload }) => (
 				<>
-					<p className="quiet">A pod or CI job can authenticate with the token that its platform gave it. The client's secret then stops working. To go back to a secret, clear the issuer and the subject.</p>
+					<p className="quiet">A pod or CI job can authenticate as this client with a token from its platform, such as Kubernetes. When you set this up, the client's secret stops working. To use a secret again, clear the fields Issuer and Subject.</p>
 					{/^system:serviceaccount:.*:default$/.test(workload?.subject ?? "") && (
 						<Note tone="warn">A pod without its own service account uses the account “default”. Every such pod in the namespace could act as this client. Give your pod its own service account.</Note>
 					)}
@@ -57,8 +57,8 @@ export function ClientWorkload({ client }: { client: Editable<Client> }) {
 					<Lines label="Required claims" name="workload.claims" values={Object.entries(workload?.claims ?? {}).map((pair) => pair.join("="))} placeholder="ref=refs/heads/main" hint="Optional. One per line." />
 					<p className="quiet">Keystone finds the platform's public keys through OpenID Connect discovery. Fill in the following fields only if discovery doesn't work on your network.</p>
 					<Field label="Address of the platform's keys" name="workload.jwks_uri" type="url" defaultValue={workload?.jwks_uri} placeholder="https://10.0.0.1:6443/openid/v1/jwks" />
-					<Lines label="Certificate authority of that server" name="workload.ca" values={workload?.ca ? [workload.ca] : []} placeholder="-----BEGIN CERTIFICATE-----" />
-					<Field label="Bearer token for that server" name="workload.bearer_token" type="password" autoComplete="off" hint={workload?.has_bearer_token ? "A token is stored. Leave this empty to keep it." : undefined} />
+					<Lines label="Certificate authority of the key server" name="workload.ca" values={workload?.ca ? [workload.ca] : []} placeholder="-----BEGIN CERTIFICATE-----" />
+					<Field label="Bearer token for fetching the keys" name="workload.bearer_token" type="password" autoComplete="off" hint={workload?.has_bearer_token ? "A token is stored. Leave this empty to keep it." : undefined} />
 					{workload?.has_bearer_token && <Check label="Remove the stored bearer token" name="forget_bearer_token" />}
 					<Lines label="Pasted keys" name="workload.jwks" values={workload?.jwks ? [JSON.stringify(workload.jwks, null, 2)] : []} placeholder='{"keys": [...]}' hint="Paste the keys here if Keystone can't fetch them." />
 				</>

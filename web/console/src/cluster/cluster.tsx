@@ -57,7 +57,7 @@ function NodeCard({ node, cluster }: { node: Node; cluster: Cluster }) {
 			</header>
 			<div className="body stack">
 				{node.trouble && <Note tone="warn">{node.trouble}</Note>}
-				{node.damaged_copies && <Note tone="warn">This node found damaged data. Check the node's disk. When all nodes are ready, delete {node.damaged_copies.join(", ")} from this node's data folder.</Note>}
+				{node.damaged_copies && <Note tone="warn">This node found damaged data. Check the node's disk. The node has moved the damaged files to {node.damaged_copies.join(", ")} in its data folder. Wait until all nodes are ready, and then delete the damaged files.</Note>}
 				<Facts
 					facts={[
 						["API", node.http],
@@ -65,7 +65,7 @@ function NodeCard({ node, cluster }: { node: Node; cluster: Cluster }) {
 						["Version", node.version],
 						["Held at", !!node.hold_commands && `command version ${node.hold_commands}`],
 						["Started", node.started_at && <Time key="started" at={node.started_at} />],
-						["Lease", node.state === "alive" && (node.has_lease ? "Valid" : "None, so the node can't answer requests")],
+						["Lease", node.state === "alive" && (node.has_lease ? "Valid" : "None. A node needs a lease (a short-lived permission) to answer requests")],
 						["Free disk", node.disk_free_bytes > 0 && bytes(node.disk_free_bytes)],
 						["Log", node.state === "alive" && `entry ${count.format(node.applied_index)}${node.lag > 0 ? `, ${count.format(node.lag)} behind` : ""}`],
 						["State", cluster.nodes.length > 1 && node.agrees !== null && (node.agrees ? "the same as on the other nodes" : "differs from the other nodes")],
@@ -105,7 +105,7 @@ function actionsOf(node: Node): Action[] {
 		node.role === "follower" && {
 			label: "Demote to non-voter",
 			icon: ArrowDownToLine,
-			question: `Demote ${node.name} to a non-voter? It keeps answering requests and still stores all of the cluster's secrets, but no longer counts toward the majority.`,
+			question: `Demote ${node.name} to a non-voter? The node then no longer counts toward the majority. It still answers requests and stores all of the cluster's secrets.`,
 			run: async () => {
 				await must(call.POST("/api/v1/admin/cluster/nodes/{id}/demote", path));
 				return <Note tone="good">{node.name} no longer votes.</Note>;
@@ -134,13 +134,13 @@ function HeldUpgrade({ cluster }: { cluster: Cluster }) {
 		question: "Finish the upgrade? After this, the previous release can no longer open the data.",
 		run: async () => {
 			const { commands } = await must(call.POST("/api/v1/admin/cluster/finish-upgrade"));
-			return <Note tone="good">The upgrade is finished. The cluster now uses command version {commands}.</Note>;
+			return <Note tone="good">The upgrade is finished. The cluster now uses the new release's features and rules (command version {commands}).</Note>;
 		},
 	};
 	return (
 		<section className="card" aria-labelledby="held">
 			<header>
-				<h2 id="held">The upgrade is held back</h2>
+				<h2 id="held">The upgrade is not finished yet</h2>
 			</header>
 			<div className="body stack">
 				<p>
@@ -160,7 +160,7 @@ function RevokeAll({ cluster }: { cluster: Cluster }) {
 			</header>
 			<div className="body stack">
 				<p>
-					Ends every session and every token of the cluster, and replaces the signing keys. Everybody has to sign in again, including you. Use this if signing
+					This action ends every session, revokes every token and replaces the signing keys. Everybody has to sign in again, including you. Use this if signing
 					keys or a backup were leaked.
 				</p>
 				{cluster.epoch && (

@@ -64,7 +64,7 @@ function GroupList({ close }: { close: () => void }) {
 				bulk={may("admin:roles") && { read: readPage, name: (group) => group.name, actions: (groups) => [deletable(groups).length > 0 && deleteGroups(deletable(groups))] }}
 				empty={
 					<Empty title="There are no groups yet">
-						<p>A group is a team or a department. Give it roles, or limit an application to it.</p>
+						<p>A group is a team or a department. You can assign roles to a group, or limit an application to the group's members.</p>
 						{create}
 					</Empty>
 				}
@@ -103,5 +103,5 @@ function NewGroup({ close }: { close: () => void }) {
 }
 
 export const Parents = ({ group }: { group?: Group }) => (
-	<Picker legend="Inside these groups" name="parents" source={groupSource} chosen={group?.parents} except={group?.name} hint="This group's members also count as members of these groups." />
+	<Picker legend="Inside these groups" name="parents" source={groupSource} chosen={group?.parents} except={group?.name} hint="Choose the parent groups. This group's members also become members of each parent group." />
 );

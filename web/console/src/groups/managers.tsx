@@ -31,9 +31,9 @@ export function Managers({ group }: { group: Editable<Group> }) {
 							name="managed_by"
 							source={groupSource}
 							chosen={group.managed_by}
-							hint="Choose the groups whose members manage this group. Managers can add, remove and invite members on their own account page. A group that gives administrative or support rights can't be managed this way."
+							hint="Choose the groups whose members manage this group. These managers use their own account page to add, remove and invite members. Managers can't manage a group whose members get administrative, support or audit permissions."
 						/>
-						<Check label="Allow access requests" name="allow_requests" defaultChecked={group.allow_requests} hint="If an application is limited to this group, people without access can ask to join the group." />
+						<Check label="Allow access requests" name="allow_requests" defaultChecked={group.allow_requests} hint="People can ask to join this group when they open an application that is limited to the group." />
 					</>
 				)}
 			</EditCard>
@@ -118,7 +118,7 @@ const inviteAction = (group: Group): Action => ({
 			<Lifetime invitation />
 			<Field label="Number of people" name="max_uses" type="number" min={1} max={1000} defaultValue={1} required />
 			<Field label="Access ends" name="until" type="datetime-local" hint="The memberships and the new accounts end at this time. Leave this empty for no end date." />
-			<Field label="Note" name="note" maxLength={100} hint="Note who the invitation is for. Guests don't see this note." />
+			<Field label="Note" name="note" maxLength={100} hint="For example, the name of the invited person. Invited people don't see this note." />
 			<Picker legend="Further groups" name="groups" source={groupSource} except={group.name} />
 		</>
 	),
@@ -128,7 +128,7 @@ const inviteAction = (group: Group): Action => ({
 	},
 });
 
-const termsOf = ({ max_uses: people, expires_at: expires, until }: Invitation) => `It works for ${counted(people, "person", "people")} until ${exactly(expires)}.${until ? ` The access ends on ${exactly(until)}.` : ""}`;
+const termsOf = ({ max_uses: people, expires_at: expires, until }: Invitation) => `${counted(people, "person", "people")} can use the invitation until ${exactly(expires)}.${until ? ` Their access ends on ${exactly(until)}.` : ""}`;
 
 function Issued({ invitation }: { invitation: Invitation }) {
 	return (

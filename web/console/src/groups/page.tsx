@@ -136,7 +136,7 @@ function Settings({ group, close }: { group: Editable<Group>; close: () => void 
 			{group.row.posix_name && <Posix group={{ ...group, allowed: allows(group.row, "change_group_posix") && !group.row.fed }} />}
 			{allows(group.row, "delete_group") && !group.row.fed && (
 				<Card title="Delete this group">
-					<p>The members keep their accounts, and lose the roles and applications that the group gave them. You can't delete a group if an application uses it or if it has subgroups.</p>
+					<p>The members keep their accounts, but lose the roles and applications that they had through this group. You can't delete a group if an application uses it or if it has subgroups.</p>
 					<Actions actions={[{ label: "Delete", icon: Trash2, danger: true, question: <>Delete {group.row.name} for good?<WhoLoses kind="group" name={group.row.id} delete /></>, run: remove }]} />
 				</Card>
 			)}

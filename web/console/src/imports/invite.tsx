@@ -8,7 +8,7 @@ import { Lifetime, LinkTable } from "../users/links";
 export const inviteImported = (id: string): Action => ({
 	label: "Invite its people",
 	icon: Link2,
-	question: "Create an invitation link for each person who can't sign in yet and doesn't have a link. To print or mail invitations, select the people under Users instead.",
+	question: "Create an invitation link for each imported person who can't sign in yet. People who already have a link are skipped. To print or email invitations, select the people on the Users page instead.",
 	fields: <Lifetime invitation />,
 	run: async (entered) => {
 		const links: Schemas["ImportInvitation"][] = [];
@@ -27,7 +27,7 @@ export const inviteImported = (id: string): Action => ({
 		return (
 			<div className="fields">
 				{failure !== undefined && <Trouble error={failure} />}
-				{links.length > 0 ? <LinkTable links={links} /> : failure === undefined && <Note>Everybody can already sign in, or already has an invitation link.</Note>}
+				{links.length > 0 ? <LinkTable links={links} /> : failure === undefined && <Note>No links were needed. Each imported person can already sign in or has an invitation link.</Note>}
 			</div>
 		);
 	},

@@ -68,7 +68,7 @@ export function UploadCard() {
 				<Check
 					label="Ignore columns that might mark people as disabled"
 					name="ignore_unknown_status"
-					hint="If such a column marks a person as disabled, that person is still imported as enabled. In the preview, you can set the meaning of each column instead."
+					hint="With this option, people are imported as enabled even if such a column says that they are disabled. To avoid that, set the meaning of each column in the preview instead."
 					checked={options.ignore_unknown_status ?? false}
 					disabled={importing}
 					onChange={({ target }) => preview(file, { ...options, ignore_unknown_status: target.checked })}
@@ -78,7 +78,7 @@ export function UploadCard() {
 				<Check
 					label="These addresses are ours"
 					name="verify_addresses"
-					hint="Marks every email address in the file as confirmed. Websites behind a proxy do not receive unconfirmed addresses, and many applications refuse people whose address is not confirmed."
+					hint="Marks every email address in the file as confirmed. Many applications refuse people whose address is not confirmed. Websites behind a proxy receive only confirmed addresses."
 					checked={options.verify_addresses ?? false}
 					disabled={importing}
 					onChange={({ target }) => preview(file, { ...options, verify_addresses: target.checked })}
@@ -87,7 +87,7 @@ export function UploadCard() {
 			{report && <Outcome report={report} />}
 			{file && report?.earlier_import && (
 				<Note tone="warn">
-					This file seems to be a copy of one that was imported before. To update the people from that import, you must use the same import name.{" "}
+					This file seems to have been imported before. To update the people from the earlier import, use that import's name.{" "}
 					<button type="button" onClick={() => preview(file, { ...options, name: report.earlier_import })}>
 						Use the name {report.earlier_import}
 					</button>
@@ -120,7 +120,7 @@ function Outcome({ report }: { report: Schemas["ImportFileReport"] }) {
 
 const conflicts: [string, string][] = [
 	["skip", "Leave the row out"],
-	["rename", "Import it under another name"],
+	["rename", "Import the row under another name"],
 	["fail", "Stop the import"],
 ];
 
@@ -145,7 +145,7 @@ function OptionFields({ options, report, change }: { options: Options; report?: 
 				<summary>More options</summary>
 				<div className="fields pair">
 					<Select label="If a name is taken" name="on_conflict" options={conflicts} value={options.on_conflict ?? "skip"} onChange={({ target }) => change({ on_conflict: target.value as Options["on_conflict"] })} />
-					<Field label="Name of the import" key={options.name} defaultValue={options.name} placeholder={report?.source} hint="An import updates existing people only if they came from an import with the same name." {...typed("name")} />
+					<Field label="Name of the import" key={options.name} defaultValue={options.name} placeholder={report?.source} hint="To update people from an earlier import, enter that import's name. An import never updates other existing people." {...typed("name")} />
 					<Field label="Encoding" placeholder={report?.encoding} hint="If letters look wrong, enter the file's encoding, such as windows-1251 or shift_jis." {...typed("encoding")} />
 				</div>
 			</details>

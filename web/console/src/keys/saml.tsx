@@ -36,7 +36,7 @@ export function SAMLCertificates() {
 						fields: <Field label="It signs from" name="sign_from" type="datetime-local" hint="Empty: in 30 days." autoFocus />,
 						run: async (entered) => {
 							await must(call.POST("/api/v1/admin/saml/rotate", { body: { sign_from: entered.time("sign_from") } }));
-							return <Note tone="good">The next certificate is in the metadata.</Note>;
+							return <Note tone="good">Keystone's SAML metadata now includes the next certificate.</Note>;
 						},
 					},
 				]}

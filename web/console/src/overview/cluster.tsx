@@ -101,8 +101,8 @@ function Nodes({ title, replication, cluster, at, old }: { title: string; replic
 				{replication ? <span>Term {count.format(cluster.term)}</span> : <Link href="/cluster">Details</Link>}
 				<span className={differs ? "wrong" : undefined}>
 					{differs
-						? `${differs.name} has different data than the other nodes. Remove this node from the cluster, and let it rejoin`
-						: replication && `${agree} ${agree === 1 ? "node holds" : "nodes hold"} the same data at log entry ${count.format(index)}`}
+						? `${differs.name} has different data than the other nodes. Remove ${differs.name} from the cluster, and then add it again`
+						: replication && `${agree} ${agree === 1 ? "node has" : "nodes have"} the same data, as of Raft log entry ${count.format(index)}`}
 				</span>
 				<span>{old || cluster.stale ? "May be out of date" : "Live"}</span>
 			</footer>

@@ -96,7 +96,7 @@ const issuers: Partial<Record<Provider["kind"], string>> = {
 
 // SignUp is on at first for an organization's own provider. At a public service it would let everybody in.
 function SignUp({ provider, own }: { provider?: Provider; own: boolean }) {
-	return <Check label="Create accounts for new people" name="sign_up" defaultChecked={provider?.sign_up ?? own} hint="Accounts are created even if registration is closed. If this option is off, only people who have an account can sign in." />;
+	return <Check label="Create accounts for new people" name="sign_up" defaultChecked={provider?.sign_up ?? own} hint="Keystone creates an account at a person's first sign-in, even if registration is closed. If this option is off, people need an existing Keystone account to sign in." />;
 }
 
 // Settings are the fields that can be changed later.
@@ -144,7 +144,7 @@ function DirectorySettings({ title, provider }: { title: string; provider?: Prov
 			<Field label="Search account" name="client_id" required defaultValue={provider?.client_id} placeholder="cn=keystone,dc=example,dc=org" hint="The DN of an account that is allowed to search the directory for people and groups." />
 			<Field label="Its password" name="client_secret" type="password" required={!provider} hint={provider && "Leave this empty to keep the password."} />
 			<Field label="Base DN" name="base_dn" required defaultValue={provider?.base_dn} placeholder="dc=example,dc=org" />
-			<Field label="Base DN of groups" name="group_base_dn" defaultValue={provider?.group_base_dn} hint="Leave this empty if groups are below the base DN too." />
+			<Field label="Base DN of groups" name="group_base_dn" defaultValue={provider?.group_base_dn} hint="Leave this empty to search for groups under the base DN above." />
 			<Field label="Filter" name="user_filter" defaultValue={provider?.user_filter} placeholder="(objectClass=person)" hint="Only people who match this filter can sign in. Leave this empty to allow everybody." />
 			<Lines label="Roles for groups" name="group_roles" values={provider?.group_roles} hint="One per line, such as editor=cn=editors,dc=example,dc=org." />
 			<GroupSettings provider={provider} />
@@ -168,8 +168,8 @@ function SAMLSettings({ provider }: { provider?: Provider }) {
 			<Lines label="Attributes" name="saml_attributes" values={provider?.saml_attributes} hint="Needed only if the provider's attributes have unusual names. One per line, such as workEmail=email." />
 			<SignUp provider={provider} own />
 			<Check label="Trust its second factor" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="If this option is off, Keystone also asks people for the second factor that they have set up in Keystone." />
-			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email ?? true} hint="Turn this on only if the provider controls its users’ email addresses. Without this option, the provider can’t create accounts, and people can’t use it to sign in to accounts that SCIM created." />
-			<Check label="Sign people out there too" name="saml_sign_out" defaultChecked={provider?.saml_sign_out} hint="When people sign out of Keystone, they are also signed out of the provider. The provider may then sign them out of other applications too." />
+			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email ?? true} hint="Turn this on only if the provider controls its users’ email addresses. If this option is off, Keystone creates no accounts for the provider’s users. People whose accounts were created through SCIM then can’t sign in with the provider either." />
+			<Check label="Sign people out of the provider too" name="saml_sign_out" defaultChecked={provider?.saml_sign_out} hint="When people sign out of Keystone, they are also signed out of the provider. The provider may then sign them out of other applications too." />
 			<Check label="Encrypt assertions" name="saml_encryption" defaultChecked={provider?.saml_encryption} hint="After you turn this on, the provider must reload Keystone’s metadata. The provider must encrypt with AES-GCM." />
 			<GroupSettings provider={provider} claim="Attribute that lists the groups" />
 		</>

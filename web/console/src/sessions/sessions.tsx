@@ -45,7 +45,7 @@ export function Sessions() {
 						{sessions.length > 0 ? (
 							<Table sessions={sessions} chosen={ends ? chosen : undefined} choose={choose} />
 						) : (
-							<Empty title={next ? "No results so far. Search further." : "No results"} />
+							<Empty title={next ? "No results so far. Choose “Older” to search older sessions." : "No results"} />
 						)}
 						{(next || after) && (
 							<nav className="pages" aria-label="Pages">

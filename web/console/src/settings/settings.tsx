@@ -180,7 +180,7 @@ function SettingSheet({ setting, all, changeable, close }: { setting: Setting; a
 				<p>{value || "Not set"}</p>
 			)}
 			{configured !== undefined && configured !== value && (
-				<Note>A node's own configuration has a different value: {configured || "nothing"}. Keystone used the node's value only when the cluster first started.</Note>
+				<Note>A node's own configuration has a different value for this setting: {configured || "(empty)"}. That value has no effect now. Keystone used it only when the cluster first started.</Note>
 			)}
 			{!fed && <p className="hint">On the command line: keystone settings set {name}=VALUE</p>}
 		</Sheet>

@@ -25,21 +25,21 @@ export function SiteAccounts({ site }: { site: Schemas["Site"] }) {
 		label: "Disable an account",
 		icon: UserX,
 		danger: true,
-		question: `${site.name} disables the account when it imports its next feed, unless the account is the site's last local administrator.`,
+		question: `The account is disabled when ${site.name} imports its next feed (its copy of users and applications). A feed never disables the site's last local administrator.`,
 		fields: choose(local),
 		run: async (entered) => {
 			const { effective } = await must(call.POST("/api/v1/admin/sites/{id}/accounts/disable", { params, body: { account: entered.text("account") } }));
-			return <Receipt effective={effective}>The next feed disables the account.</Receipt>;
+			return <Receipt effective={effective}>The site will disable the account when it imports its next feed.</Receipt>;
 		},
 	};
 	const release: Action = {
 		label: "Release an account",
 		icon: UserCheck,
-		question: `Let ${site.name} enable the account again after its next feed?`,
+		question: `Allow the administrators of ${site.name} to enable the account again? They can do so after the site has imported its next feed (its copy of users and applications).`,
 		fields: choose(disabled),
 		run: async (entered) => {
 			const { effective } = await must(call.POST("/api/v1/admin/sites/{id}/accounts/release", { params, body: { account: entered.text("account") } }));
-			return <Receipt effective={effective}>After the next feed, the site can enable the account.</Receipt>;
+			return <Receipt effective={effective}>The site's administrators can enable the account after the site has imported its next feed.</Receipt>;
 		},
 	};
 	return (
@@ -53,7 +53,7 @@ export function SiteAccounts({ site }: { site: Schemas["Site"] }) {
 								<AccountLine key={one.id} account={one} />
 							))}
 						</ul>
-						{total > accounts.length && <p className="quiet">The site has {count.format(total - accounts.length)} more accounts than fit into a report.</p>}
+						{total > accounts.length && <p className="quiet">This list omits {count.format(total - accounts.length)} of the site's accounts, because they did not fit into the site's report.</p>}
 					</>
 				)}
 			</Loaded>

@@ -13,13 +13,13 @@ export interface Concern {
 
 // reasons are the values of a site's attention. The center decides which apply, so that it can count and filter all sites.
 export const reasons: Record<string, Concern> = {
-	paused: { label: "Paused", tone: "bad", advice: "This cluster was restored from a backup, so feeds to the site are paused. Repeat any revocations that were made after the backup, then resume the site." },
-	expired: { label: "Expired", tone: "bad", advice: "The site refuses users from the center until it gets a new feed or an extension." },
-	unconfirmed: { label: "May have expired", tone: "bad", advice: "The site's last confirmed feed has expired, and the site has not reported that it imported a newer feed." },
+	paused: { label: "Paused", tone: "bad", advice: "This cluster was restored from a backup, so it has stopped sending updates (feeds) to the site. Repeat any revocations that were made after the backup, and then choose “Resume”." },
+	expired: { label: "Expired", tone: "bad", advice: "The site's feed (its copy of users and applications) has expired. Users from this cluster can't sign in there until the site gets a new feed or an extension." },
+	unconfirmed: { label: "May have expired", tone: "bad", advice: "The last feed (copy of users and applications) that the site confirmed has expired. The site may have imported a newer feed without reporting it." },
 	audit_fork: { label: "Audit fork", tone: "bad", advice: "The site's audit log contradicts its earlier reports. Ask the site's administrator whether the site was restored from a backup." },
-	ending: { label: "Past half time", tone: "warn", advice: "The site's feed is more than halfway to its expiry. Check the site's connection to this center, or import a new feed file at the site." },
-	no_feed: { label: "No feed yet", tone: "warn", advice: "Download the first feed, and take it to the site." },
-	disabled_applications: { label: "Applications disabled", tone: "warn", advice: "Some applications are disabled at the site. Either they need a variable that the site doesn't have, or the site cannot enforce one of their restrictions." },
+	ending: { label: "Past half time", tone: "warn", advice: "The site's feed (its copy of users and applications) has passed half of its lifetime. Check the site's connection to this cluster, or import a new feed file at the site." },
+	no_feed: { label: "No feed yet", tone: "warn", advice: "Download the site's first feed (its copy of users and applications), and take the file to the site." },
+	disabled_applications: { label: "Applications disabled", tone: "warn", advice: "Some applications are disabled at the site. This happens if an application uses a variable that is not set for the site. It also happens if the site can't enforce one of the application's restrictions." },
 	missing_secrets: { label: "Secrets missing", tone: "warn", advice: "Some applications have no secret at the site yet, so they don't work there. Run this at the site: keystone site secrets FOLDER" },
 	audit_gap: { label: "Audit gap", tone: "warn", advice: "Some entries of the site's audit log are missing." },
 	older_release: { label: "Older release", tone: "warn", advice: "Upgrade the site." },

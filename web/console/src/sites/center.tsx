@@ -58,7 +58,7 @@ export const importReport: Action = {
 const rotateKey: Action = {
 	label: "Replace the key",
 	icon: RefreshCw,
-	question: "Sign feeds with a new key? The old key signs the new key, so sites accept the new key automatically with their next feed.",
+	question: "Replace the key that signs the feeds (the data that is sent to sites)? Sites trust the new key automatically when they import their next feed, because Keystone signs the new key with the old key.",
 	run: async () => {
 		const { fingerprint } = await must(call.POST("/api/v1/admin/site-key/rotate"));
 		return <Note tone="good">The key is replaced. The new fingerprint is {fingerprint}.</Note>;

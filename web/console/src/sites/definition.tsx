@@ -46,7 +46,7 @@ export function SelectedFields({ chosen }: { chosen?: Selected }) {
 			<Picker legend="Applications" name="clients" source={clientSource} chosen={chosen?.clients} hint="Applications are sent without their secrets. The site creates its own secrets." />
 			<details open={Boolean(chosen?.admin_groups.length)}>
 				<summary>Administrators of the site</summary>
-				<Picker legend="Admin groups" name="admin_groups" source={groupSource} chosen={chosen?.admin_groups} hint="Members of these groups become administrators of the site. They also need an account at the site, through one of the groups or roles that you have selected." />
+				<Picker legend="Admin groups" name="admin_groups" source={groupSource} chosen={chosen?.admin_groups} hint="Members of these groups become administrators of the site. This field does not copy their accounts to the site, so they must also have one of the groups or roles above." />
 			</details>
 		</>
 	);
@@ -71,11 +71,11 @@ export function LimitFields({ limits }: { limits?: Limits }) {
 				/>
 			</div>
 			<div className="pair">
-				<Field label="Days by extension code" name="max_extension" {...days} defaultValue={(limits?.max_extension ?? 14 * day) / day} hint="An extension code from the center can keep a feed valid for up to this much longer. Enter 0 to turn extension codes off." />
-				<Field label="Days in an emergency" name="emergency_extension" {...days} defaultValue={(limits?.emergency_extension ?? 0) / day} hint="Two site administrators together can extend an expired feed by up to this much time. Enter 0 to turn this off." />
+				<Field label="Days by extension code" name="max_extension" {...days} defaultValue={(limits?.max_extension ?? 14 * day) / day} hint="If the site can't get a new feed, you can extend its current feed with a code. Enter the maximum number of extra days. Enter 0 to turn extension codes off." />
+				<Field label="Days in an emergency" name="emergency_extension" {...days} defaultValue={(limits?.emergency_extension ?? 0) / day} hint="Two of the site's administrators together can extend an expired feed without a code. Enter the maximum number of extra days, or 0 to turn emergency extensions off." />
 			</div>
 			<Check label="Send no password hashes" name="no_passwords" defaultChecked={limits?.no_passwords} hint="People sign in with a passkey, or with a password that only the site has." />
-			<Check label="People keep all their roles and groups" name="all_roles" defaultChecked={limits?.all_roles} hint="If this option is off, a person's role or group is copied only if you selected it here, or if one of the site's applications needs it." />
+			<Check label="People keep all their roles and groups" name="all_roles" defaultChecked={limits?.all_roles} hint="If this option is off, the site gets only the roles and groups that you selected here, and those that its applications need." />
 			<Lines label="Security settings" name="settings" values={pairLines(limits?.settings)} placeholder="MAX_LOGIN_ATTEMPTS=3" hint="One setting on each line. The site uses these values instead of this cluster's values." />
 		</>
 	);

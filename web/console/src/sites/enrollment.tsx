@@ -66,7 +66,7 @@ function Request({ made }: { made: boolean }) {
 								</button>
 							</div>
 							<Fingerprint of="site" text={fingerprint} />
-							<p className="hint">The center shows this fingerprint too. Compare the two fingerprints with the center's administrator, for example by phone. Don't compare them over the channel that you used to send the request.</p>
+							<p className="hint">Ask the center's administrator whether the center shows the same fingerprint, for example by phone. Don't ask over the channel that you used to send the request.</p>
 						</Outcome>
 					)}
 				</Loaded>
@@ -109,8 +109,8 @@ function Join({ done }: { done: (feed: Feed) => void }) {
 						send={(entered) => must(call.POST("/api/v1/admin/center/feed", { body: { content: checked.content, fingerprint: entered.text("fingerprint"), offline: entered.checked("offline") } }))}
 					>
 						<Field label="Fingerprint of the center" name="fingerprint" required pattern=".*\S.*" hint="Enter the fingerprint that the center's administrator gave you. Don't copy the fingerprint shown above. That fingerprint comes from the feed file, and the file could be forged." />
-						<Check label="This site has no link to the center" name="offline" hint="You then transfer feeds and reports as files. You can change that later." />
-						<p>After this cluster joins, registration is turned off and the center's password rules apply here. A local account is renamed if an account from the center has the same name.</p>
+						<Check label="This site has no link to the center" name="offline" hint="Without a network link, you carry the center's feeds and this site's reports back and forth as files. You can turn the link on later." />
+						<p>After this cluster joins, people can no longer register here, and the center's password rules apply. If a local account has the same name as an account from the center, Keystone renames the local account.</p>
 					</Form>
 				</Outcome>
 			) : (

@@ -30,7 +30,7 @@ export function Exposed({ site }: { site: Site }) {
 	return (
 		<Card title="Passwords sent to this site">
 			<p>Anybody who steals the site's machines can try to crack the password hashes there, and then use the passwords at this center. {!retired && "If the machines are stolen, retire the site, and then reset the passwords here."}</p>
-			{restored && <Note tone="warn">This center was restored from a backup. The list omits people whose accounts were first copied to the site after the backup was made.</Note>}
+			{restored && <Note tone="warn">This center was restored from a backup. This list therefore shows only the people whose accounts were copied to the site before that backup was made.</Note>}
 			{retired && resets && <Actions actions={[due && resetAll(site)]} />}
 			<Loaded query={query} size="6rem">
 				{() =>
@@ -61,7 +61,7 @@ const resetAll = (site: Site): Action => ({
 	label: "Reset the passwords",
 	icon: KeyRound,
 	danger: true,
-	question: `${site.name} may know these people's passwords. Reset all these passwords, and sign the people out? You get one link for each person, which lets that person choose a new password. Stay on this page until you have saved the links.`,
+	question: `Reset these people's passwords, and sign the people out? Their passwords may have been exposed at ${site.name}. For each person, you get a link for choosing a new password. Stay on this page until you have saved the links.`,
 	run: async () => {
 		const part = (cursor?: string) => must(call.POST("/api/v1/admin/sites/{id}/exposed/reset", { params: { path: { id: site.id } }, body: { cursor } }));
 		const touched: Person[] = [];

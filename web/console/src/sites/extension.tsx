@@ -17,7 +17,7 @@ const hour = 3600;
 export const extensionCode = (site: Schemas["Site"]): Action => ({
 	label: "Create an extension code",
 	icon: CalendarPlus,
-	question: `The code extends the current feed of ${site.name}, and works once. You can read it out over the phone.`,
+	question: `With this code, ${site.name} can use its current feed (its copy of users and applications) for longer. The code can be used once. You can read the code out over the phone.`,
 	fields: <Field label="Days" name="days" type="number" min={1} step={1} hint={`Leave it empty for the maximum of ${duration(site.max_extension)}.`} autoFocus />,
 	run: async (entered) => {
 		const body = { duration: Number(entered.text("days")) * 24 * hour };
@@ -42,7 +42,7 @@ function Revocations({ made: { revocations, revocation_count: total } }: { made:
 	}
 	return (
 		<>
-			<p>The site has not confirmed these revocations. Read this list to the site's administrator too, who can then block these people at the site.</p>
+			<p>The site has not confirmed these revocations. Read this list out along with the code, so that the site's administrator can block these people.</p>
 			<ul className="lines">
 				{revocations.map(({ id, kind, name, change }) => (
 					<li key={id}>
@@ -76,7 +76,7 @@ const emergency = ({ emergency_extension: seconds, emergency_requested_by: first
 	label: first ? "Confirm the emergency extension" : "Request an emergency extension",
 	icon: Siren,
 	danger: true,
-	question: `Extend the feed by ${duration(seconds)} without the center? If the center has disabled people since the last feed, they can then sign in here again. Two administrators must confirm the extension. Each feed can be extended this way only once.`,
+	question: `Extend the expired feed by ${duration(seconds)} without a code from the center (your main cluster)? Users from the center can then sign in here again, even those who were disabled after the feed was created. Two administrators must confirm the extension. Each feed can be extended this way only once.`,
 	run: async () => {
 		const status = await must(call.POST("/api/v1/admin/center/emergency-extension"));
 		return status.extensions.emergency_used ? extended(status) : <Note>A second administrator must now sign in and confirm on this page, within an hour.</Note>;

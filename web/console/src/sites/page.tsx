@@ -112,7 +112,7 @@ const downloadFeed = (site: Site): Action => ({
 const resume = (site: Site): Action => ({
 	label: "Resume",
 	icon: CirclePlay,
-	question: `Send feeds to ${site.name} again? First make sure that nobody retired the site after the backup was made. Also repeat all revocations that were made after the backup.`,
+	question: `Send updates (feeds) to ${site.name} again? This cluster was restored from a backup, so later changes were lost. First make sure that nobody retired the site after the backup. Also repeat all revocations that were made after the backup.`,
 	run: async () => <Receipt effective={(await must(call.POST("/api/v1/admin/sites/{id}/resume", pathOf(site.id)))).effective}>{site.name} gets feeds again.</Receipt>,
 });
 
@@ -120,7 +120,7 @@ const retire = (site: Site): Action => ({
 	label: "Retire",
 	icon: PowerOff,
 	danger: true,
-	question: `Retire ${site.name} permanently? It gets no more feeds, so ${people(site.people)} would lose access there. If the site is connected to the center, the site deletes all data that it received from the center. Otherwise, people can sign in there until its feed expires.`,
+	question: `Retire ${site.name} permanently? The site gets no more updates (feeds), and ${people(site.people)} would lose access there. If the site is connected to this cluster, the site deletes all data that came from here. If the site is offline, people can sign in there until its current feed expires.`,
 	fields: (
 		<>
 			<Holdings id={site.id} />
@@ -135,7 +135,7 @@ const retire = (site: Site): Action => ({
 		const admitsUntil = deadline && Date.parse(deadline) > Date.now() && exactly(deadline);
 		return (
 			<Note tone={admitsUntil ? "warn" : "good"}>
-				{site.name} is retired. {admitsUntil && `If the site can't reach the center, users from the center can still sign in at the site, until ${admitsUntil} at the latest.`}
+				{site.name} is retired. {admitsUntil && `If the site is offline, this cluster's users can still sign in there until ${admitsUntil} at the latest.`}
 			</Note>
 		);
 	},
@@ -156,7 +156,7 @@ function Overview({ site }: { site: Site }) {
 						["Version", site.version],
 					]}
 				/>
-				<p className="hint">A revocation takes effect at the site when the site imports its next feed, or at the latest when its current feed expires. The revocation is listed as pending until the site confirms it in a report.</p>
+				<p className="hint">A revocation takes effect at the site when the site imports its next feed (its copy of users and applications). If no feed arrives, the revocation takes effect when the current feed expires. The revocation is listed as pending until the site confirms it in a report.</p>
 			</Card>
 			<Card title="What travels">
 				<Facts
@@ -186,7 +186,7 @@ function Overview({ site }: { site: Site }) {
 function Blocks({ site: { blocks = [], block_count: total } }: { site: Site }) {
 	return (
 		<Card title="Blocks">
-			<p>A block stops a person from signing in at that site only, and only that site can lift the block. To disable the person everywhere, open the person's page.</p>
+			<p>A blocked person can't sign in at this site, but can still sign in elsewhere. Only the site itself can lift a block. To disable the person everywhere, open the person's page.</p>
 			<BlockList blocks={blocks} />
 			{total > blocks.length && <p className="quiet">The site has {count.format(total - blocks.length)} more.</p>}
 		</Card>

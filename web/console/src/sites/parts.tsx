@@ -50,7 +50,7 @@ export function BlockList({ blocks }: { blocks: Schemas["SiteBlock"][] }) {
 				<li key={id}>
 					<span>
 						{username ? <Link href={`/users?open=${id}`}>{username}</Link> : `${id} (no account here)`} {review && <Badge tone="warn">To review</Badge>}{" "}
-						<span className="quiet">{review ? "This person's access was revoked, but a restore of the center undid the revocation." : reason}</span>
+						<span className="quiet">{review ? "This person's access was revoked. The revocation was lost when the center (your main cluster) was restored from a backup." : reason}</span>
 					</span>
 					<Time at={at} />
 				</li>

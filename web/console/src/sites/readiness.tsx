@@ -21,12 +21,12 @@ export function Readiness({ id }: { id: string }) {
 	const listed = query.data?.pages.flatMap((page) => page.people) ?? [];
 	const { ready = 0, not_ready: notReady = 0 } = query.data?.pages[0] ?? {};
 	return (
-		<Card title="Who could not sign in today">
+		<Card title="Who would be unable to sign in today">
 			<Loaded query={query} size="6rem">
 				{() => (
 					<>
 						<p>
-							{count.format(ready)} of {people(ready + notReady)} could sign in at this site. {notReady > 0 && "Fix the other people's accounts before the site goes offline, because most fixes reach the site only with its next feed."}
+							{count.format(ready)} of {people(ready + notReady)} could sign in at this site. {notReady > 0 && "The people below could not. Fix their accounts before the site goes offline, because most fixes reach the site only with its next update (feed)."}
 						</p>
 						<ul className="lines roomy">
 							{listed.map((person) => (
@@ -49,7 +49,7 @@ const endCredentials = (user: User): Action => ({
 	label: "End credentials at sites",
 	icon: KeyRound,
 	danger: true,
-	question: `Sign ${user.username} out at all sites, and revoke the credentials that work only at sites? These credentials are passwords, second factors, API keys, device passwords and links. Nothing changes at the center.`,
+	question: `Sign ${user.username} out at all sites, and revoke the credentials that work only at sites? This includes passwords, second factors, API keys, device passwords and links. The person's credentials in this cluster keep working.`,
 	run: async () => {
 		await must(call.DELETE("/api/v1/admin/users/{id}/site-credentials", { params: { path: { id: user.id } } }));
 		return <Note tone="good">Each site revokes these credentials when it imports its next feed.</Note>;
@@ -67,7 +67,7 @@ export function UserSites({ user }: { user: User }) {
 		<Card title="Sites">
 			{data.password_set_at && (
 				<p>
-					A password for sites was {data.may_choose_password ? "chosen" : "saved"} on {exactly(data.password_set_at)}. It does not work at the center.
+					A password for sites was {data.may_choose_password ? "chosen" : "saved"} on {exactly(data.password_set_at)}. That password works only at sites, not in this cluster.
 				</p>
 			)}
 			<ul className="lines roomy">

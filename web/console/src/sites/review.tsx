@@ -25,19 +25,19 @@ export function Review({ manages }: { manages: boolean }) {
 	}
 	return (
 		<Card title="Review after a restore">
-			<p>Restoring the backup undid some revocations, so sites have blocked the affected people. Repeat those revocations first, and then lift the blocks.</p>
+			<p>Some revocations were lost when this cluster was restored from a backup. Sites have therefore blocked the affected people from signing in. Repeat those revocations first, and then lift the blocks.</p>
 			<ul className="lines roomy">
 				{data.people.map(({ id, username, sites, lifted }) => (
 					<li key={id}>
 						<span>
 							{username ? <Link href={`/users?open=${id}`}>{username}</Link> : `${id} (no account here)`} <span className="quiet">{sites.join(", ")}</span>
 						</span>
-						{lifted ? <Badge tone="good">Lifted with the next feed</Badge> : manages && username && <Actions actions={[lift("Lift", `Allow ${username} to sign in at all sites again?`, { users: [id] })]} />}
+						{lifted ? <Badge tone="good">Will be lifted with the next feed</Badge> : manages && username && <Actions actions={[lift("Lift", `Allow ${username} to sign in at all sites again?`, { users: [id] })]} />}
 					</li>
 				))}
 			</ul>
 			{manages && data.people.some((person) => !person.lifted) && (
-				<Actions actions={[lift("Lift for everybody", "Lift all blocks that the restore caused at sites? This includes blocks that no site has reported yet. If a site's administrator has blocked somebody, that block stays.", { everybody: true })]} />
+				<Actions actions={[lift("Lift for everybody", "Lift all blocks that the restore caused at sites? This includes blocks that no site has reported yet. Blocks that a site's administrator has set are not lifted.", { everybody: true })]} />
 			)}
 		</Card>
 	);

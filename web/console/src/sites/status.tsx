@@ -19,7 +19,7 @@ import { BlockList, ShowMore, byCursor, dated, people } from "./parts";
 const verdicts: Record<string, [tone: Tone, title: string, meaning: string]> = {
 	applying: ["plain", "The first feed is being applied.", "Users from the center can sign in after the feed has been applied."],
 	valid: ["good", "The feed is valid.", "Users from the center can sign in until the feed expires."],
-	ending: ["warn", "More than half of the feed's lifetime has passed.", "Get a new feed before it expires, or users from the center will be refused."],
+	ending: ["warn", "More than half of the feed's lifetime has passed.", "Get a new feed (the copy of users and applications) before the current feed expires. Otherwise, users from the center can no longer sign in here."],
 	expired: ["bad", "The feed has expired.", "Users from the center are refused until you import a new feed or extend this one. Local accounts keep working."],
 	clock_behind: ["bad", "This site's clock shows a time that is earlier than the feed's creation time.", "Users from the center are refused until you correct the clock."],
 	retired: ["bad", "The center has retired this site.", "All data from the center is removed. Local accounts keep working."],
@@ -50,8 +50,8 @@ export function ThisSite({ status }: { status: Status }) {
 						facts={[
 							["Made", dated(status.as_of)],
 							["Valid until", status.state !== "retired" && dated(status.valid_until)],
-							["People", `${count.format(status.people)} fed, ${count.format(status.local_people)} local`],
-							["Passkeys", status.shares_passkeys ? "The center's passkeys work here" : "The center's passkeys don't work here"],
+							["People", `${count.format(status.people)} from the center, ${count.format(status.local_people)} local`],
+							["Passkeys", status.shares_passkeys ? "Passkeys that people added at the center work here" : "Passkeys that people added at the center don't work here"],
 						]}
 					/>
 					{manages && <Actions actions={[importFeed, downloadReport]} />}
@@ -77,7 +77,7 @@ export function FeedOutcome({ feed }: { feed: Schemas["FeedImport"] }) {
 const importFeed: Action = {
 	label: "Import a feed",
 	icon: Upload,
-	question: "To create the feed, the center's administrator opens this site's page in the center's console, or runs: keystone site feed",
+	question: "Get the feed file from an administrator of the center (your main cluster). That administrator downloads the file from this site's page in the console there, or runs: keystone site feed",
 	fields: <FileField label="Feed file" hint="Nothing changes if the file is damaged, outdated or meant for another site." />,
 	run: async (entered) => {
 		const feed = await must(call.POST("/api/v1/admin/center/feed", { body: { content: await contentOf(entered) } }));
@@ -116,7 +116,7 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 	const turnOff: Action = {
 		label: "Turn the link off",
 		icon: Link2Off,
-		question: "Stop fetching feeds from the center? The center's revocations then take effect here only when somebody imports a feed or when the current feed expires.",
+		question: "Stop fetching feeds from the center? Revocations will then reach this site only when somebody imports a feed file. Without a new feed, people whose access was revoked can sign in here until the current feed expires.",
 		run: async () => {
 			await setLink("");
 			return <Note tone="good">The link is off.</Note>;
@@ -126,7 +126,7 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 		<Card title="Center">
 			{status.link_problem && (
 				<Note tone="warn">
-					<strong>The site can't reach the center, and keeps trying:</strong> {status.link_problem}
+					<strong>This site can't reach the center (your main cluster), but keeps trying. The last error was:</strong> {status.link_problem}
 				</Note>
 			)}
 			<Facts
@@ -141,7 +141,7 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 				<>
 					<Actions actions={[change, status.link !== "" && turnOff]} />
 					<p className="hint">
-						If the center was reinstalled, <Link href="/sites?open=join">join it again</Link>.
+						If the center was reinstalled, <Link href="/sites?open=join">join the center again</Link>.
 					</p>
 				</>
 			)}
@@ -152,7 +152,7 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 function AwaitingSecrets({ clients }: { clients: string[] }) {
 	return (
 		<Card title="Applications that await a secret">
-			<p>Secrets are never sent to sites. Open each application, and create a secret that works at this site.</p>
+			<p>The center (your main cluster) never sends client secrets to sites. Open each application, and create a secret that works at this site.</p>
 			<ul className="lines roomy">
 				{clients.map((id) => (
 					<li key={id}>
@@ -182,7 +182,7 @@ function Blocks() {
 	};
 	return (
 		<Card title="Blocks">
-			<p>A block immediately stops a person from signing in at this site. New feeds do not lift a block. The center sees the block in the next report.</p>
+			<p>A block immediately stops a person from signing in at this site. New feeds do not lift a block. This site's next report tells the center (your main cluster) about the block.</p>
 			<Loaded query={query} size="2.5rem">
 				{() => <BlockList blocks={blocks} />}
 			</Loaded>

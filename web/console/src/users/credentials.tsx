@@ -110,8 +110,8 @@ function Password({ user }: { user: User }) {
 		<Card title="Password">
 			<p>
 				{directory ? `The directory ${directory} checks the password.` : `${name} has ${user.no_password ? "no" : user.site_password ? "a site" : "a"} password.`}{" "}
-				{user.fed && `${user.site_password ? "It" : "A password that you set here"} works only at this site, until the password changes at the center. `}
-				{linked ? `There is an unused link, which is valid until ${exactly(linked)}.` : !directory && allows(user, "create_setup_link") && "You can create a link that lets them choose their own password."}
+				{user.fed && `${user.site_password ? "That password" : "A password that you set here"} works only at this site. It stops working when the person's password changes at the center (your main cluster). `}
+				{linked ? `There is an unused link, which is valid until ${exactly(linked)}.` : !directory && allows(user, "create_setup_link") && "You can create a link that lets this person choose a password."}
 				{user.setup_link_delivery && (user.setup_link_delivery === "failed" ? " The email with the link was not sent. Create a new link." : " The email with the link has not been sent yet.")}
 			</p>
 			{!directory && !allows(user, "set_password") && !allows(user, "create_setup_link") && (
@@ -136,7 +136,7 @@ function Factors({ user }: { user: User }) {
 		label: "Remove all",
 		icon: Smartphone,
 		danger: true,
-		question: `Remove all second factors of ${name}? Use this if the person has lost their second factors. All sessions end, and ${user.fed ? "they may need a setup code" : "the password is enough"} to sign in.`,
+		question: `Remove all second factors of ${name}? Use this if the person has lost their second factors. All of the person's sessions end. ${user.fed ? "The person may then need a setup code to sign in." : "The person can then sign in with the password alone."}`,
 		loss: { kind: "user", name: user.id, action: "remove_factors" },
 		run: async () => {
 			const { effective } = await must(call.DELETE("/api/v1/admin/users/{id}/factors", path));
@@ -147,7 +147,7 @@ function Factors({ user }: { user: User }) {
 		label: "Remove one",
 		icon: Trash2,
 		danger: true,
-		question: `Remove one second factor of ${name}? This also ends the sessions that were started with that factor.`,
+		question: `Which second factor do you want to remove from the account of ${name}? Removing the factor also ends the sessions that were started with that factor.`,
 		fields: <Select label="Factor" name="factor" options={factors.map((factor) => [factor.id, `${kinds[factor.kind] ?? factor.kind}: ${factor.name ?? factor.phone ?? `added ${exactly(factor.created_at)}`}`])} />,
 		run: async (entered) => {
 			const { effective } = await must(call.DELETE("/api/v1/admin/users/{id}/factors/{factor_id}", { params: { path: { id: user.id, factor_id: entered.text("factor") } } }));
@@ -173,7 +173,7 @@ function Factors({ user }: { user: User }) {
 						) : (
 							<p className="quiet">None.</p>
 						)}
-						{user.needs_setup_code && <Note tone="warn">{name} needs a second factor. To set one up at this site, they need a setup code.</Note>}
+						{user.needs_setup_code && <Note tone="warn">{name} needs a second factor. To set up a second factor at this site, the person needs a setup code.</Note>}
 						<Actions
 							actions={[
 								user.needs_setup_code && user.is_active && !user.blocked && allows(user, "create_setup_code") && setupCodeAction(user),

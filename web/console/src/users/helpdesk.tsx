@@ -16,7 +16,7 @@ const lifetimes = [1, 4, 24].map((hours): [string, string] => [String(hours * 36
 export const oneTimeCodeAction = (user: User): Action => ({
 	label: "Create a one-time code",
 	icon: Ticket,
-	question: `Make sure that the request really comes from ${nameOf(user)}. The code replaces their second factor for one sign-in. Their second factors are not removed.`,
+	question: `Make sure that the request really comes from ${nameOf(user)}. The person can use the code once, instead of a second factor. The account keeps its second factors.`,
 	fields: <Select label="Valid for" name="expires_in" options={lifetimes} autoFocus />,
 	run: async (entered) => {
 		const { code, expires_at: until } = await must(call.POST("/api/v1/admin/users/{id}/one-time-code", { ...pathOf(user), body: { expires_in: entered.number("expires_in") } }));
@@ -34,7 +34,7 @@ export const oneTimeCodeAction = (user: User): Action => ({
 export const lockAction = (user: User): Action => ({
 	label: "Lock",
 	icon: Lock,
-	question: `Lock ${nameOf(user)} until an administrator unlocks the account? Their sessions, API keys and device passwords end. A new password does not unlock the account, and the help desk can't unlock it.`,
+	question: `Lock ${nameOf(user)} until an administrator unlocks the account? Keystone ends the person's sessions, and revokes their API keys and device passwords. A new password does not unlock the account, and the help desk can't unlock it.`,
 	loss: { kind: "user", name: user.id, action: "lock" },
 	run: async () => {
 		const { effective } = await must(call.POST("/api/v1/admin/users/{id}/lock", pathOf(user)));
@@ -52,7 +52,7 @@ export const offboardAction = (user: User): Action => ({
 		const ended = await must(call.POST("/api/v1/admin/users/{id}/offboard", pathOf(user)));
 		return (
 			<div className="fields">
-				<Receipt effective={ended.effective}>{nameOf(user)} is off-boarded. The following was removed:</Receipt>
+				<Receipt effective={ended.effective}>{nameOf(user)} is off-boarded. Keystone removed these items:</Receipt>
 				<Ended of={ended} />
 				<UnconfirmedDevices devices={ended.unconfirmed_devices} />
 			</div>
@@ -88,7 +88,7 @@ function Ended({ of }: { of: Schemas["Offboarding"] }) {
 			/>
 			{ownSessions.length > 0 && <Note tone="warn">These applications may keep a session of their own, so check them too: {joined(ownSessions)}.</Note>}
 			{of.made_for_others.length > 0 && (
-				<Note tone="warn">This person created credentials for others. Review these credentials, because they still work: {joined(of.made_for_others.map((one) => `${titleOf(one)} of ${partyName(one.owner)}`))}.</Note>
+				<Note tone="warn">This person created credentials for others. These credentials still work, so review them: {joined(of.made_for_others.map((one) => `${titleOf(one)} of ${partyName(one.owner)}`))}.</Note>
 			)}
 		</>
 	);

@@ -15,8 +15,8 @@ const sources: Record<string, string> = { administrator: "an administrator", sci
 
 const suspended: Record<string, string> = {
 	ended: "has ended",
-	provider_disabled: "has no effect, because the provider is turned off",
-	not_linked: "has no effect, because the account is not linked to the provider",
+	provider_disabled: "has no effect, because the identity provider is turned off",
+	not_linked: "has no effect, because the account is not linked to the identity provider",
 };
 
 // termsOf says who gave a membership, until when, and why it does not count.

@@ -111,7 +111,7 @@ function NewUserFields() {
 			{administers && (
 				<FieldGroup legend="How they get in" name="entry">
 					<Check type="radio" name="entry" value="link" label="With an invitation" hint="You get a link that lets the person choose a password or a passkey." checked={invited} onChange={() => invite(true)} />
-					<Check type="radio" name="entry" value="password" label="With a password from you" checked={!invited} onChange={() => invite(false)} />
+					<Check type="radio" name="entry" value="password" label="With a password that you give them" checked={!invited} onChange={() => invite(false)} />
 				</FieldGroup>
 			)}
 			{!invited && (
