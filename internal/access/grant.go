@@ -65,7 +65,7 @@ func GrantExchange(m Moment, s *Subject, client *iam.Client, source Rights, poss
 		allowed = Filter(allowed, func(audience string) bool { return !settings.IsOwnAudience(audience) })
 	}
 	if len(allowed) == 0 {
-		return Rights{}, iam.Errorf(iam.InvalidTarget, "The client can't exchange this token, because none of the client's audiences is allowed for the exchange.")
+		return Rights{}, iam.Errorf(iam.InvalidTarget, "The client can't exchange this token. Keystone is the client's only audience, but the client can't use this token at Keystone.")
 	}
 	audience, err := narrowAudience(settings, allowed, ask.Audience)
 	return Rights{Scope: scope, Audience: audience, Seconds: min(source.Seconds, tokenSeconds(client, settings.AccessSeconds))}, err

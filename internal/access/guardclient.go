@@ -34,7 +34,7 @@ func (a *Actor) cannotGetServiceRoles(c iam.Client) *obstacle {
 	if len(c.ServiceRoles) == 0 {
 		return nil
 	}
-	return a.lacksClientsOrUsers("the client's tokens carry the roles that its field service_roles lists")
+	return a.lacksClientsOrUsers("the client's own tokens carry the roles in its service_roles field")
 }
 
 func (a *Actor) lacksClientsOrUsers(because string) *obstacle {
@@ -42,7 +42,7 @@ func (a *Actor) lacksClientsOrUsers(because string) *obstacle {
 }
 
 func decidesForPeople(a *Actor, _ Target) *obstacle {
-	return a.lacksClientsOrUsers("this change decides what people may do at the application")
+	return a.lacksClientsOrUsers("this change affects people's permissions in the application")
 }
 
 // couldDropItsRules refuses an actor who could get around OpenClient by deleting a client and creating it again.
@@ -50,7 +50,7 @@ func couldDropItsRules(a *Actor, t Target) *obstacle {
 	if !t.client.HasAccessRules() && t.client.SAML == nil {
 		return nil
 	}
-	return a.lacksClientsOrUsers("its access rules, claims or SAML settings decide what people may do at the application")
+	return a.lacksClientsOrUsers("the client has access rules, claims or SAML settings that control people's permissions in the application")
 }
 
 // clientEffects classifies the fields of a client, also of a new one, that are rights of people. Changing one needs admin:users
@@ -59,7 +59,7 @@ var clientEffects = []struct {
 	because string
 	has     func(old, next *iam.Client) bool
 }{
-	{"changing allowed_groups or allowed_roles would admit more people", admitsMore},
+	{"this change to allowed_groups or allowed_roles would let more people use the application", admitsMore},
 	{"an LDAP or RADIUS client can check people's passwords and read their profiles", func(old, next *iam.Client) bool {
 		return old.Protocol != next.Protocol || old.Passwords != next.Passwords
 	}},
@@ -70,19 +70,19 @@ var clientEffects = []struct {
 		return next.SudoGroup != old.SudoGroup
 	}},
 	{"anybody can reach the paths in open_paths without signing in", func(old, next *iam.Client) bool { return len(iam.Without(next.OpenPaths, old.OpenPaths)) > 0 }},
-	{"turning second_factor off would admit people with a password alone", func(old, next *iam.Client) bool { return old.SecondFactor && !next.SecondFactor }},
-	{"claims decide what people may do at the application", func(old, next *iam.Client) bool {
+	{"turning second_factor off would let people sign in with only a password", func(old, next *iam.Client) bool { return old.SecondFactor && !next.SecondFactor }},
+	{"the claims field controls people's permissions in the application", func(old, next *iam.Client) bool {
 		return len(old.Claims)+len(next.Claims) > 0 && !reflect.DeepEqual(old.Claims, next.Claims)
 	}},
-	{"keycloak_tokens, service_roles and role_names decide what people and the client may do at applications", func(old, next *iam.Client) bool {
+	{"the fields keycloak_tokens, service_roles and role_names control the permissions that people and this client have in applications", func(old, next *iam.Client) bool {
 		return old.KeycloakTokens != next.KeycloakTokens || !slices.Equal(old.ServiceRoles, next.ServiceRoles) || !slices.Equal(old.RoleNames, next.RoleNames)
 	}},
 	{"changing limit_roles or token_roles would reveal more of the users' roles to the application", namesMoreRoles},
-	{"saml.attributes decide what people may do at the application", func(old, next *iam.Client) bool {
+	{"the saml.attributes field controls people's permissions in the application", func(old, next *iam.Client) bool {
 		mine, theirs := samlAttributesOf(old), samlAttributesOf(next)
 		return len(iam.Without(mine, theirs))+len(iam.Without(theirs, mine)) > 0
 	}},
-	{"saml.name_id decides which account people sign in to at the application", func(old, next *iam.Client) bool {
+	{"the application uses the value of saml.name_id to find each person's account", func(old, next *iam.Client) bool {
 		return !old.ID.IsZero() && nameIDOf(old) != nameIDOf(next)
 	}},
 }
@@ -136,7 +136,7 @@ func givenToClient(a *Actor, t Target) *obstacle {
 	}
 	how := "that gives"
 	if next.Trusted {
-		how = "this change, or being a trusted client, gives the client"
+		how = "either this change or the is_trusted setting gives the client"
 	}
 	o := cmp.Or(a.cannotGive(how, gets), a.cannotOpenFirstParty(before, next), a.cannotAssociate(before, next), a.cannotLeaseCache(old, next))
 	if next.WaivesSecondFactor() && (reopened || !old.WaivesSecondFactor()) {
@@ -209,7 +209,7 @@ func (a *Actor) cannotLeaseCache(old, next iam.Client) *obstacle {
 	if old.CacheLease || !next.CacheLease || a.holds.Grants(iam.ScopeAdminCluster) {
 		return nil
 	}
-	return forbidden(iam.ScopeAdminCluster, "a client with cache_lease can delay revocations in the whole cluster")
+	return forbidden(iam.ScopeAdminCluster, "cache_lease lets the client cache token checks, which can delay revocations in the whole cluster")
 }
 
 // cannotReach guards the services and scopes that people's tokens reach through a client. Whoever gets the codes at a new place

@@ -182,7 +182,7 @@ func removedFromUser(a *Actor, t Target) *obstacle {
 // provider gives it back at the next sign-in, so the actor could remove it, reset the password, and wait.
 func (a *Actor) cannotRemoveProvided(u iam.User, roles, groups []iam.ID) *obstacle {
 	isLocal := func(id iam.ID) bool { return !u.IsMember(id) || TermsOf(a.at.State, u, id).Provider.IsZero() }
-	const how = "at their next sign-in, their identity provider would restore"
+	const how = "the person's next sign-in through their identity provider would restore"
 	return cmp.Or(
 		a.cannotGiveRoles(how, slices.DeleteFunc(slices.Clone(roles), isLocal)),
 		a.cannotGiveGroups(how, slices.DeleteFunc(slices.Clone(groups), isLocal)),

@@ -48,7 +48,7 @@ func managerRemovesNoProvided(a *Actor, t Target) *obstacle {
 	if !t.user.IsMember(t.group.ID) || TermsOf(a.at.State, t.user, t.group.ID).Provider.IsZero() {
 		return nil
 	}
-	return &obstacle{code: iam.Forbidden, because: "an identity provider has put " + nameOf(t.user) + " into it", remedy: "Ask an administrator of that provider."}
+	return &obstacle{code: iam.Forbidden, because: "an identity provider added " + nameOf(t.user) + " to the group", remedy: "Ask an administrator of that provider."}
 }
 
 // managerAddsNoDisabled keeps a manager from giving groups back to somebody who was off-boarded. It is a check of ChangeMembers, which is
@@ -72,7 +72,7 @@ func managerDoesNotOutstay(a *Actor, t Target) *obstacle {
 	}
 	for _, m := range a.reachableGroups(t.group.ID) {
 		if slices.Contains(managers, m.ID) {
-			return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time, and the members would still manage the group after your time as manager ends", remedy: remedy}
+			return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time, and new members would remain its managers after that time", remedy: remedy}
 		}
 	}
 	return nil
@@ -117,7 +117,7 @@ func invitesNoAdministrators(a *Actor, t Target) *obstacle {
 	if !a.protection.GivesAdministration(t.group.ID) {
 		return nil
 	}
-	return &obstacle{code: iam.Forbidden, because: "it gives administrative or support rights", remedy: "Create each user, and invite them by name."}
+	return &obstacle{code: iam.Forbidden, because: "the group gives administrative or support rights", remedy: "Create each user yourself, and send each user a personal invitation."}
 }
 
 // invitesNobodyToSudo keeps a forwarded invitation from making a stranger root. A group whose members could add themselves to a sudo
@@ -126,7 +126,7 @@ func invitesNobodyToSudo(a *Actor, t Target) *obstacle {
 	if !a.leadsToSudo(t.group.ID) {
 		return nil
 	}
-	return &obstacle{code: iam.Forbidden, because: "its members can get sudo on Linux hosts", remedy: "Add each person to the group by name."}
+	return &obstacle{code: iam.Forbidden, because: "the group's members can use sudo on Linux hosts", remedy: "Add each person to the group by name."}
 }
 
 // leadsToSudo remembers its answers, because one command may check a thousand invitations.

@@ -22,7 +22,7 @@ func (d Decision) Refusal(u iam.User) error {
 	case UserBlocked, FeedExpired, ClockBehindFeed:
 		return d.SiteRefusal(iam.AccountDisabled)
 	case OwnerWithdrawn:
-		return iam.Errorf(iam.AccountDisabled, "The directory that owns this account is disabled or deleted: ask an administrator.")
+		return iam.Errorf(iam.AccountDisabled, "The directory that checks this account's password is disabled or deleted: ask an administrator.")
 	case UserLocked:
 		return LockRefusal(u.LockedUntil)
 	case AddressUnconfirmed:
@@ -61,9 +61,9 @@ func (d Decision) Reason(client *iam.Client) string {
 	case UserBlocked:
 		return "The person is blocked at this site."
 	case FeedExpired:
-		return "This site's feed has expired, so users from the center can't sign in."
+		return "Users from the center can't sign in, because this site's copy of their accounts (the feed) has expired."
 	case ClockBehindFeed:
-		return "This site's clock is earlier than the creation time of the site's feed, so users from the center can't sign in."
+		return "Users from the center can't sign in. This site's copy of their accounts (the feed) is dated in the future, according to the site's clock."
 	}
 	var refusal *iam.Error
 	if errors.As(d.Refusal(iam.User{}), &refusal) {

@@ -12,13 +12,13 @@ var remedies = map[Decision]string{
 	UserDisabled:       "Enable the account.",
 	UserExpired:        "Extend the account, or remove its expiry.",
 	UserLocked:         "Unlock the account, or wait until the lock ends.",
-	OwnerWithdrawn:     "Enable the directory, or set the owner of the account to local.",
+	OwnerWithdrawn:     "Enable the directory, or set the account's owner to \"local\" so that Keystone checks the password.",
 	AddressUnconfirmed: "Have the person confirm their email address, or mark it as verified.",
 	SecondFactorUnset:  "Have the person set up a passkey or an authenticator app on their account page.",
 	ClientDisabled:     "Enable the application.",
 	ThirdPartyWebsite:  "Make the application first-party: set first_party (--first-party).",
 	UserBlocked:        "Lift the block with keystone site unblock.",
-	FeedExpired:        "Import a new feed, restore the network link to the center, or extend the feed with keystone site extend.",
+	FeedExpired:        "Import a new feed (the site's copy of the user accounts), or repair the network link to the center. You can also extend the current feed with keystone site extend.",
 	ClockBehindFeed:    "Set the clock of this site.",
 }
 
@@ -70,9 +70,9 @@ func lapsedWayIn(r *store.Reader, u iam.User, client *iam.Client) string {
 		case MembershipEnded:
 			return what + " has ended."
 		case MembershipProviderDisabled:
-			return what + " does not count while the identity provider " + p.Name + " is disabled."
+			return what + " gives no access while the identity provider " + p.Name + " is disabled."
 		default:
-			return what + " does not count, because the account is not linked to the identity provider that granted it."
+			return what + " gives no access. The membership came from an identity provider, and the account is not linked to that provider."
 		}
 	}
 	return ""

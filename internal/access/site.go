@@ -34,7 +34,7 @@ func AdmitByFeed(term iam.FeedTerm, now iam.Time) Decision {
 var siteRefusals = map[Decision]string{
 	UserBlocked:     "The account is blocked at this site: ask an administrator here.",
 	FeedExpired:     "This site's feed has expired, so its copy of the user accounts is too old to use. Ask an administrator to import a new feed or to extend the current one.",
-	ClockBehindFeed: "This site's clock is earlier than the creation time of its feed (its copy of the user accounts). Ask an administrator to correct the clock.",
+	ClockBehindFeed: "This site's copy of the user accounts (the feed) is dated in the future, according to the site's clock. Ask an administrator to correct the clock.",
 }
 
 // SiteRefusal is the refusal for a decision that only a site makes, and nil for all others.
@@ -58,7 +58,7 @@ func MayAddPasskey(r *store.Reader, u iam.User) error {
 		return nil
 	}
 	if term, _ := r.FeedTerm(); term.SharesPasskeys {
-		return iam.Errorf(iam.Forbidden, "Set up passkeys for this account at the center. This site receives them with its next feed.")
+		return iam.Errorf(iam.Forbidden, "Set up passkeys for this account at the center. This site receives the passkeys with its next update (feed) from the center.")
 	}
 	return nil
 }

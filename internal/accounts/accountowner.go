@@ -44,7 +44,7 @@ func (s *Service) planTransfer(ctx context.Context, u iam.User, named *string, b
 	case err != nil:
 		return nil, iam.Unavailable(time.Second, "The directory cannot be reached: run keystone provider test to find out why.")
 	case !found:
-		return nil, iam.Invalid("owner", "must be a directory with exactly one entry that matches the account. Keystone searches by email address, or by username if the account has no email address")
+		return nil, iam.Invalid("owner", "must be a directory that has exactly one entry for this user. Keystone searches by email address. If the user has no email address, Keystone searches by username")
 	}
 	return &fsm.NewOwner{Link: &iam.Link{User: u.ID, Provider: p.ID, Subject: entry.Subject, Account: entry.Account()}}, nil
 }

@@ -15,7 +15,7 @@ import (
 // groupsNamed returns the ids of the groups with these names.
 func groupsNamed(r *store.Reader, names []string) (ids []iam.ID, err error) {
 	if len(names) > iam.MaxGroupsOfUser {
-		return nil, iam.Invalid("groups", "must be at most %d for one user", iam.MaxGroupsOfUser)
+		return nil, iam.Invalid("groups", "must have at most %d entries for one user", iam.MaxGroupsOfUser)
 	}
 	for i, name := range names {
 		g, exists := r.GroupByName(norm.NFC.String(name))

@@ -66,7 +66,7 @@ func (s *Service) importPart(ctx context.Context, origin fsm.Origin, batch *fsm.
 // crash between two of them the batch comes again, and what is there already is the same.
 func (s *Service) importParts(ctx context.Context, origin fsm.Origin, batch *fsm.ImportBatch, dryRun bool) (out fsm.ImportOutcome, index uint64, err error) {
 	if batch.OnConflict == iam.ConflictFail {
-		return out, 0, iam.Errorf(iam.PayloadTooLarge, "If on_conflict is \"fail\", a batch can have at most %d rows and 250 KiB, because it is imported in one step. Split the batch into smaller batches.", iam.MaxImportRows)
+		return out, 0, iam.Errorf(iam.PayloadTooLarge, "With on_conflict set to \"fail\", Keystone imports a batch in one step. Such a batch can have at most %d rows and 250 KiB. Split it into smaller batches.", iam.MaxImportRows)
 	}
 	parts := batch.Split()
 	for i, part := range parts {
@@ -174,7 +174,7 @@ func (s *Service) LinkImported(rows []fsm.ImportedUser, identities map[iam.ID][]
 		for _, one := range theirs {
 			l, problem := importedLink(providers, row.User.ID, one)
 			if problem == "" && len(row.Links) == iam.MaxImportedIdentities {
-				problem = fmt.Sprintf("there are more than %d authenticator apps, so the remaining apps were not imported", iam.MaxImportedIdentities)
+				problem = fmt.Sprintf("there are more than %d linked identities, so the remaining identities were not imported", iam.MaxImportedIdentities)
 			}
 			if problem != "" {
 				left[row.User.ID] = append(left[row.User.ID], iam.FieldError{Field: "linked_identities", Message: problem})
@@ -197,7 +197,7 @@ func importedLink(providers []iam.Provider, user iam.ID, one iam.ImportedIdentit
 		subject, problem = one.Subject, ""
 	}
 	if problem != "" {
-		return l, "the ID that the user has at " + p.Name + " " + problem
+		return l, "the user's ID at the identity provider " + p.Name + " " + problem
 	}
 	account, _ := iam.TidyText(one.Account, 255)
 	return iam.Link{User: user, Provider: p.ID, Subject: subject, Account: account}, ""

@@ -89,7 +89,7 @@ func (s *Service) RevokeInvitation(ctx context.Context, o fsm.Origin, by By, id 
 		}) {
 			return nil
 		}
-		return iam.Errorf(iam.NotFound, "There is no such invitation to a group that you manage. It may be used up, withdrawn or expired.")
+		return iam.Errorf(iam.NotFound, "The groups that you manage have no such invitation. The invitation may be used up, withdrawn or expired.")
 	}); err != nil {
 		return 0, err
 	}

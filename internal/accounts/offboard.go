@@ -42,7 +42,7 @@ func (s *Service) Offboard(ctx context.Context, t Target) (ended Offboarding, in
 
 func (s *Service) describeOffboarding(u iam.User) (o Offboarding, err error) {
 	if u.Fed {
-		return o, iam.Errorf(iam.Conflict, "This account is managed by the center, so off-board the person at the center. To stop them from signing in at this site right away, block them here.")
+		return o, iam.Errorf(iam.Conflict, "The center (your main cluster) manages this account, so off-board the person there. To stop their sign-ins at this site right away, block the person here.")
 	}
 	err = s.State.Read(func(r *store.Reader) error {
 		m := access.Moment{State: r, Now: s.Login.Now(), Version: access.Latest}

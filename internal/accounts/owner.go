@@ -40,7 +40,7 @@ func (s *Service) OwnerOf(ctx context.Context, origin fsm.Origin, c *token.Claim
 // MayChangeFactors refuses somebody who may not change how the account is opened: by factors, linked identities or its address.
 func (s *Service) MayChangeFactors(ctx context.Context, o Owner) error {
 	if o.Limited {
-		return iam.Errorf(iam.Forbidden, "This token is not allowed to change how its user signs in. Use the account page or a trusted client, or get a token with all of the user's scopes through a password login.")
+		return iam.Errorf(iam.Forbidden, "This token is not allowed to change how its user signs in. Use the account page or a trusted client. You can also log in with the password to get a token that has all of the user's scopes.")
 	}
 	return s.JustLoggedIn(ctx, o)
 }

@@ -53,7 +53,7 @@ func (s *Service) ChangePassword(ctx context.Context, c PasswordChange) (ended i
 // newPassword hashes what a user wants as the new password, if the policy allows it.
 func (s *Service) newPassword(ctx context.Context, field string, user iam.User, password string) (fsm.NewPassword, error) {
 	if directory := s.Login.PasswordAt(user); directory != "" {
-		return fsm.NewPassword{}, iam.Errorf(iam.Conflict, "The password of this account is managed by %s. Change it there, or ask an administrator to set the account's owner to \"local\" so that Keystone manages the password.", directory)
+		return fsm.NewPassword{}, iam.Errorf(iam.Conflict, "The password of this account is managed by %s. Change it there. If Keystone should manage the password instead, ask an administrator to set the account's owner to \"local\".", directory)
 	}
 	password = secret.Normal(password)
 	if err := s.policy().Check(field, password, user.Username, user.Email); err != nil {

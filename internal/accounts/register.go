@@ -107,7 +107,7 @@ func (s *Service) Register(ctx context.Context, origin fsm.Origin, n NewUser, by
 func (s *Service) mayCreate(by iam.Permissions, n NewUser, u iam.User) error {
 	if byNobody := n.Self || (!by.All && len(by.Scopes) == 0); byNobody {
 		if n.Roles != nil || len(n.Groups) > 0 || u.Verified {
-			return iam.Errorf(iam.Forbidden, "Only an administrator can give a new account roles, groups or a verified address.")
+			return iam.Errorf(iam.Forbidden, "Only an administrator can create an account that has roles, groups or a verified email address.")
 		}
 		return nil
 	}

@@ -50,7 +50,7 @@ func (s *Service) endKeptPassword(ctx context.Context, t Target, user iam.User) 
 		return false, err
 	}
 	if directory := s.Login.PasswordAt(user); directory != "" {
-		return true, iam.Errorf(iam.Conflict, "The password no longer works at sites, but it still works in %s: change it there.", directory)
+		return true, iam.Errorf(iam.Conflict, "The password no longer works at your sites, but %s still accepts it. Change the password in that directory.", directory)
 	}
 	return true, iam.Errorf(iam.Conflict, "This person needs no reset link: they can choose a new password for sites on their account page.")
 }

@@ -123,7 +123,7 @@ func (looksSection) prune(ctx context.Context, x *run) error {
 		return err
 	}
 	for _, one := range doomed {
-		about := "leaves out " + cmp.Or(one.client.ClientID, "the organization's") + ", which cannot be deleted"
+		about := "has no entry for " + cmp.Or(one.client.ClientID, "the organization") + ", but its branding cannot be deleted"
 		if stop := x.refused("looks", about, changeLook(ctx, x, one, iam.Look{})); stop != nil {
 			return stop
 		}

@@ -62,7 +62,7 @@ func updateFromJSON[R state.Row, S any](kind resource.Kind[R, S]) func(context.C
 	return func(ctx context.Context, e resource.Edit, key string, change []byte) error {
 		var spec S
 		if json.Unmarshal(change, &spec, json.RejectUnknownMembers(true)) != nil {
-			return iam.Invalid("change", "must be a valid body of a PATCH request for this kind of resource")
+			return iam.Invalid("change", "must have the same format as the body of a PATCH request for this resource")
 		}
 		_, err := kind.Update(ctx, e, key, spec)
 		return err

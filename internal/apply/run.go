@@ -110,7 +110,7 @@ func (x *run) refusal() error {
 }
 
 func (x *run) interrupted() string {
-	return fmt.Sprintf("Applying the configuration stopped after %d changes. Apply it again to continue.", len(x.result.Changes))
+	return fmt.Sprintf("Keystone stopped after %d changes. Apply the configuration again to continue.", len(x.result.Changes))
 }
 
 // followsFromMissing tells whether an entry was refused because it names something that could not be created. That would only be noise.

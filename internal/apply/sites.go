@@ -79,7 +79,7 @@ func shortenSite(spec *api.SiteSpec) {
 // remarkOnNewSite skips the entries that cannot add a site, so that one file serves before an enrollment and after a retirement.
 func remarkOnNewSite(s *resource.Service, spec api.SiteSpec) (note string, skip bool) {
 	if spec.Request == "" {
-		return "has not been added to this center, so its entry is ignored. Put the site's enrollment request into the entry as \"request\", or run keystone site add.", true
+		return "has not been added to this center, so its entry is ignored. Put the site's enrollment request into the entry's \"request\" field, or run keystone site add.", true
 	}
 	_ = s.State.Read(func(r *store.Reader) error { // planning the entry reports a state that cannot be read
 		if known, _ := site.RequestedSite(r, spec.Request); known.Retired() {

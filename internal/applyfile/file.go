@@ -127,7 +127,7 @@ func Parse(name string, text []byte, secrets Secrets) (*File, error) {
 func parseYAML(text []byte) (root *yaml.Node, _ *Problem) {
 	for i, line := range bytes.Split(text, []byte("\n")) {
 		if !utf8.Valid(line) || bytes.IndexByte(line, 0) >= 0 {
-			return nil, &Problem{i + 1, "is not UTF-8: save the file in that encoding"}
+			return nil, &Problem{i + 1, "is not valid UTF-8: save the file as UTF-8"}
 		}
 	}
 	for documents := yaml.NewDecoder(bytes.NewReader(text)); ; {

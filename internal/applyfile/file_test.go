@@ -80,7 +80,7 @@ func TestProblemsNameLineAndCause(t *testing.T) {
 		"scopes: []\n---\nroles: []":             "f:2: begins a second YAML document",
 		"scopes: []\nscopes: []":                 "f:2: scopes is already on line 1",
 		"scopes:\n\t- name: a":                   "f:2: is indented with a tab",
-		"scopes:\n  - name: M\xfcller":           "f:2: is not UTF-8",
+		"scopes:\n  - name: M\xfcller":           "f:2: is not valid UTF-8",
 		"```yaml\nscopes: []\n```":               "f:1: has a Markdown code fence",
 		"settings:\n  A:\u00a0a\n  B: b":         "f:2: has a no-break space",
 		"scopes:\n  -\n":                         "f:2: scopes[0] is empty",
@@ -100,7 +100,7 @@ func TestProblemsNameLineAndCause(t *testing.T) {
 		entry + "client_secret: hunter2":         "f:3: clients[a].client_secret must be {file: PATH} or {env: NAME}",
 		entry + "client_secret: *hunter2":        "f:3: refers to a YAML anchor that does not exist",
 		entry + "client_secret: !hunter2":        "f:3: clients[a].client_secret has a YAML tag",
-		entry + "client_secret: {env: hunter2}":  "f:3: clients[a].client_secret names a variable that is not set",
+		entry + "client_secret: {env: hunter2}":  "f:3: clients[a].client_secret refers to an environment variable that is empty or not set",
 		entry + "client_secret: {file: hunter2}": "f:3: clients[a].client_secret names a file that does not exist",
 	} {
 		_, err := applyfile.Parse("f", []byte(text), secrets)

@@ -32,7 +32,7 @@ func (d *decoder) secret(n *yaml.Node, path string, depth int) any {
 	switch source, name := n.Content[0].Value, n.Content[1].Value; source {
 	case "env":
 		if text = strings.TrimSpace(d.secrets.Env(name)); text == "" {
-			return d.fail(n, path, "names a variable that is not set, or empty")
+			return d.fail(n, path, "refers to an environment variable that is empty or not set")
 		}
 	case "file":
 		content, err := d.secrets.File(name)
@@ -56,7 +56,7 @@ func unreadable(err error, limit string) string {
 	case errors.Is(err, fs.ErrNotExist):
 		return "does not exist: relative paths are resolved from the folder of this file"
 	case errors.Is(err, fs.ErrPermission):
-		return "this user may not read"
+		return "the current user has no permission to read"
 	}
 	return "is a folder, is larger than " + limit + ", or cannot be read"
 }

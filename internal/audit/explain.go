@@ -46,12 +46,12 @@ var explanations = map[iam.Cause]string{
 	iam.CauseNoMasterSecret:         "The phone or laptop uses TLS 1.2 without Extended Master Secret, so no session keys can be made. Update the device's operating system.",
 	iam.CauseEAPMethod:              "The phone or laptop uses neither PEAP with MSCHAPv2 nor EAP-TTLS with PAP.",
 	iam.CauseEAPHandshake:           "The TLS handshake failed. Usually the phone or laptop does not trust the server's certificate.",
-	iam.CauseWorkloadIssuer:         "The workload's token names no issuer, or names an issuer that the client does not trust.",
+	iam.CauseWorkloadIssuer:         "The workload's token has no issuer, or the client does not trust that issuer.",
 	iam.CauseWorkloadKeys:           "The keys of the workload's issuer could not be fetched. The server's log says why.",
 	iam.CauseWorkloadSignature:      "The signature of the workload's token matches none of the platform's keys that Keystone knows. If you pasted the keys into the client's settings, paste the current keys.",
 	iam.CauseWorkloadAudience:       "The workload's token must have Keystone's public URL as its only audience.",
 	iam.CauseWorkloadTime:           "The workload's token has expired, or is not valid yet.",
-	iam.CauseWorkloadSubject:        "The workload's token names a subject (sub) that the client does not trust.",
+	iam.CauseWorkloadSubject:        "The client does not trust the subject (sub) of the workload's token.",
 	iam.CauseWorkloadClaim:          "A claim of the workload's token doesn't have the value that the client requires.",
 	iam.CauseWrongClientSecret:      "The application's secret, assertion or certificate is wrong.",
 	iam.CauseClientAddress:          "The application may not be used from this address.",
@@ -66,7 +66,7 @@ var explanations = map[iam.Cause]string{
 
 	iam.CauseUserBlocked:     "The person is blocked at this site.",
 	iam.CauseFeedExpired:     "This site's copy of the center's users (its feed) has expired.",
-	iam.CauseClockBehindFeed: "This site's clock is earlier than the creation time of its feed (its copy of the center's users).",
+	iam.CauseClockBehindFeed: "This site's copy of the center's users (its feed) is dated in the future, according to the site's clock.",
 
 	iam.Cause(access.UserExpired):         "The account has expired.",
 	iam.Cause(access.AddressUnconfirmed):  "The email address is not confirmed.",

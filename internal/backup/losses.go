@@ -63,8 +63,8 @@ func consequences(s *store.Store, foreign bool) (out Consequences, err error) {
 // credentialRemedies say what to do about the kinds of credentials that a restore does not keep.
 var credentialRemedies = map[iam.CredentialType]string{
 	iam.TypeAPIKey:         "Some of these keys may have been revoked after the backup. To review the keys, run keystone api-key suspended. Then run keystone api-key resume with their IDs, or with --all.",
-	iam.TypeDevicePassword: "Review and resume them together with the API keys. To list them, run keystone api-key suspended.",
-	iam.TypeSSHCertificate: "Users run keystone ssh login again.",
+	iam.TypeDevicePassword: "Review and resume device passwords in the same way as API keys. To list both, run keystone api-key suspended.",
+	iam.TypeSSHCertificate: "Users must run keystone ssh login again.",
 	iam.TypeSetupLink:      "Create new links with keystone user invite or keystone user reset-link.",
 	iam.TypeOneTimeCode:    "Create new codes with keystone user one-time-code.",
 	iam.TypeSetupCode:      "Create new codes with keystone site setup-code.",
@@ -79,25 +79,25 @@ func credentialLosses(m access.Moment) (all []Loss) {
 
 // issuedLosses are the sessions and short-lived secrets, which are not in the table of credentials.
 func issuedLosses(c store.Census) []Loss {
-	const signIn = "Users sign in again."
+	const signIn = "Users must sign in again."
 	return []Loss{
 		{"session", "application sessions", c.Sessions, Ended, signIn},
 		{"browser_session", "browser sessions", c.Browsers, Ended, signIn},
 		{"imported_session", "imported sessions", c.LegacySessions, Ended, signIn},
-		{"known_device", "remembered devices", c.KnownDevices, Ended, "Users are asked for their second factor again."},
+		{"known_device", "remembered devices", c.KnownDevices, Ended, "Keystone will ask these users for their second factor again."},
 		{"device_request", "device sign-ins in progress", c.DeviceRequests, Ended, "Users must start the sign-in on the device again."},
-		{"password_reset_link", "emailed password reset links", c.Tickets[iam.ResetPassword], Ended, `Users choose "Forgot password" again.`},
-		{"email_confirmation_link", "email confirmation links", c.Tickets[iam.VerifyEmail], Ended, "Users ask for a new link."},
-		{"email_change_link", "links to change an email address", c.Tickets[iam.ChangeEmail], Ended, "Users change their address again."},
-		{"sent_code", "codes sent by email or SMS", c.Tickets[iam.EmailCode] + c.Tickets[iam.SMSCode], Ended, "Users ask for a new code."},
+		{"password_reset_link", "emailed password reset links", c.Tickets[iam.ResetPassword], Ended, `Users must choose "Forgot password" again.`},
+		{"email_confirmation_link", "email confirmation links", c.Tickets[iam.VerifyEmail], Ended, "Users must ask for a new link."},
+		{"email_change_link", "links to change an email address", c.Tickets[iam.ChangeEmail], Ended, "Users must request the change of their email address again."},
+		{"sent_code", "codes sent by email or SMS", c.Tickets[iam.EmailCode] + c.Tickets[iam.SMSCode], Ended, "Users must ask for a new code."},
 	}
 }
 
 // hostReviews are what Linux hosts rely on, and what the state has as it was. It can't know what changed later.
 func hostReviews(c store.Census) []Loss {
 	return []Loss{
-		{"ssh_key", "SSH keys", c.SSHKeys, Review, "If an SSH key was removed after the backup, that key works again. Remove each such key with keystone ssh key remove, or lock its owner down."},
-		{"posix_name", "POSIX names", c.PosixNames, Review, "Users and groups that were created after the backup are gone. Their POSIX names are free again, but Linux hosts may still refer to these names. Assign " +
+		{"ssh_key", "SSH keys", c.SSHKeys, Review, "If an SSH key was removed after the backup, that key works again. Remove each such key with keystone ssh key remove, or lock down the key's user."},
+		{"posix_name", "POSIX names", c.PosixNames, Review, "Users and groups that were created after the backup are gone. Their POSIX names are free again, but Linux hosts may still use these names. Assign " +
 			"these names again with keystone user set-posix and keystone group update."},
 	}
 }
@@ -106,7 +106,7 @@ func hostReviews(c store.Census) []Loss {
 func authorityReviews(r *store.Reader) []Loss {
 	_, hasAuthority := r.Authority()
 	_, hasSSHAuthority := r.SSHAuthority()
-	const isBack = "If you replaced this authority after the backup, its old key is in use again. In that case, run "
+	const isBack = "If you replaced this authority after the backup, the cluster now uses the old key again. In that case, run "
 	return []Loss{
 		{"authority_key", "certificate authority for LDAP and RADIUS", oneIf(hasAuthority), Review, isBack + "keystone authority replace."},
 		{"ssh_authority_key", "SSH authority", oneIf(hasSSHAuthority), Review, isBack + "keystone ssh authority replace."},
@@ -138,11 +138,11 @@ func sealedLosses(r *store.Reader, c store.Census) []Loss {
 		{"mail_password", "password of the mail server", oneIf(settings.Mail.Password != ""), Lost, "Enter it again with keystone settings mail. No email is sent until then."},
 		{"authenticator_app", "authenticator apps", c.AuthenticatorApps, Lost, "Users must sign in with a recovery code and set up their authenticator app again."},
 		{"provider_secret", "secrets of identity providers", providers, Lost, "Enter each secret again; keystone provider list shows the providers."},
-		{"workload_bearer_token", "bearer tokens for the keys of workloads", bearerTokens, Lost, "Enter each token again with keystone client update --workload-bearer-token-file."},
-		{"radius_secret", "shared secrets of RADIUS clients", sharedSecrets, Lost, "Set each one again with keystone apply, or run keystone client rotate-secret and enter the new secret on the devices."},
-		{"wifi_password", "device passwords for Wi-Fi with PEAP", c.WiFiPasswords, Lost, "Users must create new device passwords. If you resume their old device passwords, those work only with PAP and EAP-TTLS."},
+		{"workload_bearer_token", "bearer tokens for fetching the keys of workload issuers", bearerTokens, Lost, "Enter each token again with keystone client update --workload-bearer-token-file."},
+		{"radius_secret", "shared secrets of RADIUS clients", sharedSecrets, Lost, "Set each secret again with keystone apply. Or create a new secret with keystone client rotate-secret, and enter it on the devices."},
+		{"wifi_password", "device passwords for Wi-Fi with PEAP", c.WiFiPasswords, Lost, "Users must create new device passwords. You can resume the old device passwords, but the old passwords then work only with PAP and EAP-TTLS."},
 		{"webhook_key", "webhook signing keys", webhooks, Lost, "Run keystone webhook rotate-key for each webhook, and give its receiver the new key."},
-		{"signal_authorization", "authorization headers for shared signals", receivers, Lost, "Each receiver must set the authorization header of its stream again."},
+		{"signal_authorization", "authorization headers for shared signals", receivers, Lost, "Each receiver of shared signals must set the authorization header in its stream configuration again."},
 		{"saml_key", "SAML signing keys", len(r.SAMLKeys()), Lost, "Run keystone saml rotate, and give each SAML application the new certificate."},
 		{"authority_key", "certificate authority for LDAP and RADIUS", oneIf(hasAuthority), Lost, "The cluster creates a new authority. Run keystone authority export, and give the output to each application and device."},
 		{"ssh_authority_key", "SSH authority", oneIf(hasSSHAuthority), Lost, "The cluster creates a new authority. If a host doesn't fetch the new key itself, give it the output of keystone ssh authority export."},

@@ -258,7 +258,7 @@ func refusedKey(need Need) error {
 	if need == NeedPassphrase {
 		return errors.New("the passphrase does not open it")
 	}
-	return errors.New("the identity does not open it: it was encrypted for other recipients")
+	return errors.New("the identity (age private key) does not open it: the backup was encrypted for other recipients")
 }
 
 // plainly is a decoder whose errors are sentences.

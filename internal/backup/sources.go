@@ -62,7 +62,7 @@ func (s Standing) checkComplete(skipMissing bool) error {
 		return fmt.Errorf("the data of this node is %w or empty, and nothing intact was found: recover from another node, or restore a backup; nothing was changed", store.ErrDamaged)
 	case len(s.Missing) > 0 && !skipMissing:
 		return fmt.Errorf("the data of this node is %w, and no intact copy of the log entries %s was found. Use --with to add a backup or the data "+
-			"folder of another node, or give up those changes with --skip-missing; nothing was changed", store.ErrDamaged, s.MissingText())
+			"folder of another node. To recover without the changes in those entries, use --skip-missing; nothing was changed", store.ErrDamaged, s.MissingText())
 	}
 	return nil
 }
@@ -74,7 +74,7 @@ func (s Standing) checkSetUp(state *store.Store) error {
 		if _, found := reader.Settings(); found || len(s.Missing) == 0 {
 			return nil
 		}
-		return fmt.Errorf("every state file is %w, and the state cannot be rebuilt because the log lacks the entries %s: add a backup with --with, even "+
+		return fmt.Errorf("every state file is %w. The state cannot be rebuilt, because the log entries %s are missing. Use --with to add a backup, even "+
 			"an old one; nothing was changed", store.ErrDamaged, s.MissingText())
 	})
 }

@@ -109,7 +109,7 @@ func (u *Unpacked) prove() (err error) {
 		return err
 	}
 	if state.Index != u.Meta.Index || state.Term != u.Meta.Term || hexed(state.Hash) != u.Meta.StateHash {
-		return errors.New("it does not match the header of the backup")
+		return errors.New("its log position or hash does not match the header of the backup")
 	}
 	return s.Check()
 }

@@ -97,7 +97,7 @@ func (f *File) load(o Options) (sealed bool, err error) {
 		return false, err
 	}
 	if !both && !o.MayRollBack {
-		return false, errors.New("one of its meta pages is not valid, so the last write may be lost")
+		return false, errors.New("one of the file's two header pages (meta pages) is not valid, so the last write may be lost")
 	}
 	info, err := f.raw.Stat()
 	if err != nil {

@@ -79,7 +79,7 @@ func (w *Watched) Transaction() (uint64, error) {
 		return 0, err
 	}
 	if !both {
-		return 0, errors.New("one of its meta pages is not valid, so the last write may be lost")
+		return 0, errors.New("one of the file's two header pages (meta pages) is not valid, so the last write may be lost")
 	}
 	if _, err := w.raw.ReadAt(make([]byte, 1), int64(m.pages*m.pageSize)-1); err != nil {
 		return 0, unreadable(m.pages-1, err)

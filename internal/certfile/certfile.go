@@ -21,7 +21,7 @@ import (
 
 var (
 	errNoCertificate = errors.New("no certificate as PEM, DER or PKCS #7")
-	errLockedPFX     = errors.New("a .pfx archive that needs a password: take the certificates out with openssl pkcs12 -nokeys -in FILE")
+	errLockedPFX     = errors.New("a .pfx archive that needs a password: extract the certificates with openssl pkcs12 -nokeys -in FILE")
 )
 
 // Read returns the certificates in a file. The error names the file.
@@ -54,7 +54,7 @@ func parse(data []byte, password string) (found []*x509.Certificate, err error) 
 		switch block.Type {
 		case "CERTIFICATE", "X509 CERTIFICATE", "PKCS7", "CMS": // Windows labels PKCS #7 as a certificate
 			if more, problem = parseDER(block.Bytes, password); problem != nil {
-				problem = fmt.Errorf("a damaged certificate as entry %d: export it again", i+1)
+				problem = fmt.Errorf("a damaged certificate (entry %d in the file): export the certificate again", i+1)
 			}
 		case "":
 			more, problem = parseDER(block.Bytes, password)

@@ -169,7 +169,7 @@ func (m *Manager) Run(ctx context.Context) {
 func (m *Manager) answer() {
 	server := &http.Server{
 		Handler: m.issuer.HTTPChallengeHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			http.Error(w, "Nothing is served here without TLS.", http.StatusForbidden)
+			http.Error(w, "This server requires TLS: use https://.", http.StatusForbidden)
 		})),
 		ReadTimeout: 5 * time.Second, WriteTimeout: 10 * time.Second, MaxHeaderBytes: 8 << 10,
 		ErrorLog: slog.NewLogLogger(m.log.Handler(), slog.LevelDebug),

@@ -66,7 +66,7 @@ var meanings = []claim{
 	{name: "preferred_username", meaning: "Your username. It can change."},
 	{name: "name", meaning: "Your name."},
 	{name: "email", meaning: "Your email address."},
-	{name: "email_verified", meaning: "Whether you have confirmed that address."},
+	{name: "email_verified", meaning: "Whether you have confirmed your email address."},
 	{name: "iss", meaning: "The server that issued the token."},
 	{name: "aud", meaning: "The only application that may accept this token."},
 	{name: "iat", meaning: "When it was issued."},

@@ -13,12 +13,12 @@ const (
 
 var keysSuspendedText = text{
 	keysSuspended, warning, "API keys that do not work because a restore or a recovery has suspended them: %d.",
-	"Review these keys: they include any keys that were revoked after the backup. Then resume or discard each key.", "keystone api-key suspended", "guides/api-keys.html",
+	"Review these keys, because some of them may have been revoked after the backup. Then resume or discard each key.", "keystone api-key suspended", "guides/api-keys.html",
 }
 
 var devicePasswordsSuspendedText = text{
 	devicePasswordsSuspended, warning, "Device passwords that do not work because a restore or a recovery has suspended them: %d.",
-	"Review these passwords: they include any that were revoked after the backup. Then resume or discard each password.", "keystone api-key suspended", "guides/device-passwords.html",
+	"Review these passwords, because some of them may have been revoked after the backup. Then resume or discard each password.", "keystone api-key suspended", "guides/device-passwords.html",
 }
 
 func (e *examination) checkSuspendedKeys(r *store.Reader) {

@@ -26,47 +26,47 @@ const (
 
 var criticalAtCenter = []text{
 	{
-		sitesExpired, critical, "Sites that have an expired feed and therefore refuse this cluster's users: %d.",
+		sitesExpired, critical, "Sites that refuse this cluster's users, because their copy of these users (the feed) has expired: %d.",
 		"Send these sites a new feed, or repair their network link to the center. Retire sites that no longer exist.", "keystone site feed NAME", pageSiteFeeds + "#as-files",
 	},
 	{
-		sitesPaused, critical, "Sites that get no feeds, because this cluster was restored: %d.",
-		"Repeat any revocations and site retirements that were made after the backup. Then resume the remaining sites.", "keystone site resume NAME", pageSiteRecovery + "#after-a-restore-of-the-center",
+		sitesPaused, critical, "Sites that get no updates (feeds), because this cluster was restored from a backup: %d.",
+		"If you revoked access or retired sites after the backup, do so again. Then resume the feeds for the remaining sites.", "keystone site resume NAME", pageSiteRecovery + "#after-a-restore-of-the-center",
 	},
 }
 
 var warningsAtCenter = []text{
 	{
-		sitesEnding, warning, "Sites whose feed has used up more than half of its lifetime: %d.", "Send these sites a new feed, or repair their network link to the center.",
+		sitesEnding, warning, "Sites whose copy of this cluster's users (the feed) is more than halfway to its expiry: %d.", "Send these sites a new feed, or repair their network link to the center.",
 		"keystone site feed NAME", pageSiteFeeds + "#as-files",
 	},
 	{
-		sitesExposed, warning, "Recently retired sites that may still hold hashes of users' current passwords: %d.",
+		sitesExposed, warning, "Recently retired sites that may still store hashes of users' current passwords: %d.",
 		"Reset these passwords, unless you know that the sites' disks were erased.", "keystone site exposed NAME --reset", pageSiteRetiring,
 	},
 	{
 		siteLogsBroken, warning, "Sites whose audit log arrived with missing entries (a gap) or contradicting entries (a fork) in the last 30 days: %d.",
-		"Ask the sites' administrators for the cause. Restoring a site from a backup causes a fork. A gap appears if log entries expire before the site has reported them.", "keystone site audit NAME", "operator/site-watch.html",
+		"Ask each site's administrators what happened. Entries contradict each other after a site is restored from a backup. Entries are missing if they expired before the site sent them.", "keystone site audit NAME", "operator/site-watch.html",
 	},
 	{
-		clientKeysEnding, warning, "Clients whose keys, certificates or workload identity will permanently stop working at this center, because the clients are copied to a site: %d.",
-		"If one of these applications also signs in at the center, create a second client with different keys for use at the center. Do this before you finish the upgrade or send the next feed.",
+		clientKeysEnding, warning, "Clients whose credentials will permanently stop working at this center: %d. Their keys, certificates or workload identity will be sent to a site.",
+		"If an application also needs to authenticate at this center, create a second client for it with different keys. Do this before you finish the upgrade or send the next feed to the site.",
 		"keystone client create CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
-		clientKeysRefused, warning, "Clients that this center refuses because their keys, certificates or workload identity were sent to a site in the past: %d.",
+		clientKeysRefused, warning, "Clients that can't authenticate at this center: %d. Their keys, certificates or workload identity were sent to a site in the past.",
 		"Give each client new credentials that were never sent to a site, or disable the client.",
 		"keystone client update CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
-		inactiveAtCenter, warning, "KEYSTONE_INACTIVE_DAYS counts only sign-ins at this center, so it disables people who sign in only at sites.",
-		"Finish the upgrade, so that sign-ins at sites count too. Until then, turn this setting off, unless every user also signs in at the center.", "keystone settings unset KEYSTONE_INACTIVE_DAYS", "operator/site-passwords.html",
+		inactiveAtCenter, warning, "The setting KEYSTONE_INACTIVE_DAYS ignores sign-ins at sites. People who never sign in at this center will be disabled as inactive.",
+		"Finish the upgrade, so that sign-ins at sites count too. If some users sign in only at sites, turn this setting off until then.", "keystone settings unset KEYSTONE_INACTIVE_DAYS", "operator/site-passwords.html",
 	},
 }
 
 var nextAtCenter = []text{{
-	sitesWithoutFactor, next, "Sites that get the password hashes of users who can sign in without a second factor: %d.",
-	"Require a second factor for the roles whose users are copied to these sites. Then a thief can't use a site's password hashes to sign in here. Alternatively, stop sending password hashes to these sites.",
+	sitesWithoutFactor, next, "Sites that receive password hashes of users who need no second factor: %d.",
+	"A thief could crack a site's password hashes and sign in here. Require a second factor for the roles that are selected for these sites, or stop sending password hashes to these sites.",
 	"keystone role update ROLE --second-factor", pageSiteRetiring,
 }}
 

@@ -12,7 +12,7 @@ import (
 const appsDrift code = "authenticator_apps_drift"
 
 var appsDriftText = text{
-	appsDrift, warning, "The most recent codes from authenticator apps were all about %d seconds %s the cluster, so the cluster's clock is probably wrong.",
+	appsDrift, warning, "The cluster's clock is probably wrong. Recent sign-in codes show that users' authenticator apps are about %d seconds %s the cluster.",
 	"Correct the clocks of the nodes, preferably with NTP.", "", pageTrouble,
 }
 

@@ -85,11 +85,11 @@ var criticalTexts = []text{
 	{readOnly, critical, "The disks are full, so nothing can be changed.", "Free disk space. The nodes continue by themselves.", showStatus, pageTrouble},
 	{stateDiffers, critical, "Nodes whose data differs from this node's: %d.", "Make a backup, then replace the node that differs from the others.", showStatus, pageTrouble},
 	{nodeDown, critical, "Nodes that do not answer: %d.", "Start them, or remove them from the cluster.", showStatus, "operator/recovery.html"},
-	{nodeTrouble, critical, "Nodes that cannot work normally: %d.", "Check their disks and clocks. The cluster status shows the cause.", showStatus, pageTrouble},
+	{nodeTrouble, critical, "Nodes that cannot work normally: %d.", "Check the disks and clocks of these nodes. The cluster status shows the cause.", showStatus, pageTrouble},
 	{certificateExpired, critical, "The TLS certificate expired on %s.", "Replace the certificate files, or check the log to see why the renewal fails.", "", pageTLS},
 	{certificateMissing, critical, "The certificate authority has not issued a TLS certificate yet.", "Check the log to see why the certificate request fails.", "", pageTLS},
 	{
-		registrationIsAdmin, critical, "Anybody can create an account, and gets administrative rights with it.",
+		registrationIsAdmin, critical, "Anybody can create an account, and every new account gets administrative rights.",
 		"Close registration, or remove the administrative scopes from the role in DEFAULT_USER_ROLE.", closeSignUp, pageHardening,
 	},
 	{
@@ -118,7 +118,7 @@ var warningTexts = []text{
 	openedByHelpDeskText,
 	{certificateExpiring, warning, "The TLS certificate expires on %s.", "Replace the certificate files, or check the log to see why the renewal fails.", "", pageTLS},
 	{
-		samlCertificateEnding, warning, "Keystone's SAML certificate is valid only until %s.", "Publish the next certificate, and give it to every SAML application.",
+		samlCertificateEnding, warning, "Keystone's SAML certificate is valid only until %s.", "Create and publish a new certificate, and give it to every SAML application.",
 		"keystone saml rotate", "guides/saml.html",
 	},
 	{
@@ -139,15 +139,15 @@ var warningTexts = []text{
 		noTLS, warning, "Other machines reach this node without TLS, so passwords and tokens can be intercepted.",
 		"Give the node a certificate. If a proxy terminates TLS, add that proxy to KEYSTONE_TRUSTED_PROXIES instead.", "", pageTLS,
 	},
-	{noRedundancy, warning, "The cluster stops if one node fails. Nodes that vote: %d.", "Run three nodes.", "keystone cluster join-command", "operator/membership.html"},
+	{noRedundancy, warning, "The cluster stops if one node fails. Voting nodes: %d.", "Run three nodes.", "keystone cluster join-command", "operator/membership.html"},
 	{diskLow, warning, "Nodes with less than 1 GB of free disk space: %d.", "Free space, or keep fewer audit log entries.", showStatus, "operator/sizing.html"},
 	{
-		damagedCopies, warning, "Nodes that found damaged data and set it aside: %d.", "Check their disks. When all nodes are ready, delete the damaged-* folders in their data folders.",
+		damagedCopies, warning, "Nodes that found damaged data and set it aside: %d.", "Check the disks of these nodes. When all nodes are ready, delete the damaged-* folders in each node's data folder.",
 		showStatus, "operator/recovery.html",
 	},
 	{mixedVersions, warning, "The nodes run different versions.", "Finish the upgrade. New features work only after all nodes run the new version.", showStatus, "operator/upgrade.html"},
 	{
-		upgradeHeld, warning, "Nodes that hold back the upgrade with KEYSTONE_HOLD_COMMAND_VERSION: %d.",
+		upgradeHeld, warning, "Nodes whose setting KEYSTONE_HOLD_COMMAND_VERSION keeps the upgrade from finishing: %d.",
 		"New features and rules don't apply yet. Finish the upgrade, or go back to the previous release.", "keystone upgrade finish", "operator/upgrade.html",
 	},
 	{

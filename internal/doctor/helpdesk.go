@@ -9,8 +9,8 @@ import (
 const openedByHelpDesk code = "protected_opened_by_help_desk"
 
 var openedByHelpDeskText = text{
-	openedByHelpDesk, warning, "Protected users whose password or passkey was chosen with a link from the help desk: %d.",
-	"These users became protected after the link was created, and somebody at the help desk could have used the link. Give each " +
+	openedByHelpDesk, warning, "Protected users whose password or passkey was set through a link that the help desk created: %d.",
+	"The help desk created the link before these users became protected. Somebody at the help desk could have used the link. Give each " +
 		"user a new link yourself, and remove any passkeys that the user doesn't recognize.",
 	"keystone user invite NAME", "guides/help-desk.html",
 }

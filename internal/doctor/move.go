@@ -70,9 +70,9 @@ func (m *move) checkPasskeys(r *store.Reader) {
 	remedy := "Make sure that these users have another way to sign in, then remove their passkeys. Users can remove passkeys on their account page, or you can remove them on the user's page in the console."
 	kept := m.next
 	if kept.Domain = domain; kept.CheckDomain() == nil {
-		remedy = "Keep their passkeys by also setting KEYSTONE_PASSKEY_DOMAIN=" + domain + "."
+		remedy = "To keep these passkeys working, also set KEYSTONE_PASSKEY_DOMAIN=" + domain + "."
 	}
-	m.addEach("passkeys", iam.ScopeReadUsers, holders, "The change is refused, because passkeys work only for "+domain+". Users who have a passkey", remedy)
+	m.addEach("passkeys", iam.ScopeReadUsers, holders, "The change is refused, because the existing passkeys work only for "+domain+". Users who have a passkey", remedy)
 	m.effects[len(m.effects)-1].Blocks = true
 }
 
@@ -108,8 +108,8 @@ func (m *move) checkApplications(r *store.Reader) {
 		}
 	}
 	const scope = iam.ScopeReadClients
-	m.addEach("oidc_applications", scope, oidc, "Applications that use OpenID Connect", "Give them the new URL as their issuer. Until then, nobody can sign in to them.")
-	m.addEach("saml_applications", scope, saml, "Applications that use SAML", "Keystone's entity ID changes, so give them the new metadata. Until then, nobody can sign in to them.")
+	m.addEach("oidc_applications", scope, oidc, "Applications that use OpenID Connect", "Set the issuer in each application to the new URL. Until then, nobody can sign in to these applications.")
+	m.addEach("saml_applications", scope, saml, "Applications that use SAML", "Keystone's entity ID changes, so give each application the new metadata. Until then, nobody can sign in to these applications.")
 	m.addEach("proxied_websites", scope, proxied, "Websites behind a proxy", "Run keystone proxy config again for these websites.")
 	m.addEach("services", scope, services, "Other clients, such as services", "Give them the new URL, unless they use one of KEYSTONE_INTERNAL_URLS.")
 	m.addEach("linux_hosts", scope, hosts, "Groups of Linux hosts",
@@ -117,9 +117,9 @@ func (m *move) checkApplications(r *store.Reader) {
 	if old := hostOf(m.now.Provider()); old != hostOf(m.next.Provider()) {
 		keepName := "Before the move, add " + old + " to KEYSTONE_LISTENER_HOSTS, or to the nodes' own certificate. "
 		m.addEach("ldap_applications", scope, slices.Concat(ldap, hosts), "LDAP applications and groups of Linux hosts that may connect to "+old,
-			keepName+"Otherwise their TLS connections to that name fail as soon as you move.")
+			keepName+"Otherwise, TLS connections to the old host name fail after the move.")
 		m.addEach("radius_devices", scope, radius, "RADIUS clients whose devices may connect to "+old,
-			keepName+"RadSec devices check that name. If you give the nodes your own certificate for another name, phones must be set up for Wi-Fi again.")
+			keepName+"RadSec devices look for the old host name in the certificate. If you install your own certificate with another name, users must set up Wi-Fi on their phones again.")
 	}
 }
 

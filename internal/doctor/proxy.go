@@ -24,11 +24,11 @@ var addressTexts = []text{
 	},
 	{
 		sharedAddress, warning, "Addresses that many visitors share, for example behind a tunnel or CDN: %d. These visitors share one rate limit, so a few mistyped passwords can lock everybody out.",
-		"If this is a tunnel or CDN, add its networks to KEYSTONE_TRUSTED_PROXIES, and configure your proxy to trust those networks too.",
+		"If an address belongs to a tunnel or CDN, add the networks of that service to KEYSTONE_TRUSTED_PROXIES. Configure your proxy to trust those networks too.",
 		"keystone proxy config PROXY --behind NETWORK", pageProxy + "#the-visitors-address",
 	},
 	{
-		proxyForwarded, warning, "A sign-in was recorded without an address, because the request's headers Forwarded and X-Forwarded-For named different visitors.",
+		proxyForwarded, warning, "A sign-in was recorded without an address, because the request's Forwarded and X-Forwarded-For headers contained different addresses.",
 		"Your proxy sets only one of these two headers. Configure the proxy to remove the other header from requests.", "keystone proxy config PROXY", pageProxy + "#the-visitors-address",
 	},
 	{

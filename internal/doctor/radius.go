@@ -24,7 +24,7 @@ const UnconfirmedDisconnect = "unconfirmed_disconnect"
 
 var (
 	radiusUnconfirmedText = text{
-		radiusUnconfirmed, warning, "RADIUS connections that may still be open although the user's access has ended: %d. Their devices have not confirmed the disconnect in the last day.",
+		radiusUnconfirmed, warning, "RADIUS connections that may still be open although the user's access has ended: %d. In the last day, the network devices did not confirm that they had closed these connections.",
 		"End these connections on the devices, and turn on dynamic authorization (RFC 5176) there. If a device does not support dynamic authorization, set its client's disconnect port to none.",
 		"keystone client update CLIENT_ID --disconnect-port PORT", pageRADIUS,
 	}
@@ -35,7 +35,7 @@ var (
 	}
 	radiusWrongSecretText = text{
 		radiusWrongSecret, warning, "Devices that sent RADIUS packets with a wrong shared secret in the last hour: %d.",
-		"Enter the client's secret on these devices. If it is lost, create a new one.", "keystone client rotate-secret CLIENT_ID", pageRADIUS,
+		"Enter the RADIUS client's shared secret on these devices. If the secret is lost, create a new one.", "keystone client rotate-secret CLIENT_ID", pageRADIUS,
 	}
 	radiusNoAuthenticatorText = text{
 		radiusNoAuthenticator, warning, "Devices that sent RADIUS requests without a Message-Authenticator in the last hour: %d.",
@@ -44,12 +44,12 @@ var (
 	}
 	radiusCertificateText = text{
 		radiusCertificate, warning, "Devices whose RadSec handshake or certificate was refused in the last hour: %d.",
-		"Make these devices trust the server's certificate, and register the devices' own certificates. The command replaces the list of certificates, so name all of them.",
+		"Make these devices trust the server's certificate. Then register each device's own certificate in Keystone. The command replaces the client's list, so include every certificate.",
 		"keystone client update CLIENT_ID --radsec-certificate FILE", pageRADIUS,
 	}
 	radiusAmbiguousText = text{
-		radiusAmbiguous, warning, "Devices that get no RADIUS answers because their network is listed in two clients: %d.",
-		"Remove the network from one of the two clients. To do so, list only the networks that this client should keep.", "keystone client update CLIENT_ID --allowed-ip NETWORK", pageRADIUS,
+		radiusAmbiguous, warning, "Devices that get no RADIUS answers because two RADIUS clients list their network: %d.",
+		"Remove the network from one of the two clients. The command replaces the client's list, so include every network that the client should keep.", "keystone client update CLIENT_ID --allowed-ip NETWORK", pageRADIUS,
 	}
 	radiusClientUnusableText = text{
 		radiusClientUnusable, warning, "Devices that get no RADIUS answers because their client is disabled or has no shared secret: %d.",

@@ -11,16 +11,16 @@ const (
 var warningsOfRepairs = []text{
 	{
 		backupsForeign, warning, "Files in the backup folder that come from another cluster, or from before a restore or recovery: %d.",
-		"This cluster ignores these backups, and never deletes them. Give each cluster its own folder, and move or delete the files that you no longer need.",
+		"This cluster ignores these files and never deletes them. Give each cluster its own backup folder. Move or delete the files that you no longer need.",
 		"keystone backup list FOLDER", pageBackups,
 	},
 	{
 		backupsFuture, warning, "Backups that are dated in the future: %d.",
-		"Check the clock. If the clock is right, don't rely on the dates when you restore: the newest backup is the one with the highest log index.", "keystone backup list FOLDER", pageBackups,
+		"Check the clock. If the clock is right, don't rely on the dates when you restore. The newest backup has the highest log index, a number that grows with every change.", "keystone backup list FOLDER", pageBackups,
 	},
 	{
-		clockSetBack, warning, "The system clock of this node was set back, and the time that Keystone uses is still %s ahead of the system clock.",
-		"Wait for twice that time difference: Keystone's time runs at half speed until the system clock has caught up. Codes from authenticator apps may be refused until then.",
+		clockSetBack, warning, "This node's system clock was set back. Keystone's own clock is still %s ahead of the system clock.",
+		"Wait. Keystone's clock runs at half speed until both clocks agree, which takes twice as long as the difference. Codes from authenticator apps may be refused until then.",
 		"", "operator/recovery.html#a-clock-was-ahead",
 	},
 }

@@ -9,12 +9,12 @@ const (
 
 var (
 	previousSecretInUseText = text{
-		previousSecretInUse, warning, "Hosts, LDAP applications and RADIUS devices that still use the old secret after a rotation: %d.",
+		previousSecretInUse, warning, "Linux hosts, LDAP applications and RADIUS devices that still use the old secret after a rotation: %d.",
 		"Give them the new secret before the old secret expires. On a Linux host, run install.sh again.", "", "operator/ldap-radius-listeners.html",
 	}
 	ldapWrongSecretText = text{
-		ldapWrongSecret, warning, "Hosts and LDAP applications that used a wrong secret in the last hour: %d.",
-		"Give them their client's secret. On a Linux host, run install.sh again. If the secret is lost, create a new one.",
+		ldapWrongSecret, warning, "Linux hosts and LDAP applications that used a wrong secret in the last hour: %d.",
+		"Enter the correct client secret on each host or in each application. On a Linux host, run install.sh again. If the secret is lost, create a new one.",
 		"keystone client rotate-secret CLIENT_ID", "operator/ldap-radius-listeners.html",
 	}
 )

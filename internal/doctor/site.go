@@ -33,47 +33,47 @@ const (
 
 var criticalAtSite = []text{
 	{
-		feedExpired, critical, "The feed expired on %s, so users from the center can't sign in.",
-		"Import a new feed, repair the network link to the center, or ask the center for an extension code.", importFeed, "operator/site-deadline.html",
+		feedExpired, critical, "This site's copy of the center's users (the feed) expired on %s. These users can't sign in.",
+		"Import a new feed, repair the network link to the center, or ask the center for a code that extends the current feed.", importFeed, "operator/site-deadline.html",
 	},
 	{
-		clockBehindFeed, critical, "This site's clock is earlier than the creation time of the site's feed (%s), so users from the center can't sign in.",
+		clockBehindFeed, critical, "Users from the center can't sign in. This site's copy of their accounts (the feed) was created on %s, but this site's clock shows an earlier time.",
 		"Correct the clock of this site. If it is already correct, ask the center to correct its clock.", showSite, "operator/site-deadline.html#a-wrong-clock",
 	},
 	{
 		siteRetired, critical, "The center has retired this site, so only the site's local accounts remain.",
-		"To enroll it again, set it up with an empty data folder.", showSite, pageSiteRetiring,
+		"To enroll the site again, set up the site with an empty data folder.", showSite, pageSiteRetiring,
 	},
 	{
-		siteWithoutAdmin, critical, "This site has no administrator who can sign in, and the feed from the center contains no administrator either.", "Create an administrator on a node of this site.",
+		siteWithoutAdmin, critical, "No administrator can sign in at this site. The users that the center sends to this site include no administrator.", "Create an administrator on a node of this site.",
 		"keystone admin create --username NAME --email ADDRESS", pageSiteEnroll,
 	},
 }
 
 var warningsAtSite = []text{
-	{feedEnding, warning, "More than half of the feed's lifetime has passed. The feed expires on %s.", "Import a new feed, or repair the network link to the center.", importFeed, pageSiteFeeds + "#as-files"},
+	{feedEnding, warning, "This site's copy of the center's users (the feed) expires on %s. More than half of the feed's lifetime has passed.", "Import a new feed, or repair the network link to the center.", importFeed, pageSiteFeeds + "#as-files"},
 	{
 		linkDown, warning, "The link to the center is down, so the center's revocations don't reach this site: %s",
-		"Check the network and the address of the center. Until the link works again, bring feeds to this site as files.", showSite, pageSiteFeeds + "#over-a-link",
+		"Check the network and the address of the center. Until the link works again, create feed files at the center and import them here.", showSite, pageSiteFeeds + "#over-a-link",
 	},
 	{
 		siteRestored, warning, "This site was restored from a backup, so people who were removed or blocked after the backup may be able to sign in.",
-		"Import a new feed. The feed restores the blocks that this site had reported to the center. If other users were blocked or locked after the backup, block or lock them again.", importFeed, pageSiteRecovery + "#after-a-restore-of-a-site",
+		"Import a new feed from the center. The feed blocks users again if this site had reported their block to the center. Repeat any other blocks and locks that were made after the backup.", importFeed, pageSiteRecovery + "#after-a-restore-of-a-site",
 	},
 	{
-		blocksToReview, warning, "People whom this site has blocked, because a restore of the center undid the revocation of their access: %d.",
-		"Ask the center whether each person should have access. Then unblock the person, or block them yourself to keep them out.", "keystone site blocks", pageSiteRecovery + "#after-a-restore-of-the-center",
+		blocksToReview, warning, "People who are blocked at this site until you review them: %d. The center was restored from a backup, and the restore undid revocations of their access.",
+		"Ask the center whether each person should have access. If so, unblock the person. If not, replace the automatic block with your own block.", "keystone site blocks", pageSiteRecovery + "#after-a-restore-of-the-center",
 	},
 	{
-		clientsWithoutSecret, warning, "Applications from the center that have no client secret at this site yet: %d.", "Create a secret for each application, and enter it in the application at this site.",
+		clientsWithoutSecret, warning, "Applications from the center that have no client secret at this site yet: %d.", "Create a secret for each application. Enter each secret in this site's installation of the application.",
 		"keystone site secrets FOLDER", pageSiteEnroll + "#client-secrets",
 	},
 	{
-		passkeysNotShared, warning, "Passkeys from the center do not work here, because this site has passkeys for its own domain instead of %s.",
-		"Remove all passkeys that were created at this site. The next feed then brings the passkeys from the center.", showSite, pageSiteEnroll + "#passkeys",
+		passkeysNotShared, warning, "Passkeys from the center do not work here. They belong to %s, but this site already has passkeys for its own domain.",
+		"Remove all passkeys that were created at this site. The center's passkeys then arrive with the next update (feed).", showSite, pageSiteEnroll + "#passkeys",
 	},
 	{
-		certificateBeforeEnd, warning, "The TLS certificate expires on %s, before the feed does.",
+		certificateBeforeEnd, warning, "The TLS certificate expires on %s. This site's copy of the center's users (the feed) is valid for longer.",
 		"Install a certificate that expires later than the feed. If the site has no network connection, renewing the certificate may fail.", "", pageSiteEnroll + "#passkeys",
 	},
 }
@@ -82,8 +82,8 @@ var warningsAtSite = []text{
 var remediesAtSite = map[code]string{
 	noApplication:         "Select applications for this site at the center, or register a local application here.",
 	noPeople:              "Select people for this site at the center, or create local accounts here.",
-	peerCertificateEnding: "Before these applications or providers change their keys, get their new metadata and enter it in Keystone. If an entry comes from the center, update it at the center.",
-	settingsIgnored:       "The cluster's settings apply, and the password rules come from the center. Remove the values from the configuration of the nodes.",
+	peerCertificateEnding: "Before these applications or providers change their keys, get their new metadata and enter it in Keystone. If an application or provider comes from the center, enter its metadata at the center.",
+	settingsIgnored:       "The nodes ignore their own values. They use the cluster's settings and the center's password rules. Remove the differing values from each node's configuration.",
 }
 
 // checkSite comes after the other checks, some of whose findings it puts differently.

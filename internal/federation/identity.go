@@ -179,7 +179,7 @@ func (s *Service) userinfo(ctx context.Context, e *endpoints, token *oauth2.Toke
 		person
 	}
 	if json.Unmarshal(text, &more) != nil || json.Unmarshal(text, &all) != nil {
-		return person{}, nil, errors.New("the userinfo endpoint has claims of the wrong type")
+		return person{}, nil, errors.New("the userinfo endpoint returned claims of the wrong type")
 	}
 	if more.Subject != subject {
 		return person{}, nil, errors.New("the userinfo endpoint returned a different user than the ID token")

@@ -142,7 +142,7 @@ func (s *Service) readSAML(ctx context.Context, p iam.Provider, callback, text s
 	case l.Status == saml.StatusRequestDenied:
 		return Answer{Error: denied}
 	case l.Status == saml.StatusInvalidNameIDPolicy:
-		err = errors.New("the identity provider sends no persistent name ID to Keystone: configure one at the provider, or map the claim sub to an attribute that identifies each person")
+		err = errors.New("the identity provider sends no persistent name ID to Keystone: configure one at the provider, or map the \"sub\" claim to an attribute that identifies each person")
 	case l.Status != "":
 		err = errors.New("the provider has refused the login: " + statusWord(l.Status))
 	}
@@ -212,7 +212,7 @@ func samlIdentity(p iam.Provider, l saml.Login) (Identity, error) {
 	case chosen && i.Subject == "":
 		return Identity{}, errors.New("the assertion lacks the attribute that identifies the person")
 	case !chosen && l.Subject.Format == saml.FormatTransient:
-		return Identity{}, errors.New("the identity provider sends a new name ID at each login: set the name ID format to persistent at the provider, or map the claim sub to an attribute that identifies each person")
+		return Identity{}, errors.New("the identity provider sends a new name ID at each login. Set the provider's name ID format to \"persistent\", or map the \"sub\" claim to an attribute that identifies each person")
 	case !chosen:
 		i.Subject = l.Subject.NameID
 	}

@@ -175,7 +175,7 @@ func (a AccessRules) checkAccessRules() error {
 	if err := cmp.Or(
 		when(len(a.AllowedRoles) > MaxAllowed, "allowed_roles", "must have at most %d entries", MaxAllowed),
 		when(len(a.AllowedGroups) > MaxAllowed, "allowed_groups", "must have at most %d entries", MaxAllowed),
-		when(len(a.Claims) > MaxClaims || cases > maxClaimCases, "claims", "must be at most %d claims, with at most %d cases in total", MaxClaims, maxClaimCases),
+		when(len(a.Claims) > MaxClaims || cases > maxClaimCases, "claims", "must have at most %d claims, and their \"when\" lists must have at most %d entries in total", MaxClaims, maxClaimCases),
 	); err != nil {
 		return err
 	}
@@ -194,7 +194,7 @@ func (c Claim) check() error {
 	case c.From == "" && c.Value == "" && len(c.When) == 0:
 		return Invalid(field, "must have one of the fields \"from\", \"when\" or \"value\"")
 	case c.From != "" && !slices.Contains(ClaimSources, c.From) && !c.hasKeycloakSource() && !(isAttribute && attributeForm.MatchString(attribute)):
-		return Invalid(field, `must come from attributes.NAME, client_roles.CLIENT or one of %s; a fixed value is written {"value": "…"}`, strings.Join(ClaimSources, ", "))
+		return Invalid(field, `must come from attributes.NAME, client_roles.CLIENT or one of %s. For a fixed value, write {"value": "…"}`, strings.Join(ClaimSources, ", "))
 	case !slices.Contains([]string{"", ClaimString, ClaimList, ClaimBoolean, ClaimNumber}, c.Type):
 		return Invalid(field, "must have the type string, list, boolean or number")
 	}

@@ -53,7 +53,7 @@ func CheckGroupName(name string) error {
 	return cmp.Or(
 		when(name == "" || name != strings.TrimSpace(name), "name", "must not be empty, nor begin or end with a space"),
 		when(strings.ContainsAny(name, "\n\t\u0085\u009b\u2028\u2029"), "name", "must be one line without control characters"),
-		when(strings.HasPrefix(Fold(name), GroupMark), "name", "must not begin with %s, a prefix that Keystone reserves for groups with the same name as a role", GroupMark),
+		when(strings.HasPrefix(Fold(name), GroupMark), "name", "must not begin with %s. Keystone uses this prefix to distinguish a group from a role with the same name", GroupMark),
 		CheckName("name", name, MaxGroupName),
 	)
 }

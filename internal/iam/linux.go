@@ -29,6 +29,6 @@ func (c Client) checkLinux() error {
 	}
 	return cmp.Or(
 		when(c.Protocol != ProtocolLDAP, "linux", "needs the protocol ldap"),
-		when(!linuxClientIDForm.MatchString(c.ClientID), "client_id", "of Linux hosts must begin with a letter or digit, and contain only letters, digits and . _ -"),
+		when(!linuxClientIDForm.MatchString(c.ClientID), "client_id", "must begin with a letter or digit if the client is for Linux hosts. It may contain only letters, digits and . _ -"),
 	)
 }

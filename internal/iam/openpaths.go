@@ -17,11 +17,11 @@ func (c Client) checkOpenPaths() error {
 	for _, path := range c.OpenPaths {
 		switch {
 		case path == "/":
-			return Invalid("open_paths", "must not contain /, which would open the whole website")
+			return Invalid("open_paths", "must not list the path \"/\", because that would make the whole website public")
 		case len(path) > 255 || !openPathForm.MatchString(path):
 			return Invalid("open_paths", "must be paths such as /health, or /api/ to include everything below /api/. A path has no wildcards, and at most 255 letters, digits and . _ ~ @ : + , = -")
 		case strings.Contains(path+"/", "/./"), strings.Contains(path+"/", "/../"), strings.Contains(path+"/", "/.keystone/"):
-			return Invalid("open_paths", "must not have . or .. or .keystone between slashes")
+			return Invalid("open_paths", "must not have \".\", \"..\" or \".keystone\" as a segment of a path")
 		}
 	}
 	return nil

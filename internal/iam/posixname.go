@@ -39,7 +39,7 @@ func IsSystemName(name string) bool {
 // CheckPosixName says what is wrong with the POSIX name of a user or a group.
 func CheckPosixName(name string) error {
 	if !posixNameForm.MatchString(name) {
-		return Invalid("posix_name", "must have at most %d lowercase letters, digits, dots, hyphens or underscores, begin with a letter, and not end with a dot or hyphen", MaxPosixName)
+		return Invalid("posix_name", "must have at most %d lowercase letters, digits, dots, hyphens or underscores. It must begin with a letter, and must not end with a dot or hyphen", MaxPosixName)
 	}
 	return when(IsSystemName(name), "posix_name", "is the name of a system account or group on Linux hosts: choose another one")
 }

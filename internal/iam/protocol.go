@@ -72,7 +72,7 @@ func (c Client) checkProtocol() error {
 	return cmp.Or(
 		when(c.Protocol != ProtocolLDAP && c.Protocol != ProtocolRADIUS, "protocol", "must be ldap, radius or empty"),
 		when(c.Passwords != "" && !slices.Contains(PasswordModes, c.Passwords), "passwords", "must be default, device, with-code or alone"),
-		when(c.Passwords == PasswordsAlone && c.SecondFactor, "passwords", "can't be \"alone\" for a client that requires a second factor"),
+		when(c.Passwords == PasswordsAlone && c.SecondFactor, "passwords", "can't be set to \"alone\" (password only) if the client requires a second factor"),
 		when(c.Type != Confidential, "client_type", "must be confidential for a client that uses LDAP or RADIUS"),
 		when(c.ThirdParty || c.Registrant != "", "first_party", "must be true for a client that uses LDAP or RADIUS, because such a client sees people's passwords"),
 		when(len(c.RedirectURIs) > 0, "redirect_uris", unlessOAuth),

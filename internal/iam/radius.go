@@ -136,19 +136,19 @@ func (a RADIUSAttribute) check() error {
 	const field = "radius.attributes"
 	if a.Attribute == "" {
 		return cmp.Or(
-			when(a.VLAN < 1 || a.VLAN > 4094, field, "must each have a vlan between 1 and 4094, or an attribute"),
-			when(a.Text != "" || a.Integer != nil, field, "must not have a text or an integer together with a vlan"),
+			when(a.VLAN < 1 || a.VLAN > 4094, field, "must have either a \"vlan\" from 1 to 4094 or an \"attribute\" in each entry"),
+			when(a.Text != "" || a.Integer != nil, field, "must not have \"text\" or \"integer\" in an entry that has \"vlan\""),
 		)
 	}
 	vendor, kind := a.Number()
 	isSessionKey := vendor == microsoftVendor && (kind == 16 || kind == 17)
 	return cmp.Or(
-		when(a.VLAN != 0, field, "must each have a vlan or an attribute, but not both"),
-		when(!radiusAttributeForm.MatchString(a.Attribute) || kind > 255 || vendor >= 1<<24, field, "must name attributes by number, as TYPE or VENDOR.TYPE, such as 11 or 9.1"),
+		when(a.VLAN != 0, field, "must not have both \"vlan\" and \"attribute\" in one entry"),
+		when(!radiusAttributeForm.MatchString(a.Attribute) || kind > 255 || vendor >= 1<<24, field, "must identify each attribute by its number, written as TYPE or VENDOR.TYPE, such as 11 or 9.1"),
 		when((vendor == 0 && slices.Contains(ownRADIUSAttributes, kind)) || isSessionKey, field, "must not set attribute %d, because Keystone sets that attribute itself", kind),
-		when((a.Text == "") == (a.Integer == nil), field, "must have either a text or an integer for each attribute"),
+		when((a.Text == "") == (a.Integer == nil), field, "must have either \"text\" or \"integer\" in each entry that has \"attribute\""),
 		when(a.Integer != nil && (*a.Integer < 0 || *a.Integer >= 1<<32), field, "must have integers between 0 and 4294967295"),
-		when(len(a.Text) > maxRADIUSText, field, "must have texts of at most %d bytes", maxRADIUSText),
+		when(len(a.Text) > maxRADIUSText, field, "must have at most %d bytes in each \"text\" field", maxRADIUSText),
 		CheckText(field, a.Text, maxRADIUSText),
 	)
 }

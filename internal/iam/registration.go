@@ -144,7 +144,7 @@ func (m ClientMetadata) Client(clientID string, by Registrant, rules Registratio
 	case AuthBasic, AuthPost:
 	case AuthSignedToken:
 		if c.Keys, c.KeysURI = m.JWKS, m.JWKSURI; !c.HasKeys() {
-			return Client{}, Invalid("jwks", "or jwks_uri is needed for private_key_jwt")
+			return Client{}, Invalid("jwks", "or jwks_uri is needed if the client authenticates with private_key_jwt")
 		}
 	default:
 		return Client{}, Invalid("token_endpoint_auth_method", "must be none, client_secret_basic, client_secret_post or private_key_jwt")
@@ -169,7 +169,7 @@ func (m ClientMetadata) checkSize() error {
 	for _, uri := range slices.Concat(m.RedirectURIs, m.LogoutURIs) {
 		said += len(uri)
 	}
-	return when(said > maxSaid, "redirect_uris", "post_logout_redirect_uris and jwks must have at most %d bytes together", maxSaid)
+	return when(said > maxSaid, "redirect_uris", "must have at most %d bytes, counted together with post_logout_redirect_uris and jwks", maxSaid)
 }
 
 // host is that of the first redirect URI, for applications without a name.

@@ -148,9 +148,9 @@ func (c Client) checkSAML() error {
 	case len(c.SAML.Attributes) > maxSAMLAttributes || !all(c.SAML.Attributes, SAMLAttribute.complete):
 		return Invalid("saml.attributes", "must be at most %d attributes, each with a name of 1 to 255 characters and the claim that supplies its value", maxSAMLAttributes)
 	case len(c.SAML.Indexes) > maxSAMLIndexes || !all(c.SAML.Indexes, SAMLIndex.valid):
-		return Invalid("saml.acs_indexes", "must be at most %d numbers from 0 to 65535, each with the address of an assertion consumer service", maxSAMLIndexes)
+		return Invalid("saml.acs_indexes", "must have at most %d entries. Each entry needs an index from 0 to 65535 and the address of an assertion consumer service", maxSAMLIndexes)
 	case len(c.SAML.Required) > maxSAMLAttributes || !all(c.SAML.Required, func(name string) bool { return CheckText("", name, 255) == nil }):
-		return Invalid("saml.required_attributes", "must be at most %d names of at most 255 characters", maxSAMLAttributes)
+		return Invalid("saml.required_attributes", "must have at most %d names, and each name can have at most 255 characters", maxSAMLAttributes)
 	}
 	return nil
 }

@@ -221,7 +221,7 @@ func (s Settings) Check() error {
 	case s.RefreshSeconds < 1 || s.RefreshSeconds > 10*365*86400:
 		return Invalid("lifetime", "of refresh tokens must be between 1 second and ten years")
 	case s.AuditKeepDays < 0 || s.AuditKeepDays > MaxAuditDays || s.AuditKeepCount < 0 || s.AuditKeepCount > MaxAuditCount:
-		return Invalid("audit", "must keep entries for at most %d days, and keep at most %d entries", MaxAuditDays, MaxAuditCount)
+		return Invalid("audit", "can keep entries for at most %d days, and can keep at most %d entries", MaxAuditDays, MaxAuditCount)
 	}
 	return CheckRoleName(s.DefaultRole)
 }
@@ -241,7 +241,7 @@ func (s Settings) CheckAll() error {
 	case p.MinLength < 1 || p.MaxLength < p.MinLength || p.MaxLength > 1024:
 		return Invalid("password_length", "must be between 1 and 1024 characters, and the minimum must not be greater than the maximum")
 	case p.PreventReuse < 0 || p.PreventReuse > MaxPreviousHashes+1 || p.MaxAgeDays < 0 || p.MaxAgeDays > 3650:
-		return Invalid("password", "rules can forbid reusing at most the last %d passwords, and can set a maximum age of at most 3650 days", MaxPreviousHashes+1)
+		return Invalid("password", "history must be at most %d passwords, and the maximum password age must be at most 3650 days", MaxPreviousHashes+1)
 	case s.SecondFactor != "" && s.SecondFactor != PolicyOptional && s.SecondFactor != PolicyRequired:
 		return Invalid("second_factor", "must be optional or required")
 	case s.SecondFactorFrom < 0:
@@ -249,9 +249,9 @@ func (s Settings) CheckAll() error {
 	case p.PassphraseLength != 0 && (p.PassphraseLength < MinPassphraseLength || p.PassphraseLength > 1024):
 		return Invalid("passphrase_length", "must be 0, or %d to 1024 characters", MinPassphraseLength)
 	case s.DeviceDays < 0 || s.DeviceDays > MaxDeviceDays:
-		return Invalid("known_devices", "must be remembered for 0 to %d days", MaxDeviceDays)
+		return Invalid("known_devices", "can be remembered for 0 to %d days", MaxDeviceDays)
 	case l.Attempts < 0 || l.Attempts > 1000 || l.Minutes < 1 || l.Minutes > 525_600:
-		return Invalid("lockout", "must begin after at most 1000 failed attempts, and last between 1 minute and a year")
+		return Invalid("lockout", "must have a limit of 0 to 1000 failed attempts, and a duration between 1 minute and a year")
 	}
 	for _, r := range []Rate{s.Rates.Login, s.Rates.Refresh, s.Rates.ServiceToken, s.Rates.Register, s.Rates.Mail, s.Rates.API} {
 		if r.Count < 0 || r.Milliseconds < 0 || r.Count > 1_000_000 {

@@ -80,7 +80,7 @@ func (c Client) checkSignIn() []error {
 		checkCertName(c.CertName),
 		c.checkGrants(),
 		c.checkSAML(),
-		when(c.Type == Public && c.WithoutPKCE, "require_pkce", "must be true for a public client: without a secret, nothing else protects its authorization codes (RFC 7636)"),
+		when(c.Type == Public && c.WithoutPKCE, "require_pkce", "must be true for a public client. Such a client has no secret, so only PKCE protects its authorization codes (RFC 7636)"),
 		when(c.ThirdParty && c.Trusted, "is_trusted", "must be false for a third-party client"),
 		when(c.IDAlgorithm != "" && !slices.Contains(ClientAlgorithms, c.IDAlgorithm), "id_token_signed_response_alg", "must be one of %s", strings.Join(ClientAlgorithms, ", ")),
 	}
@@ -91,13 +91,13 @@ func (c Client) checkGrants() error {
 	has := func(grant string) bool { return slices.Contains(c.Grants, grant) }
 	switch {
 	case slices.ContainsFunc(c.Grants, func(grant string) bool { return !slices.Contains(GrantTypes, grant) }):
-		return Invalid(field, "must be some of %s", strings.Join(GrantTypes, ", "))
+		return Invalid(field, "may contain only these values: %s", strings.Join(GrantTypes, ", "))
 	case !slices.IsSorted(c.Grants) || len(slices.Compact(slices.Clone(c.Grants))) < len(c.Grants):
 		return Invalid(field, "must be sorted, without duplicates")
 	case c.Type == Public && has(GrantClientCredentials):
-		return Invalid(field, "must not have client_credentials for a public client, which has no secret (RFC 6749 §4.4)")
+		return Invalid(field, "must not include client_credentials for a public client, because such a client has no secret (RFC 6749 §4.4)")
 	case c.ThirdParty && has(GrantPassword):
-		return Invalid(field, "must not have password for a third-party client, which would learn people's passwords")
+		return Invalid(field, "must not include \"password\" for a third-party client, because the client would see people's passwords")
 	case has(GrantTokenExchange) && (c.Type == Public || c.ThirdParty):
 		return Invalid(field, "may include %s only for confidential first-party clients", GrantTokenExchange)
 	case has(GrantAuthorizationCode) && len(c.RedirectURIs) == 0:
@@ -114,7 +114,7 @@ func (c Client) checkKeys() error {
 	case c.Type == Public:
 		return Invalid("jwks", "must be empty for a public client, which does not authenticate")
 	case len(c.Keys) > 0 && c.KeysURI != "":
-		return Invalid("jwks_uri", "must be empty if there is jwks (RFC 7591 §2)")
+		return Invalid("jwks_uri", "must be empty if jwks is set (RFC 7591 §2)")
 	case len(c.Keys) > maxKeys:
 		return Invalid("jwks", "must have at most %d bytes", maxKeys)
 	case c.KeysURI == "":
@@ -134,7 +134,7 @@ func (c Client) checkCerts() error {
 	case len(c.CertThumbprints) > maxCerts:
 		return Invalid(field, "must have at most %d entries", maxCerts)
 	case len(c.CertThumbprints) > 0 && c.CertName != "":
-		return Invalid(field, "must be empty if there is tls_client_auth_name")
+		return Invalid(field, "must be empty if tls_client_auth_name is set")
 	case (len(c.CertThumbprints) > 0 || c.CertName != "") && c.Type == Public:
 		return Invalid(field, "and tls_client_auth_name must be empty for a public client, which does not authenticate")
 	}
@@ -159,7 +159,7 @@ func checkAsks(asks []string) error {
 			return Invalid(field, "must be names of scopes")
 		}
 		if OpensKeystone(scope) && scope != ScopeSupportUsers { // which may be an application's; Client.Passes withholds the help desk's
-			return Invalid(field, "must not have scopes of Keystone's own API: a third-party application gets information about users through the scopes openid, profile and email")
+			return Invalid(field, "must not include scopes of Keystone's own API. To get information about users, a third-party application uses the scopes openid, profile and email")
 		}
 	}
 	return nil

@@ -87,7 +87,7 @@ func (s Site) Check() error {
 		when(s.URL == "", "url", "must be the address at which people sign in at the site"),
 		CheckURL("url", s.URL),
 		when(len(s.ReportKey) != ed25519.PublicKeySize || s.ID != SiteID(s.ReportKey) || s.Recipient == "" || len(s.Recipient) > 100, "request", "must contain the site's public keys"),
-		when(len(s.Roles)+len(s.Groups) == 0 && s.Profile.IsZero(), "groups", "or roles must be given, to select the users who can sign in at the site"),
+		when(len(s.Roles)+len(s.Groups) == 0 && s.Profile.IsZero(), "groups", "or roles must be set. They select the users who can sign in at the site"),
 		s.Definition().check(),
 		s.checkVariables(),
 	)

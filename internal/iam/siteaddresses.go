@@ -126,7 +126,7 @@ func (c Client) withSampleSite() (sample Client, wrong error) {
 		case c.Registrant != "":
 			wrong = Invalid(field, "must not contain variables for a client that registered itself")
 		case IsSiteAddress(scheme) || IsSiteAddress(rest):
-			wrong = Invalid(field, "must have variables only after the scheme, written like {site.domain} with lower-case letters, digits and underscores")
+			wrong = Invalid(field, "may have variables only after the scheme. Write a variable like {site.domain}, with only lower-case letters, digits and underscores in its name")
 		default:
 			return scheme + ":" + rest
 		}

@@ -41,9 +41,9 @@ func (s Site) checkVariables() error {
 		case name == "name" || name == "host":
 			return Invalid("variables", "must not set %s, because Keystone defines that variable for every site", name)
 		case !variableNameForm.MatchString(name):
-			return Invalid("variables", "must have names of up to 30 lower-case letters, digits and underscores that begin with a letter")
+			return Invalid("variables", "must have names that begin with a letter. A name can have up to 30 lower-case letters, digits and underscores")
 		case !variableValueForm.MatchString(s.Variables[name]):
-			return Invalid("variables", "must give %s a value of up to 200 letters, digits and . _ : - that begins and ends with a letter or digit", name)
+			return Invalid("variables", "has an invalid value for %s. A value must begin and end with a letter or digit, and can have up to 200 letters, digits and . _ : -", name)
 		}
 	}
 	return nil

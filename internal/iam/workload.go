@@ -56,7 +56,7 @@ func (w *Workload) Identity() (parts []string) {
 }
 
 // DefaultAccountWarning is shown for a Workload that UsesDefaultAccount.
-const DefaultAccountWarning = "Every pod in that namespace that does not name a service account runs as the service account \"default\". All such pods can act as this client. Give your pod its own service account."
+const DefaultAccountWarning = "A pod runs as the service account \"default\" unless it specifies another one. All such pods in that namespace can act as this client. Give your pod its own service account."
 
 // UsesDefaultAccount tells whether the subject is the service account that Kubernetes gives to all pods of a namespace.
 func (w *Workload) UsesDefaultAccount() bool {
@@ -114,9 +114,9 @@ func (c Client) checkWorkload() error {
 		return Invalid("workload", "must be empty for a client that authenticates with its own keys or a certificate")
 	}
 	return cmp.Or(
-		when(w.Issuer == "", "workload.issuer", "must be the iss claim of the platform's tokens"),
+		when(w.Issuer == "", "workload.issuer", "must be set to the value of the iss claim in the workload's tokens"),
 		CheckText("workload.issuer", w.Issuer, maxURIBytes),
-		when(w.Subject == "", "workload.subject", "must be the sub claim of the platform's tokens"),
+		when(w.Subject == "", "workload.subject", "must be set to the value of the sub claim in the workload's tokens"),
 		when(strings.Contains(w.Subject, "*"), "workload.subject", "must be exact, without a wildcard: create one client for each subject"),
 		CheckText("workload.subject", w.Subject, maxURIBytes),
 		w.checkConditions(),

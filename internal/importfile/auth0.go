@@ -251,7 +251,7 @@ func (r *row) readAuth0Part(name string, p auth0Part) {
 		if slices.Contains([]string{"argon2", "bcrypt", "ldap", "pbkdf2"}, p.Algorithm) && isBlank(p.Salt) {
 			r.setHash(p.Hash.Value)
 		} else {
-			r.note("password_hash", "was left out: the only custom hashes that can be imported are argon2, bcrypt, ldap and pbkdf2 without a separate salt")
+			r.note("password_hash", "was left out: a custom hash must be argon2, bcrypt, ldap or pbkdf2, and must not have a separate salt")
 		}
 	}
 }

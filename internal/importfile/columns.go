@@ -247,7 +247,7 @@ func checkChosen(headers []string, chosen map[string]string) error {
 		case field == fieldDirectory && !accountstate.Knows(clean(header)):
 			return &Error{Reason: fmt.Sprintf("%q is not an attribute that a known directory uses to disable accounts", printable(header)), Option: "columns"}
 		case field != "" && !isAttribute && !slices.Contains(Fields(), field):
-			return &Error{Reason: "a column can be " + strings.Join(Fields(), ", ") + ", attributes.NAME, or nothing", Option: "columns"}
+			return &Error{Reason: "a column can be mapped to " + strings.Join(Fields(), ", ") + " or attributes.NAME. Map a column to nothing to ignore it", Option: "columns"}
 		}
 	}
 	return nil

@@ -47,8 +47,8 @@ func (f *File) openCSV(head string) error {
 	}
 	t := findHeader(head, separators, f.o.Columns)
 	if t == nil {
-		return &Error{Option: "columns", Reason: fmt.Sprintf("the file is not LDIF, htpasswd or JSON, and none of its first %d lines is a CSV header "+
-			"with a column username or email: add a header, or say which column is which", maxTitleLines)}
+		return &Error{Option: "columns", Reason: fmt.Sprintf("the file is not LDIF, htpasswd or JSON, and no CSV header was found in its first %d lines. "+
+			"Add a header with a \"username\" or \"email\" column, or say which column is which", maxTitleLines)}
 	}
 	return f.useTable(t, t.csvRecords)
 }
@@ -87,7 +87,7 @@ func (t *table) learnLists(text io.Reader, leave func(what string)) error {
 		for i, cell := range r.cells[:min(len(r.cells), len(t.columns))] {
 			if c := &t.columns[i]; isList(*c) && powerShellList.MatchString(clean(cell)) {
 				c.field = ""
-				leave(c.header + ", because PowerShell wrote the name of a type in place of the list: export it with -join ';'")
+				leave(c.header + ", because PowerShell wrote a type name instead of the list's values: export the column with -join ';'")
 			}
 			field := t.columns[i].field
 			separated[field] = separated[field] || strings.ContainsAny(clean(cell), listSeparators)
@@ -188,7 +188,7 @@ func (t *table) row(cells []string, line int, ended bool) *row {
 		return r // its cells have shifted, so any of them may be the password
 	}
 	if len(cells) < width && !ended {
-		r.refuse("", "ends before its last column. It is the last row, so the file may have been cut off")
+		r.refuse("", "has too few cells. This is the file's last row, so the file may have been cut off")
 	}
 	values := make([]string, len(t.columns))
 	copy(values, cells)

@@ -15,7 +15,7 @@ import (
 )
 
 func TestWholeExports(t *testing.T) {
-	const change = "\nrefused in 4, changetype: describes a change"
+	const change = "\nrefused in 4, changetype: marks this record as a change"
 	for _, c := range []struct{ text, want string }{
 		{
 			"SamAccountName,EmailAddress,mail,Surname,sn,AccountExpirationDate,accountExpires,LockedOut,AccountLockoutTime,MemberOf\n" +
@@ -59,7 +59,7 @@ func TestRefusedRowStillDisables(t *testing.T) {
 	if err != nil || len(report.People) != 2 || report.People[0].Active || !report.People[1].Active {
 		t.Fatalf("want ada disabled and cy enabled: %+v, %v", report.People, err)
 	}
-	if ben := report.Notes[2]; ben.Line != 4 || !strings.Contains(ben.Reason, "may still be enabled") {
+	if ben := report.Notes[2]; ben.Line != 4 || !strings.Contains(ben.Reason, "still has an enabled account") {
 		t.Errorf("the note on ben is %+v", ben)
 	}
 	report, err = f.Import(t.Context(), emptyCluster{}, Run{OnConflict: api.ConflictRename})
@@ -109,7 +109,7 @@ func workbookWith(t *testing.T, extra string) string {
 }
 
 func TestWorkbookXMLIsBounded(t *testing.T) {
-	const unreadable, tooLarge = "error: the file is a workbook that cannot be read", "error: the workbook has more than"
+	const unreadable, tooLarge = "error: the file cannot be read as a workbook", "error: the workbook has more than"
 	for name, c := range map[string]struct{ extra, want string }{
 		"nothing":            {"<!-- " + strings.Repeat("<a>", 5000) + " -->", enabled},
 		"depth":              {strings.Repeat("<a>", 5000) + strings.Repeat("</a>", 5000), unreadable},

@@ -117,7 +117,7 @@ func (u *unpacker) Read(p []byte) (int, error) {
 	n, err := u.unpacked.Read(p)
 	u.size += int64(n)
 	if read, _ := u.raw.Seek(0, io.SeekCurrent); u.size > max(freeUnpacked, maxPackRatio*read) {
-		return n, &Error{Reason: fmt.Sprintf("the file unpacks to more than %d times its size: unpack it first if it is really that large", maxPackRatio)}
+		return n, &Error{Reason: fmt.Sprintf("the compressed file expands to more than %d times its size. If you expect that much data, unpack the file before you import it", maxPackRatio)}
 	}
 	return n, err
 }
@@ -244,7 +244,7 @@ func (f *File) name() error {
 		f.original = sourceOf(copyMark.ReplaceAllString(base, "$1"))
 	}
 	if name = cmp.Or(name, base); name == "" {
-		return &Error{Reason: "the file has no name, so the import needs one", Option: "name"}
+		return &Error{Reason: "the file has no name, so you must give the import a name", Option: "name"}
 	}
 	f.source = sourceOf(name)
 	return nil

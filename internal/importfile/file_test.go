@@ -122,7 +122,7 @@ group Sales, North
 user ada email=ada@example.com name=Ada/Lovelace/Ada Lovelace hash groups=[developers unix]
 user jmueller name=Jürgen Müller disabled groups=[unix] note=password_hash
 user grace name=Grace Hopper must-change groups=[Sales, North]
-refused in 41, changetype: describes a change to an entry, but Keystone imports only whole entries`,
+refused in 41, changetype: marks this record as a change to an entry, but Keystone imports only whole entries`,
 		"shop-realm.json": `role customer
 role app-admin note=name
 role deployer
@@ -136,7 +136,7 @@ user left disabled
 refused in 8, enabled: has a value of the wrong type
 client shop grants=[authorization_code refresh_token] redirects=[https://shop.example/callback https://shop.example/*]
 client billing grants=[client_credentials refresh_token]
-refused in 19, protocol: is SAML, which is not imported: register the application with its metadata`,
+refused in 19, protocol: is SAML, and SAML clients are not imported: register the application in Keystone with its SAML metadata`,
 		"authelia.yml": `group admins
 group dev
 user ada email=ada@example.com name=Ada Lovelace hash groups=[admins dev]
@@ -184,7 +184,7 @@ func TestRows(t *testing.T) {
 		{"username,active\nada,\n", "refused in 2, is_active: is empty"},
 		{"username,bio\nada,\"two\nlines\"\n1.23E+11,\n", "user ada\nrefused in 4, username: was altered"},
 		{"username,name\nada,Lovelace, Ada\n", "refused in 2, : has 3 cells"},
-		{"username,email,name\nada,ada@exam", "refused in 2, : ends before"},
+		{"username,email,name\nada,ada@exam", "refused in 2, : has too few cells"},
 		{"username,email\nTotal: 30,\n", "refused in 2, : looks like a comment"},
 		{"username,email\na\u202eda,\n", "refused in 2, username: contains"},
 		{"username,name\nada,\"Ada\nbob,Bob\n", "error: line 2: a quotation mark is never closed"},
@@ -193,7 +193,7 @@ func TestRows(t *testing.T) {
 		{"ada,ada@example.com\n", "error: the file is not LDIF"},
 		{"username\n", "error: the file was read as csv, but contains no users"},
 		{" \n", "error: the file is empty"},
-		{"PK\x03\x04", "error: the file is a workbook"},
+		{"PK\x03\x04", "error: the file cannot be read as a workbook"},
 		{packed("username\nada\n")[:20], "error: the file is compressed with gzip, but damaged"},
 		{"username\njürgen\nj\xfcrgen\n", "error: line 3: the encoding is unclear"},
 		{encoded(t, charmap.Windows1251, "username\nиван\n"), "error: line 2: the encoding is unclear"},

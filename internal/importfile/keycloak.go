@@ -209,7 +209,7 @@ func (k *realm) expand(r *row, granted []string) {
 		}
 		if len(seen) > maxNamesOfRow || (r.kind == kindGroup && len(r.roles) > iam.MaxGroupRoles) {
 			r.roles = nil
-			r.refuse(fieldRoles, fmt.Sprintf("are too many, counting the roles that composite roles include: a user can have at most %d, and a group at most %d", maxNamesOfRow, iam.MaxGroupRoles))
+			r.refuse(fieldRoles, fmt.Sprintf("exceed the limit of %d for a user or %d for a group. The roles inside composite roles count too", maxNamesOfRow, iam.MaxGroupRoles))
 			return
 		}
 	}
@@ -219,14 +219,14 @@ func (k *realm) expand(r *row, granted []string) {
 var keycloakLeftBehind = map[string]string{
 	"identityProviders": "identity providers", "authenticationFlows": "authentication flows",
 	"organizations": "organizations", "federatedUsers": "users of external storage", "smtpServer": "mail settings",
-	"passwordPolicy": "password policy", "defaultGroups": "default groups", "ssoSessionMaxLifespan": "the maximum length of a session: in Keystone, a session lasts as long as it is refreshed",
+	"passwordPolicy": "password policy", "defaultGroups": "default groups", "ssoSessionMaxLifespan": "the maximum length of a session. A Keystone session lasts as long as it is refreshed",
 	"components": "keys and user federation",
 }
 
 // keycloakRules are settings of a realm that keep people out when they are false, and are not imported.
 var keycloakRules = map[string]string{
-	"registrationAllowed":  "closed registration: in Keystone, anybody can register until you run keystone settings set KEYSTONE_REGISTRATION=off",
-	"resetPasswordAllowed": "the setting that forbids password resets: in Keystone, people can reset their password by email if a mail server is set",
+	"registrationAllowed":  "the setting that turns registration off. In Keystone, anybody can register until you run keystone settings set KEYSTONE_REGISTRATION=off",
+	"resetPasswordAllowed": "the setting that forbids password resets. In Keystone, people can reset their password by email if a mail server is set",
 }
 
 func (k *realm) parse(text io.Reader, emit func(*row) error) error {
@@ -251,7 +251,7 @@ func (k *realm) parse(text io.Reader, emit func(*row) error) error {
 				case what != "" && !isBlank(v):
 					r.leave(what)
 				case member == "browserFlow" && scalar(v) != "browser":
-					r.leave("the realm's own sign-in flow, which may keep people out or require a second factor")
+					r.leave("the realm's custom sign-in flow. Check whether that flow refuses some people or requires a second factor")
 				case v.Kind() == 'f' && keycloakRules[member] != "":
 					r.leave(keycloakRules[member])
 				}

@@ -52,7 +52,7 @@ func (k *realm) readClient(r *row, v jsontext.Value) {
 	}
 	r.kind, r.name, r.key = kindClient, from.ClientID, from.ClientID
 	if from.Protocol == "saml" {
-		r.refuse("protocol", "is SAML, which is not imported: register the application with its metadata")
+		r.refuse("protocol", "is SAML, and SAML clients are not imported: register the application in Keystone with its SAML metadata")
 		return
 	}
 	c := &r.client
@@ -69,19 +69,19 @@ func (k *realm) readClient(r *row, v jsontext.Value) {
 	}
 	if account, exists := k.services[from.ClientID]; exists && !account.Enabled && from.Service {
 		from.Service = false
-		r.note("grant_types", "lack client_credentials, because the client's service account is disabled")
+		r.note("grant_types", "do not include client_credentials, because the client's service account is disabled")
 	}
 	c.GrantTypes = from.grants(len(c.RedirectURIs) > 0)
 	r.readKeycloakAuthentication(from)
 	if len(from.Flows) > 0 {
 		c.Active = false
-		r.note("is_active", "the client has its own sign-in flow, which may keep people out: the client is disabled until you have checked who may use it")
+		r.note("is_active", "the client was disabled, because its custom sign-in flow in Keycloak may refuse some people. Check who may use the client, then enable it")
 	}
 	r.readWebOrigins(from)
 	k.readTokenOptions(r, from)
 	for _, scope := range slices.Concat(k.scopesOf(from), from.OptionalScopes) {
 		if !slices.Contains(builtInScopes, scope) {
-			r.leave("the client scope " + scope + ": applications can't request it by name, but its mappers are imported for clients that have it as a default scope")
+			r.leave("the client scope " + scope + ". Applications can't request this scope. If it is a default scope of a client, that client still gets the scope's mappers")
 		}
 	}
 	for what, is := range map[string]bool{
@@ -124,7 +124,7 @@ func (r *row) usableURIs(field, root string, uris []string) (usable []string) {
 		}
 		if written == "*" && root != "" {
 			written = "/*"
-			r.note(field, "was limited to the pages below the root URL, because * would allow every website")
+			r.note(field, "had the entry *, which would allow every website. The entry now allows only the pages below the client's root URL")
 		}
 		if written[0] == '/' {
 			written = strings.TrimSuffix(root, "/") + written
@@ -143,7 +143,7 @@ func (r *row) usableURIs(field, root string, uris []string) (usable []string) {
 			}
 			if insecure && !c.AllowInsecureRedirects {
 				c.AllowInsecureRedirects = true
-				r.note("allow_insecure_redirects", "was set, because "+printable(uri)+" uses http://")
+				r.note("allow_insecure_redirects", "was turned on, because "+printable(uri)+" uses http://")
 			}
 			c.AllowWildcardRedirects, usable = c.AllowWildcardRedirects || probe.WildcardRedirects, append(usable, uri)
 		}

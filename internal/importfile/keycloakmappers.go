@@ -184,13 +184,13 @@ func (r *row) addClaim(name string, claim api.Claim) (problem string) {
 	escaped := strings.Count(name, `\.`)
 	claim.Nested, name = strings.Count(name, ".") > escaped, strings.ReplaceAll(name, `\.`, ".")
 	if before, taken := r.client.Claims[name]; taken && (before.From != claim.From || before.Value != claim.Value) {
-		return "another mapper has the claim " + printable(name)
+		return "another mapper already sets the claim " + printable(name)
 	}
 	switch {
 	case claim.Nested && escaped > 0:
-		return "a nested claim cannot have a dot inside one of its names"
+		return "the claim is nested and its name also has an escaped dot, which Keystone does not support"
 	case name == "roles":
-		return "the claim roles is reserved by Keystone, and contains the roles under their Keystone names, such as app-admin and shop:refund"
+		return "Keystone sets the \"roles\" claim itself. The claim lists the roles by their Keystone names, such as app-admin and shop:refund"
 	}
 	probe := iam.Client{ClientID: "probe", Name: "probe", Type: iam.Confidential}
 	for other, c := range r.client.Claims {

@@ -165,7 +165,7 @@ func firstPositive(numbers ...string) int64 {
 func (k *realm) algorithm(r *row, field, chosen string) string {
 	algorithm := cmp.Or(chosen, k.settings["defaultSignatureAlgorithm"], "RS256")
 	if !slices.Contains(iam.ClientAlgorithms, algorithm) {
-		r.note(field, "is RS256, because Keystone does not sign with "+printable(algorithm))
+		r.note(field, "was set to RS256, because Keystone does not sign with "+printable(algorithm))
 		return "RS256"
 	}
 	return algorithm
@@ -192,11 +192,11 @@ func (k *realm) rolesHere(r *row, field string, wanted mappedRoles, lists ...[]s
 	k.expand(&expanded, granted)
 	expanded.roles = slices.DeleteFunc(expanded.roles, func(name string) bool { return !wanted.has(name) })
 	if len(granted) > 2*maxNamesOfRow || expanded.refused() || len(expanded.roles) > iam.MaxListedRoles {
-		r.refuse(field, fmt.Sprintf("would be more than %d roles", iam.MaxListedRoles))
+		r.refuse(field, fmt.Sprintf("would list more than %d roles", iam.MaxListedRoles))
 		return nil
 	}
 	if field == "service_roles" && len(expanded.left) > 0 {
-		r.note(field, "lack the rights to administer the realm: Keystone does not have Keycloak's administration API")
+		r.note(field, "do not include the roles for administering the realm, because Keystone does not have Keycloak's administration API")
 	}
 	return renamed(expanded.roles, func(name string) *row { return k.file.role(&row{line: r.line, kind: kindRole, name: name}) })
 }
@@ -223,7 +223,7 @@ func (k *realm) readRoleNames(r *row) {
 			}
 		}
 	case len(k.renamed) > iam.MaxListedRoles:
-		r.refuse("role_names", fmt.Sprintf("would be more than %d, because so many roles have another name here: turn off Full scope allowed for this client", iam.MaxListedRoles))
+		r.refuse("role_names", fmt.Sprintf("would have more than %d entries, one for each role that the import renamed. In Keycloak, turn off \"Full scope allowed\" for this client", iam.MaxListedRoles))
 	default:
 		c.RoleNames = k.renamed
 	}
@@ -239,7 +239,7 @@ func (r *row) readWebOrigins(from keycloakClient) {
 				c.WebOrigins = append(c.WebOrigins, iam.OriginOf(uri))
 			}
 			if origin == "*" {
-				r.note("web_origins", "was *, which was replaced by the origins of the client's redirect URIs")
+				r.note("web_origins", "had the entry *. The import replaced it with the origins of the client's redirect URIs")
 			}
 		case iam.IsWebOrigin(exact):
 			c.WebOrigins = append(c.WebOrigins, exact)

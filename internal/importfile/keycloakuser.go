@@ -119,7 +119,7 @@ func (k *realm) readUser(r *row, v jsontext.Value) {
 		r.leave("consents")
 	}
 	if !k.hasRoles {
-		r.leave("roles through composites and groups: to import them, put the realm's own file before this file")
+		r.leave("roles that users get through composite roles and groups. To import these roles, put the realm's file before this file")
 	}
 }
 
@@ -135,7 +135,7 @@ func (r *row) readKeycloakAttributes(all map[string]api.StringList) {
 		switch values := all[name]; {
 		case len(values) == 0:
 		case len(values) > 1:
-			r.leave("attribute " + name + ", for users who have several values")
+			r.leave("attribute " + name + ", where a user has several values for it")
 		case name == fieldLocale:
 			r.setLocale(values[0])
 		default:

@@ -204,9 +204,9 @@ func (d *directory) parse(text io.Reader, emit func(*row) error) error {
 		case e.values["dn"] == nil: // the summary of ldapsearch, or a referral
 		case e.isChange():
 			r.kind, r.user.Username = kindUser, e.first("dn")
-			r.refuse("changetype", "describes a change to an entry, but Keystone imports only whole entries")
+			r.refuse("changetype", "marks this record as a change to an entry, but Keystone imports only whole entries")
 		case e.isCompatCopy():
-			r.leave("the copies of entries below cn=compat, because they don't show whether FreeIPA has locked an account: the real entries are below cn=accounts")
+			r.leave("entries below cn=compat. They are copies of the entries below cn=accounts, and don't show whether FreeIPA has locked an account")
 		case e.mayBePerson():
 			d.readPerson(r, e)
 		case e.hasClass(accountstate.IsGroupClass):
@@ -223,7 +223,7 @@ func (d *directory) readPerson(r *row, e *entry) {
 	u := &r.user
 	r.kind, r.key, u.Active = kindUser, e.first("entryuuid", "ipauniqueid"), true
 	if e.first("uid", "samaccountname", "userprincipalname", "userpassword") == "" {
-		r.refuse(fieldUsername, "has neither a uid nor a password, like a contact in an address book: give the entry a uid if the person may sign in")
+		r.refuse(fieldUsername, "is missing. The entry has neither a uid nor a password, so it looks like an address book contact. If the person should be able to sign in, give the entry a uid")
 	}
 	r.told = []string{fieldUsername, fieldEmail, fieldFirstName, fieldLastName, fieldDisplayName, fieldPhone, fieldLocale}
 	u.Username, u.Email = e.first("uid", "samaccountname", "userprincipalname"), e.first("mail")
@@ -247,7 +247,7 @@ func (d *directory) readPerson(r *row, e *entry) {
 		r.told = append(r.told, fieldGroups)
 	}
 	if primary != "" && d.memberOf[primary] == nil {
-		r.leave("primary groups whose entry, with its objectSid, is not in the file")
+		r.leave("memberships in primary groups, where the file has no group entry with the matching objectSid")
 	}
 	if len(e.values["mail"]) > 1 {
 		r.leave("further email addresses")
@@ -263,7 +263,7 @@ func (d *directory) readPerson(r *row, e *entry) {
 	}, time.Now()))
 	if line := d.disabledIn[normalDN(e.first("dn"))]; line > e.line && r.kind == kindUser {
 		u.Active, r.told = false, append(r.told, fieldActive)
-		r.note(fieldActive, fmt.Sprintf("is disabled, because the change in line %d disables or deletes the entry", line))
+		r.note(fieldActive, fmt.Sprintf("was set to false, because the change in line %d disables or deletes this user's entry", line))
 	}
 	if r.kind == kindUser {
 		d.readOtherAttributes(r, e)

@@ -17,7 +17,7 @@ func (r *row) posixNumber(field, text string) int64 {
 	case refusal != nil && field == fieldGIDNumber: // everybody in the file may have the same
 		r.leave("group numbers that hosts use for system groups, such as those below 1000")
 	case refusal != nil:
-		r.note(field, "was left out: hosts use this number for a system account, or it is too large")
+		r.note(field, "was left out: the number is too large, or Linux hosts reserve it for system accounts")
 	default:
 		return n
 	}

@@ -118,7 +118,7 @@ func (r *run) begin(ctx context.Context) (err error) {
 		return err
 	}
 	if !strings.HasPrefix(r.cursor, cursorPrefix) {
-		return &Error{Reason: "this import name is already used for a source that is not a file: choose another name", Option: "name"}
+		return &Error{Reason: "an earlier import with this name did not come from a file: choose another name", Option: "name"}
 	}
 	if r.o.DryRun {
 		return nil

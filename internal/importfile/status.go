@@ -99,14 +99,14 @@ func (r *row) setDirectoryState(s accountstate.State) {
 		return
 	}
 	if s.UnreadableBy != "" {
-		r.refuse(s.UnreadableBy, "has an unexpected value, so it is unclear whether the account is enabled: export the file again")
+		r.refuse(s.UnreadableBy, "has an unexpected value, so Keystone can't tell whether the account is enabled: export the file again")
 	}
 	if s.LockedBy != "" {
 		r.lockOut(s.LockedUntil)
 	}
 	if s.LoginsEndedBy != "" && s.DisabledBy == "" {
 		s.DisabledBy = s.LoginsEndedBy
-		r.note(fieldActive, "is disabled, because Linux refuses the account due to its "+s.LoginsEndedBy+": enable the user if that is not intended")
+		r.note(fieldActive, "was set to false, because the attribute "+s.LoginsEndedBy+" makes Linux hosts refuse the account. Enable the user if they should be able to sign in")
 	}
 	// Most locks are operational attributes, which a search leaves out unless asked. So a file without any must lift none.
 	if s.DisabledBy != "" || s.Enabled {
@@ -147,10 +147,10 @@ func (r *run) keepDisabledOut(one *row) {
 	switch {
 	case one.kind != kindUser || !isDisabled:
 	case one.refused() && one.saysDisabled():
-		one.refusal.Message += ". The row also disables this user: if the account exists here, it may still be enabled"
+		one.refusal.Message += ". This row would have disabled the user, so check whether the user still has an enabled account in Keystone"
 	case one.user.Active && r.o.OnConflict != api.ConflictRename: // with rename, the two rows are two people
 		one.user.Active = false
-		one.note(fieldActive, fmt.Sprintf("is disabled, because line %d has the same username and disables it", line))
+		one.note(fieldActive, fmt.Sprintf("was set to false, because line %d disables a user with the same username", line))
 	}
 }
 
@@ -197,7 +197,7 @@ var statusFields = []string{fieldActive, fieldDisabled, fieldLocked, fieldExpire
 
 func errUnknownStatus(r *row) error {
 	return &Error{Line: r.line, Option: OptionIgnoreUnknownStatus, Reason: fmt.Sprintf(
-		"%q may say that an account is disabled, locked or expired, but Keystone does not recognize it: say which of %s it means, or choose to ignore it",
+		"Keystone does not recognize %q, which may mark accounts as disabled, locked or expired. Map it to one of %s, or choose to ignore it",
 		printable(r.unknownStatus), strings.Join(statusFields[:len(statusFields)-1], ", "))}
 }
 
@@ -205,7 +205,7 @@ func errUnknownStatus(r *row) error {
 func checkChosenStatus(format string, chosen map[string]string) error {
 	for _, field := range chosen {
 		if !slices.Contains(statusFields, field) {
-			return &Error{Option: "columns", Reason: fmt.Sprintf("the file is %s, not a table, so you can only ignore one of its fields, or map the field to one of %s",
+			return &Error{Option: "columns", Reason: fmt.Sprintf("the file is %s, so its fields have fixed meanings. You can only ignore a field, or map it to one of %s",
 				format, strings.Join(statusFields[:len(statusFields)-1], ", "))}
 		}
 	}

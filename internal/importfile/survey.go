@@ -39,7 +39,7 @@ type catalog struct {
 func (c *catalog) add(r *row) (first *row) {
 	if first = c.byName[iam.Fold(r.name)]; first != nil {
 		if first.name != r.name && len(first.notes) == 0 {
-			first.note("name", fmt.Sprintf("is also spelled %s in line %d, which is treated as the same %s", printable(r.name), r.line, r.kind))
+			first.note("name", fmt.Sprintf("is also spelled %s in line %d. Both spellings are imported as the same %s", printable(r.name), r.line, r.kind))
 		}
 		return first
 	}
@@ -87,7 +87,7 @@ func (f *File) takeSurvey() error {
 }
 
 func errTooManyNamed(line int) error {
-	return &Error{Line: line, Reason: fmt.Sprintf("the file names more than %d roles or groups", maxNamed)}
+	return &Error{Line: line, Reason: fmt.Sprintf("the file has more than %d roles or groups", maxNamed)}
 }
 
 // leave counts something in the file that is not imported.
@@ -146,7 +146,7 @@ func (f *File) role(r *row) *row {
 	written := strings.ReplaceAll(r.name, clientRoleMark, ":")
 	if first := f.roles.byFileName[key]; first != nil {
 		if first.was != written && len(first.notes) == 0 {
-			first.note("name", fmt.Sprintf("is also spelled %s in line %d, which is treated as the same role", printable(written), r.line))
+			first.note("name", fmt.Sprintf("is also spelled %s in line %d. Both spellings are imported as the same role", printable(written), r.line))
 		}
 		return first
 	}
@@ -170,7 +170,7 @@ func (f *File) roleName(text string) (name, reason string) {
 	isShared := slices.Contains(iam.SharedRoles, strings.ToLower(name))
 	switch {
 	case strings.EqualFold(name, iam.RoleAdmin):
-		return AppAdmin, "would give administrative rights in Keystone, so it was renamed to " + AppAdmin + ": appoint administrators after the import"
+		return AppAdmin, "would give administrative rights in Keystone, so it was renamed to " + AppAdmin + ". Choose Keystone's administrators after the import"
 	case isShared && (f.format == api.FormatKeycloak || f.format == api.FormatAuth0):
 		name = "app-" + strings.ToLower(name)
 		return name, "is also the name of a built-in Keystone role that other users have, so the imported role is called " + name
@@ -191,7 +191,7 @@ func (c *catalog) parentsFirst() {
 		r.groups = slices.DeleteFunc(r.groups, func(name string) bool {
 			parent := c.byName[iam.Fold(name)]
 			if place(parent); state[parent] == entered {
-				r.note("parents", "one parent was left out, because the group would be inside itself")
+				r.note("parents", "one parent was left out, because the group would otherwise contain itself")
 			}
 			return state[parent] == entered
 		})

@@ -23,7 +23,7 @@ const (
 var errWorkbookSize = &Error{Reason: fmt.Sprintf("the workbook has more than %d MiB when unpacked, or more than %d cells: save the sheet as CSV",
 	maxWorkbookBytes>>20, maxWorkbookCells)}
 
-var errNotWorkbook = &Error{Reason: "the file is a workbook that cannot be read, or a ZIP archive: save the sheet as .xlsx or CSV, or unpack the archive"}
+var errNotWorkbook = &Error{Reason: "the file cannot be read as a workbook. If it is a workbook, save the sheet as .xlsx or CSV. If it is a ZIP archive, unpack it"}
 
 // openWorkbook reads the first visible sheet of an Excel file that has a header.
 func (f *File) openWorkbook() (err error) {
@@ -66,7 +66,7 @@ func (f *File) openWorkbook() (err error) {
 		}
 		return rewriteExpiryDates(book, name, best.table.columns, rows)
 	}
-	return &Error{Option: "columns", Reason: "no sheet of the workbook has a header with a column username or email: add a header, or say which column is which"}
+	return &Error{Option: "columns", Reason: "no sheet of the workbook has a header with a \"username\" or \"email\" column: add a header, or say which column is which"}
 }
 
 // workbookRoom is what the cells of a workbook may still use. Many cells can refer to one long text.

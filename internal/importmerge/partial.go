@@ -38,7 +38,7 @@ func (s Service) settlePartial(ctx context.Context, r *api.ImportRequest) (settl
 		return settledRows{}, nil
 	}
 	if r.Partial.Refused < 0 || r.Partial.Refused > iam.MaxImportRows {
-		return settledRows{}, iam.Invalid("partial", "must have a value from 0 to %d in the field refused", iam.MaxImportRows)
+		return settledRows{}, iam.Invalid("partial", "must have a value from 0 to %d in its \"refused\" field", iam.MaxImportRows)
 	}
 	p := &partialBatch{source: r.Source, told: map[string]bool{}, settledRows: settledRows{refused: r.Partial.Refused}}
 	for _, field := range r.Partial.Fields {
@@ -79,7 +79,7 @@ func (p *partialBatch) hasRole(theirs api.ImportRole) bool {
 		p.unchanged++
 	}
 	if found && here.Name != theirs.Name {
-		p.notes = append(p.notes, api.ImportNote{Kind: "role", ID: theirs.ID, Outcome: api.ImportKept, Field: "name", Reason: "is treated as the role " + here.Name})
+		p.notes = append(p.notes, api.ImportNote{Kind: "role", ID: theirs.ID, Outcome: api.ImportKept, Field: "name", Reason: "is treated as the existing role " + here.Name})
 	}
 	return found
 }
@@ -132,7 +132,7 @@ func (p *partialBatch) refusesUsername(u api.ImportUser) bool {
 	note := api.ImportNote{Kind: "user", ID: u.ID, Outcome: api.ImportKept, Field: "username", Reason: "does not meet the rules for new usernames, but is imported unchanged"}
 	if lookAlike {
 		p.refused++
-		note.Outcome, note.Reason = api.ImportRefused, "looks like a username that belongs to another user"
+		note.Outcome, note.Reason = api.ImportRefused, "looks too similar to a username that belongs to another user"
 	}
 	if lookAlike || unusual {
 		p.notes = append(p.notes, note)
@@ -157,7 +157,7 @@ func (p *partialBatch) completeUser(u *api.ImportUser) {
 	u.Roles = slices.Compact(u.Roles)
 	if p.administers(p.holderOf(u)) && !p.administers(stored) {
 		p.notes = append(p.notes, api.ImportNote{
-			Kind: "user", ID: u.ID, Outcome: api.ImportKept, Field: "roles", Reason: "make this user an administrator of Keystone, through a role or group that already exists in Keystone",
+			Kind: "user", ID: u.ID, Outcome: api.ImportKept, Field: "roles", Reason: "the import makes this user an administrator of Keystone, because the user gets an existing role or group with administrative rights",
 		})
 	}
 }

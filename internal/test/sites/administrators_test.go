@@ -90,7 +90,7 @@ func TestFedAdministratorsAfterTheDeadline(t *testing.T) {
 		second(master.User(ctx, "pia")), second(master.CreateSetupCode(ctx, "pia")), second(master.UnblockUser(ctx, "pia")),
 		second(master.CreateGroup(ctx, api.GroupSpec{Name: api.To("mine")})), second(master.SetSiteLink(ctx, "")), second(master.SiteReport(ctx)),
 	} {
-		refused(t, err, "can therefore only extend the feed")
+		refused(t, err, "can only extend the feed")
 	}
 	for range 3 { // the short path begins with a later request
 		r := must(http.NewRequestWithContext(ctx, http.MethodGet, "http://"+s.node().Config().HTTP+"/api/v1/auth/verify", nil))(t)

@@ -159,10 +159,10 @@ func checkPasswordsExplained(r *radiusCase) {
 	}{
 		{"", "except for Wi-Fi", 0, 0},
 		{"default", "a device password or their account password", 0, 0},
-		{"device", "They need a device password", 0, 0},
-		{"with-code", "until they set up an authenticator app", 1, 1},
+		{"device", "This person needs a device password", 0, 0},
+		{"with-code", "must first set up such an app", 1, 1},
 		{"default", "a device password or their account password", 0, 0},
-		{"device", "They need a device password", 1, 0},
+		{"device", "This person needs a device password", 1, 0},
 	} {
 		loss, err := r.operator.PreviewAccess(ctx, api.AccessPreviewRequest{Kind: "client", Name: r.name, Change: map[string]any{"passwords": c.passwords}})
 		if err != nil || loss.Applications[r.name] != c.people || loss.DevicePasswords != c.devicePasswords {

@@ -133,8 +133,8 @@ func checkNoInvitationGivesSudo(v *visitor) {
 	v.must(v.operator.PatchClient(ctx, hosts, sudoGroupChange(sudoers)))
 	v.catchUp()
 	for _, group := range []string{sudoers, inner, leads} {
-		v.isRefusedWith("can get sudo", invite(manager, group))
-		v.isRefusedWith("can get sudo", invite(v.operator, group))
+		v.isRefusedWith("can use sudo", invite(manager, group))
+		v.isRefusedWith("can use sudo", invite(v.operator, group))
 	}
 	v.must(v.operator.PatchClient(ctx, hosts, sudoGroupChange("")))
 	v.catchUp()
