@@ -57,8 +57,7 @@ func (c *PutACME) apply(tx *store.Tx, m Meta) (any, error) {
 		}
 	}
 	if !exists && len(tx.ACMEItems("", maxACMEItems)) == maxACMEItems {
-		return nil, iam.Errorf(iam.Conflict, "%s", m.wording("The cluster keeps too much for certificates already: obtain fewer of them.",
-			"The cluster's storage for TLS certificates is full. Request fewer certificates."))
+		return nil, iam.Errorf(iam.Conflict, "The cluster's storage for TLS certificates is full. Request fewer certificates.")
 	}
 	tx.PutACMEItem(iam.ACMEItem{Key: c.Key, Sealed: c.Sealed, ModifiedAt: m.At})
 	return nil, nil

@@ -44,8 +44,7 @@ func (c *TrimAudit) apply(tx *store.Tx, m Meta) (any, error) {
 	first, last := tx.AuditRange()
 	upTo := c.Checkpoint.Sequence
 	if upTo < first || upTo >= last || tx.AuditNumbering().Count(max(first, 1), upTo) > MaxTrim {
-		return nil, iam.Errorf(iam.Conflict, "%s", m.wording("The audit log begins or ends elsewhere by now.",
-			"The old audit entries were not removed, because the audit log has changed in the meantime."))
+		return nil, iam.Errorf(iam.Conflict, "The old audit entries were not removed, because the audit log has changed in the meantime.")
 	}
 	if err := fitsAudit(tx, c.Checkpoint); err != nil {
 		return nil, err

@@ -72,15 +72,6 @@ type Meta struct {
 	cause iam.Cause
 }
 
-// wording picks the text of a refusal or an import note that version 1 can produce. At that version the text counts for the
-// state hash, so the first wording must never change; see store.Outcome.Worded.
-func (m Meta) wording(version1, later string) string {
-	if m.Version < 2 {
-		return version1
-	}
-	return later
-}
-
 func (m Meta) because(cause iam.Cause) Meta {
 	m.cause = cause
 	return m
@@ -107,7 +98,7 @@ func (r Result) Decode(v any) error {
 // seen what somebody else has changed meanwhile. 0 wants no particular version.
 func unchanged(want, is uint64) error {
 	if want != 0 && want != is {
-		return iam.Errorf(iam.PreconditionFailed, "Another node changed the stored certificate data in the meantime: read the data again.")
+		return iam.Errorf(iam.PreconditionFailed, "Somebody else changed this item in the meantime. Read the item again, then repeat your change.")
 	}
 	return nil
 }

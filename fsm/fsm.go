@@ -204,7 +204,7 @@ func applyOnce(tx *store.Tx, m Meta, cmd Command) (Response, error) {
 	if !m.RequestID.IsZero() && !repeatable(m, cmd, killed) {
 		tx.PutOutcome(store.Outcome{
 			RequestID: m.RequestID, Index: m.Index, Kind: uint64(cmd.Kind()),
-			Value: response.Result.Value, Refusal: refusal, ExpiresAt: m.At.Add(OutcomeLifetime),
+			Value: response.Result.Value, Refusal: m.refusalToStore(refusal), ExpiresAt: m.At.Add(OutcomeLifetime),
 			Actor: m.Actor, Worded: m.Version >= 2 && (refusal != nil || cmd.Kind() == kindImportBatch),
 		})
 	}

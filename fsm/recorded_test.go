@@ -51,18 +51,25 @@ type entryOutcome struct {
 	State, Value [3]byte // the first bytes of their hashes
 }
 
+// Releases 0.2.0 and 0.3.0 stored other messages than 0.1.0 at command version 1, and no program can match both. Where their
+// recordings hold such a message, the replay puts it in the place of 0.1.0's, so that all else is still compared. Never add a release.
+var strayWordings = map[string]map[string]string{
+	"0.2.0": {"The username is taken.": "The username is already taken."},
+}
+
 // TestRecordedLogs fails if a command of a released version has another outcome today. Never record again to make it pass:
-// make the new rule depend on Meta.Version.
+// make the new rule depend on Meta.Version. If you have reworded a refusal or an import note, see wording.go.
 func TestRecordedLogs(t *testing.T) {
 	files, err := filepath.Glob("testdata/releases/*.gob.gz")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no release is recorded: %v", err)
 	}
 	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".gob.gz"), func(t *testing.T) {
+		name := strings.TrimSuffix(filepath.Base(file), ".gob.gz")
+		t.Run(name, func(t *testing.T) {
 			release, empty, accepted := readRecording(t, file), start(t), map[Kind]bool{}
 			for _, log := range release.Logs {
-				got, err := replayLog(empty.fsm, log)
+				got, err := replayLog(empty.fsm, log, strayWordings[name])
 				if err != nil {
 					t.Fatalf("%s: %v", log.Test, err)
 				}
@@ -85,7 +92,7 @@ func TestRecordedLogs(t *testing.T) {
 }
 
 // replayLog applies a log to an empty state, which stays empty. After an error it returns the outcomes so far.
-func replayLog(f *FSM, log recordedLog) (outcomes []entryOutcome, err error) {
+func replayLog(f *FSM, log recordedLog, stray map[string]string) (outcomes []entryOutcome, err error) {
 	err = f.Store.DryRun(func(tx *store.Tx) error {
 		tx.Meta.Needs = log.Needs
 		for _, entry := range log.Entries {
@@ -95,7 +102,13 @@ func replayLog(f *FSM, log recordedLog) (outcomes []entryOutcome, err error) {
 			}
 			tx.Meta.Index, tx.Meta.Term = entry.Index, entry.Term
 			response, _ := answer.(Response)
-			if e, _, _ := decode(entry.Data, Version()); e.Kind == kindImportBatch {
+			e, _, _ := decode(entry.Data, Version())
+			if o, ok := tx.Outcome(e.Origin.RequestID); ok && o.Refusal != nil && stray[o.Refusal.Message] != "" {
+				refusal := *o.Refusal
+				refusal.Message, o.Refusal = stray[refusal.Message], &refusal
+				tx.PutOutcome(o)
+			}
+			if e.Kind == kindImportBatch {
 				response.Result.Value = nil // it holds sentences, which may be reworded
 			}
 			state, value := tx.StateHash(), sha256.Sum256(response.Result.Value)
@@ -173,7 +186,7 @@ func writeRecording(path string) error {
 		// Each log also runs in a cluster that is being upgraded: by the old rules, until an entry needs newer ones.
 		for _, needs := range slices.Compact([]uint64{log.Needs, 0}) {
 			log.Needs = needs
-			outcomes, _ := replayLog(f, log) // the log ends before an entry that a test has damaged
+			outcomes, _ := replayLog(f, log, nil) // the log ends before an entry that a test has damaged
 			log.Entries = slices.Clone(log.Entries[:len(outcomes)])
 			for i, outcome := range outcomes {
 				log.Entries[i].Outcome = outcome

@@ -73,8 +73,7 @@ func (c *PutRole) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, err
 	}
 	if exists && r.Name != old.Name && fixed(tx, old.Name) {
-		return nil, iam.Errorf(iam.Conflict, "%s", m.wording("The roles admin, user and service, and the one that new users get, keep their names.",
-			"You can't rename the roles admin, user and service, or the default role for new users."))
+		return nil, iam.Errorf(iam.Conflict, "You can't rename the roles admin, user and service, or the default role for new users.")
 	}
 	if err := keepsAdministration(tx, m, old, r); err != nil {
 		return nil, err
@@ -99,8 +98,7 @@ func keepsAdministration(tx *store.Tx, m Meta, old, r iam.Role) error {
 	}
 	for _, id := range old.Scopes {
 		if scope, ok := tx.Scope(id); ok && administered(m, scope.Name) && !slices.Contains(r.Scopes, id) {
-			return iam.Errorf(iam.Conflict, "%s", m.wording("The role admin keeps the scopes of Keystone's own administration.",
-				"You can't remove Keystone's administrative scopes from the role admin."))
+			return iam.Errorf(iam.Conflict, "You can't remove Keystone's administrative scopes from the role admin.")
 		}
 	}
 	return nil
@@ -153,12 +151,11 @@ func (c *DeleteRole) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	switch {
 	case fixed(tx, r.Name):
-		return nil, iam.Errorf(iam.Conflict, "%s", m.wording("The roles admin, user and service, and the one that new users get, cannot be deleted.",
-			"The roles admin, user and service, and the default role for new users, cannot be deleted."))
+		return nil, iam.Errorf(iam.Conflict, "The roles admin, user and service, and the default role for new users, cannot be deleted.")
 	case r.IsPermanent():
 		return nil, iam.Errorf(iam.Conflict, "The role %s is built in and can't be deleted. You can still create your own role with this name, if nobody has the built-in role and it is unchanged.", r.Name)
 	case len(tx.UsersWithRole(r.ID, 1)) > 0:
-		return nil, iam.Errorf(iam.Conflict, "%s", m.wording("The role is in use.", "The role is still in use. Remove the role from all users first."))
+		return nil, iam.Errorf(iam.Conflict, "The role is still in use. Remove the role from all users first.")
 	}
 	if err := checkRoleUnused(tx, r.ID); err != nil {
 		return nil, err
@@ -220,8 +217,7 @@ func (c *PutScope) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, err
 	}
 	if exists && old.Name != s.Name {
-		return nil, iam.Errorf(iam.Conflict, "%s", m.wording("A scope keeps its name: make a new one instead.",
-			"A scope can't be renamed: create a new scope instead."))
+		return nil, iam.Errorf(iam.Conflict, "A scope can't be renamed: create a new scope instead.")
 	}
 	s.CreatedAt, s.UpdatedAt, s.Version = m.At, m.At, m.Index
 	if exists {
@@ -257,7 +253,7 @@ func (c *DeleteScope) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, err
 	}
 	if len(tx.RolesWithScope(s.ID, 1)) > 0 || len(tx.ClientsWithScope(s.ID, 1)) > 0 {
-		return nil, iam.Errorf(iam.Conflict, "%s", m.wording("The scope is in use.", "The scope is still in use. Remove the scope from all roles and clients first."))
+		return nil, iam.Errorf(iam.Conflict, "The scope is still in use. Remove the scope from all roles and clients first.")
 	}
 	tx.DeleteScope(s.ID)
 	return nil, nil

@@ -15,3 +15,19 @@ func TestVersion1KeepsItsWording(t *testing.T) {
 	m.firstVersion()
 	s.want("+0 ~0 =0 -0 !1; user refused id: this import has not brought it", native)
 }
+
+func TestStoredRefusalsFollowTheVersion(t *testing.T) {
+	m := peopled(t)
+	stored := func(n int) string {
+		origin, stale := Origin{RequestID: id('q', n)}, &DeleteUser{ID: bob, IfVersion: 1 << 40}
+		m.ask(origin, stale)
+		return m.ask(origin, stale).Refusal.Message
+	}
+	if got := stored(1); got != "Somebody else changed this item in the meantime. Read the item again, then repeat your change." {
+		t.Errorf("the current version stores %q", got)
+	}
+	m.firstVersion()
+	if got := stored(2); got != "It was changed by somebody else meanwhile: read it again." {
+		t.Errorf("version 1 stores %q", got)
+	}
+}

@@ -1,0 +1,78 @@
+package fsm
+
+import "github.com/keystone-auth/keystone/internal/iam"
+
+// At command version 1, the texts in a stored outcome count for the state hash; see store.Outcome.Worded. They must
+// therefore stay exactly as release 0.1.0 wrote them. TestRecordedLogs compares every one of them with that release.
+
+// firstWordings has the message of release 0.1.0 for each refusal that has another message today. When you reword a
+// refusal, change or add its row here.
+var firstWordings = []struct{ today, first string }{
+	{"A role with this name already exists.", "A role of this name exists."},
+	{"A scope can't be renamed: create a new scope instead.", "A scope keeps its name: make a new one instead."},
+	{"A scope with this name already exists.", "A scope of this name exists."},
+	{
+		"Another node changed the stored certificate data in the meantime: read the data again.",
+		"It was changed by somebody else meanwhile: read it again.",
+	},
+	{
+		"Somebody else changed this item in the meantime. Read the item again, then repeat your change.",
+		"It was changed by somebody else meanwhile: read it again.",
+	},
+	{"The client_id is already taken.", "The client_id is taken."},
+	{"The cluster is already initialized.", "The cluster is initialized."},
+	{
+		"The cluster's storage for TLS certificates is full. Request fewer certificates.",
+		"The cluster keeps too much for certificates already: obtain fewer of them.",
+	},
+	{"The e-mail address is already confirmed.", "The e-mail address is verified."},
+	{"The e-mail address is already taken.", "The e-mail address is taken."},
+	{
+		"The old audit entries were not removed, because the audit log has changed in the meantime.",
+		"The audit log begins or ends elsewhere by now.",
+	},
+	{"The password was changed in the meantime: try again.", "The password was changed meanwhile: try again."},
+	{"The role is still in use. Remove the role from all users first.", "The role is in use."},
+	{
+		"The roles admin, user and service, and the default role for new users, cannot be deleted.",
+		"The roles admin, user and service, and the one that new users get, cannot be deleted.",
+	},
+	{"The scope is still in use. Remove the scope from all roles and clients first.", "The scope is in use."},
+	{"The user's e-mail address was changed in the meantime.", "The user has another e-mail address meanwhile."},
+	{"The username is already taken.", "The username is taken."},
+	{
+		"This is the last active administrator: first create another administrator whose account does not expire.",
+		"This is the last active administrator: appoint another one first.",
+	},
+	{
+		"You can't remove Keystone's administrative scopes from the role admin.",
+		"The role admin keeps the scopes of Keystone's own administration.",
+	},
+	{
+		"You can't rename the roles admin, user and service, or the default role for new users.",
+		"The roles admin, user and service, and the one that new users get, keep their names.",
+	},
+}
+
+// refusalToStore returns the refusal, which may be nil, as the command version in force stores it.
+func (m Meta) refusalToStore(refusal *iam.Error) *iam.Error {
+	if refusal == nil {
+		return nil
+	}
+	for _, w := range firstWordings {
+		if w.today == refusal.Message {
+			stored := *refusal
+			stored.Message = m.wording(w.first, w.today)
+			return &stored
+		}
+	}
+	return refusal
+}
+
+// wording picks a text for the command version in force. Imports call it themselves, because they build their texts from parts.
+func (m Meta) wording(version1, later string) string {
+	if m.Version < 2 {
+		return version1
+	}
+	return later
+}
