@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/keystone-auth/keystone/bench"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 )
 
 // errWrongAnswers ends a bench with an error, for scripts.
@@ -34,8 +35,10 @@ func printReport(out io.Writer, r *bench.Report, asJSON bool) error {
 
 func printOperations(out io.Writer, r *bench.Report) {
 	m := r.Machine
-	fmt.Fprintf(out, "%s on %d nodes, %s\n", r.Scenario, len(r.Targets), planned(r.Plan))
-	fmt.Fprintf(out, "%s, %d processors, %s, %.1f GiB; the bench used %s of them\n", m.System, m.Processors, m.Processor, float64(m.Memory)/(1<<30), share(ownCPU(r)))
+	fmt.Fprintf(out, "%s on %d nodes, %s\n", r.Scenario, len(r.Targets), planned(out, r.Plan))
+	fmt.Fprintf(out, cli.Wording(out,
+		"%s, %d processors, %s, %.1f GiB; the bench used %s of them\n",
+		"%s, %d processors, %s, %.1f GiB. The benchmark itself used %s of the processor time.\n"), m.System, m.Processors, m.Processor, float64(m.Memory)/(1<<30), share(ownCPU(r)))
 	t := table.NewWriter()
 	t.SetStyle(table.StyleLight)
 	t.SetOutputMirror(out)
@@ -65,12 +68,12 @@ func printOperations(out io.Writer, r *bench.Report) {
 	}
 }
 
-func planned(p bench.Plan) string {
+func planned(out io.Writer, p bench.Plan) string {
 	how := fmt.Sprintf("closed loop with %d connections", p.Connections)
 	if p.Rate > 0 {
 		how = fmt.Sprintf("open loop at %.0f requests a second over %d connections", p.Rate, p.Connections)
 	}
-	return fmt.Sprintf("%s, %d rounds of %s after %s", how, p.Rounds, p.Duration, p.Warmup)
+	return fmt.Sprintf(cli.Wording(out, "%s, %d rounds of %s after %s", "%s, %d rounds of %s after a warm-up of %s"), how, p.Rounds, p.Duration, p.Warmup)
 }
 
 func share(of float64) string { return fmt.Sprintf("%.0f %%", 100*of) }

@@ -82,31 +82,40 @@ restoring a backup, because a restore already revokes everything.`,
 }
 
 func printStatus(cmd *cobra.Command, status api.Cluster) error {
+	out := cmd.OutOrStdout()
 	if asJSON, _ := cmd.Flags().GetBool("json"); !asJSON {
 		leader := status.Leader
 		if leader == "" {
 			leader = "none"
 		}
-		fmt.Fprintf(cmd.OutOrStdout(), "cluster %s   leader %s   term %d   command version %d\n", status.ClusterID, leader, status.Term, status.Commands)
+		fmt.Fprintf(out, "cluster %s   leader %s   term %d   command version %d\n", status.ClusterID, leader, status.Term, status.Commands)
 		if e := status.Epoch; e != nil {
-			fmt.Fprintf(cmd.OutOrStdout(), "epoch %d since %s: %s\n", e.Number, e.RaisedAt.Format("2006-01-02 15:04:05 MST"), e.Reason)
+			fmt.Fprintf(out, cli.Wording(out,
+				"epoch %d since %s: %s\n",
+				"All earlier tokens were revoked when epoch %d began at %s. Reason: %s\n"), e.Number, e.RaisedAt.Format("2006-01-02 15:04:05 MST"), e.Reason)
 		}
 		if status.Stale {
-			fmt.Fprintln(cmd.OutOrStdout(), "This node cannot reach a leader with a majority. The status below is this node's own view, and may be out of date.")
+			fmt.Fprintln(out, cli.Wording(out,
+				"This node cannot reach a leader with a majority: below is what it knows by itself, which may be out of date.",
+				"This node cannot reach a leader that has a majority of the nodes. The status below is this node's own view, and may be out of date."))
 		}
 		if status.ReadOnly {
-			fmt.Fprintln(cmd.OutOrStdout(), "DISK FULL: nothing can be changed until there is room again. Reading still works.")
+			fmt.Fprintln(out, cli.Wording(out,
+				"DISK FULL: nothing can be changed until there is room again. Reading goes on.",
+				"DISK FULL: nothing can be changed until you free some disk space. Reading still works."))
 		}
 		for _, n := range status.Nodes {
 			if n.Trouble != "" {
-				fmt.Fprintf(cmd.OutOrStdout(), "%s: %s\n", n.Name, n.Trouble)
+				fmt.Fprintf(out, "%s: %s\n", n.Name, n.Trouble)
 			}
 			if len(n.DamagedCopies) > 0 {
-				fmt.Fprintf(cmd.OutOrStdout(), "%s found damaged data: check its disk. When all nodes are ready, delete %s from its data folder.\n", n.Name, strings.Join(n.DamagedCopies, ", "))
+				fmt.Fprintf(out, "%s found damaged data: check its disk. When all nodes are ready, delete %s from its data folder.\n", n.Name, strings.Join(n.DamagedCopies, ", "))
 			}
 		}
 		if status.Mixed {
-			fmt.Fprintln(cmd.OutOrStdout(), "The nodes run different versions: finish the upgrade. New features can be used once all nodes have the new version.")
+			fmt.Fprintln(out, cli.Wording(out,
+				"The nodes run different versions: finish the upgrade. What is new can be used once all nodes have the new version.",
+				"The nodes run different versions of Keystone. To use the new features, upgrade the remaining nodes."))
 		}
 		tellHeldVersion(cmd, status)
 	}
@@ -129,13 +138,13 @@ func printStatus(cmd *cobra.Command, status api.Cluster) error {
 func tellCallers(cmd *cobra.Command, nodes []api.Node) {
 	for _, n := range nodes {
 		if n.Callers > 0 {
-			fmt.Fprintf(cmd.OutOrStdout(), "Services with a cache lease from %s: %d\n", n.Name, n.Callers)
+			fmt.Fprintf(cmd.OutOrStdout(), "Services that cache token checks from the node %s: %d\n", n.Name, n.Callers)
 		}
 		for _, slow := range n.SlowCallers {
-			fmt.Fprintf(cmd.OutOrStdout(), "The service %s of client %s at %s has delayed revocations at %s (late acknowledgments: %d).",
+			fmt.Fprintf(cmd.OutOrStdout(), "The service %s (client %s, address %s) has delayed revocations on the node %s. Revocations that the service confirmed late: %d.",
 				slow.Caller, slow.ClientID, slow.Address, n.Name, slow.Late)
 			if slow.Paused {
-				fmt.Fprint(cmd.OutOrStdout(), " It gets no cache lease for a minute.")
+				fmt.Fprint(cmd.OutOrStdout(), " The service is not allowed to cache token checks for one minute.")
 			}
 			fmt.Fprintln(cmd.OutOrStdout())
 		}
@@ -145,7 +154,8 @@ func tellCallers(cmd *cobra.Command, nodes []api.Node) {
 // tellHeldVersion says which nodes hold the upgrade back, and how to go on.
 func tellHeldVersion(cmd *cobra.Command, status api.Cluster) {
 	if status.Held {
-		fmt.Fprintf(cmd.OutOrStdout(), "The upgrade is held at command version %d by KEYSTONE_HOLD_COMMAND_VERSION on %s. You can still go back to the previous release. To use the new features, run keystone upgrade finish.\n",
+		fmt.Fprintf(cmd.OutOrStdout(), "The upgrade is held at command version %d, because KEYSTONE_HOLD_COMMAND_VERSION is set on %s. "+
+			"You can still go back to the previous release, but the new features are off. To turn them on, run keystone upgrade finish.\n",
 			status.Commands, strings.Join(status.HoldingNodes(), ", "))
 	}
 }
@@ -160,7 +170,9 @@ func tellOtherSettings(cmd *cobra.Command, nodes []api.Node) {
 		}
 	}
 	if found {
-		fmt.Fprintln(cmd.OutOrStdout(), "The settings of the cluster apply. Compare them with keystone settings show, and change them with keystone settings set.")
+		fmt.Fprintln(cmd.OutOrStdout(), cli.Wording(cmd.OutOrStdout(),
+			"The settings of the cluster apply. Compare them with keystone settings show, and change them with keystone settings set.",
+			"The nodes use the cluster's settings, not the values in their own configuration. To see the cluster's settings, run \"keystone settings show\". To change them, run \"keystone settings set\"."))
 	}
 }
 

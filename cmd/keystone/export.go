@@ -207,7 +207,7 @@ func printExport(cmd *cobra.Command, r *importer.ExportReport) error {
 		return err
 	}
 	if asJSON, _ := cmd.Flags().GetBool("json"); !asJSON {
-		fmt.Fprintf(cmd.OutOrStdout(), "The copy is of %s, %s\n", r.At.Local().Format(time.DateTime), inOneLine(r))
+		fmt.Fprintf(cmd.OutOrStdout(), cli.Wording(cmd.OutOrStdout(), "The copy is of %s, %s\n", "The export contains the cluster's data as of %s, up to log %s\n"), r.At.Local().Format(time.DateTime), inOneLine(r))
 	}
 	return nil
 }

@@ -270,7 +270,9 @@ imported hash with a hash in its own format.`,
 }
 
 func testLogin(cmd *cobra.Command, username, password string) error {
-	form := "its form at the source is not known, since no database is named"
+	form := cli.Wording(cmd.OutOrStdout(),
+		"its form at the source is not known, since no database is named",
+		"format unknown, because no source database was given with --from")
 	if from, _ := cmd.Flags().GetString("from"); from != "" || os.Getenv(databaseVariable) != "" {
 		url, mapping, err := sourceOf(cmd)
 		if err != nil {
@@ -285,7 +287,7 @@ func testLogin(cmd *cobra.Command, username, password string) error {
 		if err != nil {
 			return fmt.Errorf("the login failed (password hash: %s): %w", form, err)
 		}
-		fmt.Fprintf(cmd.OutOrStdout(), "%s logged in; the hash: %s\n", username, form)
+		fmt.Fprintf(cmd.OutOrStdout(), cli.Wording(cmd.OutOrStdout(), "%s logged in; the hash: %s\n", "%s logged in. Password hash: %s\n"), username, form)
 		if err := c.Revoke(ctx, tokens.RefreshToken); err != nil {
 			return fmt.Errorf("the login works, but the command could not end the test session: %w", err)
 		}
@@ -322,7 +324,9 @@ func summary(out io.Writer, r *importer.Report) {
 	what := ending(r.DryRun, r.Finished)
 	fmt.Fprintf(out, "%s. %d rows in %.1f s (%.0f rows/s).\n", what, sum.Read, r.Seconds, float64(sum.Read)/max(r.Seconds, 0.001))
 	if r.Whole != nil {
-		fmt.Fprintf(out, "The import continued where an earlier run had stopped. Since the beginning: %d created, %d updated, %d unchanged, %d refused by the cluster.\n",
+		fmt.Fprintf(out, cli.Wording(out,
+			"It went on where an earlier run had stopped. Since the beginning: %d created, %d updated, %d unchanged, %d refused by the cluster.\n",
+			"The import continued where an earlier run had stopped. Totals of all runs: %d created, %d updated, %d unchanged, %d refused by the cluster.\n"),
 			r.Whole.Created, r.Whole.Updated, r.Whole.Unchanged, r.Whole.Refused)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	wrapping "github.com/jedib0t/go-pretty/v6/text"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 )
 
 // previewedPeople are enough to see that columns and encoding are right.
@@ -30,7 +31,9 @@ func printRows(out io.Writer, header table.Row, rows []table.Row) {
 }
 
 func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
-	fmt.Fprintf(out, "Read as %s in %s, for the import %s.\n", r.Format, r.Encoding, r.Source)
+	fmt.Fprintf(out, cli.Wording(out,
+		"Read as %s in %s, for the import %s.\n",
+		"Read the file as %s (encoding: %s). The name of this import is %s.\n"), r.Format, r.Encoding, r.Source)
 	var columns, people, counts []table.Row
 	for _, c := range r.Columns {
 		columns = append(columns, table.Row{c.Header, cmp.Or(c.Field, "(ignored)")})
@@ -48,26 +51,34 @@ func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
 	printRows(out, table.Row{"", "read", "created", "updated", "unchanged", "refused"}, counts)
 	printFileNotes(out, r, notesFile)
 	if len(r.LeftBehind) > 0 {
-		fmt.Fprintln(out, "Left behind:")
+		fmt.Fprintln(out, cli.Wording(out, "Left behind:", "The file also has this data, which Keystone does not import:"))
 	}
 	for _, left := range r.LeftBehind {
 		fmt.Fprintf(out, "  %s (%d)\n", left.What, left.Count)
 	}
 	if r.UnverifiedAddresses > 0 {
-		fmt.Fprintf(out, "Email addresses that the file does not mark as verified: %d. If they are your organization's own, add --verify-addresses.\n", r.UnverifiedAddresses)
+		fmt.Fprintf(out, "Email addresses that the file does not mark as verified: %d. If these addresses belong to your organization, add --verify-addresses.\n", r.UnverifiedAddresses)
 	}
 	if r.WithoutPassword > 0 {
-		fmt.Fprintf(out, "People without a password in the file: %d. --invite FILE writes links for those who have none here.\n", r.WithoutPassword)
+		fmt.Fprintf(out, cli.Wording(out,
+			"People without a password in the file: %d. --invite FILE writes links for those who have none here.\n",
+			"People who have no usable password in the file: %d. To create invitation links for people who have no password in Keystone either, add --invite FILE.\n"), r.WithoutPassword)
 	}
 	switch {
 	case r.EarlierImport != "":
-		fmt.Fprintf(out, "The file seems to be a copy of one that was imported before. To update those people, add --name %s.\n", r.EarlierImport)
+		fmt.Fprintf(out, cli.Wording(out,
+			"The file seems to be a copy of one that was imported before. To update those people, add --name %s.\n",
+			"This file looks like a copy of a file that was imported earlier. To update the people from that import, add --name %s.\n"), r.EarlierImport)
 	case slices.ContainsFunc(r.Notes, isNameConflict):
-		fmt.Fprintln(out, "If these people were imported from another file, pass the --name of that import to update them.")
-		fmt.Fprintln(out, "If they are different people from the existing users with these names, add --on-conflict rename.")
+		fmt.Fprintln(out, cli.Wording(out,
+			"If these people came with another file, update them under the --name of that import.",
+			"Some names in the file are already in use. If an earlier import created these people, pass the name of that import to --name to update them."))
+		fmt.Fprintln(out, "If the people in the file are not the same people as the existing users, add --on-conflict rename.")
 	}
 	if r.Resumed {
-		fmt.Fprintln(out, "An earlier run had imported the beginning of the file, which is not counted here.")
+		fmt.Fprintln(out, cli.Wording(out,
+			"An earlier run had imported the beginning of the file, which is not counted here.",
+			"An earlier run already imported the first rows of the file. The numbers above do not include those rows."))
 	}
 	fmt.Fprintln(out, ending(r.DryRun, r.Finished)+".")
 }
@@ -92,11 +103,9 @@ func printFileNotes(out io.Writer, r api.ImportFileReport, notesFile string) {
 		rows = append(rows, table.Row{n.Line, name, n.Outcome, n.Field, n.Reason})
 	}
 	printRows(out, table.Row{"line", "", "outcome", "field", "reason"}, rows)
-	switch {
-	case notesFile != "" && len(rows) > 0:
-		fmt.Fprintf(out, "The notes on all rows are in %s.\n", notesFile)
-	case len(rows) < len(r.Notes)+r.NotesLeftOut:
-		fmt.Fprintln(out, "Add --report FILE to get the note on each row.")
+	saved, shortened := notesFile != "" && len(rows) > 0, len(rows) < len(r.Notes)+r.NotesLeftOut
+	if saved || shortened {
+		tellWhereNotesAre(out, notesFile)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	wrapping "github.com/jedib0t/go-pretty/v6/text"
 
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/importer"
 	"github.com/keystone-auth/keystone/internal/secret"
 )
@@ -21,7 +22,7 @@ func printPlan(out io.Writer, where string, plan []importer.PlannedTable) {
 	t := table.NewWriter()
 	t.SetStyle(table.StyleLight)
 	t.SetOutputMirror(out)
-	t.AppendHeader(table.Row{"table", "found", "rows", "used", "keeps out", "ignored", "missing"})
+	t.AppendHeader(table.Row{"table", cli.Wording(out, "found", "source table"), "rows", "used", cli.Wording(out, "keeps out", "blocks sign-in"), "ignored", "missing"})
 	const width = 40
 	t.SetColumnConfigs([]table.ColumnConfig{
 		{Number: 4, WidthMax: width, WidthMaxEnforcer: wrapping.WrapSoft},
@@ -51,7 +52,7 @@ func printImport(out io.Writer, r *importer.Report, file string) {
 	t := table.NewWriter()
 	t.SetStyle(table.StyleLight)
 	t.SetOutputMirror(out)
-	t.AppendHeader(table.Row{"", "read", "created", "updated", "unchanged", "deleted there", "refused"})
+	t.AppendHeader(table.Row{"", "read", "created", "updated", "unchanged", cli.Wording(out, "deleted there", "deleted at source"), "refused"})
 	for _, c := range append(r.Tables, r.Sum()) {
 		name := c.Kind + "s"
 		if c.Kind == "" {
@@ -73,17 +74,24 @@ func printNotes(out io.Writer, r *importer.Report, file string) {
 	t := table.NewWriter()
 	t.SetStyle(table.StyleLight)
 	t.SetOutputMirror(out)
-	t.AppendHeader(table.Row{"", "outcome", "field", "reason", "rows", "such as"})
+	t.AppendHeader(table.Row{"", "outcome", "field", "reason", "rows", cli.Wording(out, "such as", "example")})
 	t.SetColumnConfigs([]table.ColumnConfig{{Number: 4, WidthMax: 70, WidthMaxEnforcer: wrapping.WrapSoft}})
 	for _, n := range r.Reasons[:min(len(r.Reasons), shownReasons)] {
 		t.AppendRow(table.Row{n.Kind, n.Outcome, n.Field, n.Reason, n.Rows, n.First})
 	}
 	t.Render()
-	where := "Add --report FILE to get the note on each row."
+	tellWhereNotesAre(out, file)
+}
+
+// tellWhereNotesAre names the file of --report, or suggests that flag.
+func tellWhereNotesAre(out io.Writer, file string) {
 	if file != "" {
-		where = "The notes on all rows are in " + file + "."
+		fmt.Fprintf(out, "The notes on all rows are in %s.\n", file)
+		return
 	}
-	fmt.Fprintln(out, where)
+	fmt.Fprintln(out, cli.Wording(out,
+		"Add --report FILE to get the note on each row.",
+		"To save the notes about all rows in a file, add --report FILE."))
 }
 
 // formAtSource says which form the hash of a user's password has at the source.

@@ -23,9 +23,9 @@ func printConsequences(cmd *cobra.Command, c backup.Consequences) {
 	if len(rows) > 0 {
 		cli.Table(out, table.Row{"affected", "count", "outcome", "what to do"}, rows)
 	}
-	fmt.Fprintln(out, "All access tokens are invalid, including those of services. Signing keys are replaced, except for a shared HS256 key.")
-	fmt.Fprintln(out, "Audit sequence numbers and log indexes continue at a much higher value, so that none is used twice.")
+	fmt.Fprintln(out, "All access tokens are invalid, including service tokens. All signing keys were replaced, except for a shared HS256 key.")
+	fmt.Fprintln(out, "New entries in the audit log and the Raft log get much higher numbers than before, so that no number is used twice.")
 	if c.CommandsWere > 0 {
-		fmt.Fprintf(out, "The command version was raised from %d. Earlier releases cannot run on this data.\n", c.CommandsWere)
+		fmt.Fprintf(out, "The data was upgraded from command version %d to this release's version. Earlier releases can no longer open the data.\n", c.CommandsWere)
 	}
 }

@@ -118,19 +118,22 @@ func printRecovered(cmd *cobra.Command, out backup.Recovered, kept string) error
 	if dropped == "" {
 		dropped = "nobody"
 	}
+	w := cmd.OutOrStdout()
 	err := cli.Present(cmd, out, table.Row{"recovered", ""}, []table.Row{
 		{"node", out.Node},
-		{"kept up to index", out.LastIndex},
+		{cli.Wording(w, "kept up to index", "last log entry kept"), out.LastIndex},
 		{"cluster", out.NewClusterID},
-		{"was cluster", out.ClusterID},
-		{"left behind", dropped},
+		{cli.Wording(w, "was cluster", "previous cluster"), out.ClusterID},
+		{cli.Wording(w, "left behind", "removed nodes"), dropped},
 		{"epoch", out.NewEpoch},
 		{"sessions ended", out.Sessions},
-		{"data of before", kept},
+		{cli.Wording(w, "data of before", "previous data saved in"), kept},
 	})
 	if asJSON, _ := cmd.Flags().GetBool("json"); err == nil && !asJSON {
 		printConsequences(cmd, out.Consequences)
-		fmt.Fprintln(cmd.OutOrStdout(), "All earlier tokens and sessions are invalid. Start this node, then start each other node on an empty data folder with --join.")
+		fmt.Fprintln(w, cli.Wording(w,
+			"Every token and session of before is dead. Start this node, then each other one on an empty data folder with --join.",
+			"All earlier tokens and sessions are invalid. Start this node. Then start each of the other nodes with an empty data folder and --join."))
 	}
 	return err
 }

@@ -89,6 +89,10 @@ func TestRotateTheClusterSecret(t *testing.T) {
 	refused("does not yet accept the secret that this step needs", c.Nodes[0], "--use")
 	refused("already contains two secrets", c.Nodes[0])
 	rolling()
+	step("", c.Nodes[0], "--use")
+	if said := step("", c.Nodes[0], "--use"); !strings.Contains(said, "uses the secret with the fingerprint "+old.Fingerprint()) {
+		t.Errorf("the return to the old secret says %s", said)
+	}
 	for _, n := range c.Nodes {
 		step("", n, "--use")
 	}

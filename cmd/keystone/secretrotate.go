@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"slices"
@@ -148,11 +149,17 @@ func (x *exchange) begin(cmd *cobra.Command, status api.Cluster, held []secret.C
 		return err
 	}
 	out := cmd.OutOrStdout()
-	fmt.Fprintf(out, "Added a second secret to %s. This node accepts it after a restart.\n", x.file)
+	fmt.Fprintf(out, cli.Wording(out,
+		"Added a second secret to %s. This node accepts it after a restart.\n",
+		"Added a new secret to %s. After a restart, this node accepts both the old and the new secret.\n"), x.file)
 	if !given {
-		fmt.Fprintf(out, "Run this line on each other machine. It begins with a space, which keeps it out of the history of most shells:\n\n echo %s | keystone secret rotate --with -\n\n", fresh.Reveal())
+		fmt.Fprintf(out, cli.Wording(out,
+			"Run this line on each other machine. It begins with a space, which keeps it out of the history of most shells:\n\n echo %s | keystone secret rotate --with -\n\n",
+			"Run the command below on each of the other machines. Copy the leading space too, so that most shells do not save the\ncommand in their history:\n\n echo %s | keystone secret rotate --with -\n\n"), fresh.Reveal())
 	}
-	fmt.Fprintln(out, "When all machines have it, restart the nodes one after the other. Then run on each machine: keystone secret rotate --use")
+	fmt.Fprintln(out, cli.Wording(out,
+		"When all machines have it, restart the nodes one after the other. Then run on each machine: keystone secret rotate --use",
+		"When all machines have the new secret, restart the nodes one after the other. Then run on each machine: keystone secret rotate --use"))
 	return nil
 }
 
@@ -167,7 +174,11 @@ func (x *exchange) use(cmd *cobra.Command, status api.Cluster, held []secret.Clu
 	if err := x.write([]secret.ClusterSecret{held[1], held[0]}); err != nil {
 		return err
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), "The new secret comes first in %s. This node uses it after a restart.\nRun this step on every machine, and restart the nodes one after the other. Then run on each machine: keystone secret rotate --finish\n", x.file)
+	// The file does not say which secret is the newer one, and a second run of this step returns to the old secret.
+	out := cmd.OutOrStdout()
+	fmt.Fprintf(out, "Swapped the two secrets in %s. After a restart, this node uses the secret with the fingerprint %s, and still accepts the other secret.\n",
+		x.file, held[1].Fingerprint())
+	fmt.Fprintln(out, "Run this step on every machine, and restart the nodes one after the other. Then run on each machine: keystone secret rotate --finish")
 	return nil
 }
 
@@ -185,7 +196,9 @@ func (x *exchange) finish(cmd *cobra.Command, status api.Cluster, held []secret.
 	if err := x.write(held[:1]); err != nil {
 		return err
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), "Removed the old secret from %s. This node rejects it after a restart.\nRun this step on every machine, and restart the nodes one after the other.\n", x.file)
+	fmt.Fprintf(cmd.OutOrStdout(), cli.Wording(cmd.OutOrStdout(),
+		"Removed the old secret from %s. This node rejects it after a restart.\nRun this step on every machine, and restart the nodes one after the other.\n",
+		"Removed the unused secret from %s. After a restart, this node no longer accepts that secret.\nRun this step on every machine, and restart the nodes one after the other.\n"), x.file)
 	return nil
 }
 
@@ -264,7 +277,7 @@ that a node uses, and the column ALSO ACCEPTS lists the other secrets that the n
 				rows = append(rows, table.Row{n.Name, counts, takes})
 			}
 			if asJSON, _ := cmd.Flags().GetBool("json"); !asJSON {
-				defer fmt.Fprintln(cmd.OutOrStdout(), secretAdvice(status))
+				defer fmt.Fprintln(cmd.OutOrStdout(), secretAdvice(cmd.OutOrStdout(), status))
 			}
 			return cli.Present(cmd, status, table.Row{"node", "uses", "also accepts"}, rows)
 		})
@@ -273,11 +286,13 @@ that a node uses, and the column ALSO ACCEPTS lists the other secrets that the n
 }
 
 // secretAdvice says how far an exchange is.
-func secretAdvice(status api.Cluster) string {
+func secretAdvice(out io.Writer, status api.Cluster) string {
 	counts, takes := map[string]bool{}, map[string]bool{}
 	for _, n := range status.Nodes {
 		if len(n.Secrets) == 0 {
-			return "A node does not report its secrets: start it, or remove it if it is gone for good."
+			return cli.Wording(out,
+				"A node does not report its secrets: start it, or remove it if it is gone for good.",
+				"A node does not report which secrets it uses. Start that node, or remove it from the cluster if it is permanently lost.")
 		}
 		counts[n.Secrets[0]] = true
 		for _, s := range n.Secrets {
@@ -288,9 +303,15 @@ func secretAdvice(status api.Cluster) string {
 	case len(takes) == 1:
 		return "All nodes use the same secret, and accept no other."
 	case len(counts) > 1:
-		return "The nodes use different secrets: run this step on the other machines too."
+		return cli.Wording(out,
+			"The nodes use different secrets: run this step on the other machines too.",
+			"The nodes use different secrets. Run \"keystone secret rotate --use\" on each machine where you have not run it yet. Then restart the remaining nodes one after the other.")
 	case !status.SecretSettled:
-		return "Some data is still encrypted with an old secret. The leader encrypts it with the new secret within seconds."
+		return cli.Wording(out,
+			"Some data is still encrypted with an old secret. The leader changes that within seconds.",
+			"Some data is still encrypted with the previous secret. The leader re-encrypts that data within seconds.")
 	}
-	return "All nodes use the same secret, and no data needs another one."
+	return cli.Wording(out,
+		"All nodes use the same secret, and no data needs another one.",
+		"All nodes use the same secret, and all data is encrypted with that secret.")
 }

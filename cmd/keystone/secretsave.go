@@ -47,7 +47,7 @@ existing secret instead of generating one.`,
 				return err
 			}
 			if held {
-				fmt.Fprintf(cmd.OutOrStdout(), "%s already holds the cluster secret.\n", args[0])
+				fmt.Fprintf(cmd.OutOrStdout(), cli.Wording(cmd.OutOrStdout(), "%s already holds the cluster secret.\n", "%s already contains the cluster secret.\n"), args[0])
 				return nil
 			}
 		}

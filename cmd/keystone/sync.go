@@ -232,11 +232,13 @@ func (r *syncRun) remove(ctx context.Context, cmd *cobra.Command, source *import
 		what    string
 		dropped bool
 	}{{"slot " + r.s.Slot, slot}, {"publication " + r.s.Publication, publication}} {
-		outcome := "was dropped"
+		out, outcome := cmd.OutOrStdout(), "was dropped"
 		if !one.dropped {
-			outcome = "is not there, or not ours to drop"
+			outcome = cli.Wording(out,
+				"is not there, or not ours to drop",
+				"was not dropped, because it does not exist or Keystone did not create it")
 		}
-		fmt.Fprintf(cmd.OutOrStdout(), "The %s %s.\n", one.what, outcome)
+		fmt.Fprintf(out, "The %s %s.\n", one.what, outcome)
 	}
 	return nil
 }
@@ -293,7 +295,8 @@ func (p *syncProgress) last(well bool) {
 		return
 	}
 	if well {
-		fmt.Fprintln(p.cmd.OutOrStdout(), "Stopped; "+syncLine(p.now)+".")
+		out := p.cmd.OutOrStdout()
+		fmt.Fprintln(out, cli.Wording(out, "Stopped; ", "The sync has stopped. Its last status was: ")+syncLine(p.now)+".")
 	}
 }
 

@@ -89,6 +89,11 @@ func TestTerminalGetsSentences(t *testing.T) {
 	person("group add Finance nobody", `keystone: there is no user "nobody"`)
 	person("client show till", `keystone: there is no client "till"`)
 
+	if got := atTerminal(t, argsOf("audit verify")...); !strings.Contains(got, "The audit log is intact from entry ") {
+		t.Errorf("audit verify at a terminal: %s", got)
+	}
+
+	script("audit verify", `(?m)^the audit log is whole from entry `)
 	script("group add Finance ada", `ADDED +│ REMOVED`)
 	script("group remove Finance ada", `(?s)ADDED +│ REMOVED.*\nIn force on all nodes \(1/1 confirmed\) after`)
 	script("client update shop --name Shop", `FIELD +│ VALUE`)

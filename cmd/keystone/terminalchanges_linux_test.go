@@ -140,7 +140,7 @@ var changesAtTerminal = []struct{ line, want string }{
 	{"key rotate", `Created and published new signing keys\. Keystone will start to sign tokens with the new keys at .*│ (?P<ID>\S+) +│ \w+ +│ published`},
 	{"key withdraw --yes -- $ID", `Withdrew the signing key \S+\. The tokens that it signed are invalid\.`},
 	{"cluster revoke-all --reason drill --yes", `Revoked all tokens and sessions, and replaced the signing keys\.`},
-	{"upgrade finish --yes", `The cluster already uses command version `},
+	{"upgrade finish --yes", `There is no upgrade to finish\. The cluster already uses command version `},
 	{"secret save cluster-secret", `Saved the cluster secret in cluster-secret\.`},
 	{"backup create drill.ksb --plain", `Wrote the backup to drill\.ksb\.`},
 	{"restore drill.ksb --force-new-cluster --data copy", `Restored the backup into \S*copy\.`},

@@ -55,10 +55,11 @@ The command is refused unless every node answers and runs the new release.`,
 				return cli.Present(cmd, done, nil, nil)
 			}
 			if !done.Changed {
-				fmt.Fprintf(cmd.OutOrStdout(), "The cluster already uses command version %d.\n", done.Commands)
+				fmt.Fprintf(cmd.OutOrStdout(), "There is no upgrade to finish. The cluster already uses command version %d.\n", done.Commands)
 				return nil
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "The cluster now uses command version %d. Remove KEYSTONE_HOLD_COMMAND_VERSION from the nodes, or it will also hold back the next upgrade.\n", done.Commands)
+			fmt.Fprintf(cmd.OutOrStdout(), "The cluster now uses command version %d, so the new features are available. "+
+				"Remove the setting KEYSTONE_HOLD_COMMAND_VERSION from every node. Otherwise, it will hold back the next upgrade too.\n", done.Commands)
 			return nil
 		})
 	}
@@ -210,16 +211,16 @@ var errUpgradeDiffers = errors.New("DIFFERS: the new version computes different 
 
 func (c upgradeCheck) print(cmd *cobra.Command) error {
 	row := func(what string, a, b any) table.Row { return table.Row{what, a, b} }
-	p, n := c.Present, c.New
+	p, n, out := c.Present, c.New, cmd.OutOrStdout()
 	err := cli.Present(cmd, c, table.Row{"", "present", "new"}, []table.Row{
 		row("version", p.Program, n.Program),
 		row("commands/format", fmt.Sprintf("%d/%d", p.Commands, p.Format), fmt.Sprintf("%d/%d", n.Commands, n.Format)),
-		row("state at index", p.Index, n.Index),
+		row(cli.Wording(out, "state at index", "last log entry in the data"), p.Index, n.Index),
 		row("state hash", short(p.Hash), short(n.Hash)),
-		row("entries applied anew", p.Anew, n.Anew),
-		row("hash of that", short(p.AnewHash), short(n.AnewHash)),
-		row("entries behind the state", p.Tail, n.Tail),
-		row("hash after them", short(p.TailHash), short(n.TailHash)),
+		row(cli.Wording(out, "entries applied anew", "log entries replayed from the start"), p.Anew, n.Anew),
+		row(cli.Wording(out, "hash of that", "hash after the replay"), short(p.AnewHash), short(n.AnewHash)),
+		row(cli.Wording(out, "entries behind the state", "log entries newer than the data"), p.Tail, n.Tail),
+		row(cli.Wording(out, "hash after them", "hash after the newer entries"), short(p.TailHash), short(n.TailHash)),
 	})
 	switch asJSON, _ := cmd.Flags().GetBool("json"); {
 	case err != nil:
@@ -232,9 +233,9 @@ func (c upgradeCheck) print(cmd *cobra.Command) error {
 	case cli.AtTerminal(cmd):
 		cli.Announce(cmd, "OK: the new version computes the same data as this version.")
 	case !asJSON && p.Anew+p.Tail == 0:
-		fmt.Fprintln(cmd.OutOrStdout(), "OK: the new version reads the same state. No entry of the log was applied, for it has lost its beginning: check a node that runs with --wait 1m.")
+		fmt.Fprintln(out, "OK: the new version reads the same state. No entry of the log was applied, for it has lost its beginning: check a node that runs with --wait 1m.")
 	case !asJSON:
-		fmt.Fprintln(cmd.OutOrStdout(), "OK: the new version makes the same of the data.")
+		fmt.Fprintln(out, "OK: the new version makes the same of the data.")
 	}
 	return nil
 }

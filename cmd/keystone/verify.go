@@ -126,7 +126,7 @@ func printDifferences(cmd *cobra.Command, v *importer.Verification) error {
 		"kind", "source", "cluster", "same", "different", "only at source", "only here", "cannot be imported", "own", "moved on", "hashed anew", "must reset",
 	}, rows)
 	if err == nil && !asJSON && v.Same {
-		fmt.Fprintln(out, "There is no difference.")
+		fmt.Fprintln(out, cli.Wording(out, "There is no difference.", "The database and the cluster have no differences."))
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 )
 
@@ -61,9 +62,11 @@ func printLoss(out io.Writer, loss *api.AccessLoss) {
 	case loss == nil:
 		return
 	case loss.Partial:
-		fmt.Fprintf(out, "At least %s would lose access. There were too many people to check them all.\n", people(loss.People))
+		fmt.Fprintf(out, cli.Wording(out,
+			"At least %s would lose access. There were too many to look at all.\n",
+			"At least %s would lose access. The number may be higher, because there were too many people to check.\n"), people(loss.People))
 	case loss.People == 0 && len(loss.SiteLosses) > 0:
-		fmt.Fprintln(out, "Sites would lose something:")
+		fmt.Fprintln(out, "The change would remove access at sites:")
 	case loss.People == 0 && (loss.SecondFactor+loss.SignedOut > 0 || loss.AfterGracePeriod != nil):
 	case loss.People == 0:
 		fmt.Fprintln(out, "Nobody would lose access.")
@@ -99,16 +102,16 @@ func printLoss(out io.Writer, loss *api.AccessLoss) {
 		fmt.Fprintf(out, "%s would be signed out of a browser or an application.\n", people(loss.SignedOut))
 	}
 	if len(loss.Usernames) > 0 {
-		fmt.Fprintf(out, "Affected (the first 20 at most): %s\n", printable(strings.Join(loss.Usernames, ", ")))
+		fmt.Fprintf(out, "Affected users (up to 20 are shown): %s\n", printable(strings.Join(loss.Usernames, ", ")))
 	}
 	if loss.AffectsCaller {
-		fmt.Fprintln(out, "You are affected too.")
+		fmt.Fprintln(out, "The change would affect your own account too.")
 	}
 	if later := loss.AfterGracePeriod; later != nil {
-		fmt.Fprintf(out, "The grace period would end at %s. Until then, %s would have to set up a second factor.\n", moment(&later.At), people(later.SecondFactor))
-		fmt.Fprintf(out, "Sessions that were opened without a second factor would end then. API keys that would stop working: %d.\n", later.APIKeys)
+		fmt.Fprintf(out, "The grace period would end at %s. Before that time, %s would have to set up a second factor.\n", moment(&later.At), people(later.SecondFactor))
+		fmt.Fprintf(out, "After the grace period, sessions that were started without a second factor would end. API keys that would then stop working: %d.\n", later.APIKeys)
 		if later.DevicePasswords > 0 {
-			fmt.Fprintf(out, "Device passwords that would stop working: %d.\n", later.DevicePasswords)
+			fmt.Fprintf(out, "Device passwords that would then stop working: %d.\n", later.DevicePasswords)
 		}
 	}
 }

@@ -334,17 +334,21 @@ func printVerification(cmd *cobra.Command, chain *iam.AuditChain, notary *secret
 		fmt.Fprintln(out, "the audit log is empty")
 		return nil
 	}
-	fmt.Fprintf(out, "the audit log is whole from entry %d to %d\nhead         %s\n", v.First, v.Last, v.Head)
+	fmt.Fprintf(out, cli.Wording(out,
+		"the audit log is whole from entry %d to %d\nhead         %s\n",
+		"The audit log is intact from entry %d to entry %d.\nhead         %s\n"), v.First, v.Last, v.Head)
 	switch {
 	case v.SignedAt == nil:
 		fmt.Fprintln(out, "checkpoints  none yet")
 	default:
-		fmt.Fprintf(out, "checkpoints  %d, the last of entry %d at %s\n", v.Checkpoints, v.SignedUpTo, v.SignedAt.Format(time.RFC3339))
+		fmt.Fprintf(out, cli.Wording(out,
+			"checkpoints  %d, the last of entry %d at %s\n",
+			"checkpoints  %d; the newest checkpoint signs entry %d and was created at %s\n"), v.Checkpoints, v.SignedUpTo, v.SignedAt.Format(time.RFC3339))
 	}
 	if notary == nil {
 		fmt.Fprintln(out, "signatures   not checked: set KEYSTONE_SECRET or KEYSTONE_SECRET_FILE, or give the public key with --key")
 		return nil
 	}
-	fmt.Fprintf(out, "signatures   good under the key %s\n", v.Key)
+	fmt.Fprintf(out, cli.Wording(out, "signatures   good under the key %s\n", "signatures   valid, checked with the public key %s\n"), v.Key)
 	return nil
 }

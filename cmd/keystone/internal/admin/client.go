@@ -34,9 +34,11 @@ func clientLockDownCommand() *cobra.Command {
 		}
 		state := "disabled"
 		if now, err := c.ClientByID(ctx, id); err == nil && now.Fed && now.IsActive {
-			state = "without a secret, until keystone client rotate-secret"
+			state = cli.Wording(cmd.OutOrStdout(),
+				"without a secret, until keystone client rotate-secret",
+				"has no secret until you run keystone client rotate-secret")
 		} else if err == nil && now.Fed {
-			state = "disabled at this site, until keystone client update --active"
+			state = "disabled at this site until you run keystone client update --active"
 		}
 		cli.Announce(cmd, "Locked down the client %s, and revoked its tokens and sessions.", id)
 		return presentLockDown(cmd, done, id, state)

@@ -68,7 +68,7 @@ func printLDAP(cmd *cobra.Command, clientID string, s api.LDAPSettings, password
 	if s.CACertificate != "" {
 		fmt.Fprintf(out, "\nThe application must trust this certificate authority:\n%s", s.CACertificate)
 	}
-	fmt.Fprintln(out, "\nReady settings:")
+	fmt.Fprintln(out, "\nTo print the settings for a specific application, run one of these commands:")
 	for _, a := range s.Applications {
 		fmt.Fprintf(out, "keystone client ldap %s --for %s\t# %s\n", clientID, a.Name, testedWords(a))
 	}

@@ -85,11 +85,14 @@ func takeFlag[T any](cmd *cobra.Command, name string, member *T, value T) {
 }
 
 // overriddenRows says that the node does not use what the cluster has set.
-func overriddenRows(now api.Infrastructure, overridden bool) []table.Row {
+func overriddenRows(cmd *cobra.Command, now api.Infrastructure, overridden bool) []table.Row {
 	if !overridden {
 		return nil
 	}
-	return []table.Row{{"note", "node " + now.Node + " follows its own configuration instead"}}
+	instead := cli.Wording(cmd.OutOrStdout(),
+		" follows its own configuration instead",
+		" ignores these settings and uses its own configuration")
+	return []table.Row{{"note", "node " + now.Node + instead}}
 }
 
 func settingsMailCommand() *cobra.Command {
@@ -144,7 +147,7 @@ func settingsMailCommand() *cobra.Command {
 					rows = append(rows, table.Row{"oauth token url", m.OAuthTokenURL}, table.Row{"oauth client id", m.OAuthClientID}, table.Row{"oauth scope", Dash(m.OAuthScope)})
 				}
 			}
-			return append(rows, overriddenRows(now, now.NodeHasMail)...)
+			return append(rows, overriddenRows(cmd, now, now.NodeHasMail)...)
 		},
 		test: func(ctx context.Context, c *client.Client) (api.InfrastructureTest, error) {
 			return c.TestMail(ctx, *to)
@@ -190,7 +193,7 @@ func settingsBackupsCommand() *cobra.Command {
 			if b := now.Backups; b != nil {
 				rows = []table.Row{{"folder", b.Folder}, {"every", time.Duration(b.EveryMinutes) * time.Minute}, {"keep", b.Keep}, {"recipients", strings.Join(b.Recipients, ", ")}}
 			}
-			return append(rows, overriddenRows(now, now.NodeHasBackups)...)
+			return append(rows, overriddenRows(cmd, now, now.NodeHasBackups)...)
 		},
 		test: func(ctx context.Context, c *client.Client) (api.InfrastructureTest, error) { return c.TestBackups(ctx) },
 	}.attach(cmd)

@@ -62,8 +62,8 @@ func parseEnd(flag, text string) (*time.Time, error) {
 
 var inactiveMemberships = map[string]string{
 	"ended":             "has ended",
-	"provider_disabled": "does not count while the provider is disabled",
-	"not_linked":        "does not count, because the account is not linked to the provider",
+	"provider_disabled": "inactive, because the provider is disabled",
+	"not_linked":        "inactive, because the account is not linked to the provider",
 }
 
 // shownSource says who gave a membership, and why it does not count if it does not.

@@ -37,7 +37,7 @@ func previewSettings(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 	case asJSON:
 		err = cli.Present(cmd, both, nil, nil)
 	case len(preview.Effects) > 0 && len(preview.Changed) == 1: // an address alone takes nobody's access away
-		fmt.Fprintf(cmd.OutOrStdout(), "Nothing was changed yet. A new %s affects the following.\n", preview.Changed[0])
+		fmt.Fprintf(cmd.OutOrStdout(), "Nothing was changed yet. Changing %s would have these effects:\n", preview.Changed[0])
 		printEffects(cmd.OutOrStdout(), preview.Effects)
 	default:
 		if !blocked {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -91,6 +92,7 @@ func siteShowCommand() *cobra.Command {
 }
 
 func (s siteCall) printSite(site api.Site) error {
+	out := s.cmd.OutOrStdout()
 	rows := []table.Row{
 		{"name", site.Name},
 		{"id", site.ID},
@@ -107,10 +109,10 @@ func (s siteCall) printSite(site api.Site) error {
 		{"deadline", shownTime(site.Deadline)},
 		{"pending revocations", site.PendingRevocations},
 		{"last contact", shownTime(site.LastContact)},
-		{"its feed is as of", shownTime(site.FeedAsOf)},
-		{"its feed is valid until", shownTime(site.FeedValidUntil)},
+		{cli.Wording(out, "its feed is as of", "site's data is as of"), shownTime(site.FeedAsOf)},
+		{cli.Wording(out, "its feed is valid until", "site's feed is valid until"), shownTime(site.FeedValidUntil)},
 		{"version", Dash(printable(site.Version))},
-		{"blocks", reportedBlocks(site)},
+		{"blocks", reportedBlocks(out, site)},
 		{"added", site.CreatedAt},
 	}
 	rows = append(rows, definitionRows(site)...)
@@ -126,10 +128,10 @@ func (s siteCall) printSite(site api.Site) error {
 	return describe(s.cmd, site, rows...)
 }
 
-func reportedBlocks(site api.Site) string {
+func reportedBlocks(out io.Writer, site api.Site) string {
 	lines := []string{fmt.Sprint(site.BlockCount)}
 	for _, b := range site.Blocks {
-		lines = append(lines, printable(fmt.Sprintf("%s, %s: %s", cmp.Or(b.Username, b.UserID), cli.UTC(b.BlockedAt), blockReason(b))))
+		lines = append(lines, printable(fmt.Sprintf("%s, %s: %s", cmp.Or(b.Username, b.UserID), cli.UTC(b.BlockedAt), blockReason(out, b))))
 	}
 	return strings.Join(lines, "\n")
 }

@@ -111,13 +111,13 @@ func addSite(ctx context.Context, s siteCall) error {
 		return errors.New("the request has a different fingerprint, so the site was not added: ask the site's administrator for the fingerprint again. If it still differs, do not trust the request file")
 	}
 	if dryRun, _ := f.GetBool("dry-run"); dryRun {
-		return describe(s.cmd, preview, previewRows(preview)...)
+		return describe(s.cmd, preview, s.previewRows(preview)...)
 	}
 	out, err := prepareOutput(s.cmd, feedFile)
 	if err != nil {
 		return err
 	}
-	s.showForReview(previewRows(preview))
+	s.showForReview(s.previewRows(preview))
 	question := fmt.Sprintf("the site with this fingerprint will get the accounts of %s. The site will also get the account of anybody who is later given one of the chosen groups or roles", countedPeople(preview.People.Count))
 	if err := cli.Confirm(s.cmd, question); err != nil {
 		return err

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
 	"slices"
 	"strings"
 
@@ -47,8 +48,8 @@ func (s siteCall) printStatus(status api.SiteStatus) error {
 		rows = append(rows,
 			table.Row{"name", status.Name}, table.Row{"center", status.CenterURL}, table.Row{"center's fingerprint", status.CenterFingerprint},
 			table.Row{"link", shownLink(status)}, table.Row{"feed as of", shownTime(status.AsOf)}, table.Row{"valid until", shownTime(status.ValidUntil)},
-			table.Row{"fed people", status.People}, table.Row{"local people", status.LocalPeople}, table.Row{"blocks", status.BlockCount},
-			table.Row{"passkeys of the center", yes(status.SharesPasskeys)})
+			table.Row{cli.Wording(s.cmd.OutOrStdout(), "fed people", "people from the center"), status.People}, table.Row{"local people", status.LocalPeople}, table.Row{"blocks", status.BlockCount},
+			table.Row{cli.Wording(s.cmd.OutOrStdout(), "passkeys of the center", "center's passkeys work here"), yes(status.SharesPasskeys)})
 		rows = append(rows, extensionRows(status.Extensions)...)
 	}
 	if err := describe(s.cmd, status, rows...); err != nil {
@@ -205,15 +206,17 @@ func siteBlocksCommand() *cobra.Command {
 		slices.SortStableFunc(all.Blocks, func(a, b api.SiteBlock) int { return b.BlockedAt.Compare(a.BlockedAt) })
 		rows := make([]table.Row, 0, len(all.Blocks))
 		for _, b := range all.Blocks {
-			rows = append(rows, table.Row{Dash(b.Username), b.BlockedAt, blockReason(b), b.UserID})
+			rows = append(rows, table.Row{Dash(b.Username), b.BlockedAt, blockReason(s.cmd.OutOrStdout(), b), b.UserID})
 		}
 		return cli.Present(s.cmd, all, table.Row{"username", "since", "reason", "id"}, rows)
 	})
 }
 
-func blockReason(b api.SiteBlock) string {
+func blockReason(out io.Writer, b api.SiteBlock) string {
 	if b.Review {
-		return "to review: a restore of the center has undone something that was revoked"
+		return cli.Wording(out,
+			"to review: a restore of the center has undone something that was revoked",
+			"needs review: restoring the center brought back revoked access")
 	}
 	return Dash(b.Reason)
 }

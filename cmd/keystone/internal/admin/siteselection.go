@@ -14,10 +14,13 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 )
 
-func previewRows(p api.SitePreview) []table.Row {
-	passkeys := "do not work there: its address is not below the passkey domain"
+func (s siteCall) previewRows(p api.SitePreview) []table.Row {
+	out := s.cmd.OutOrStdout()
+	passkeys := cli.Wording(out,
+		"do not work there: its address is not below the passkey domain",
+		"do not work at the site, because the site's address\nis outside the center's passkey domain")
 	if p.SharesPasskeys {
-		passkeys = "work there"
+		passkeys = cli.Wording(out, "work there", "work at the site")
 	}
 	rows := []table.Row{
 		{"address", printable(p.URL)},
@@ -30,9 +33,9 @@ func previewRows(p api.SitePreview) []table.Row {
 		title string
 		who   api.SomePeople
 	}{
-		{"need a reset link there", p.WithoutCredentials},
-		{"need a setup code there", p.NeedSetupCode},
-		{"administrators, who stay here", p.Administrators},
+		{cli.Wording(out, "need a reset link there", "need a reset link at the site"), p.WithoutCredentials},
+		{cli.Wording(out, "need a setup code there", "need a setup code at the site"), p.NeedSetupCode},
+		{cli.Wording(out, "administrators, who stay here", "administrators (not copied)"), p.Administrators},
 		{"removed from the site", p.Dropped},
 	} {
 		if some.who.Count > 0 {
@@ -99,7 +102,7 @@ func sitePreviewCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return describe(s.cmd, preview, previewRows(preview)...)
+		return describe(s.cmd, preview, s.previewRows(preview)...)
 	})
 	selectionFlags(cmd.Flags())
 	listEditFlags(cmd.Flags())
@@ -136,7 +139,7 @@ func updateSite(ctx context.Context, s siteCall) error {
 	if err != nil {
 		return fmt.Errorf("the site was not changed: %w", err)
 	}
-	s.showForReview(previewRows(preview))
+	s.showForReview(s.previewRows(preview))
 	s.warnOfReplacedLists(valuesOfSite(site).SiteSelection, spec)
 	if spec.DropPeople = preview.NeedsConfirmation; spec.DropPeople {
 		err = cli.Confirm(s.cmd, fmt.Sprintf("this change will remove %s from the site", countedPeople(preview.Dropped.Count)))

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"io"
 	"regexp"
 	"strconv"
 	"strings"
@@ -16,6 +17,15 @@ import (
 func AtTerminal(cmd *cobra.Command) bool {
 	asJSON, _ := cmd.Flags().GetBool("json")
 	return !asJSON && IsTerminal(cmd.OutOrStdout()) && IsTerminal(cmd.ErrOrStderr())
+}
+
+// Wording chooses between two wordings of a text that is written to w. A pipe or a file gets the text of earlier releases, and a
+// terminal gets the plainer one. If the texts are formats, they must use the same arguments.
+func Wording(w io.Writer, forScripts, forPeople string) string {
+	if IsTerminal(w) {
+		return forPeople
+	}
+	return forScripts
 }
 
 const summaryAnnotation = "summary"

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 )
 
 // cutFile exists in the data folder while the link is cut. Unlike a signal, a file works on every system, and outlasts a restart.
@@ -106,13 +108,17 @@ func linkCommand() *cobra.Command {
 			if err := os.WriteFile(marker, nil, 0o600); err != nil {
 				return fmt.Errorf("the link was not cut: %w", err)
 			}
-			fmt.Fprintln(cmd.OutOrStdout(), "The link is cut. The site keeps working with its current feed.")
+			fmt.Fprintln(cmd.OutOrStdout(), cli.Wording(cmd.OutOrStdout(),
+				"The link is cut. The site goes on with the feed that it has.",
+				"The link to the center is cut. The site keeps working with the data that it has already received."))
 			return nil
 		}
 		if err := os.Remove(marker); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("the link was not restored: %w", err)
 		}
-		fmt.Fprintln(cmd.OutOrStdout(), "The link is restored. The site reconnects within 20 seconds.")
+		fmt.Fprintln(cmd.OutOrStdout(), cli.Wording(cmd.OutOrStdout(),
+			"The link is restored. The site tries it again within 20 seconds.",
+			"The link is restored. The site reconnects within 20 seconds."))
 		return nil
 	}
 	return cmd

@@ -6,6 +6,8 @@ import (
 	"io"
 	"os"
 	"strings"
+
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 )
 
 // Report is the line of `keystone dev --json`.
@@ -47,14 +49,16 @@ func (f *fleet) print(out io.Writer) error {
 	fmt.Fprintf(&b, "\n  username   %s\n  password   %s\n", d.Admin.Username, d.Admin.Password)
 	fmt.Fprintf(&b, "\nAdd login to your own application:\n\n  %s\n", register)
 	if len(d.Nodes) > 1 {
-		fmt.Fprintf(&b, "\nStop a node, and stay signed in. kill -HUP %d starts it again:\n\n", os.Getpid())
+		fmt.Fprintf(&b, cli.Wording(out,
+			"\nStop a node, and stay signed in. kill -HUP %d starts it again:\n\n",
+			"\nTry stopping a node with one of these commands. You stay signed in. To restart the node, run kill -HUP %d.\n\n"), os.Getpid())
 	} else {
-		b.WriteString("\nThe node:\n\n")
+		b.WriteString(cli.Wording(out, "\nThe node:\n\n", "\nTo stop the node:\n\n"))
 	}
 	for i, n := range d.Nodes {
 		fmt.Fprintf(&b, "  kill -9 %-7d   # %s, %s\n", f.running[i].Process.Pid, n.Name, n.url())
 	}
-	b.WriteString(d.lines(f.command("dev token")) + f.protocolLines() + f.siteLines())
+	b.WriteString(d.lines(f.command("dev token")) + f.protocolLines() + f.siteLines(out))
 	fmt.Fprintf(&b, "\nCtrl-C stops everything. The data stays in %s.\n", d.Path)
 	_, err := io.WriteString(out, b.String())
 	return err

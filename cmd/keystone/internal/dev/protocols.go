@@ -138,7 +138,7 @@ func (f *fleet) protocolLines() string {
 		return ""
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "\nConnect applications and devices. They must trust %s:\n\n", f.caFile(f.dev.Nodes[0]))
+	fmt.Fprintf(&b, "\nApplications and devices can connect to these addresses. They must trust the certificate authority in %s:\n\n", f.caFile(f.dev.Nodes[0]))
 	for _, n := range f.dev.allNodes() {
 		at := f.protocolsOf(n)
 		fmt.Fprintf(&b, "  %-7s", n.Name)
@@ -149,7 +149,7 @@ func (f *fleet) protocolLines() string {
 			fmt.Fprintf(&b, "  RADIUS at %s", at.RADIUS)
 		}
 		if n.Name == siteNodeName {
-			fmt.Fprintf(&b, "  with %s", f.caFile(n))
+			fmt.Fprintf(&b, "  (certificate authority: %s)", f.caFile(n))
 		}
 		b.WriteString("\n")
 	}

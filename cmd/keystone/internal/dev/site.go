@@ -314,7 +314,7 @@ func (f *fleet) siteReport() *devReportSite {
 }
 
 // siteLines tell how to sign in at the site, and what to try with it.
-func (f *fleet) siteLines() string {
+func (f *fleet) siteLines(out io.Writer) string {
 	r := f.siteReport()
 	if r == nil {
 		return ""
@@ -324,21 +324,29 @@ func (f *fleet) siteLines() string {
 		atCenter = " --data " + cli.ShellWord(f.options.data)
 	}
 	var b strings.Builder
-	b.WriteString("\nA site follows this cluster, and signs people in without it:\n\n")
+	b.WriteString(cli.Wording(out,
+		"\nA site follows this cluster, and signs people in without it:\n\n",
+		"\nA site is running too. It is a separate cluster that gets its users from the cluster above (the center).\nPeople can sign in at the site even if the center is unreachable:\n\n"))
 	if r.Demo != "" {
-		fmt.Fprintf(&b, "  %s   its demo application\n", r.Demo)
+		fmt.Fprintf(&b, cli.Wording(out, "  %s   its demo application\n", "  %s   the site's demo application\n"), r.Demo)
 	}
-	fmt.Fprintf(&b, "  %s/console   its console\n", r.URL)
-	fmt.Fprintf(&b, "\n  usernames  %s, who come from the center, and its own %s\n  password   %s\n", strings.Join(r.People, ", "), r.Admin.Username, r.Admin.Password)
+	fmt.Fprintf(&b, cli.Wording(out, "  %s/console   its console\n", "  %s/console   the site's console\n"), r.URL)
+	fmt.Fprintf(&b, cli.Wording(out,
+		"\n  usernames  %s, who come from the center, and its own %s\n  password   %s\n",
+		"\n  usernames  %s (users from the center), and %s (the site's own administrator)\n  password   %s\n"), strings.Join(r.People, ", "), r.Admin.Username, r.Admin.Password)
 	if r.LinkCut {
-		b.WriteString("\nIts link is still cut.")
+		b.WriteString(cli.Wording(out, "\nIts link is still cut.", "\nThe site's link to the center is still cut."))
 	}
-	b.WriteString("\nCut the link, change something at the center, and see when it arrives:\n\n")
+	b.WriteString(cli.Wording(out,
+		"\nCut the link, change something at the center, and see when it arrives:\n\n",
+		"\nTry cutting the link to the center and disabling a user. The site gets the change after you restore the link:\n\n"))
 	for _, line := range []string{
 		"dev link cut" + atCenter, "user disable " + crew[0] + atCenter, "site status" + atSite, "dev link restore" + atCenter, "site list" + atCenter,
 	} {
 		fmt.Fprintf(&b, "  %s %s\n", os.Args[0], line)
 	}
-	fmt.Fprintf(&b, "  kill -9 %-7d   # the site; kill -HUP %d starts it again\n", r.PID, os.Getpid())
+	fmt.Fprintf(&b, cli.Wording(out,
+		"  kill -9 %-7d   # the site; kill -HUP %d starts it again\n",
+		"  kill -9 %-7d   # stops the site; to restart it, run kill -HUP %d\n"), r.PID, os.Getpid())
 	return b.String()
 }

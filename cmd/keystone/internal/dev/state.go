@@ -113,11 +113,11 @@ func devFolder(path string) (string, error) {
 		return "", err
 	}
 	if err := os.MkdirAll(path, 0o700); err != nil {
-		return "", fmt.Errorf("the data folder cannot be made: %w: choose another one with --data", err)
+		return "", fmt.Errorf("the data folder cannot be made (%w). Choose another folder with --data", err)
 	}
 	entries, err := os.ReadDir(path)
 	if err != nil {
-		return "", fmt.Errorf("the data folder cannot be read: %w: run this command as the user that owns the folder, or choose another folder with --data", err)
+		return "", fmt.Errorf("the data folder cannot be read (%w). Run this command as the user that owns the folder, or choose another folder with --data", err)
 	}
 	if _, err := os.Stat(filepath.Join(path, "dev.lock")); err != nil && len(entries) > 0 {
 		return "", fmt.Errorf("the folder %s is not empty (it contains %s), and \"keystone dev\" did not create it: choose an empty folder", path, entries[0].Name())

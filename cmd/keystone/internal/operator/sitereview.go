@@ -56,7 +56,7 @@ func printLastingLoss(w io.Writer, loss api.AccessLoss) (question string) {
 		question = "the owners of these device passwords will have to create new ones"
 	}
 	if PrintSiteLoss(w, loss) {
-		question = "each site will remove the access listed above when it gets its next update (feed) from this cluster"
+		question = "the access listed above will be removed when each site gets its next feed"
 	}
 	return question
 }
