@@ -162,9 +162,9 @@ const maxDroppedRequests = 200
 
 // dropSettledRequests deletes the access requests of people who were deleted or disabled, or have joined the group in another way.
 // Otherwise an old request would come back when they are enabled or leave the group.
-func dropSettledRequests(tx *store.Tx, changes []store.Change) {
+func dropSettledRequests(tx *store.Tx, users []iam.ID) {
 	dropped := 0
-	for _, id := range changedUsers(changes) {
+	for _, id := range users {
 		for _, a := range tx.AccessRequestsOf(id) {
 			if u, _ := tx.User(id); dropped < maxDroppedRequests && (!u.Active || slices.Contains(u.Groups, a.Group) && access.IsInGroup(&tx.Reader, u, a.Group)) {
 				tx.DeleteAccessRequest(a.ID)

@@ -174,7 +174,7 @@ func (c *ImportBatch) apply(tx *store.Tx, m Meta) (any, error) {
 	if m.Version >= 4 && c.rows() >= bulkRows {
 		tx.InBulk()
 	}
-	b := &importing{batch: c, tx: tx, m: m, begun: tx.Changed(), roles: map[string]iam.ID{}, scopes: map[string]iam.ID{}}
+	b := &importing{batch: c, tx: tx, m: m, begun: tx.Changed(), roles: map[string]iam.ID{}, scopes: map[string]iam.ID{}, defaultRoles: defaultRoleCache{}}
 	take := b.take
 	if c.OnConflict == iam.ConflictFail { // what is in the way of a row may be another one of this batch
 		take = func() error { return tx.Attempt(b.take) }
@@ -209,6 +209,7 @@ type importing struct {
 	pending []ImportNote
 	// roles and scopes by name; the zero id is one that there is not.
 	roles, scopes map[string]iam.ID
+	defaultRoles  defaultRoleCache // a batch writes its roles before its users
 }
 
 // take writes the rows, those at first that others refer to. What is deleted makes room for names. An error

@@ -85,7 +85,7 @@ func (b *importing) takeMemberships(u *iam.User, old iam.User, row ImportedUser,
 		}
 	}
 	rec.Memberships = terms
-	settleMemberships(b.tx, b.m, old, u, iam.SourceImport)
+	settleMembershipsWith(b.tx, b.m, old, u, iam.SourceImport, b.defaultRoles)
 }
 
 // followChangedTerms updates a membership that the source still lists. It gives the membership again if it has ended here before

@@ -96,7 +96,10 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 		return refuse("is_active", b.m.wording("this is the last active administrator here: appoint another one first",
 			"this user is Keystone's last active administrator: create another administrator first"))
 	}
-	outcome := b.takePosix(posixOwnerOfUser(u), row.Posix, b.putUser(old, u, exists))
+	outcome := b.putUser(old, u, exists)
+	if !row.Posix.IsZero() {
+		outcome = b.takePosix(posixOwnerOfUser(u), row.Posix, outcome)
+	}
 	apps, factors, links := b.apps(row, &rec), b.factors(row, &rec), b.links(row, &rec)
 	if keys := b.sshKeys(row, &rec); (apps || factors || links || keys) && outcome == iam.ImportUnchanged {
 		outcome = iam.ImportUpdated

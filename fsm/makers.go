@@ -63,11 +63,6 @@ func recordMakers(tx *store.Tx, m Meta, cmd Command, before *store.Reader, chang
 			maker.record(tx, m, before, kind, owner)
 		}
 	}
-	users := changedUsers(changes)
-	for _, user := range users {
-		endOutgrownKeys(tx, m, before, user)
-	}
-	endOutgrownTickets(tx, m, before, users)
 }
 
 func changedUsers(changes []store.Change) (ids []iam.ID) {

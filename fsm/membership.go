@@ -43,6 +43,11 @@ func checkMemberships(u iam.User) error {
 // settleMemberships records the source of each role and group that a user gains or whose terms name none, and forgets the terms of
 // those that are gone. old is zero for a new user.
 func settleMemberships(tx *store.Tx, m Meta, old iam.User, u *iam.User, source iam.MembershipSource) {
+	settleMembershipsWith(tx, m, old, u, source, defaultRoleCache{})
+}
+
+// settleMembershipsWith is settleMemberships for a command that writes many users.
+func settleMembershipsWith(tx *store.Tx, m Meta, old iam.User, u *iam.User, source iam.MembershipSource, roles defaultRoleCache) {
 	if m.Version < access.MembershipTermsSince {
 		return
 	}
@@ -53,7 +58,7 @@ func settleMemberships(tx *store.Tx, m Meta, old iam.User, u *iam.User, source i
 			t, recorded = old.RecordedTerms(id)
 		} else if t.Source == 0 {
 			t.Source, t.Provider = sourceOfMembership(tx, m, *u, id, source)
-			recorded = recorded || !t.Provider.IsZero() || !isDefaultRole(tx, *u, id)
+			recorded = recorded || !t.Provider.IsZero() || !u.Has(id) || !roles.isDefaultRole(tx, id)
 		}
 		if recorded {
 			all = append(all, t)
@@ -62,14 +67,19 @@ func settleMemberships(tx *store.Tx, m Meta, old iam.User, u *iam.User, source i
 	u.Memberships = all
 }
 
+// defaultRoleCache remembers the answers of isDefaultRole. It is valid until a role or the settings change.
+type defaultRoleCache map[iam.ID]bool
+
 // isDefaultRole finds the role that everybody gets. It has no record, which keeps the rows of most users small.
-func isDefaultRole(tx *store.Tx, u iam.User, id iam.ID) bool {
-	if !u.Has(id) {
-		return false
+func (cache defaultRoleCache) isDefaultRole(tx *store.Tx, id iam.ID) bool {
+	isDefault, known := cache[id]
+	if !known {
+		settings, _ := tx.Settings()
+		role, _ := tx.Role(id)
+		isDefault = role.Name == settings.DefaultRole
+		cache[id] = isDefault
 	}
-	settings, _ := tx.Settings()
-	role, _ := tx.Role(id)
-	return role.Name == settings.DefaultRole
+	return isDefault
 }
 
 // sourceOfMembership decides who is giving a role or group. The cluster itself gives them only on behalf of a provider. An import

@@ -37,8 +37,11 @@ func endOutgrownTickets(tx *store.Tx, m Meta, before *store.Reader, users []iam.
 	left := maxTicketsReviewed
 	for _, id := range users {
 		old, existed := before.User(id)
+		if !existed {
+			continue
+		}
 		u, exists := tx.User(id)
-		if lost := lacks(u.Roles, old.Roles) || lacks(u.Groups, old.Groups); !existed || !exists || !lost {
+		if lost := lacks(u.Roles, old.Roles) || lacks(u.Groups, old.Groups); !exists || !lost {
 			continue
 		}
 		made := tx.MadeBy(id, true, left+1)

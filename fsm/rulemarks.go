@@ -18,10 +18,15 @@ func applyAndFollow(tx *store.Tx, m Meta, cmd Command) (value any, err error) {
 	_ = tx.Inspect(func() { value, err = cmd.apply(tx, m) }, func(before *store.Reader, changes []store.Change) error {
 		markRules(tx, m, before, changes)
 		recordMakers(tx, m, cmd, before, changes)
+		users := changedUsers(changes)
+		for _, user := range users {
+			endOutgrownKeys(tx, m, before, user)
+		}
+		endOutgrownTickets(tx, m, before, users)
 		followAtSites(tx, m, cmd, before, changes)
 		endOutdatedInvitations(tx, m, before, changes)
 		endRenamedCertificates(tx, changes)
-		dropSettledRequests(tx, changes)
+		dropSettledRequests(tx, users)
 		followPosix(tx, changes)
 		return nil // so Inspect returns no error
 	})

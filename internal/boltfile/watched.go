@@ -9,6 +9,7 @@ import (
 	"runtime/debug"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // ErrStop ends a scan early, without an error.
@@ -95,6 +96,10 @@ type Scan struct {
 	Salvage  bool   // pass over damaged pages
 }
 
+// scanBuffers keeps page buffers between scans. The Raft log is scanned at every append, and its last page can be as large as
+// several entries.
+var scanBuffers sync.Pool
+
 // Scan calls each with the keys and values of a bucket in order, and checks the structure of the pages on the way. Keys and
 // values are valid only during the call. An error is not recorded as damage, because a concurrent commit can cause it.
 func (w *Watched) Scan(s Scan, each func(key, value []byte) error) error {
@@ -103,6 +108,10 @@ func (w *Watched) Scan(s Scan, each func(key, value []byte) error) error {
 		return err
 	}
 	walk := walker{file: w.raw, meta: m, salvage: s.Salvage, visit: func(uint64, uint32) error { return nil }}
+	if buffers, ok := scanBuffers.Get().(*[maxDepth][]byte); ok {
+		walk.buffers = *buffers
+	}
+	defer func() { scanBuffers.Put(new(walk.buffers)) }()
 	if s.Uncached {
 		buffer := make([]byte, pagesAtOnce*w.pageSize) // large enough to be aligned as direct I/O needs
 		if direct := openUncached(w.path, buffer[:w.pageSize]); direct != nil {

@@ -147,7 +147,12 @@ func (a AccessRules) WithReferences(replace func(ID) ID) AccessRules {
 
 // SortedIDs returns the ids sorted and each once, so that the same set is the same bytes. It is nil for none.
 func SortedIDs(ids []ID) []ID {
-	return slices.Compact(slices.SortedFunc(slices.Values(ids), func(a, b ID) int { return bytes.Compare(a[:], b[:]) }))
+	if len(ids) == 0 {
+		return nil
+	}
+	sorted := slices.Clone(ids)
+	slices.SortFunc(sorted, func(a, b ID) int { return bytes.Compare(a[:], b[:]) })
+	return slices.Compact(sorted)
 }
 
 // narrowsAccess tells whether somebody may have lost the right to use a client.

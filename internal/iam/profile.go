@@ -116,8 +116,10 @@ func (p *Profile) CheckProfile() error {
 
 // CheckExtension says everything that is wrong with the fields of the extension.
 func (p *Profile) CheckExtension() (wrong []error) {
-	if err := CheckPhone(p.Phone); p.Phone != "" && err != nil {
-		wrong = append(wrong, err)
+	if p.Phone != "" {
+		if err := CheckPhone(p.Phone); err != nil {
+			wrong = append(wrong, err)
+		}
 	}
 	if p.PhoneVerified && p.Phone == "" {
 		wrong = append(wrong, Invalid("phone_verified", "needs a phone number"))

@@ -11,8 +11,11 @@ import (
 // posix reads the identity of a row. It leaves out numbers that are out of range, with a note, and the batch checks the rest.
 func (in *importIn) posix(kind iam.ImportKind, id iam.ID, theirs api.Posix) iam.PosixChoice {
 	number := func(field string, value int64) uint32 {
+		if value == 0 {
+			return 0
+		}
 		n, err := iam.PosixNumber(field, value)
-		if refusal := new(iam.Error); value != 0 && errors.As(err, &refusal) {
+		if refusal := new(iam.Error); errors.As(err, &refusal) {
 			in.tidied(kind, id, []iam.FieldError{{Field: field, Message: "was left out: it " + refusal.Fields[0].Message}})
 		}
 		return n
