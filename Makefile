@@ -20,8 +20,8 @@ BASELINE ?= 0.3.0
 
 # What is shipped is static; only the race detector wants cgo.
 export CGO_ENABLED := 0
-# One set of flags for everything that is built without the race detector, so that it is compiled once.
-export GOFLAGS := -trimpath -buildvcs=false
+# One set of flags for the program and the tests, so that each package is compiled once. Debugging information would only be stripped again.
+export GOFLAGS := -trimpath -buildvcs=false -gcflags=all=-dwarf=false
 export PATH := $(PATH):$(CURDIR)/bin/tools/bin
 
 GO_TEST   := go test -vet=off -tags $(TAGS)

@@ -17,7 +17,7 @@ const (
 // headlines are the README's figures: the name of a row, and a sentence with a place for the row's median.
 var headlines = []struct{ row, sentence string }{
 	{"introspect", "A node answers token introspection at %s times the rate of an HTTP handler that does nothing."},
-	{"caller-cache", "With a [cache lease](docs/guides/cache-token-checks.md), a Go service checks tokens %s times as fast as by introspection. A confirmed revocation still holds."},
+	{"caller-cache", "With a [cache lease](docs/guides/cache-token-checks.md), a Go service checks tokens %s times as fast as by introspection. The service still refuses a token as soon as its revocation is confirmed."},
 	{"memory", "An idle node uses %s MB of memory."},
 	{"start-1m", "With a million users, a node verifies its data and starts in %s seconds."},
 	{"ldap-search", "With 100,000 people, one node answers LDAP searches at %s times the rate of OpenLDAP."},
