@@ -123,7 +123,7 @@ func accessFlags(f *pflag.FlagSet) {
 	f.StringSlice("allowed-role", nil, "allow users with this role to use the application; can be repeated (default: everybody, unless --allowed-group is set)")
 	f.StringArray("allowed-group", nil, "allow members of this group to use the application; can be repeated")
 	f.Bool("second-factor", false, "require a second factor to use the application")
-	f.Bool("cache-lease", false, "let the client's services cache introspection answers. Each revocation then waits until these caches are updated. To set this flag, you need the scope admin:cluster")
+	f.Bool("cache-lease", false, "let services that use this client cache the results of token introspection. Keystone then confirms each revocation only after these caches are updated. To set this flag, you need the scope admin:cluster")
 	f.StringArray("open-path", nil, "for a website behind a proxy: a path that people can open without signing in, such as /health. A path such as /api/ also opens everything below that path; can be repeated; replaces the current list")
 	f.StringArray("claim", nil, `additional claim as NAME=SOURCE or NAME=JSON, such as policy=attributes.policy or 'tier={"value":"gold"}'; can be repeated; replaces the current list`)
 	keycloakFlags(f)

@@ -96,7 +96,7 @@ func requestApproveCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return reportDone(cmd, c.ApproveAccessRequest(ctx, id, api.AccessApproval{Until: until}), "Approved the request. The membership ends: "+shownAccessEnd(until))
+		return reportDone(cmd, c.ApproveAccessRequest(ctx, id, api.AccessApproval{Until: until}), "Approved the request. End of the membership: "+shownAccessEnd(until))
 	})
 	membershipEndFlags(cmd, "the membership")
 	cmd.MarkFlagsOneRequired("for", "until")

@@ -26,7 +26,7 @@ users. Hours and days are in UTC. The counts are kept for three years.`,
 		Args: cobra.NoArgs,
 	}))
 	f := cmd.Flags()
-	f.StringVar(&step, "step", "hour", "count by hour or by day")
+	f.StringVar(&step, "step", "hour", "period that each count covers: \"hour\" or \"day\"")
 	f.DurationVar(&last, "last", 0, "period to show, such as 48h (default: 24 hours, or 30 days with --step day)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		var from time.Time

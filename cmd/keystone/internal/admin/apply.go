@@ -27,7 +27,7 @@ self-registered clients.`,
 		Example: "  keystone dump > cluster.yaml\n  keystone dump --no-defaults",
 		Args:    cobra.NoArgs,
 	})
-	noDefaults := cmd.Flags().Bool("no-defaults", false, "leave out the settings that have their default value; applying the file then does not change those settings")
+	noDefaults := cmd.Flags().Bool("no-defaults", false, "leave out the settings that have their default value. If you later apply the file, the omitted settings stay unchanged")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
 			configuration, err := c.Configuration(ctx)
@@ -129,7 +129,7 @@ func loadConfiguration(cmd *cobra.Command, path string) (*applyfile.File, error)
 		return nil, errors.New("name the configuration file with -f. To get a file that you can start from, run keystone dump")
 	case "-":
 		if tokenFile, _ := cmd.Flags().GetString("token-file"); tokenFile == "-" {
-			return nil, errors.New("the file and the token cannot both be read from standard input: name a file for one of them")
+			return nil, errors.New("the YAML file and --token-file are both \"-\", but only one of them can be read from standard input. Replace one \"-\" with a file name")
 		}
 		text, err := textfile.ReadLimited(cmd.InOrStdin(), "standard input", textfile.Largest)
 		if err != nil {

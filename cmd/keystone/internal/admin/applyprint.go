@@ -108,8 +108,8 @@ func printLoss(out io.Writer, loss *api.AccessLoss) {
 		fmt.Fprintln(out, "The change would affect your own account too.")
 	}
 	if later := loss.AfterGracePeriod; later != nil {
-		fmt.Fprintf(out, "The grace period would end at %s. Before that time, %s would have to set up a second factor.\n", moment(&later.At), people(later.SecondFactor))
-		fmt.Fprintf(out, "After the grace period, sessions that were started without a second factor would end. API keys that would then stop working: %d.\n", later.APIKeys)
+		fmt.Fprintf(out, "With this change, the grace period for setting up a second factor would end at %s. Before that time, %s would have to set up a second factor.\n", moment(&later.At), people(later.SecondFactor))
+		fmt.Fprintf(out, "After the grace period, Keystone would end all sessions that were started without a second factor. API keys that would then stop working: %d.\n", later.APIKeys)
 		if later.DevicePasswords > 0 {
 			fmt.Fprintf(out, "Device passwords that would then stop working: %d.\n", later.DevicePasswords)
 		}

@@ -26,10 +26,10 @@ func auditFilters(cmd *cobra.Command, q *client.AuditQuery) {
 	flags := cmd.Flags()
 	flags.StringVar(&q.From, "from", "", "only events since this time. Give a timestamp such as 2026-01-31T12:00:00Z, or a duration such as 24h for the last 24 hours")
 	flags.StringVar(&q.To, "to", "", "only events before this time. Give a timestamp, or a duration such as 24h for events older than 24 hours")
-	flags.StringVar(&q.Type, "type", "", "only this type, such as login.failed or user.*")
-	flags.StringVar(&q.Actor, "actor", "", "only events caused by this actor: a username, a user ID, a client_id, or one of the words operator and system")
+	flags.StringVar(&q.Type, "type", "", "only events of this type, such as login.failed or user.*")
+	flags.StringVar(&q.Actor, "actor", "", "only events caused by this actor: a username, a user ID, a client_id, \"operator\" or \"system\"")
 	flags.StringVar(&q.Target, "target", "", "only events about this user, group, role, scope or client. Give its name or ID, or the client_id")
-	flags.StringVar(&q.Result, "result", "", "only this result: success or refused")
+	flags.StringVar(&q.Result, "result", "", "only events with this result: \"success\" or \"refused\"")
 	flags.StringVar(&q.ClientID, "client", "", "only sign-ins, sessions and refusals at the application with this client_id")
 	flags.StringVar(&q.RequestID, "request", "", "only events of the request with this ID; Keystone's error pages show the request ID")
 }

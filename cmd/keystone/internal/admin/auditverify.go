@@ -48,12 +48,12 @@ running node. With --file, the command instead reads the state file (state.db) o
 file.
 
 The log contains signed checkpoints. To check the signatures, the command uses the cluster secret from KEYSTONE_SECRET
-or from the data folder. The command also prints a public key. People who don't have the secret can pass that key to
---key to check the log.
+or from the data folder. The command also prints a public key. Anybody can check the log with that public key (--key),
+without knowing the secret.
 
-An attacker with the cluster secret and write access to all nodes could replace the whole log. To detect this, save the
-head of the log outside the cluster. The head is the sequence number and hash of the last entry. This command prints the
-head. When you verify the log later, pass the saved head to --anchor.`,
+An attacker could replace the whole log if they had the cluster secret and could write to all nodes. To detect such a
+replacement, save the head of the log outside the cluster. The head is the sequence number and hash of the last entry.
+This command prints the head. When you verify the log later, pass the saved head to --anchor.`,
 		Example: `  keystone audit verify
   keystone audit verify --file /var/lib/keystone/state.db
   keystone audit verify --anchor 1200:5f0c…`,
@@ -120,7 +120,7 @@ func (a anchor) check(chain *iam.AuditChain, broken error) error {
 	case a.sequence > chain.Last:
 		return &iam.AuditBreak{Sequence: chain.Last + 1, What: fmt.Sprintf("this entry is missing. According to --anchor, the log had already reached entry %d", a.sequence)}
 	case a.sequence < chain.First:
-		return fmt.Errorf("the entry that you gave with --anchor was removed from the audit log, which now begins at entry %d. Save a new value for --anchor more often, so that its entry is still in the log at the next check", chain.First)
+		return fmt.Errorf("the entry that you gave with --anchor was removed from the audit log, which now begins at entry %d. Verify the log more often, and save the new \"head\" value each time. That way, the saved entry is still in the log at the next check", chain.First)
 	case a.is == a.hash:
 		return nil
 	}
@@ -275,7 +275,7 @@ func checkpointOf(c api.AuditCheckpoint) (iam.AuditCheckpoint, error) {
 	key, badKey := hex.DecodeString(c.PublicKey)
 	signature, badSignature := hex.DecodeString(c.Signature)
 	if !ok || badKey != nil || badSignature != nil {
-		return iam.AuditCheckpoint{}, &iam.AuditBreak{Sequence: c.Sequence, What: "its checkpoint cannot be read"}
+		return iam.AuditCheckpoint{}, &iam.AuditBreak{Sequence: c.Sequence, What: "the checkpoint that signs this entry cannot be read"}
 	}
 	return iam.AuditCheckpoint{Sequence: c.Sequence, Hash: hash, At: iam.TimeOf(c.Time), Removed: c.Removed, Key: key, Signature: signature}, nil
 }

@@ -27,7 +27,7 @@ func clientCommand() *cobra.Command {
 }
 
 func clientLockDownCommand() *cobra.Command {
-	return named("lock-down", "CLIENT_ID", "Block a client at once, and revoke its tokens and sessions", "  keystone client lock-down billing", func(ctx context.Context, cmd *cobra.Command, c *client.Client, id string) error {
+	return named("lock-down", "CLIENT_ID", "Immediately block a client, and revoke its tokens and sessions", "  keystone client lock-down billing", func(ctx context.Context, cmd *cobra.Command, c *client.Client, id string) error {
 		done, err := c.LockDownClient(ctx, id)
 		if err != nil {
 			return fmt.Errorf("the client was not locked down: %w", err)
@@ -36,7 +36,7 @@ func clientLockDownCommand() *cobra.Command {
 		if now, err := c.ClientByID(ctx, id); err == nil && now.Fed && now.IsActive {
 			state = cli.Wording(cmd.OutOrStdout(),
 				"without a secret, until keystone client rotate-secret",
-				"has no secret until you run keystone client rotate-secret")
+				"has no secret until you run \"keystone client rotate-secret\"")
 		} else if err == nil && now.Fed {
 			state = "disabled at this site until you run keystone client update --active"
 		}
@@ -49,7 +49,7 @@ func clientListCommand() *cobra.Command {
 	cmd := listing("List clients, newest first", `  keystone client list --search bill
   keystone client list --active true --sort name,asc --json`, "client_id, name or created_at", listClients)
 	cmd.Flags().String("active", "", "only clients that are active (true) or disabled (false)")
-	cmd.Flags().String("type", "", "only clients of this type: confidential or public")
+	cmd.Flags().String("type", "", "only clients of this type: \"confidential\" or \"public\"")
 	return cmd
 }
 
@@ -165,10 +165,10 @@ func clientFlags(f *pflag.FlagSet) {
 	f.Bool("trusted", false, "whether the client is trusted: a trusted client can check the permissions of any user, introspect every token, and get tokens with administrators' permissions")
 	f.String("access-token-lifetime", "", "lifetime of the client's access tokens in seconds, 60 to 86400")
 	f.String("refresh-token-lifetime", "", "lifetime of the client's refresh tokens in seconds")
-	f.String("token-format", "", "type in the header of the client's tokens: at+jwt, or jwt for libraries that reject at+jwt; an empty value selects the cluster's setting")
+	f.String("token-format", "", "type in the header of the client's tokens: \"at+jwt\", or \"jwt\" for libraries that reject \"at+jwt\"; an empty value selects the cluster's setting")
 	f.String("token-algorithm", "", "signature algorithm of the client's tokens: "+strings.Join(iam.ClientAlgorithms, ", ")+"; an empty value selects the cluster's setting")
-	f.String("rate-per-minute", "", "maximum number of requests a minute from this client; 0 means that no separate limit is set for this client")
-	f.String("rate-per-hour", "", "maximum number of requests an hour from this client; 0 means that no separate limit is set for this client")
+	f.String("rate-per-minute", "", "maximum number of requests a minute from this client; pass 0 to give this client no limit of its own")
+	f.String("rate-per-hour", "", "maximum number of requests an hour from this client; pass 0 to give this client no limit of its own")
 	f.String("contact-email", "", "email address for questions about the client")
 	f.String("website-url", "", "URL of the client's home page")
 	f.String("webhook-url", "", "URL that is stored with the client for information only; Keystone never calls it. To send events to a server, use keystone webhook create")
@@ -178,7 +178,7 @@ func clientFlags(f *pflag.FlagSet) {
 	associationFlags(f)
 	workloadFlags(f)
 	radiusFlags(f)
-	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. \"device\": only device passwords. \"default\": device passwords, and the account password of users who neither have nor need a second factor. \"alone\": device passwords, and the account password of every user. \"with-code\": only the account password together with a code from an authenticator app")
+	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. \"device\": only device passwords. \"default\": device passwords, and also the account password, unless the user has or needs a second factor. \"alone\": device passwords, and the account password of every user. \"with-code\": only the account password together with a code from an authenticator app")
 	f.String("sudo-group", "", `for Linux hosts: the group whose members may use sudo; pass "" to allow nobody`)
 }
 
@@ -282,7 +282,7 @@ the application, add --third-party.`
 	clientFlags(cmd.Flags())
 	nameByEntity(cmd)
 	protocolFlags(cmd)
-	cmd.Flags().StringVar(&kind, "type", string(iam.Confidential), "confidential (has a secret) or public (has none)")
+	cmd.Flags().StringVar(&kind, "type", string(iam.Confidential), "type of the client: \"confidential\" (has a secret) or \"public\" (has no secret)")
 	cmd.Flags().BoolVar(&public, "public", false, "create a client without a secret, for an application that runs in a browser or on people's devices (same as --type public)")
 	cmd.MarkFlagsMutuallyExclusive("type", "public")
 	cmd.MarkFlagsMutuallyExclusive("first-party", "third-party")
@@ -346,9 +346,9 @@ func clientRotateCommand() *cobra.Command {
 		}
 		cli.Announce(cmd, "Created a new secret for the client %s.", made.ClientID)
 		if length > 0 && made.Fed { // it came without one
-			fmt.Fprintf(cmd.ErrOrStderr(), "If the client had a secret at this site, the old secret works for another %s.\n", grace)
+			fmt.Fprintf(cmd.ErrOrStderr(), "If the client already had a secret at this site, that secret keeps working for %s.\n", grace)
 		} else if length > 0 && !made.IsActive {
-			fmt.Fprintf(cmd.ErrOrStderr(), "The client is disabled. If you enable the client, the old secret works for another %s. But if the client was locked down, the old secret is already revoked.\n", grace)
+			fmt.Fprintf(cmd.ErrOrStderr(), "The client is disabled. The old secret stays valid for another %s, and works if you enable the client in that time. This does not apply after a lock-down, which revokes the old secret.\n", grace)
 		} else if length > 0 {
 			fmt.Fprintf(cmd.ErrOrStderr(), "The old secret works for another %s.\n", grace)
 		}
@@ -358,7 +358,7 @@ func clientRotateCommand() *cobra.Command {
 		if length, err := time.ParseDuration(grace); err != nil || length >= time.Second {
 			return ""
 		}
-		return "the current secret of " + args[0] + " will stop working at once. Keystone will refuse the client until it uses the new secret"
+		return "the current secret of " + args[0] + " will stop working at once. Keystone will refuse the client's requests until the client uses the new secret"
 	}).Flags().StringVar(&grace, "grace", "24h", "how long the old secret keeps working")
 	cmd.Flags().String("length", "", "RADIUS: the number of characters of the shared secret, from 16 to 32 (default: 24)")
 	cli.AskOnlyAtTerminal(cmd)

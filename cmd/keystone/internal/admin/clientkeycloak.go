@@ -14,10 +14,10 @@ import (
 // keycloakFlags are the flags for applications that were written for Keycloak.
 func keycloakFlags(f *pflag.FlagSet) {
 	f.Bool("allow-wildcard-redirects", false, "allow redirect and logout URIs that end with /*; every page below that path can then receive authorization codes")
-	f.StringSlice("web-origin", nil, "web origin, such as https://shop.example, whose pages can send requests with credentials (CORS) to the OAuth endpoints; can be repeated; replaces the current list")
-	f.StringSlice("default-scope", nil, "scope that is added to every sign-in request: profile, email, phone, address or groups; can be repeated; replaces the current list")
+	f.StringSlice("web-origin", nil, "allow pages from this origin, such as https://shop.example, to call the OAuth endpoints with credentials (CORS); can be repeated; replaces the current list")
+	f.StringSlice("default-scope", nil, "scope that is added to every sign-in request: \"profile\", \"email\", \"phone\", \"address\" or \"groups\"; can be repeated; replaces the current list")
 	f.Bool("keycloak-tokens", false, "add Keycloak's claims, such as realm_access, to the client's access tokens, and issue its refresh tokens as JWTs")
-	f.Bool("limit-roles", false, "limit the roles in the client's tokens and claims to the roles that you list with --token-role. If you list none, the tokens and claims contain no roles")
+	f.Bool("limit-roles", false, "include a role in the client's tokens and claims only if you list the role with --token-role. Without --token-role, the tokens and claims contain no roles")
 	f.StringSlice("token-role", nil, "role that may appear in the client's tokens and claims (default: all); can be repeated; replaces the current list")
 	f.StringSlice("service-role", nil, "role to put into the tokens that the client gets for itself (client credentials grant); works only with --keycloak-tokens; can be repeated; replaces the current list")
 	f.StringArray("role-name", nil, `name under which a role appears in Keycloak's claims, as ROLE=NAME or ROLE=JSON, such as app-admin=admin or 'refunds={"client":"shop","name":"refund"}'; can be repeated; replaces the current list`)

@@ -96,7 +96,7 @@ func writeHostFiles(folder string, s api.LinuxSettings) error {
 	}
 	defer func() { _ = root.Close() }()
 	if _, err := root.Stat("etc/passwd"); err == nil {
-		return errors.New("this folder contains etc/passwd, so it looks like the root of a system. Choose a new folder instead. Then run install.sh from the new folder. That script checks the host before it installs the files")
+		return errors.New("this folder contains etc/passwd, so it looks like the root folder of a Linux host. Choose a new folder instead. Then run install.sh from the new folder. That script checks the host before it installs the files")
 	}
 	for _, f := range append(s.Files, api.HostFile{Path: "install.sh", Mode: "0755", Content: s.InstallScript}) {
 		name := strings.TrimPrefix(f.Path, "/")

@@ -28,7 +28,7 @@ func samlFlags(f *pflag.FlagSet) {
 	f.StringArray("saml-acs", nil, "the application's assertion consumer service (ACS) URL, to which people return after signing in; can be repeated")
 	f.String("saml-logout-uri", "", "the application's single logout URL")
 	f.String("saml-logout-response-uri", "", "URL at which the application receives logout responses; by default, its single logout URL")
-	f.String("saml-logout-binding", "", "binding of the single logout URL: redirect (the default) or post")
+	f.String("saml-logout-binding", "", "binding of the single logout URL: \"redirect\" (the default) or \"post\"")
 	f.StringArray("saml-certificate", nil, "file with the certificate for checking the application's signatures; can be repeated")
 	f.String("saml-name-id", "", "how users are identified to the application (name ID): "+strings.Join(iam.NameIDs, ", ")+"; by default, the format that the application requests")
 	f.StringArray("saml-attribute", nil, "attribute to send to the application, such as mail=email; can be repeated")

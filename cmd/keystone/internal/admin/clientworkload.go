@@ -86,7 +86,7 @@ func readWorkloadFlag(cmd *cobra.Command, flag *pflag.Flag, w *api.Workload) (er
 		w.Claims, err = claimConditions(pairs)
 	case "workload-jwks":
 		if w.JWKS, err = readOptionalFile(value); len(w.JWKS) > 0 && !json.Valid(w.JWKS) {
-			err = errors.New(`the file must hold a JWK Set, such as {"keys": [...]}`)
+			err = errors.New(`the file must contain a JWK Set, such as {"keys": [...]}`)
 		}
 	case "workload-ca":
 		var text []byte

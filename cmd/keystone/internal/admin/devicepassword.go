@@ -124,7 +124,7 @@ func protocolRows(o api.ClientOptions) []table.Row {
 	}
 	mode := cmp.Or(o.Passwords.Value, iam.PasswordsDefault)
 	if o.Protocol.Value == iam.ProtocolRADIUS && o.Passwords.Value == "" {
-		mode = "device for Wi-Fi (EAP), default otherwise"
+		mode = "\"device\" for Wi-Fi (EAP), otherwise \"default\""
 	}
 	rows := []table.Row{{"protocol", o.Protocol.Value}, {"passwords", mode}}
 	if o.Linux.Value {

@@ -74,7 +74,7 @@ func groupFlags(f *pflag.FlagSet) {
 	f.String("description", "", "description of the group")
 	f.StringSlice("role", nil, "role that the group's members get; can be repeated")
 	f.StringArray("parent", nil, "parent group that contains this group; can be repeated")
-	f.StringArray("managed-by", nil, "another group, whose members may add people to this group and remove people from it; can be repeated")
+	f.StringArray("managed-by", nil, "group of managers. The managers may add and remove members of the group that you are creating or changing; can be repeated")
 	f.Bool("allow-requests", false, "let people ask the group's managers for membership when an application refuses them access")
 	f.Bool("protected", false, "protect the group's members and managers: the help desk can't change their accounts")
 	f.String("posix-name", "", "name of the group on Linux hosts")
@@ -229,7 +229,7 @@ func describeMembersChanged(verb, group string, people []string, done api.Member
 	case done.Added == 0 && done.Updated == 0:
 		return fmt.Sprintf("Nothing was changed, because %s already includes %s.", group, who)
 	}
-	return fmt.Sprintf("%s now includes %s%s (new members: %d, members with a new end time: %d).", group, who, end, done.Added, done.Updated)
+	return fmt.Sprintf("The group %s now includes %s%s. New members: %d. Existing members with a new end time: %d.", group, who, end, done.Added, done.Updated)
 }
 
 // userGroupRows are the lines about a user's groups, if there are any.

@@ -39,7 +39,7 @@ func invitationCreateCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use: "create GROUP...", Short: "Create a link and a short code with which people join groups", Args: cobra.MinimumNArgs(1),
 		Long: "Creates a link and a short code with which people join groups. People without an account create their account when they use the invitation.\n\n" +
-			"To set an end time for the memberships and the new accounts, use --for or --until. The duration in --for starts now, not when the invitation is first used.",
+			"To set an end time for the memberships and the new accounts, use --for or --until. The duration in --for is counted from the moment when you create the invitation.",
 		Example: `  keystone invitation create Guests --for 1d --note "Dana Reyes" --print slip.html
   keystone invitation create Interns Wiki --uses 20 --valid-for 48h --until 2030-06-30`,
 	}))

@@ -55,7 +55,7 @@ func userLockCommand() *cobra.Command {
 func userOneTimeCodeCommand() *cobra.Command {
 	var lifetime time.Duration
 	example := "  keystone user one-time-code ada\n  keystone user one-time-code ada --for 4h"
-	cmd := aboutUser("one-time-code", "Create a code that replaces a user's second factor for one sign-in", example, func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
+	cmd := aboutUser("one-time-code", "Create a code that lets a user sign in one time without their second factor", example, func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
 		if lifetime < time.Minute || lifetime > 24*time.Hour {
 			return errors.New("--for must be between 1m and 24h")
 		}

@@ -105,7 +105,7 @@ func settingsMailCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&given.Host, "host", "", "name or IP address of the SMTP server")
 	port := f.String("port", "", "port of the SMTP server (default: 587, 465 or 25, depending on --tls)")
-	f.StringVar(&given.TLS, "tls", "", "starttls (default), tls or none")
+	f.StringVar(&given.TLS, "tls", "", "encryption of the connection to the mail server: \"starttls\" (default), \"tls\" or \"none\"")
 	f.StringVar(&given.From, "from", "", "address of the sender")
 	f.StringVar(&given.Username, "username", "", "username for the mail server")
 	passwordFile := f.String("password-file", "", "file with the password for the mail server, or the secret of the OAuth client; - for standard input")

@@ -84,7 +84,7 @@ request.`,
 		if !immediately {
 			return ""
 		}
-		return "all access tokens will become invalid at once. Each service will also refuse new tokens until it has fetched the new key"
+		return "all access tokens will become invalid at once. Your services will also refuse new tokens until they have fetched the new public key"
 	}).Flags().BoolVar(&immediately, "immediately", false, "remove all other keys at once, which invalidates all tokens")
 	cli.AskOnlyAtTerminal(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

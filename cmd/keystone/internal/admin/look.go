@@ -18,7 +18,7 @@ import (
 
 func lookCommand() *cobra.Command {
 	set := operator.Command(&cobra.Command{
-		Use: "set [CLIENT_ID]", Short: "Set the logo of the pages, or the logo and color for one application",
+		Use: "set [CLIENT_ID]", Short: "Set the logo of Keystone's pages, or set a logo and color for one application",
 		Long: `Sets the logo of Keystone's pages, such as the sign-in page. If you give a client_id, the command sets the logo and
 color for people who sign in to that application. To change the color for everybody else, use the setting
 KEYSTONE_BRAND_COLOR.`,
@@ -44,7 +44,7 @@ KEYSTONE_BRAND_COLOR.`,
 		return changeLook(cmd, args, r)
 	}
 	reset := operator.Command(&cobra.Command{
-		Use: "reset [CLIENT_ID]", Short: "Remove the logo, or the logo and color of one application",
+		Use: "reset [CLIENT_ID]", Short: "Remove your logo from Keystone's pages, or remove one application's logo and color",
 		Example: "  keystone look reset shop", Args: cobra.MaximumNArgs(1),
 	})
 	reset.RunE = func(cmd *cobra.Command, args []string) error { return changeLook(cmd, args, api.LookRequest{}) }
@@ -61,9 +61,9 @@ func changeLook(cmd *cobra.Command, args []string, r api.LookRequest) error {
 			return err
 		}
 		if r == (api.LookRequest{}) {
-			cli.Summarize(cmd, "Restored the default look of %s.", whose)
+			cli.Summarize(cmd, "Restored the default appearance of %s.", whose)
 		} else {
-			cli.Summarize(cmd, "Changed the look of %s.", whose)
+			cli.Summarize(cmd, "Changed the appearance of %s.", whose)
 		}
 		return nil
 	})

@@ -15,7 +15,7 @@ import (
 // membershipEndFlags adds --for and --until. what is the thing that ends, such as "the membership".
 func membershipEndFlags(cmd *cobra.Command, what string) {
 	cmd.Flags().String("for", "", "duration of "+what+", such as 30m, 4h or 7d")
-	cmd.Flags().String("until", "", "last day of "+what+", such as 2030-06-30 (UTC). You can also give an RFC 3339 time, or the word never")
+	cmd.Flags().String("until", "", "last day of "+what+", such as 2030-06-30 (UTC). You can also give an RFC 3339 time, or \"never\" for no end date")
 	cmd.MarkFlagsMutuallyExclusive("for", "until")
 }
 
@@ -52,10 +52,10 @@ func parseEnd(flag, text string) (*time.Time, error) {
 		at, err = day.AddDate(0, 0, 1), nil
 	}
 	if at.Year() > 9999 { // 9999-12-31 means "no end" in many personnel systems
-		return nil, fmt.Errorf("%s %s is too far in the future. If you want no end date, use \"%s never\"", flag, text, flag)
+		return nil, fmt.Errorf("the date in \"%s %s\" is too far in the future. If you want no end date, use \"%s never\"", flag, text, flag)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s must be a day such as 2030-06-30, a time such as 2030-06-30T17:00:00+02:00, or never", flag)
+		return nil, fmt.Errorf("%s must be a day such as 2030-06-30, a time such as 2030-06-30T17:00:00+02:00, or the word \"never\"", flag)
 	}
 	return &at, nil
 }

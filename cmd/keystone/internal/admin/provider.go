@@ -102,7 +102,7 @@ func providerFlags(f *pflag.FlagSet) {
 	f.String("group-base-dn", "", "base DN of groups in an LDAP directory (default: the base DN of people)")
 	f.String("user-filter", "", "additional LDAP filter for people, such as (objectClass=person)")
 	f.StringArray("group-role", nil, "role for the members of an LDAP group, as ROLE=GROUP_DN; can be repeated")
-	f.Bool("cache-passwords", false, "LDAP: store the password hashes of users whose accounts are copied to sites, so that these users can sign in at the sites. Only those sites use the hashes")
+	f.Bool("cache-passwords", false, "LDAP: let users sign in at sites (remote clusters) with their directory password. Keystone then stores a password hash for each user whose account is copied to a site. Only the sites use these hashes")
 	f.Bool("sync-groups", false, "copy people's groups from the provider to Keystone, and update a person's memberships at each sign-in")
 	f.String("groups-claim", "", "claim or SAML attribute that lists a person's groups (default: groups)")
 	f.String("saml-metadata", "", "URL or file with the metadata of a SAML identity provider")
@@ -236,7 +236,7 @@ func providerTestCommand() *cobra.Command {
 			}
 			return err
 		})
-	cmd.Flags().String("user", "", "name to look up in an LDAP directory; shows the person's groups, roles and account")
+	cmd.Flags().String("user", "", "look up this name in the LDAP directory, and show the person's groups, roles and account")
 	cmd.Long = "Checks the addresses and keys of the provider, and whether the provider accepts the client ID and secret. For an LDAP\ndirectory, the command tests each server. It also looks up each group that is mapped to a role. It shows the result of each step, and\nchanges nothing."
 	return cmd
 }

@@ -30,8 +30,8 @@ as addresses and files, stay in each node's configuration. To see those settings
 func settingsShowCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use: "show [NAME...]", Short: "Show the settings of the cluster",
-		Long: `Shows the settings that all nodes share. The node that the command connects to may have a different value in its own
-configuration. The column THIS NODE shows that node's value, which has no effect.`,
+		Long: `Shows the settings that all nodes share. The command connects to one node, whose own configuration may contain different
+values. The column THIS NODE shows those values. The node ignores them and uses the shared values.`,
 		Example: `  keystone settings show
   keystone settings show JWT_ISSUER`,
 		Args: cobra.ArbitraryArgs,

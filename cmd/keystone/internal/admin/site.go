@@ -140,7 +140,7 @@ func (s siteCall) wrongCluster(at siteRole) error {
 	command := s.cmd.CommandPath()
 	switch {
 	case s.role == roleSite:
-		return fmt.Errorf("this cluster is the site %s: run \"%s\" at its center (your main cluster), %s", printable(s.status.Name), command, printable(s.status.CenterURL))
+		return fmt.Errorf("this cluster is the site %s, and the command \"%s\" works only at the center (your main cluster). Run the command at %s", printable(s.status.Name), command, printable(s.status.CenterURL))
 	case s.role == roleCenter:
 		return fmt.Errorf("this cluster is a center (a main cluster that has sites): run \"%s\" at the site instead", command)
 	case at == roleCenter:

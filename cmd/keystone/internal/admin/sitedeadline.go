@@ -18,10 +18,10 @@ import (
 func siteExtensionCodeCommand() *cobra.Command {
 	length := ""
 	cmd := aboutSite(&cobra.Command{
-		Use: "extension-code NAME", Short: "Create a code that lets a site keep using its current feed (its copy of users and applications) for longer",
-		Long: `Creates a code that you can read to the site's administrator over the phone. With the code, the site can extend the
-validity of its current feed once. The command also lists the revocations that the site has not confirmed. Give this
-list to the site's administrator, who can then block the listed people.`,
+		Use: "extension-code NAME", Short: "Create a code that delays the expiry of a site's feed (the site's copy of users and applications)",
+		Long: `Creates a code that you can read to the site's administrator over the phone. The code works one time, and delays the
+expiry of the site's current feed. The command also lists the center's revocations that the site has not yet confirmed.
+Give this list to the site's administrator, who can then block the listed people.`,
 		Example: "  keystone site extension-code ship7\n  keystone site extension-code ship7 --for 5d",
 	}, func(ctx context.Context, s siteCall) (err error) {
 		var r api.ExtensionCodeRequest
@@ -62,8 +62,8 @@ func siteExtendCommand() *cobra.Command {
 	emergency := false
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "extend [CODE]", Short: "Keep this site's current feed valid for longer",
-		Long: `Extends the validity of the current feed with a code from the center. The code works only at this site and only once. To
-read the code from standard input, pass "-" instead of the code.
+		Long: `Delays the expiry of this site's current feed. You need a code from the center. The code works only at this site, and
+only one time. To read the code from standard input, pass "-" instead of the code.
 
 With --emergency, two administrators of the site can extend an expired feed without a code. The center must have allowed
 this in advance, with --emergency-extension. Both administrators must run the command within one hour, and each must be
@@ -82,7 +82,7 @@ signed in with their own account. They can also use the console instead of the c
 			return err
 		}
 		if status.Extensions.EmergencyRequestedBy == "" {
-			defer s.say("The feed is now valid for longer. The site has still not received the center's latest revocations. Ask the center's administrator who has lost access. Then block those people with \"keystone site block\".")
+			defer s.say("The feed is now valid for longer. The site has still not received the center's latest revocations. Ask the center's administrator which people have lost access. Then block those people with \"keystone site block\".")
 		} else {
 			s.announce("Requested an emergency extension. A second administrator must confirm it within an hour.")
 		}
@@ -127,7 +127,7 @@ func extensionRows(e api.FeedExtensions) []table.Row {
 
 func siteAccountsCommand() *cobra.Command {
 	return aboutSite(&cobra.Command{
-		Use: "accounts NAME", Short: "List the accounts that were created at a site, and the access that was granted there", Example: "  keystone site accounts ship7",
+		Use: "accounts NAME", Short: "List the accounts that were created at a site, and the access that was granted at that site", Example: "  keystone site accounts ship7",
 	}, func(ctx context.Context, s siteCall) error {
 		accounts, err := s.SiteAccounts(ctx, s.args[0])
 		if err != nil {
@@ -140,7 +140,7 @@ func siteAccountsCommand() *cobra.Command {
 func siteDisableAccountCommand() *cobra.Command {
 	return aboutSite(&cobra.Command{
 		Use: "disable-account NAME USER", Short: "Disable an account that was created at a site",
-		Long:    "Disables a local account of a site, which is an account that was created at the site. Name the account by its ID or username. The change takes effect when the site applies its next feed. The site's last local administrator is never disabled.",
+		Long:    "Disables an account that was created at a site (a local account). Give the account's ID or username. The change takes effect when the site applies its next feed. The site's last local administrator is never disabled.",
 		Example: "  keystone site disable-account ship7 officer",
 	}, func(ctx context.Context, s siteCall) error {
 		accounts, err := s.DisableSiteAccount(ctx, s.args[0], s.args[1])
@@ -155,7 +155,7 @@ func siteDisableAccountCommand() *cobra.Command {
 
 func siteReleaseAccountCommand() *cobra.Command {
 	return aboutSite(&cobra.Command{
-		Use: "release-account NAME USER", Short: "Let a site's administrators re-enable an account that you disabled with \"keystone site disable-account\"",
+		Use: "release-account NAME USER", Short: "Undo \"keystone site disable-account\", so that the site's administrators can enable the account again",
 		Example: "  keystone site release-account ship7 officer",
 	}, func(ctx context.Context, s siteCall) error {
 		accounts, err := s.ReleaseSiteAccount(ctx, s.args[0], s.args[1])

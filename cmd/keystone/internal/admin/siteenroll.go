@@ -18,10 +18,11 @@ import (
 
 func siteRequestCommand() *cobra.Command {
 	return outputFlag(siteSubcommand(&cobra.Command{
-		Use: "request", Short: "Write the request that a center needs to add this cluster as a site",
-		Long: `Writes and prints the request that a center needs to add this cluster as a site. The request is one line of text. It
-contains no secret, and is the same each time you run the command. First set this cluster's own KEYSTONE_PUBLIC_URL.
-This cluster also needs its own administrator before it can join the center.`,
+		Use: "request", Short: "Write an enrollment request, so that your main cluster can add this cluster as a site",
+		Long: `Writes an enrollment request to a file, and prints the request. The center (your main cluster) needs this request before
+it can add this cluster as a site. The request is one line of text. It contains no secret, and is the same each time you
+run the command. Before you run the command, set KEYSTONE_PUBLIC_URL for this cluster. This cluster also needs its own
+administrator before it can join the center.`,
 		Example: "  keystone site request -o ship7.request",
 	}, anyRole&^roleCenter, requestEnrollment), requestFile)
 }
@@ -66,7 +67,7 @@ site.`,
 	}, notAtSite, addSite), feedFile)
 	f := cmd.Flags()
 	selectionFlags(f)
-	f.String("fingerprint", "", "expected fingerprint of the site's request, which \"keystone site request\" printed at the site. A request with another fingerprint is refused")
+	f.String("fingerprint", "", "refuse the site's request unless it has this fingerprint. The command \"keystone site request\" prints the fingerprint at the site")
 	f.Bool("dry-run", false, "change nothing, and show which user accounts and applications would be copied to the site")
 	f.Bool("yes", false, cli.YesUsage)
 	return cmd
@@ -108,7 +109,7 @@ func addSite(ctx context.Context, s siteCall) error {
 		return fmt.Errorf("the site was not added: %w", err)
 	}
 	if told, _ := f.GetString("fingerprint"); f.Changed("fingerprint") && !site.SameFingerprint(told, preview.Fingerprint) {
-		return errors.New("the request has a different fingerprint, so the site was not added: ask the site's administrator for the fingerprint again. If it still differs, do not trust the request file")
+		return errors.New("the site was not added, because the request has a different fingerprint than the one in --fingerprint. Ask the site's administrator for the fingerprint again. If the fingerprints still differ, do not trust the request file")
 	}
 	if dryRun, _ := f.GetBool("dry-run"); dryRun {
 		return describe(s.cmd, preview, s.previewRows(preview)...)
@@ -118,7 +119,7 @@ func addSite(ctx context.Context, s siteCall) error {
 		return err
 	}
 	s.showForReview(s.previewRows(preview))
-	question := fmt.Sprintf("the site with this fingerprint will get the accounts of %s. The site will also get the account of anybody who is later given one of the chosen groups or roles", countedPeople(preview.People.Count))
+	question := fmt.Sprintf("the site with this fingerprint will get the accounts of %s. If you later give somebody one of the chosen groups or roles, the site will get that account too", countedPeople(preview.People.Count))
 	if err := cli.Confirm(s.cmd, question); err != nil {
 		return err
 	}
@@ -185,7 +186,7 @@ func joinCenter(ctx context.Context, s siteCall) (err error) {
 		return err
 	}
 	if done.Trusted {
-		s.say("\nThis site had joined that center before. The settings for its connection to the center were not changed.")
+		s.say("\nThis site already belongs to that center, so the site's connection settings were not changed.")
 	} else {
 		s.say("\nThis cluster is the site %s now.", printable(done.Name))
 	}

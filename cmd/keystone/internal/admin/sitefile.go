@@ -161,7 +161,7 @@ func readCarried(cmd *cobra.Command, path string, limit int) (content []byte, er
 		return textfile.ReadFilledBytes(path, limit)
 	}
 	if tokenFile, _ := cmd.Flags().GetString("token-file"); tokenFile == "-" {
-		return nil, errors.New("the file and the token cannot both be read from standard input: name a file for one of them")
+		return nil, errors.New("the input file and --token-file are both \"-\", but only one of them can be read from standard input. Replace one \"-\" with a file name")
 	}
 	content, err = textfile.ReadLimited(cmd.InOrStdin(), "standard input", limit)
 	if err == nil && len(content) == 0 {

@@ -19,20 +19,20 @@ func definitionFlags(f *pflag.FlagSet) {
 	f.StringArray("group", nil, "members of this group can sign in at the site; can be repeated")
 	f.StringSlice("role", nil, "people with this role can sign in at the site; can be repeated")
 	f.StringSlice("client", nil, "client_id of an application to send to the site; can be repeated")
-	f.StringArray("admin-group", nil, "group whose members are administrators at the site; this applies only to members whose accounts are copied to the site; can be repeated")
-	f.String("max-age", "", "how long a feed is valid, from 1h to 365d (default: 14d)")
-	f.String("max-extension", "", "longest time by which an extension code from the center can extend a feed's validity: 0, or 1h to 90d (default: 14d)")
-	f.String("emergency-extension", "", "time by which two of the site's administrators can extend an expired feed without an extension code: 0, or 1h to 90d (default: 0)")
+	f.StringArray("admin-group", nil, "make the members of this group administrators at the site. A member becomes an administrator only if their account is copied to the site; can be repeated")
+	f.String("max-age", "", "how long a feed (the site's copy of users and applications) is valid, from 1h to 365d (default: 14d)")
+	f.String("max-extension", "", "maximum time that an extension code can add to a feed's validity. The center creates these codes. Give 1h to 90d, or 0 to allow no codes (default: 14d)")
+	f.String("emergency-extension", "", "length of an emergency extension. Two administrators of the site can use this extension to keep an expired feed valid, without a code from the center. Give 1h to 90d, or 0 to allow no emergency extension (default: 0)")
 	f.Bool("no-passwords", false, "send no password hashes to the site. People then sign in there with a passkey, or with a separate password that works only at the site")
-	f.Bool("all-roles", false, "send all roles and groups of the site's users. By default, the site gets only the roles and groups that you chose for the site, plus those that the site's applications use")
-	f.StringArray("setting", nil, "override one of the center's security settings at the site, in the form NAME=VALUE; NAME= without a value removes the override; can be repeated")
+	f.Bool("all-roles", false, "send all roles and groups of the site's users. By default, a role or group is sent only if you chose it for the site or one of the site's applications uses it")
+	f.StringArray("setting", nil, "override one of the center's security settings at the site, in the form NAME=VALUE. To remove the override, pass \"NAME=\" without a value; can be repeated")
 }
 
 // selectionFlags are definitionFlags with those that only a site has.
 func selectionFlags(f *pflag.FlagSet) {
 	definitionFlags(f)
-	f.String("profile", "", "profile (shared site configuration) to use. The site gets the profile's groups, roles and applications in addition to its own")
-	f.StringArray("var", nil, "variable of the site, as NAME=VALUE. Its value replaces {site.NAME} in the addresses of applications, such as https://wiki.{site.NAME}/. NAME= without a value removes the variable; can be repeated")
+	f.String("profile", "", "profile (shared site configuration) to use. The site keeps its own groups, roles and applications, and also gets those of the profile")
+	f.StringArray("var", nil, "set a variable for the site, in the form NAME=VALUE. The value replaces {site.NAME} in application addresses such as https://wiki.{site.NAME}/. To remove the variable, pass \"NAME=\" without a value; can be repeated")
 	f.String("site-url", "", "address at which people sign in at the site (default: the address in the site's request)")
 }
 

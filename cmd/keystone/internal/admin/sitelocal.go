@@ -76,7 +76,7 @@ func shownLink(status api.SiteStatus) string {
 
 func (s siteCall) suggestSecrets(status api.SiteStatus) {
 	if len(status.ClientsWithoutSecret) > 0 {
-		s.say("\nSecrets are never sent to sites. These applications have no secret here, because they are new or were locked down. To create a secret, run:")
+		s.say("\nThe center never sends client secrets to sites. The following applications are new or were locked down, so they have no secret at this site. To create their secrets, run:")
 	}
 	for _, id := range status.ClientsWithoutSecret {
 		s.say("  %s", sameNode(s.cmd, "keystone client rotate-secret "+cli.ShellWord(printable(id))))
@@ -100,13 +100,13 @@ func (s siteCall) sayFeedEffects(ctx context.Context, status api.SiteStatus, ren
 		}
 		was, is, _ := strings.Cut(strings.TrimPrefix(e.Reason, "-"), " +")
 		if was == is { // of a person, the audit log has only the name of the field
-			s.say("The local account %s now has a different %s, because its previous %[2]s belongs to an account from the center.", printable(e.TargetName), printable(was))
+			s.say("Changed the %[2]s of the local account %[1]s, because an account from the center has the same %[2]s.", printable(e.TargetName), printable(was))
 		} else {
 			s.say("The name %s was in use both at the center and at this site. The object that was created at this site is now named %s.", printable(was), printable(is))
 		}
 	}
 	if more := status.BlockCount - s.status.BlockCount; more > 0 {
-		s.suggest("The center was restored from a backup, and the restore undid some revocations. This site has therefore blocked "+countedPeople(more)+" until the center's administrator reviews the blocks. To list the blocked people, run:", "keystone site blocks")
+		s.suggest("The center was restored from a backup, and the restore undid some revocations. This site has therefore blocked "+countedPeople(more)+". The blocks remain until the center's administrator reviews them. To list the blocked people, run:", "keystone site blocks")
 	}
 }
 
@@ -149,7 +149,7 @@ func aboutUserAtSite(cmd *cobra.Command, run func(context.Context, siteCall) err
 func siteBlockCommand() *cobra.Command {
 	reason := ""
 	cmd := aboutUserAtSite(&cobra.Command{
-		Use: "block USER", Short: "Block a user at this site at once",
+		Use: "block USER", Short: "Immediately block a user at this site",
 		Long:    "Ends all of a person's sessions at this site, and stops the person from signing in. New feeds do not remove the block. The center sees the block in the site's next report.",
 		Example: `  keystone site block ada --reason "lost her phone"`,
 	}, func(ctx context.Context, s siteCall) error {
@@ -163,7 +163,7 @@ func siteBlockCommand() *cobra.Command {
 		}
 		return describe(s.cmd, done, table.Row{"blocked", s.args[0]}, table.Row{"sessions ended", done.SessionsTerminated})
 	})
-	cmd.Flags().StringVar(&reason, "reason", "", "reason for the block, at most 200 bytes; the center sees it")
+	cmd.Flags().StringVar(&reason, "reason", "", "reason for the block, at most 200 bytes; the site reports this reason to the center")
 	return cmd
 }
 
@@ -223,8 +223,8 @@ func blockReason(out io.Writer, b api.SiteBlock) string {
 
 func siteSetupCodeCommand() *cobra.Command {
 	return aboutUserAtSite(&cobra.Command{
-		Use: "setup-code USER", Short: "Create a code for setting up a second factor at this site, for a user from the center who has none",
-		Long:    "Creates a code with which a user sets up an authenticator app for this site. The user enters the code on the sign-in page, after their password. The code works once, and replaces any earlier code.",
+		Use: "setup-code USER", Short: "Create a code that lets a user from the center set up a second factor at this site",
+		Long:    "Creates a code for a user who comes from the center and has no second factor. With the code, the user sets up an authenticator app for this site. The user enters the code on the sign-in page, after their password. The code works once, and replaces any earlier code.",
 		Example: "  keystone site setup-code ada",
 	}, func(ctx context.Context, s siteCall) error {
 		code, err := s.CreateSetupCode(ctx, s.args[0])

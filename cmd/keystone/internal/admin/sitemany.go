@@ -142,7 +142,7 @@ func resumeManySites(_ context.Context, s siteCall) error {
 
 func retireManySites(_ context.Context, s siteCall) (err error) {
 	if stolen, _ := s.cmd.Flags().GetBool("stolen"); stolen {
-		return errors.New("--stolen works for only one site at a time, because the command prints password reset links for that site's users: give the site's name")
+		return errors.New("--stolen can't be combined with --all or --profile. Name a single site, so that the command can print the password reset links for that site's users")
 	}
 	var last siteOutput
 	writesFeeds := s.cmd.Flags().Changed("output")
@@ -167,7 +167,7 @@ func retireManySites(_ context.Context, s siteCall) (err error) {
 		}
 		written, err := last.keep(s.LastSiteFeed(ctx, site.ID))
 		if err != nil {
-			return "", fmt.Errorf("it is retired, but its last feed was not written; run keystone site retire %s -o FOLDER: %w", site.Name, err)
+			return "", fmt.Errorf("the site is retired, but its last feed was not written. To write the feed, run \"keystone site retire %s -o FOLDER\". The error was: %w", site.Name, err)
 		}
 		return "retired; last feed: " + written.File, nil
 	})
@@ -186,7 +186,7 @@ func (s siteCall) confirmRetiring(sites []api.Site) error {
 			s.say("Can't list the keys and addresses that will be removed from the site's clients: %v", err)
 		}
 	}
-	return cli.Confirm(s.cmd, "these sites will get no more feeds from the center. To use one of them again, you will have to set it up with an empty data folder")
+	return cli.Confirm(s.cmd, "these sites will get no more feeds from the center. To use one of these sites again, you will have to set up that site from scratch, with an empty data folder")
 }
 
 func siteNames(sites []api.Site) (names []string) {

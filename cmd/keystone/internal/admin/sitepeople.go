@@ -14,10 +14,10 @@ import (
 
 func siteReadinessCommand() *cobra.Command {
 	cmd := aboutSite(&cobra.Command{
-		Use: "readiness [NAME]", Short: "List who could not sign in at a site today, and why", Args: cobra.MaximumNArgs(1),
-		Long: `Checks whether each of a site's users could sign in there today. The command lists the users who could not, and says how
-to fix each case. If you name no site, the command checks all sites. Run it while the site is still connected to the
-center, because most fixes take effect only with the site's next feed.`,
+		Use: "readiness [NAME]", Short: "Check whether a site's users are ready to sign in, and list any problems", Args: cobra.MaximumNArgs(1),
+		Long: `Checks whether each user of a site is ready to sign in at that site today. The command lists the users who are not
+ready, and says how to fix each problem. If you name no site, the command checks all sites. Run the command before the
+site loses its connection to the center. Most fixes take effect only when the site gets its next feed.`,
 		Example: "  keystone site readiness ship7\n  keystone site readiness\n  keystone site readiness --user mira",
 	}, func(ctx context.Context, s siteCall) error {
 		if user, _ := s.cmd.Flags().GetString("user"); user != "" {
@@ -61,7 +61,7 @@ func showReadiness(s siteCall) error {
 		return err
 	}
 	for _, site := range all {
-		s.say("At %s, %d of %s could sign in today.", site.Site, site.Ready, countedPeople(site.Ready+site.NotReady))
+		s.say("Ready to sign in at the site %s: %d of %s.", site.Site, site.Ready, countedPeople(site.Ready+site.NotReady))
 	}
 	return nil
 }
@@ -87,9 +87,10 @@ func showSitesOfUser(ctx context.Context, s siteCall, user string) error {
 func siteEndCredentialsCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "end-credentials USER", Short: "Revoke a person's passwords, second factors and API keys at all sites",
-		Long: `Revokes a person's separate password for sites. The command also revokes the credentials that were created for this
-person at any site: passwords, second factors, sessions, API keys, device passwords and links. Each site applies the
-change with its next feed. The person can still sign in at the center as before.`,
+		Long: `A person can have a separate password that works only at sites. This command revokes that password. The command also
+revokes the credentials that were created for this person at any site: passwords, second factors, sessions, API keys,
+device passwords and links. Each site applies the change with its next feed. The person can still sign in at the center
+as before.`,
 		Example: "  keystone site end-credentials mira",
 	}, roleCenter, func(_ context.Context, s siteCall) error {
 		user := printable(s.args[0])
@@ -110,16 +111,16 @@ change with its next feed. The person can still sign in at the center as before.
 
 func siteReviewCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
-		Use: "review", Short: "List or unblock the people whom sites blocked after the center was restored from a backup",
-		Long: `Restoring the center from a backup undoes the revocations that were made after the backup. The sites therefore block
-everybody whose revocation was undone, until you have reviewed these people. This command lists the blocked people that
+		Use: "review", Short: "List or unblock the people who are blocked at sites because the center was restored from a backup",
+		Long: `Restoring the center from a backup undoes the revocations that were made after the backup. Some people may regain access
+in this way, so the sites block these people until you have reviewed them. This command lists the blocked people that
 the sites have reported. To unblock these people at all sites, use --lift or --lift-all. Each site applies the change
 with its next feed. These flags don't remove blocks that a site's own administrators have set.`,
 		Example: "  keystone site review\n  keystone site review --lift mira --lift noor\n  keystone site review --lift-all",
 	}, roleCenter, reviewSites)
 	f := cmd.Flags()
 	f.StringArray("lift", nil, "unblock this user at all sites; can be repeated")
-	f.Bool("lift-all", false, "unblock everybody who was blocked because of the restore, including people whom no site has reported yet")
+	f.Bool("lift-all", false, "unblock everybody who was blocked because of the restore, even if the site has not reported the block yet")
 	f.Bool("yes", false, "with --lift-all, do not ask for confirmation; required in scripts")
 	cmd.MarkFlagsMutuallyExclusive("lift", "lift-all")
 	return cmd
@@ -129,7 +130,7 @@ func reviewSites(_ context.Context, s siteCall) (err error) {
 	var request api.EndSiteReviewRequest
 	request.Users, _ = s.cmd.Flags().GetStringArray("lift")
 	if request.Everybody, _ = s.cmd.Flags().GetBool("lift-all"); request.Everybody {
-		if err := cli.Confirm(s.cmd, "all of these blocks will be removed. The people will regain access at the sites, even if their access was revoked after the backup"); err != nil {
+		if err := cli.Confirm(s.cmd, "the sites will unblock everybody who was blocked because of the restore. These people will regain access at the sites, even if their access was revoked after the backup"); err != nil {
 			return err
 		}
 	}
@@ -159,7 +160,7 @@ func (s siteCall) sayHoldings(held api.SiteHoldings) {
 	for _, c := range held.Clients {
 		name := printable(c.ClientID)
 		if c.Keys {
-			s.say("The client %s will lose its keys and certificates, because they were sent to the site. The client will not work at other sites until you give it new keys or certificates.", name)
+			s.say("The client %s will lose its keys and certificates, because they were sent to the site that you are retiring. To use the client at other sites, give the client new keys or certificates.", name)
 		}
 		if len(c.Addresses) > 0 {
 			s.say("The client %s will lose these addresses, which point to the site: %s", name, strings.Join(c.Addresses, ", "))

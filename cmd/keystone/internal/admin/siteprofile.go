@@ -17,14 +17,14 @@ import (
 )
 
 func siteProfileCommand() *cobra.Command {
-	return cli.Group("profile", "Manage profiles, which define many sites at once",
+	return cli.Group("profile", "Manage profiles: configurations that many sites share",
 		siteProfileCreateCommand(), siteProfileListCommand(), siteProfileShowCommand(), siteProfileUpdateCommand(), siteProfileDeleteCommand())
 }
 
 func siteProfileCreateCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "create NAME", Short: "Create a profile",
-		Long:    "Creates a profile, which defines the users, applications and settings of many sites at once. Assign the profile to a site with keystone site add --profile or keystone site update --profile.",
+		Long:    "Creates a profile: a choice of users, applications and settings that many sites can share. To assign the profile to a site, run \"keystone site add --profile\" or \"keystone site update --profile\".",
 		Example: "  keystone site profile create ships --group Pilots --client wiki --admin-group Officers --max-age 30d",
 	}, notAtSite, func(ctx context.Context, s siteCall) error {
 		spec, _, err := siteProfileChange(s.cmd.Flags(), api.SiteProfile{})

@@ -22,14 +22,14 @@ import (
 
 func siteRetireCommand() *cobra.Command {
 	cmd := forManySites(&cobra.Command{
-		Use: "retire [NAME]", Short: "Retire a site permanently, and remove its keys and addresses from clients; --stolen also revokes passwords",
+		Use: "retire [NAME]", Short: "Retire a site permanently. With --stolen, also revoke its users' passwords",
 		Long: `Permanently stops sending feeds to a site, and refuses the site's reports. The command removes the site's keys and redirect URIs
 from all clients. It then lists the people whose password hashes were sent to the site. With --stolen, it also
 revokes the passwords of these people, and prints a reset link for each person.
 
-A site that is still connected deletes all data that it received from the center. If the site is not connected, use -o
-to write a last feed, and import that feed at the site to delete the data. The site keeps signing people in until it
-imports that last feed or its current feed expires. It is safe to run the command again.
+If the site is still connected to the center, the site deletes all data that came from the center. If the site is not
+connected, use -o to write a last feed file. Importing that file at the site deletes the data. Until then, the site
+keeps signing people in, as long as its current feed is valid. It is safe to run the command again.
 
 With --profile or --all, the command retires many sites, and -o must name a folder. You can use --stolen only with the
 name of a single site.`,
@@ -55,7 +55,7 @@ func retireSite(ctx context.Context, s siteCall) error {
 	}
 	held, unlisted := s.SiteHoldings(ctx, site.ID) // an older node or a caller without read:clients must still be able to retire
 	s.sayHoldings(held)
-	question := "the site " + site.Name + " will get no more feeds from the center. To use the site again, you will have to set it up with an empty data folder"
+	question := "the site " + site.Name + " will get no more feeds from the center. To use the site again, you will have to set it up from scratch, with an empty data folder"
 	stolen, _ := s.cmd.Flags().GetBool("stolen")
 	if stolen {
 		question += ". The site may have some users' password hashes. These users will be signed out, and will need a new password"
@@ -104,7 +104,7 @@ func listExposedOfRetired(ctx context.Context, s siteCall, site api.Site, held a
 		s.suggest(fmt.Sprintf("Only the first %d people are listed. To list everybody, run:", len(rows)), "keystone site exposed "+site.Name)
 	}
 	if len(rows) == 0 {
-		s.say("No password hash of any existing user was sent to the site.")
+		s.say("The site never received the password hash of any current user.")
 	} else {
 		s.suggest("If the site was stolen, revoke these passwords and get a reset link for each person:", "keystone site exposed "+site.Name+" --reset")
 	}
@@ -123,7 +123,7 @@ func (s siteCall) warnOfRestore(list api.ExposedPeople) {
 		s.say("If the site was stolen, these people must change their passwords in their LDAP directory: %s", strings.Join(inDirectory, ", "))
 	}
 	if !list.RestoredAt.IsZero() {
-		s.say("This center was restored on %s. Accounts that were first copied to the site after the backup was made are missing from this list. Reset the passwords of those accounts yourself.", cli.UTC(list.RestoredAt))
+		s.say("This list may be incomplete, because this center was restored on %s. The list omits accounts that the site first received after the backup was made. Reset the passwords of those accounts yourself.", cli.UTC(list.RestoredAt))
 	}
 }
 
@@ -162,7 +162,7 @@ If the reset is interrupted, run the command again, and it continues with the re
 
 func resetExposed(s siteCall, site api.Site) error {
 	if site.State != api.SiteRetired {
-		return fmt.Errorf("the site is not retired, so it would receive the new passwords too: first run keystone site retire %s", site.Name)
+		return fmt.Errorf("the site is not retired, so the center would send it the new password hashes too. First run \"keystone site retire %s\"", site.Name)
 	}
 	if err := cli.Confirm(s.cmd, "the site "+site.Name+" may have some users' password hashes. These users will be signed out, and will need a link to choose a new password"); err != nil {
 		return err
@@ -203,11 +203,11 @@ func endExposedPasswords(s siteCall, site api.Site) error {
 	}
 	s.say("New reset links: %d. Anybody who has a link can take over that account, so pass each link on privately. To create another link, run keystone user reset-link.", links)
 	if unlinked > 0 {
-		s.say("%s got no reset link. The column PROBLEM shows why. Their old passwords were revoked anyway.", countedPeople(unlinked))
+		s.say("%s got no reset link. Their old passwords were revoked anyway. The column PROBLEM shows why each link is missing.", countedPeople(unlinked))
 	}
 	s.warnOfRestore(list.all)
 	if failed > 0 {
-		return fmt.Errorf("%s can still use the old password: see the problems in the list", countedPeople(failed))
+		return fmt.Errorf("%s can still use their old password, because the reset failed. The column PROBLEM shows why", countedPeople(failed))
 	}
 	return nil
 }

@@ -114,11 +114,11 @@ func siteUpdateCommand() *cobra.Command {
 		Use: "update [NAME]", Short: "Change which user accounts and applications are copied to one or more sites",
 		Long: `Changes only the fields whose flags you pass. --group, --role and --client replace a whole list, and an empty value
 clears the list. To change single entries, use flags such as --add-group and --remove-group. The command shows who would
-lose access at the site. At a terminal, the command then asks for confirmation. A script needs --yes if the change
-removes 20 or more people from the site, or more than half of the site's people.
+lose access at the site. At a terminal, the command then asks for confirmation. A script needs --yes for a large change.
+A change is large if it removes at least 20 people, or more than half of the site's people.
 
-If you give NAME or --all, --profile assigns that profile to the sites. If you give neither, the command changes the
-profile itself (same as running "keystone site profile update").`,
+The flag --profile has two uses. Together with NAME or --all, it assigns the profile to those sites. Without NAME or
+--all, it selects a profile to change, like "keystone site profile update".`,
 		Example: `  keystone site update ship7 --add-client logbook --max-age 30d
   keystone site update ship7 --profile ships --var domain=ship7.example.com
   keystone site update --all --profile ships`,

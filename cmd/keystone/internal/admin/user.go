@@ -62,7 +62,7 @@ func userListCommand() *cobra.Command {
 	f.StringVar(&q.Search, "search", "", "only users whose name or email address contains this text")
 	f.StringVar(&q.Role, "role", "", "only users with this role")
 	f.StringVar(&q.Group, "group", "", "only members of this group, or of groups inside it")
-	f.StringVar(&state, "state", "", "only users in this state: active, disabled, locked, verified, unverified, invited, no-password or no-second-factor")
+	f.StringVar(&state, "state", "", "only users in this state: \"active\", \"disabled\", \"locked\", \"verified\", \"unverified\", \"invited\", \"no-password\" or \"no-second-factor\"")
 	f.StringVar(&q.Sort, "sort", "", "sort order: username, email, created_at or last_login, followed by ,asc or ,desc")
 	f.BoolVar(&all, "all", false, "list all users instead of the first hundred")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -95,7 +95,7 @@ func readState(q *client.UserQuery, state string) error {
 	case "no-second-factor":
 		q.HasSecondFactor = &no
 	default:
-		return errors.New("--state must be active, disabled, locked, verified, unverified, invited, no-password or no-second-factor")
+		return errors.New("--state must be \"active\", \"disabled\", \"locked\", \"verified\", \"unverified\", \"invited\", \"no-password\" or \"no-second-factor\"")
 	}
 	return nil
 }
@@ -232,7 +232,7 @@ func userCreateCommand() *cobra.Command {
 	f.BoolVar(&r.IsVerified, "verified", false, "mark the email address as verified")
 	f.StringVar(&passwordFile, "password-file", "", "file with the password, or - for standard input")
 	f.BoolVar(&r.WithoutPassword, "invite", false, "set no password, and print a link with which the person chooses a password")
-	f.BoolVar(&r.MustChangePassword, "temporary", false, "the person has to choose another password at the first sign-in")
+	f.BoolVar(&r.MustChangePassword, "temporary", false, "require the person to choose a new password at the first sign-in")
 	f.String("expires", "", expiresUsage)
 	cmd.MarkFlagsMutuallyExclusive("invite", "password-file")
 	cmd.MarkFlagsMutuallyExclusive("invite", "temporary")
@@ -267,7 +267,7 @@ func createUser(ctx context.Context, cmd *cobra.Command, c *client.Client, r api
 	if r.WithoutPassword {
 		link, err := c.CreateSetupLink(ctx, u.ID, api.SetupLinkRequest{})
 		if err != nil {
-			return fmt.Errorf("the user was created, but the invitation link could not be created: %w Fix the problem, and then create the link with keystone user invite", err)
+			return fmt.Errorf("the user was created, but the invitation link could not be created. Fix the following problem, and then run \"keystone user invite\": %w", err)
 		}
 		u.SetupLinkExpiresAt = &link.ExpiresAt
 		fmt.Fprintf(cmd.ErrOrStderr(), "invitation: %s\nIt is shown only once.\n", link.URL)
@@ -301,7 +301,7 @@ func userUpdateCommand() *cobra.Command {
 	f.String("email", "", "new email address, which the person has to confirm; an empty value removes the address")
 	profileFlags(cmd)
 	f.Bool("verified", false, "whether the email address is confirmed")
-	f.String("owner", "", "system that checks the user's password: local for Keystone, or ldap:NAME for an LDAP provider. Changing this value removes the user's password and ends all of their sessions")
+	f.String("owner", "", "system that checks the user's password: \"local\" for Keystone, or \"ldap:NAME\" for an LDAP provider. Changing this value removes the user's password and ends all of their sessions")
 	f.StringArray("group", nil, "group that the user is a member of; can be repeated; replaces all of the user's current groups")
 	f.Bool("superuser", false, "whether the person is a superuser, who has every scope")
 	f.Bool("temporary", false, "whether the person has to choose another password at the next sign-in")
@@ -354,7 +354,7 @@ func userDeleteCommand() *cobra.Command {
 }
 
 func userLockDownCommand() *cobra.Command {
-	return aboutUser("lock-down", "Block a user at once and revoke their sessions and tokens; also revoke links and keys that the user created for others", "  keystone user lock-down ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
+	return aboutUser("lock-down", "Immediately block a user, and revoke their sessions and tokens. Also revoke the links and keys that the user created for others", "  keystone user lock-down ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
 		done, err := c.LockDownUser(ctx, ref)
 		if err != nil {
 			return fmt.Errorf("the user was not locked down: %w", err)
@@ -369,7 +369,7 @@ func userLockDownCommand() *cobra.Command {
 }
 
 func userUnlockCommand() *cobra.Command {
-	return aboutUser("unlock", "Unlock a user who was locked after too many failed sign-ins, or with the command \"keystone user lock\"", "  keystone user unlock ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
+	return aboutUser("unlock", "Unlock a user after too many failed sign-ins, or undo \"keystone user lock\"", "  keystone user unlock ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
 		u, err := c.UnlockUser(ctx, ref)
 		if err != nil {
 			return err

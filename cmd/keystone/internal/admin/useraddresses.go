@@ -49,7 +49,7 @@ func verifyAddresses(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 	var failures []error
 	for _, u := range users {
 		if u.SelfRegistered {
-			fmt.Fprintf(cmd.ErrOrStderr(), "Skipped %s, who registered themselves with the address %s. Check that the address belongs to this user, and then run \"keystone user update --verified\".\n", printable(u.Username), printable(u.Email))
+			fmt.Fprintf(cmd.ErrOrStderr(), "Skipped the self-registered user %s. Anybody could have registered with the address %s. Check that the address belongs to this user, and then run \"keystone user update --verified\".\n", printable(u.Username), printable(u.Email))
 			continue
 		}
 		if !dryRun {

@@ -127,7 +127,7 @@ func writeSheet(path string, s printedSheet) error {
 	return errors.Join(err, f.Close())
 }
 
-const expiresUsage = "last day on which the account works, such as 2030-06-30 (UTC). You can also give an RFC 3339 time, or the word never"
+const expiresUsage = "last day on which the account works, such as 2030-06-30 (UTC). You can also give an RFC 3339 time, or \"never\" for no end date"
 
 // readExpiry reads the flag --expires.
 func readExpiry(cmd *cobra.Command) (api.Patch[*time.Time], error) {

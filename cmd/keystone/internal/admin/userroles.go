@@ -28,7 +28,7 @@ func changeRoles(ctx context.Context, cmd *cobra.Command, c *client.Client, ref 
 	case err != nil:
 		return api.User{}, err
 	case limited && len(add) == 0:
-		return api.User{}, errors.New("--for and --until need --add, because they set the end time of the added roles")
+		return api.User{}, errors.New("--for and --until need --add, because you can set an end time only for roles that you add")
 	case f.Changed("set"):
 		return c.SetRoles(ctx, ref, append([]string{}, set...))
 	}
@@ -93,7 +93,7 @@ func userPasswordCommand() *cobra.Command {
 			return cli.Present(cmd, done, table.Row{"", ref}, rows)
 		})
 	cmd.Flags().StringVar(&passwordFile, "password-file", "", "file with the password, or - for standard input (default: a generated one)")
-	cmd.Flags().BoolVar(&temporary, "temporary", false, "the person has to choose another password at the next sign-in")
+	cmd.Flags().BoolVar(&temporary, "temporary", false, "require the person to choose a new password at the next sign-in")
 	return cmd
 }
 
