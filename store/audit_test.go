@@ -114,12 +114,12 @@ func TestAuditBreaks(t *testing.T) {
 			tx.AppendAudit(e)
 		}
 	})
-	f("a beginning that is gone", 1, "no checkpoint records that earlier entries were removed", func(tx *Tx) {
+	f("a beginning that is gone", 1, "no checkpoint explains the removal of the earlier entries", func(tx *Tx) {
 		c, _ := tx.Checkpoint(3)
 		tx.TrimAudit(3)
 		tx.PutCheckpoint(c) // it is about a head, and no licence to remove
 	})
-	f("another beginning than was signed", 4, "one of the two entries was replaced", func(tx *Tx) {
+	f("another beginning than was signed", 4, "this entry or the previous one was replaced", func(tx *Tx) {
 		c, _ := tx.Checkpoint(3)
 		tx.TrimAudit(3)
 		c.Removed, c.Hash[0] = true, c.Hash[0]+1
@@ -137,7 +137,7 @@ func TestAuditBreaks(t *testing.T) {
 		}
 		tx.Meta.AuditSequence, tx.Meta.AuditHash = 2, e.Hash
 	})
-	f("a head that is another", 5, "the stored hash of the last entry is", func(tx *Tx) { tx.Meta.AuditHash[5]++ })
+	f("a head that is another", 5, "but the log should end with the hash", func(tx *Tx) { tx.Meta.AuditHash[5]++ })
 	f("a head that is ahead", 6, "should continue up to entry 7", func(tx *Tx) { tx.Meta.AuditSequence += 2 })
 	f("a head that is behind", 5, "should end at entry 4", func(tx *Tx) { tx.Meta.AuditSequence-- })
 }

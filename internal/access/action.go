@@ -107,7 +107,7 @@ func init() {
 	actionRules = []actionRule{
 		{CreateUser, newRow, iam.ScopeWriteUsers, "create %s", []check{newUserFields, givenToUser}},
 		{UpdateUser, aUser, iam.ScopeWriteUsers, "change %s", []check{userNotAbove, changedUserFields, givenToUser, removedFromUser}},
-		{AdministerUser, aUser, users, "change any field of %s except the names and the biography", takesAway},
+		{AdministerUser, aUser, users, "change fields of %s other than the person's name and biography", takesAway},
 		{RenameUser, aUser, users, "change the username or directory ID of %s", givesAccess},
 		{ChangeEmail, aUser, users, "change the email address of %s", opensAccount},
 		{ChangeOwner, aUser, users, "change which system checks the password of %s (the account's owner)", []check{notOwnTerms, holdsAllOfUser, holdsAllOfDirectory}},

@@ -122,7 +122,7 @@ func takesAPIKeys(c *iam.Client, service bool) error {
 	case c == nil:
 		return nil
 	case !service && (!c.Active || c.ThirdParty || c.SAML != nil || c.Protocol != ""):
-		return iam.Invalid("application", "must be the client_id of an enabled first-party application that accepts tokens")
+		return iam.Invalid("application", "must be the client_id of an enabled first-party application that does not use SAML, LDAP or RADIUS")
 	case !c.Active:
 		return iam.Errorf(iam.Conflict, "The client is disabled.")
 	case service && (c.Type != iam.Confidential || !c.AllowsGrant(iam.GrantClientCredentials)):

@@ -65,7 +65,7 @@ func GrantExchange(m Moment, s *Subject, client *iam.Client, source Rights, poss
 		allowed = Filter(allowed, func(audience string) bool { return !settings.IsOwnAudience(audience) })
 	}
 	if len(allowed) == 0 {
-		return Rights{}, iam.Errorf(iam.InvalidTarget, "The client can't exchange this token. Keystone is the client's only audience, but the client can't use this token at Keystone.")
+		return Rights{}, iam.Errorf(iam.InvalidTarget, "The client can't exchange this token. The client can get tokens only for Keystone's own API. To get one, it must present a token that it could already use at that API.")
 	}
 	audience, err := narrowAudience(settings, allowed, ask.Audience)
 	return Rights{Scope: scope, Audience: audience, Seconds: min(source.Seconds, tokenSeconds(client, settings.AccessSeconds))}, err
@@ -96,7 +96,7 @@ func GrantScope(r *store.Reader, s *Subject, client *iam.Client, asked []string)
 }
 
 func errNotPassed() error {
-	return iam.Errorf(iam.InvalidScope, "The client may not request Keystone's administrative scopes. To request such a scope, a client must be trusted or have that scope itself.")
+	return iam.Errorf(iam.InvalidScope, "The client may not request Keystone's administrative scopes. A client can request such a scope only if the client is marked as trusted or has that scope itself.")
 }
 
 // Retained returns those of a token's scopes that count: the subject holds them, and the client may pass them on. The scopes of

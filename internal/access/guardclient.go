@@ -26,7 +26,7 @@ func (a *Actor) cannotCheckPasswords(c iam.Client) *obstacle {
 	if c.Protocol == "" {
 		return nil
 	}
-	return a.lacksClientsOrUsers("anybody with its secret can check people's passwords and read their profiles")
+	return a.lacksClientsOrUsers("anybody with the client's secret can check people's passwords and read their profiles")
 }
 
 // cannotGetServiceRoles refuses an actor who could not have given the client the roles in its own tokens.
@@ -34,7 +34,7 @@ func (a *Actor) cannotGetServiceRoles(c iam.Client) *obstacle {
 	if len(c.ServiceRoles) == 0 {
 		return nil
 	}
-	return a.lacksClientsOrUsers("the client's own tokens carry the roles in its service_roles field")
+	return a.lacksClientsOrUsers("the tokens that the client gets for itself include the roles from its service_roles field")
 }
 
 func (a *Actor) lacksClientsOrUsers(because string) *obstacle {
@@ -50,7 +50,7 @@ func couldDropItsRules(a *Actor, t Target) *obstacle {
 	if !t.client.HasAccessRules() && t.client.SAML == nil {
 		return nil
 	}
-	return a.lacksClientsOrUsers("the client has access rules, claims or SAML settings that control people's permissions in the application")
+	return a.lacksClientsOrUsers("the client's access rules, claims or SAML settings control people's permissions in the application")
 }
 
 // clientEffects classifies the fields of a client, also of a new one, that are rights of people. Changing one needs admin:users
@@ -74,7 +74,7 @@ var clientEffects = []struct {
 	{"the claims field controls people's permissions in the application", func(old, next *iam.Client) bool {
 		return len(old.Claims)+len(next.Claims) > 0 && !reflect.DeepEqual(old.Claims, next.Claims)
 	}},
-	{"the fields keycloak_tokens, service_roles and role_names control the permissions that people and this client have in applications", func(old, next *iam.Client) bool {
+	{"the fields keycloak_tokens, service_roles and role_names control the permissions of users and of this client in applications", func(old, next *iam.Client) bool {
 		return old.KeycloakTokens != next.KeycloakTokens || !slices.Equal(old.ServiceRoles, next.ServiceRoles) || !slices.Equal(old.RoleNames, next.RoleNames)
 	}},
 	{"changing limit_roles or token_roles would reveal more of the users' roles to the application", namesMoreRoles},
@@ -136,11 +136,11 @@ func givenToClient(a *Actor, t Target) *obstacle {
 	}
 	how := "that gives"
 	if next.Trusted {
-		how = "either this change or the is_trusted setting gives the client"
+		how = "the client is trusted (is_trusted), and after this change it would have"
 	}
 	o := cmp.Or(a.cannotGive(how, gets), a.cannotOpenFirstParty(before, next), a.cannotAssociate(before, next), a.cannotLeaseCache(old, next))
 	if next.WaivesSecondFactor() && (reopened || !old.WaivesSecondFactor()) {
-		o = cmp.Or(o, a.lacksAny("the setting passwords: alone lets all users, including administrators, sign in without their second factor"))
+		o = cmp.Or(o, a.lacksAny("the value \"alone\" in the field \"passwords\" lets everybody sign in without a second factor, even administrators"))
 	}
 	if reopened || changesKeys(old, next) {
 		o = cmp.Or(o, a.cannotGetServiceRoles(next))
@@ -201,7 +201,7 @@ func (a *Actor) cannotAssociate(old, next iam.Client) *obstacle {
 	if !next.Exceeds(old.Associations) {
 		return nil
 	}
-	return a.lacksAny("the apps and websites in android_apps, apple_apps and passkey_origins can use everybody's passkeys")
+	return a.lacksAny("an app or website can use everybody's passkeys if it is listed in android_apps, apple_apps or passkey_origins")
 }
 
 // cannotLeaseCache guards the option by which a client's callers can delay every revocation.
@@ -235,9 +235,9 @@ func (a *Actor) cannotReach(old, next iam.Client) *obstacle {
 		}
 	}
 	if len(services) > 0 && len(next.Audiences) > 0 && !a.holds.Grants(iam.ScopeAdminClients) {
-		o := forbidden(iam.ScopeAdminClients, "a client can get and introspect tokens for every service that is listed in its audiences")
+		o := forbidden(iam.ScopeAdminClients, "the client could then get and introspect tokens for every service in its \"audiences\" field")
 		o.code = iam.InsufficientScope
 		return o
 	}
-	return a.cannotGive("the client could ask users for", asks)
+	return a.cannotGive("the client would be able to request", asks)
 }

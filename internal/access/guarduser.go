@@ -36,7 +36,7 @@ func isSuperuser(a *Actor, _ Target) *obstacle {
 	if a.holds.All || (a.self.Superuser && a.self.Active && a.holds.Everything()) {
 		return nil
 	}
-	return &obstacle{code: iam.Forbidden, because: "only a superuser or the operator can change superusers", remedy: "Ask a superuser, or run the command on a node."}
+	return &obstacle{code: iam.Forbidden, because: "a superuser can be changed only by another superuser, or by a command that runs on a node", remedy: "Ask a superuser, or run the command on a node."}
 }
 
 // userNotAbove refuses an actor who lacks one of the person's administrative scopes.
@@ -137,7 +137,7 @@ func newUserFields(a *Actor, t Target) *obstacle {
 	if a.holds.Grants(iam.ScopeAdminUsers) || (!u.Verified && !u.PhoneVerified && len(u.Attributes) == 0) {
 		return nil
 	}
-	o := forbidden(iam.ScopeAdminUsers, "applications trust is_verified, phone_verified and attributes as confirmed facts about the user")
+	o := forbidden(iam.ScopeAdminUsers, "applications treat the fields \"is_verified\", \"phone_verified\" and \"attributes\" as confirmed facts about the user")
 	o.code = iam.InsufficientScope
 	return o
 }
@@ -182,7 +182,7 @@ func removedFromUser(a *Actor, t Target) *obstacle {
 // provider gives it back at the next sign-in, so the actor could remove it, reset the password, and wait.
 func (a *Actor) cannotRemoveProvided(u iam.User, roles, groups []iam.ID) *obstacle {
 	isLocal := func(id iam.ID) bool { return !u.IsMember(id) || TermsOf(a.at.State, u, id).Provider.IsZero() }
-	const how = "the person's next sign-in through their identity provider would restore"
+	const how = "at the next sign-in, the person's identity provider would give back"
 	return cmp.Or(
 		a.cannotGiveRoles(how, slices.DeleteFunc(slices.Clone(roles), isLocal)),
 		a.cannotGiveGroups(how, slices.DeleteFunc(slices.Clone(groups), isLocal)),
@@ -208,7 +208,7 @@ func (a *Actor) lacksAttributesOf(u iam.User) *obstacle {
 	}
 	for _, m := range a.mappedAttributes() {
 		if value := u.Attributes[m.name]; value != "" && value != a.self.Attributes[m.name] {
-			return forbidden(setsAttributes, "the application %s grants access based on this person's attribute %s, and your own value of that attribute is different", m.client, m.name)
+			return forbidden(setsAttributes, "the application %s grants access based on the attribute %s, and this person's value differs from yours", m.client, m.name)
 		}
 	}
 	return nil
@@ -224,7 +224,7 @@ func (a *Actor) cannotSetAttributes(old, next iam.User) *obstacle {
 		value := next.Attributes[m.name]
 		removedFromOther := value == "" && !a.is(old)
 		if value != old.Attributes[m.name] && value != a.self.Attributes[m.name] && !removedFromOther {
-			return forbidden(setsAttributes, "the application %s grants access based on the attribute %s, so you can set this attribute for a user only to the value that your own account has", m.client, m.name)
+			return forbidden(setsAttributes, "the application %s grants access based on the attribute %s. You can give a user only the same value that your own account has", m.client, m.name)
 		}
 	}
 	return nil

@@ -41,14 +41,14 @@ func groupIsManageable(a *Actor, t Target) *obstacle {
 	if !a.protection.GivesAdministration(t.group.ID) {
 		return nil
 	}
-	return &obstacle{code: iam.Forbidden, because: "it gives administrative or support rights, and such a group can't have managers", remedy: "Ask an administrator."}
+	return &obstacle{code: iam.Forbidden, because: "the group gives administrative or help desk permissions, and such a group can't have managers", remedy: "Ask an administrator."}
 }
 
 func managerRemovesNoProvided(a *Actor, t Target) *obstacle {
 	if !t.user.IsMember(t.group.ID) || TermsOf(a.at.State, t.user, t.group.ID).Provider.IsZero() {
 		return nil
 	}
-	return &obstacle{code: iam.Forbidden, because: "an identity provider added " + nameOf(t.user) + " to the group", remedy: "Ask an administrator of that provider."}
+	return &obstacle{code: iam.Forbidden, because: "an identity provider added " + nameOf(t.user) + " to the group", remedy: "Ask an administrator of that identity provider to make the change there."}
 }
 
 // managerAddsNoDisabled keeps a manager from giving groups back to somebody who was off-boarded. It is a check of ChangeMembers, which is
@@ -68,11 +68,11 @@ func managerDoesNotOutstay(a *Actor, t Target) *obstacle {
 	}
 	const remedy = "Ask another manager or an administrator."
 	if a.is(t.user) {
-		return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time, so you may not add yourself to it", remedy: remedy}
+		return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time. Such a manager may not add themselves as a member", remedy: remedy}
 	}
 	for _, m := range a.reachableGroups(t.group.ID) {
 		if slices.Contains(managers, m.ID) {
-			return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time, and new members would remain its managers after that time", remedy: remedy}
+			return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time. The new members would become managers too, and would remain managers after your time ends", remedy: remedy}
 		}
 	}
 	return nil
@@ -117,7 +117,7 @@ func invitesNoAdministrators(a *Actor, t Target) *obstacle {
 	if !a.protection.GivesAdministration(t.group.ID) {
 		return nil
 	}
-	return &obstacle{code: iam.Forbidden, because: "the group gives administrative or support rights", remedy: "Create each user yourself, and send each user a personal invitation."}
+	return &obstacle{code: iam.Forbidden, because: "the group gives administrative or help desk permissions", remedy: "Create each user yourself, and send each user a personal invitation."}
 }
 
 // invitesNobodyToSudo keeps a forwarded invitation from making a stranger root. A group whose members could add themselves to a sudo
@@ -152,7 +152,7 @@ func (a *Actor) leadsToSudo(group iam.ID) bool {
 // CheckManages refuses an actor who does not manage the group. scope is the one that would do instead.
 func CheckManages(a *Actor, g iam.Group, scope string) error {
 	if !a.isManagerOf(g) {
-		return iam.Errorf(iam.InsufficientScope, "You don't manage a group of this name, and your token does not have the scope %s.", scope)
+		return iam.Errorf(iam.InsufficientScope, "You are not a manager of any group with this name, and your token does not have the scope %s.", scope)
 	}
 	return groupIsManageable(a, OfGroup(g)).within(actionRule{verb: "manage %s"}).refusal("the group " + g.Name)
 }

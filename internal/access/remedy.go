@@ -72,7 +72,7 @@ func lapsedWayIn(r *store.Reader, u iam.User, client *iam.Client) string {
 		case MembershipProviderDisabled:
 			return what + " gives no access while the identity provider " + p.Name + " is disabled."
 		default:
-			return what + " gives no access. The membership came from an identity provider, and the account is not linked to that provider."
+			return what + " has no effect. An identity provider created the membership, but the account is not linked to that provider now."
 		}
 	}
 	return ""

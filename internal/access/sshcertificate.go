@@ -69,7 +69,7 @@ func AdmitSSHLogin(m Moment, request iam.DeviceRequest) Decision {
 func (d Decision) SSHLoginRefusal(client *iam.Client) error {
 	reason := d.Reason(client)
 	if d == AccessLapsed || d == ClientSessionsEnded {
-		reason = "The session in which you approved this certificate has ended: run keystone ssh login again."
+		reason = "You approved this certificate in a session that has now ended. Run keystone ssh login again."
 	}
 	return iam.Errorf(iam.AccessDenied, "%s", reason).Because(iam.Cause(d))
 }

@@ -56,7 +56,7 @@ func userNamed(r *store.Reader, name string) (iam.User, error) {
 	if !held {
 		return iam.User{}, login.NoUser()
 	}
-	refusal := iam.Errorf(iam.NotFound, "This email address is not verified, so the account with this address may belong to somebody else. Check who owns the account, and use the username or ID.")
+	refusal := iam.Errorf(iam.NotFound, "An account has this email address, but the address is not verified. The account may belong to somebody else. Check whose account it is, then use its username or ID instead.")
 	refusal.Cause = errUnprovenAddress
 	return iam.User{}, refusal
 }
@@ -67,7 +67,7 @@ func (s *Service) People(ctx context.Context, field string, refs []string) ([]ia
 	for i, ref := range refs {
 		u, err := s.Person(ctx, ref)
 		if errors.Is(err, errUnprovenAddress) {
-			return nil, iam.Invalid(field, "has an email address that is not verified (entry %d). The account with that address may belong to somebody else. Check who owns the account, and use the username instead", i+1)
+			return nil, iam.Invalid(field, "has an email address that is not verified (entry %d). The account with that address may belong to somebody else. Check whose account it is, then use its username instead", i+1)
 		}
 		if iam.CodeOf(err) == iam.NotFound {
 			return nil, iam.UnknownName(field, "a user who", ref, i)

@@ -52,7 +52,7 @@ const freshOwner = 10 * time.Minute
 // session that was left open or stolen must not be enough.
 func (s *Service) JustLoggedIn(ctx context.Context, o Owner) error {
 	if s.Login.Now().Sub(o.LoggedIn) > freshOwner {
-		return iam.Errorf(iam.InsufficientLogin, "This needs a login within the last %d minutes: log in again.", int(freshOwner.Minutes()))
+		return iam.Errorf(iam.InsufficientLogin, "For this action, your login must be at most %d minutes old: log in again.", int(freshOwner.Minutes()))
 	}
 	return s.State.ReadLatest(ctx, func(r *store.Reader) error { // a factor may have been added on another node a moment ago
 		if !access.ProvedEnough(r, o.ID, o.Session) {

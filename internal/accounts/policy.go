@@ -63,7 +63,7 @@ func (p Policy) Check(field, password string, names ...string) error {
 	rule(!holdsName(password, names), iam.RuleNameInPassword, "must not contain the user's name")
 	letters := []rune(password)
 	rule(!isCommon(letters), iam.RuleCommon, "must not be a common password")
-	rule(!isKeyboardRun(letters), iam.RuleKeyboard, "must not be a run of keys on the keyboard")
+	rule(!isKeyboardRun(letters), iam.RuleKeyboard, "must not be a sequence of neighboring keys on the keyboard")
 	if broken == nil {
 		return nil
 	}

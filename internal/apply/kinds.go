@@ -198,7 +198,7 @@ func remarkOnClient(old iam.Client, spec api.ClientSpec) (note string, skip bool
 	case !old.ID.IsZero():
 		return staysOff(!old.Active, spec.IsActive.Sent, "is_active"), false
 	case spec.ClientSecret == "" && !hasKeys && spec.SAML.Value == nil && spec.ClientType.Value != string(iam.Public):
-		return "has a generated secret that is never shown. To get a usable secret, add client_secret to its entry, or run keystone client rotate-secret.", false
+		return "gets a random secret, which this command does not show. To get a secret that you know, add \"client_secret\" to the client's entry, or run keystone client rotate-secret.", false
 	}
 	return "", false
 }
@@ -236,7 +236,7 @@ func webhooks(s *resource.Service) section {
 		shorten: func(spec *api.WebhookSpec) { omitEnabled(&spec.Enabled) },
 		remark: func(old iam.Stream, spec api.WebhookSpec) (string, bool) {
 			if old.ID.IsZero() && spec.Secret == "" && !strings.HasPrefix(spec.URL.Value, "syslog") {
-				return "has a generated secret that is never shown. To get a usable secret, add the field secret to its entry, or run keystone webhook rotate-key.", false
+				return "gets a random secret, which this command does not show. To get a secret that you know, add \"secret\" to the webhook's entry, or run keystone webhook rotate-key.", false
 			}
 			return staysOff(old.State != iam.StreamOn, spec.Enabled.Sent, "enabled"), false
 		},

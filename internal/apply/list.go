@@ -254,7 +254,7 @@ func (l list[R, S]) putFed(ctx context.Context, x *run, old stored[R, S], spec S
 	}
 	local := l.localPart(spec)
 	if len(membersOf(local)) < len(membersOf(spec)) {
-		x.note("The %s %s comes from the center, so everything in its entry except the secret is ignored.", l.noun, l.labelOf(spec))
+		x.note("The %s %s comes from the center (your main cluster). Only its secret is applied, and the rest of its entry is ignored.", l.noun, l.labelOf(spec))
 	}
 	return l.patch(ctx, x, old, local)
 }

@@ -126,13 +126,13 @@ func checkPreview(s *resource.Service, r api.AccessPreviewRequest) error {
 	case len(r.Names) > maxPreviewNames || (len(r.Names) > 0 && r.Name != ""):
 		return iam.Invalid("names", "must have at most %d entries, and can't be combined with the field \"name\"", maxPreviewNames)
 	case len(r.Names) > 1 && (r.Kind == kindMembers || r.Kind == "settings"):
-		return iam.Invalid("names", "can have only one entry if the kind is \"members\" or \"settings\"")
+		return iam.Invalid("names", "can have only one entry if the field \"kind\" is \"members\" or \"settings\"")
 	case r.Action != "" && (r.Kind != kindUser || r.Delete || r.Change != nil):
-		return iam.Invalid("action", "can be used only if the kind is \"user\", and can't be combined with the fields \"change\" and \"delete\"")
+		return iam.Invalid("action", "can be used only if the field \"kind\" is \"user\", and can't be combined with the fields \"change\" and \"delete\"")
 	case r.Action == "" && r.Delete == (r.Change != nil):
 		return iam.Invalid("change", "is required if delete is false, and must be left out if delete is true")
 	case r.Delete && (r.Kind == kindMembers || r.Kind == "settings" || r.Kind == "site"):
-		return iam.Invalid("delete", "can't be used if the kind is \"settings\", \"members\" or \"site\"")
+		return iam.Invalid("delete", "can't be used if the field \"kind\" is \"settings\", \"members\" or \"site\"")
 	}
 	return nil
 }

@@ -87,7 +87,7 @@ func (p *peopleRehearsal) act(ctx context.Context, t accounts.Target, r api.Acce
 			_, err = p.accounts.State.Propose(ctx, t.Origin, &fsm.BlockUser{User: u.ID})
 		}
 	default:
-		return iam.Invalid("action", "must be end_sessions, lock, lock_down, block, set_password or remove_factors")
+		return iam.Invalid("action", "must be \"end_sessions\", \"lock\", \"lock_down\", \"block\", \"set_password\" or \"remove_factors\"")
 	}
 	return err
 }

@@ -160,7 +160,7 @@ func (d *decoder) pairs(n *yaml.Node, path string, depth int) (all []pair) {
 		case key.Kind != yaml.ScalarNode:
 			d.fail(key, path, "has a field whose name is not a string: fill in templates before you apply the file")
 		case seen[key.Value] > 0:
-			d.fail(key, join(path, key), "is already on line %d", seen[key.Value])
+			d.fail(key, join(path, key), "appears twice: it is already on line %d", seen[key.Value])
 		case key.ShortTag() == "!!merge" && value.Kind == yaml.SequenceNode:
 			merged = append(merged, value.Content...)
 		case key.ShortTag() == "!!merge":
@@ -283,7 +283,7 @@ func (d *decoder) settings(n *yaml.Node, depth int) any {
 		_, twice := values[row.Name]
 		switch {
 		case !known:
-			d.fail(p.key, at, "is not a setting that all nodes share%s", suggest(p.key.Value, settingNames()))
+			d.fail(p.key, at, "is not a cluster-wide setting%s", suggest(p.key.Value, settingNames()))
 		case twice:
 			d.fail(p.key, at, "is there twice")
 		case row.List && cmp.Or(p.value.Alias, p.value).Kind == yaml.SequenceNode:

@@ -39,7 +39,7 @@ type File struct {
 // NotesOnBlankLists explains the lists that are not pruned because they have no value. A file that was cut short looks like that too.
 func (f *File) NotesOnBlankLists() (notes []string) {
 	for _, name := range f.blank {
-		notes = append(notes, fmt.Sprintf("Not pruned: %s, because the file has nothing after that key. To delete all of them, write %[1]s: [].", name))
+		notes = append(notes, fmt.Sprintf("Not pruned: %s. That key has no value in the file. To delete all %[1]s, write %[1]s: [].", name))
 	}
 	return notes
 }

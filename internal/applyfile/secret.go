@@ -56,7 +56,7 @@ func unreadable(err error, limit string) string {
 	case errors.Is(err, fs.ErrNotExist):
 		return "does not exist: relative paths are resolved from the folder of this file"
 	case errors.Is(err, fs.ErrPermission):
-		return "the current user has no permission to read"
+		return "the current user is not allowed to read"
 	}
 	return "is a folder, is larger than " + limit + ", or cannot be read"
 }

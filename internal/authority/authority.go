@@ -212,7 +212,7 @@ func (s *Service) Replace(ctx context.Context, o fsm.Origin) error {
 		return err
 	}
 	if row.ID.IsZero() {
-		return iam.Errorf(iam.Conflict, "This cluster has no certificate authority of its own. The cluster creates one only if a node serves LDAP or RADIUS and has no certificate.")
+		return iam.Errorf(iam.Conflict, "This cluster has no certificate authority of its own. The authority is created only when a node needs a certificate for LDAP or RADIUS and you have not provided one.")
 	}
 	if err := s.create(ctx, o, row.ID); err != nil {
 		return err

@@ -113,7 +113,7 @@ var errCut = errors.New("the file is cut short: copy it again, or use another ba
 func Unpack(archive io.Reader, folder string) (*Unpacked, error) {
 	file, err := os.CreateTemp(folder, copyName)
 	if err != nil {
-		return nil, fmt.Errorf("there is no place to unpack it: %w", err)
+		return nil, fmt.Errorf("no temporary file can be created for unpacking the backup: %w", err)
 	}
 	u, err := readArchive(archive, file)
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
@@ -140,13 +140,13 @@ func readArchive(archive io.Reader, w io.Writer) (u *Unpacked, err error) {
 		return nil, cut(err)
 	}
 	if !bytes.Equal(trailer[:sha256.Size], u.digest) {
-		return nil, errors.New("its checksum does not match, so it is damaged: use another backup")
+		return nil, errors.New("its checksum does not match, so the file is damaged: use another backup")
 	}
 	u.signed = trailer[sha256.Size:]
 	// To the end: compression and encryption prove their last part only there.
 	n, err := io.Copy(io.Discard, archive)
 	if err == nil && n > 0 {
-		err = errors.New("it has extra data after its end, so it is damaged: use another backup")
+		err = errors.New("the file is damaged, because unexpected data follows the backup: use another backup")
 	}
 	return u, err
 }
@@ -171,7 +171,7 @@ func readMeta(archive io.Reader) (meta Meta, err error) {
 		return meta, errors.New("its header is damaged: use another backup")
 	}
 	if meta.Format > Format || meta.StateVersion > fsm.Version() {
-		return meta, fmt.Errorf("it was made by a newer Keystone, %q: use that version", meta.Keystone)
+		return meta, fmt.Errorf("it was made by a newer Keystone (version %q): use that version", meta.Keystone)
 	}
 	return meta, nil
 }

@@ -90,7 +90,7 @@ func TestBackupFiles(t *testing.T) {
 		if !c.sealed {
 			continue
 		}
-		for k, want := range map[string]backup.Keys{"other recipients": keysIn(t, other), "give the passphrase or the identity": {}} {
+		for k, want := range map[string]backup.Keys{"encrypted for other keys": keysIn(t, other), "give the passphrase or the identity": {}} {
 			if _, err := backup.Verify(path, want, t.TempDir()); err == nil || !strings.Contains(err.Error(), k) {
 				t.Errorf("%s: without its key: %v", name, err)
 			}
@@ -117,7 +117,7 @@ func TestPassphrases(t *testing.T) {
 		t.Errorf("%+v, %v", r, err)
 	}
 	folder := t.TempDir()
-	if _, err := backup.Verify(path, wrong, folder); err == nil || !strings.HasSuffix(err.Error(), "the passphrase does not open it") {
+	if _, err := backup.Verify(path, wrong, folder); err == nil || !strings.HasSuffix(err.Error(), "the passphrase does not decrypt the backup") {
 		t.Errorf("the wrong passphrase: %v", err)
 	}
 	empty(t, folder)

@@ -97,7 +97,7 @@ func issuedLosses(c store.Census) []Loss {
 func hostReviews(c store.Census) []Loss {
 	return []Loss{
 		{"ssh_key", "SSH keys", c.SSHKeys, Review, "If an SSH key was removed after the backup, that key works again. Remove each such key with keystone ssh key remove, or lock down the key's user."},
-		{"posix_name", "POSIX names", c.PosixNames, Review, "Users and groups that were created after the backup are gone. Their POSIX names are free again, but Linux hosts may still use these names. Assign " +
+		{"posix_name", "POSIX names", c.PosixNames, Review, "Users and groups that were created after the backup are gone. Linux hosts may still use their POSIX names, which Keystone no longer reserves. Assign " +
 			"these names again with keystone user set-posix and keystone group update."},
 	}
 }
@@ -106,7 +106,7 @@ func hostReviews(c store.Census) []Loss {
 func authorityReviews(r *store.Reader) []Loss {
 	_, hasAuthority := r.Authority()
 	_, hasSSHAuthority := r.SSHAuthority()
-	const isBack = "If you replaced this authority after the backup, the cluster now uses the old key again. In that case, run "
+	const isBack = "The cluster now uses the key from the backup. If you had replaced this authority since the backup was made, run "
 	return []Loss{
 		{"authority_key", "certificate authority for LDAP and RADIUS", oneIf(hasAuthority), Review, isBack + "keystone authority replace."},
 		{"ssh_authority_key", "SSH authority", oneIf(hasSSHAuthority), Review, isBack + "keystone ssh authority replace."},
@@ -140,7 +140,7 @@ func sealedLosses(r *store.Reader, c store.Census) []Loss {
 		{"provider_secret", "secrets of identity providers", providers, Lost, "Enter each secret again; keystone provider list shows the providers."},
 		{"workload_bearer_token", "bearer tokens for fetching the keys of workload issuers", bearerTokens, Lost, "Enter each token again with keystone client update --workload-bearer-token-file."},
 		{"radius_secret", "shared secrets of RADIUS clients", sharedSecrets, Lost, "Set each secret again with keystone apply. Or create a new secret with keystone client rotate-secret, and enter it on the devices."},
-		{"wifi_password", "device passwords for Wi-Fi with PEAP", c.WiFiPasswords, Lost, "Users must create new device passwords. You can resume the old device passwords, but the old passwords then work only with PAP and EAP-TTLS."},
+		{"wifi_password", "device passwords for Wi-Fi with PEAP", c.WiFiPasswords, Lost, "Users must create new device passwords. If you resume the old passwords, they work with PAP and EAP-TTLS, but not with PEAP."},
 		{"webhook_key", "webhook signing keys", webhooks, Lost, "Run keystone webhook rotate-key for each webhook, and give its receiver the new key."},
 		{"signal_authorization", "authorization headers for shared signals", receivers, Lost, "Each receiver of shared signals must set the authorization header in its stream configuration again."},
 		{"saml_key", "SAML signing keys", len(r.SAMLKeys()), Lost, "Run keystone saml rotate, and give each SAML application the new certificate."},

@@ -51,7 +51,7 @@ func (r *Recovery) Run() (out Recovered, err error) {
 	copied := filepath.Join(r.Scratch, "copy.db")
 	if r.Data.State != "" {
 		if err := copyFile(copied, r.Data.State); err != nil {
-			return out, fmt.Errorf("the state cannot be copied: %w", err)
+			return out, fmt.Errorf("the node's stored data cannot be copied: %w", err)
 		}
 	}
 	defer func() { _ = os.Remove(copied) }() // nothing, once it has its place
@@ -61,7 +61,7 @@ func (r *Recovery) Run() (out Recovered, err error) {
 	}
 	return out, term.seed.Plant(r.Scratch, term.number, func() error {
 		if err := os.Rename(copied, filepath.Join(r.Scratch, replayState)); err != nil {
-			return fmt.Errorf("the state file cannot be moved into place: %w", err)
+			return fmt.Errorf("the recovered database file cannot be renamed to its final name: %w", err)
 		}
 		return store.SyncDir(r.Scratch)
 	})
@@ -137,7 +137,7 @@ func (r *Recovery) fits(s *store.Store) error {
 	return s.View(func(reader *store.Reader) error {
 		for _, k := range reader.Keys() {
 			if _, err := sealer.Open(k.Sealed, []byte(k.ID)); errors.Is(err, secret.ErrOtherSecret) {
-				return errors.New("this is not the secret of the node's cluster: set KEYSTONE_SECRET or KEYSTONE_SECRET_FILE to the secret that the node was run with; nothing was changed")
+				return errors.New("the cluster secret does not match this node's data: set KEYSTONE_SECRET or KEYSTONE_SECRET_FILE to the secret that the node used; nothing was changed")
 			}
 		}
 		return nil

@@ -42,7 +42,7 @@ func ReplayFolder(folder, program string) (out Replay, err error) {
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
 	if err := s.Check(); err != nil {
-		return out, fmt.Errorf("the state does not pass its check: %w", err)
+		return out, fmt.Errorf("the stored data failed its consistency check: %w", err)
 	}
 	meta, err := s.Meta()
 	if err != nil {
@@ -99,13 +99,13 @@ func CopyStopped(into, folder string) error {
 		}
 		if !info.IsDir() {
 			if err := copyFile(filepath.Join(into, filepath.Base(path)), path); err != nil {
-				return fmt.Errorf("the data cannot be copied: %w: set TMPDIR to a folder with enough free space", err)
+				return fmt.Errorf("the data cannot be copied (%w): set TMPDIR to a folder with enough free space", err)
 			}
 			continue
 		}
 		below := filepath.Join(into, filepath.Base(path))
 		if err := os.CopyFS(below, os.DirFS(path)); err != nil {
-			return fmt.Errorf("the data cannot be copied: %w: set TMPDIR to a folder with enough free space", err)
+			return fmt.Errorf("the data cannot be copied (%w): set TMPDIR to a folder with enough free space", err)
 		}
 	}
 	return nil

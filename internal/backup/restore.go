@@ -77,7 +77,7 @@ func (r *Restore) Run() (out Restored, err error) {
 	}
 	state, err := r.revive(u, seed, out.Signature != SignatureGood)
 	if err != nil {
-		return out, fmt.Errorf("the state of the backup cannot be prepared: %w", err)
+		return out, fmt.Errorf("the data in the backup cannot be prepared for the restore: %w", err)
 	}
 	out.NewEpoch, out.NewIndex, out.ClockRepair, out.Consequences = state.epoch, state.index, state.clock, state.consequences
 	if err := r.Place(); err != nil {
@@ -85,7 +85,7 @@ func (r *Restore) Run() (out Restored, err error) {
 	}
 	return out, seed.Plant(r.Folder, state.term, func() error {
 		if err := os.Rename(u.Path, r.State); err != nil {
-			return fmt.Errorf("the state file cannot be moved into place: %w", err)
+			return fmt.Errorf("the restored database file cannot be renamed to its final name: %w", err)
 		}
 		return store.SyncDir(r.Folder)
 	})

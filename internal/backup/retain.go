@@ -64,7 +64,7 @@ type Inventory struct {
 func (k *Keeper) takeInventory() (own []Kept, rest Inventory, err error) {
 	all, err := List(k.Folder)
 	if err != nil {
-		return nil, rest, fmt.Errorf("%w: create it, or mount the volume that belongs there", err)
+		return nil, rest, fmt.Errorf("%w: create the folder, or mount its volume", err)
 	}
 	o, err := k.owner()
 	if err != nil {

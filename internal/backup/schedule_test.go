@@ -104,7 +104,7 @@ func TestFailedSchedules(t *testing.T) {
 			t.Errorf("it tries again in %s", pause)
 		}
 	}
-	if n := strings.Count(log.String(), "level=ERROR"); n != 1 || !strings.Contains(log.String(), "mount the volume that belongs there") {
+	if n := strings.Count(log.String(), "level=ERROR"); n != 1 || !strings.Contains(log.String(), "create the folder, or mount its volume") {
 		t.Errorf("%d complaints: %s", n, log.String())
 	}
 	if _, err := os.Stat(folder); !os.IsNotExist(err) {

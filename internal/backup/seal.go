@@ -157,7 +157,7 @@ func seal(w io.Writer, l Lock) (io.WriteCloser, error) {
 	if l.Sealed() {
 		var err error
 		if locked, err = age.Encrypt(w, l.recipients...); err != nil {
-			return nil, fmt.Errorf("it cannot be encrypted: %w", err)
+			return nil, fmt.Errorf("the backup cannot be encrypted: %w", err)
 		}
 		w = locked
 	}
@@ -208,7 +208,7 @@ func summed(file *os.File) (io.Reader, error) {
 		return nil, err
 	}
 	if !bytes.Equal(end, sum.Sum([]byte(sumFrame))) {
-		return nil, errors.New("its checksum does not match, so it is damaged or cut short: use another backup")
+		return nil, errors.New("its checksum does not match, so the file is damaged or cut short: use another backup")
 	}
 	return io.NewSectionReader(file, 0, size), nil
 }
@@ -256,9 +256,9 @@ func decrypt(r io.Reader, k Keys, need Need) (io.Reader, error) {
 
 func refusedKey(need Need) error {
 	if need == NeedPassphrase {
-		return errors.New("the passphrase does not open it")
+		return errors.New("the passphrase does not decrypt the backup")
 	}
-	return errors.New("the identity (age private key) does not open it: the backup was encrypted for other recipients")
+	return errors.New("the identity (age private key) does not decrypt the backup, because the backup was encrypted for other keys")
 }
 
 // plainly is a decoder whose errors are sentences.
@@ -288,5 +288,5 @@ func damaged(err error) error {
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		return errCut
 	}
-	return errors.New("it was damaged: use another backup")
+	return errors.New("the file is damaged: use another backup")
 }

@@ -56,7 +56,7 @@ func (s *Source) start(prove bool) (*Archive, error) {
 }
 
 func noRoom() error {
-	return iam.Unavailable(time.Minute, "The disk of this node has no room for a copy of the state: free some space, or ask another node.")
+	return iam.Unavailable(time.Minute, "The disk of this node has no room for a temporary copy of the stored data: free some space, or ask another node.")
 }
 
 func (s *Source) open(prove bool) (*Archive, error) {
@@ -108,12 +108,12 @@ func (s *Source) fill(file *os.File, prove bool) (*Archive, error) {
 func inspect(path string, prove bool) (e iam.Epoch, err error) {
 	s, err := store.OpenReadOnly(path)
 	if err != nil {
-		return e, fmt.Errorf("the copy of the state cannot be opened: %w", err)
+		return e, fmt.Errorf("the copy of the stored data cannot be opened: %w", err)
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
 	if prove {
 		if err := s.Check(); err != nil {
-			return e, fmt.Errorf("the copy of the state is damaged: %w", err)
+			return e, fmt.Errorf("the copy of the stored data is damaged: %w", err)
 		}
 	}
 	return e, s.View(func(r *store.Reader) error {

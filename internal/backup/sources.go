@@ -59,9 +59,9 @@ func (s Standing) MissingText() string {
 func (s Standing) checkComplete(skipMissing bool) error {
 	switch {
 	case s.LastIndex == 0:
-		return fmt.Errorf("the data of this node is %w or empty, and nothing intact was found: recover from another node, or restore a backup; nothing was changed", store.ErrDamaged)
+		return fmt.Errorf("the data of this node is %w or empty, and no intact copy was found: recover from another node, or restore a backup; nothing was changed", store.ErrDamaged)
 	case len(s.Missing) > 0 && !skipMissing:
-		return fmt.Errorf("the data of this node is %w, and no intact copy of the log entries %s was found. Use --with to add a backup or the data "+
+		return fmt.Errorf("the data of this node is %w. The log entries %s are missing from every intact file. Use --with to add a backup or the data "+
 			"folder of another node. To recover without the changes in those entries, use --skip-missing; nothing was changed", store.ErrDamaged, s.MissingText())
 	}
 	return nil
@@ -74,7 +74,7 @@ func (s Standing) checkSetUp(state *store.Store) error {
 		if _, found := reader.Settings(); found || len(s.Missing) == 0 {
 			return nil
 		}
-		return fmt.Errorf("every state file is %w. The state cannot be rebuilt, because the log entries %s are missing. Use --with to add a backup, even "+
+		return fmt.Errorf("every database file is %w. The data cannot be rebuilt from the log, because the log entries %s are missing. Use --with to add a backup, even "+
 			"an old one; nothing was changed", store.ErrDamaged, s.MissingText())
 	})
 }

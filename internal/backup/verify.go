@@ -93,7 +93,7 @@ func (u *Unpacked) signature(secrets []secret.ClusterSecret) (string, error) {
 // Prove checks the state in the archive, and that it is the one that the archive says it is.
 func (u *Unpacked) Prove() error {
 	if err := u.prove(); err != nil {
-		return fmt.Errorf("the backup %s is not usable: the state in it is damaged: %w", u.name, err)
+		return fmt.Errorf("the backup %s is not usable: the data in it is damaged: %w", u.name, err)
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func (u *Unpacked) prove() (err error) {
 		return err
 	}
 	if state.Index != u.Meta.Index || state.Term != u.Meta.Term || hexed(state.Hash) != u.Meta.StateHash {
-		return errors.New("its log position or hash does not match the header of the backup")
+		return errors.New("the data has a different log position or hash than the backup's header says")
 	}
 	return s.Check()
 }

@@ -64,7 +64,7 @@ func (f *health) checkNamed(raw *os.File) error {
 	}
 	named, err := os.Stat(f.path)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(opened, named) {
-		return f.markDamaged(errors.New("it was deleted or replaced while it was open"))
+		return f.markDamaged(errors.New("the file was deleted or replaced while Keystone had it open"))
 	}
 	return err
 }

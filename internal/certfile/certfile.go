@@ -20,7 +20,7 @@ import (
 )
 
 var (
-	errNoCertificate = errors.New("no certificate as PEM, DER or PKCS #7")
+	errNoCertificate = errors.New("no certificate in PEM, DER or PKCS #7 format")
 	errLockedPFX     = errors.New("a .pfx archive that needs a password: extract the certificates with openssl pkcs12 -nokeys -in FILE")
 )
 

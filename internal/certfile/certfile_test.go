@@ -99,7 +99,7 @@ func TestForms(t *testing.T) {
 			}
 		}
 	}
-	for key, advice := range map[string]string{"root.key": "another certificate", "server.der": "no private key", "ancient.key": "openssl pkcs8 -topk8"} {
+	for key, advice := range map[string]string{"root.key": "does not match the certificate", "server.der": "no private key", "ancient.key": "openssl pkcs8 -topk8"} {
 		if _, err := Pair(read("server.pem"), read(key), "sesame"); err == nil || !strings.Contains(err.Error(), advice) {
 			t.Errorf("%s: %v, want %s", key, err, advice)
 		}

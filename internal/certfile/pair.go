@@ -38,7 +38,7 @@ func Pair(certificates, key []byte, password string) (*tls.Certificate, error) {
 	case i < 0 && err != nil:
 		return nil, fmt.Errorf("the certificate file contains %w", err)
 	case i < 0:
-		return nil, errors.New("the key belongs to another certificate")
+		return nil, errors.New("the private key does not match the certificate")
 	}
 	pair := &tls.Certificate{PrivateKey: private, Leaf: rest[i]}
 	for len(rest) > 0 { // what is not in the line of issuers, such as a cross-signed root, comes last

@@ -136,7 +136,7 @@ func (s *session) tokens() []raw {
 	idToken, _ := s.token.Extra("id_token").(string)
 	return []raw{
 		{"access-token", "Access token", "Proves to APIs who is calling. Expires at " + clock(s.token.Expiry) + ".", s.token.AccessToken},
-		{"refresh-token", "Refresh token", "Can be used once to get new tokens. Stops working when you sign out.", s.token.RefreshToken},
+		{"refresh-token", "Refresh token", "The application can exchange this token for new tokens, but only once. The token stops working when you sign out.", s.token.RefreshToken},
 		{"id-token", "ID token", "The claims that you see above, signed by Keystone.", idToken},
 	}
 }

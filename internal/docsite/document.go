@@ -51,7 +51,7 @@ func (s *Site) relink(d *document) (broken []error) {
 		case *ast.Image:
 			to, err := s.follow(d, string(link.Destination))
 			if strings.Contains(to, "://") {
-				err = fmt.Errorf("%s shows a picture from elsewhere: %s", d.name, to)
+				err = fmt.Errorf("the page %s shows a picture from another website: %s", d.name, to)
 			}
 			if err != nil {
 				broken = append(broken, err)

@@ -62,7 +62,7 @@ func TestBrokenLinks(t *testing.T) {
 		"# A\n[b](docs/b.md)":          "docs/b.md, which is not there",
 		"# A\n[b](docs/c.md#nowhere)":  "docs/c.md has no such heading",
 		"# A\n[b](#nowhere)":           "README.md has no such heading",
-		"# A\n![b](https://a.b/c.png)": "a picture from elsewhere",
+		"# A\n![b](https://a.b/c.png)": "a picture from another website",
 		"# A b\n[b](#a-b), [c](README.md#a-b), [d](docs/c.md#c), [e](LICENSE), [f](https://a.b)": "",
 	} {
 		files := fstest.MapFS{"README.md": {Data: []byte(text)}, "docs/c.md": {Data: []byte("# C")}, "LICENSE": {Data: []byte("free")}}

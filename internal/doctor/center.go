@@ -31,13 +31,13 @@ var criticalAtCenter = []text{
 	},
 	{
 		sitesPaused, critical, "Sites that get no updates (feeds), because this cluster was restored from a backup: %d.",
-		"If you revoked access or retired sites after the backup, do so again. Then resume the feeds for the remaining sites.", "keystone site resume NAME", pageSiteRecovery + "#after-a-restore-of-the-center",
+		"The restore undid all changes made after the backup. If those changes revoked access or retired a site, make them again. Then resume the feeds for the remaining sites.", "keystone site resume NAME", pageSiteRecovery + "#after-a-restore-of-the-center",
 	},
 }
 
 var warningsAtCenter = []text{
 	{
-		sitesEnding, warning, "Sites whose copy of this cluster's users (the feed) is more than halfway to its expiry: %d.", "Send these sites a new feed, or repair their network link to the center.",
+		sitesEnding, warning, "Sites that will soon need a new feed (their copy of this cluster's users): %d. More than half of the current feed's lifetime has passed.", "Send these sites a new feed, or repair their network link to the center.",
 		"keystone site feed NAME", pageSiteFeeds + "#as-files",
 	},
 	{
@@ -49,24 +49,24 @@ var warningsAtCenter = []text{
 		"Ask each site's administrators what happened. Entries contradict each other after a site is restored from a backup. Entries are missing if they expired before the site sent them.", "keystone site audit NAME", "operator/site-watch.html",
 	},
 	{
-		clientKeysEnding, warning, "Clients whose credentials will permanently stop working at this center: %d. Their keys, certificates or workload identity will be sent to a site.",
+		clientKeysEnding, warning, "Clients whose credentials will permanently stop working at this center: %d. Their keys, certificates or workload identity will be sent to a site. The center refuses such credentials, because they could be stolen from the site.",
 		"If an application also needs to authenticate at this center, create a second client for it with different keys. Do this before you finish the upgrade or send the next feed to the site.",
 		"keystone client create CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
-		clientKeysRefused, warning, "Clients that can't authenticate at this center: %d. Their keys, certificates or workload identity were sent to a site in the past.",
+		clientKeysRefused, warning, "Clients that can't authenticate at this center: %d. Their keys, certificates or workload identity were sent to a site. The center permanently refuses credentials that were sent to a site.",
 		"Give each client new credentials that were never sent to a site, or disable the client.",
 		"keystone client update CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
 		inactiveAtCenter, warning, "The setting KEYSTONE_INACTIVE_DAYS ignores sign-ins at sites. People who never sign in at this center will be disabled as inactive.",
-		"Finish the upgrade, so that sign-ins at sites count too. If some users sign in only at sites, turn this setting off until then.", "keystone settings unset KEYSTONE_INACTIVE_DAYS", "operator/site-passwords.html",
+		"Finish the upgrade. The setting then also considers sign-ins at sites. If some users sign in only at sites, turn the setting off until the upgrade is finished.", "keystone settings unset KEYSTONE_INACTIVE_DAYS", "operator/site-passwords.html",
 	},
 }
 
 var nextAtCenter = []text{{
 	sitesWithoutFactor, next, "Sites that receive password hashes of users who need no second factor: %d.",
-	"A thief could crack a site's password hashes and sign in here. Require a second factor for the roles that are selected for these sites, or stop sending password hashes to these sites.",
+	"Somebody who steals a site's password hashes could crack them and sign in at this center. Require a second factor for the roles whose users are sent to these sites. Or stop sending password hashes to these sites.",
 	"keystone role update ROLE --second-factor", pageSiteRetiring,
 }}
 

@@ -93,7 +93,7 @@ var criticalTexts = []text{
 		"Close registration, or remove the administrative scopes from the role in DEFAULT_USER_ROLE.", closeSignUp, pageHardening,
 	},
 	{
-		applyFailed, critical, "This node could not apply the file in KEYSTONE_APPLY.", "The node's log says which lines of the file are wrong. Correct those lines. The node retries automatically.",
+		applyFailed, critical, "This node could not apply the file in KEYSTONE_APPLY.", "Correct the errors in the file. The node's log lists them with their line numbers. The node then applies the file automatically.",
 		"keystone apply -f FILE --dry-run", "operator/apply.html",
 	},
 	{mailToLog, critical, "Emails are written to the log, so anybody who reads the log can reset passwords.", "Unset KEYSTONE_MAIL_TO_LOG and restart the node.", "", "operator/mail.html"},
@@ -108,7 +108,7 @@ var warningTexts = []text{
 	{backupOld, warning, "The last backup is from %s.", "Create a backup now. If backups are scheduled, the leader's log says why they fail.", "keystone backup create FILE", pageBackups},
 	{registrationOpen, warning, "Anybody who reaches Keystone can create an account.", "Close registration, unless you want the public to create accounts.", closeSignUp, pageHardening},
 	{
-		clientRegistrationOpen, warning, "Anybody who reaches Keystone can register an application.", "Require a token for registration, unless applications must be able to register themselves.",
+		clientRegistrationOpen, warning, "Anybody who reaches Keystone can register an application.", "Require a token for registering an application, unless you want registration to be open to all applications.",
 		"keystone settings set KEYSTONE_CLIENT_REGISTRATION=token", pageSettings,
 	},
 	{
@@ -123,7 +123,7 @@ var warningTexts = []text{
 	},
 	{
 		peerCertificateEnding, warning, "SAML applications or providers whose certificates all expire within 30 days: %d.",
-		"Before these applications or providers change their keys, get their new metadata and enter it in Keystone.", "", "guides/saml.html",
+		"Get new metadata from these applications or providers. Enter the metadata in Keystone before they switch to their new keys.", "", "guides/saml.html",
 	},
 	{
 		authorityEnding, warning, "Trusted certificate authorities that have expired, or expire within 30 days: %d.",
@@ -131,7 +131,7 @@ var warningTexts = []text{
 		"keystone settings authorities --file FILE", pageTLS,
 	},
 	{
-		issuerNoURL, warning, "Some tokens name an issuer that is not a URL. A service refuses these tokens if it expects Keystone's public URL as the issuer.",
+		issuerNoURL, warning, "The issuer (iss) in some tokens is not a URL. Services that expect Keystone's public URL as the issuer will refuse these tokens.",
 		"Use the public URL as the issuer, unless services expect the current issuer. Changing the issuer invalidates all access tokens.",
 		"keystone settings unset JWT_ISSUER", "guides/check-tokens-offline.html",
 	},
@@ -139,7 +139,7 @@ var warningTexts = []text{
 		noTLS, warning, "Other machines reach this node without TLS, so passwords and tokens can be intercepted.",
 		"Give the node a certificate. If a proxy terminates TLS, add that proxy to KEYSTONE_TRUSTED_PROXIES instead.", "", pageTLS,
 	},
-	{noRedundancy, warning, "The cluster stops if one node fails. Voting nodes: %d.", "Run three nodes.", "keystone cluster join-command", "operator/membership.html"},
+	{noRedundancy, warning, "The cluster has too few voting nodes (%d), so it stops if one node fails.", "Run three nodes.", "keystone cluster join-command", "operator/membership.html"},
 	{diskLow, warning, "Nodes with less than 1 GB of free disk space: %d.", "Free space, or keep fewer audit log entries.", showStatus, "operator/sizing.html"},
 	{
 		damagedCopies, warning, "Nodes that found damaged data and set it aside: %d.", "Check the disks of these nodes. When all nodes are ready, delete the damaged-* folders in each node's data folder.",
@@ -147,8 +147,8 @@ var warningTexts = []text{
 	},
 	{mixedVersions, warning, "The nodes run different versions.", "Finish the upgrade. New features work only after all nodes run the new version.", showStatus, "operator/upgrade.html"},
 	{
-		upgradeHeld, warning, "Nodes whose setting KEYSTONE_HOLD_COMMAND_VERSION keeps the upgrade from finishing: %d.",
-		"New features and rules don't apply yet. Finish the upgrade, or go back to the previous release.", "keystone upgrade finish", "operator/upgrade.html",
+		upgradeHeld, warning, "The upgrade can't finish while KEYSTONE_HOLD_COMMAND_VERSION is set. Nodes that have this setting: %d.",
+		"The features and rules of the new release are not active yet. Finish the upgrade, or go back to the previous release.", "keystone upgrade finish", "operator/upgrade.html",
 	},
 	{
 		settingsIgnored, warning, "Nodes configured with settings that differ from the cluster's: %d.",

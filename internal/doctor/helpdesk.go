@@ -10,7 +10,7 @@ const openedByHelpDesk code = "protected_opened_by_help_desk"
 
 var openedByHelpDeskText = text{
 	openedByHelpDesk, warning, "Protected users whose password or passkey was set through a link that the help desk created: %d.",
-	"The help desk created the link before these users became protected. Somebody at the help desk could have used the link. Give each " +
+	"The help desk created the links while these users were not yet protected. Somebody at the help desk may have used a link to take over the account. Give each " +
 		"user a new link yourself, and remove any passkeys that the user doesn't recognize.",
 	"keystone user invite NAME", "guides/help-desk.html",
 }

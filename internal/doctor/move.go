@@ -67,12 +67,12 @@ func (m *move) checkPasskeys(r *store.Reader) {
 		u, _ := r.User(id)
 		holders = append(holders, cmp.Or(u.Username, id.String()))
 	}
-	remedy := "Make sure that these users have another way to sign in, then remove their passkeys. Users can remove passkeys on their account page, or you can remove them on the user's page in the console."
+	remedy := "Make sure that these users have another way to sign in. Then remove their passkeys on each user's page in the console. Users can also remove their own passkeys on their account page."
 	kept := m.next
 	if kept.Domain = domain; kept.CheckDomain() == nil {
 		remedy = "To keep these passkeys working, also set KEYSTONE_PASSKEY_DOMAIN=" + domain + "."
 	}
-	m.addEach("passkeys", iam.ScopeReadUsers, holders, "The change is refused, because the existing passkeys work only for "+domain+". Users who have a passkey", remedy)
+	m.addEach("passkeys", iam.ScopeReadUsers, holders, "Keystone refuses this change, because the existing passkeys work only for the domain "+domain+". Users who have a passkey", remedy)
 	m.effects[len(m.effects)-1].Blocks = true
 }
 
@@ -82,7 +82,7 @@ func (m *move) checkIssuer(moves bool) {
 		m.add("issuer_changes", "The issuer becomes "+m.next.Issuer+". Keystone refuses access tokens that name an old issuer. Refresh tokens and API keys keep working.",
 			"Configure the new issuer in every service that checks the issuer or uses it as its audience.")
 	case moves && m.next.Issuer != m.next.Provider():
-		m.add("issuer_stays", "JWT_ISSUER stays "+m.next.Issuer+". Tokens from /api/v1/auth keep that issuer, but ID tokens and the discovery document name the new URL.",
+		m.add("issuer_stays", "JWT_ISSUER stays "+m.next.Issuer+". Tokens from /api/v1/auth keep that issuer. ID tokens and the discovery document use the new URL as their issuer.",
 			"To move the issuer too, run: keystone settings unset JWT_ISSUER")
 	}
 }
@@ -152,5 +152,5 @@ func (m *move) checkPeers(r *store.Reader) {
 	m.addEach("identity_providers", scope, providers, "Identity providers that send people back to the old URL",
 		"Before the move, register "+m.next.Provider()+"/login/with/NAME/callback at each provider. After the move, give SAML providers the new metadata.")
 	m.addEach("sites", scope, sites, "Sites that may reach this center at the old URL", "On each site, run: keystone site link "+m.next.Provider())
-	m.addEach("signal_receivers", scope, receivers, "Receivers of shared signals", "Give them the new URL as the issuer of the events.")
+	m.addEach("signal_receivers", scope, receivers, "Receivers of shared signals", "Configure each receiver to expect the new URL as the issuer of events.")
 }

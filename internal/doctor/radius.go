@@ -25,12 +25,12 @@ const UnconfirmedDisconnect = "unconfirmed_disconnect"
 var (
 	radiusUnconfirmedText = text{
 		radiusUnconfirmed, warning, "RADIUS connections that may still be open although the user's access has ended: %d. In the last day, the network devices did not confirm that they had closed these connections.",
-		"End these connections on the devices, and turn on dynamic authorization (RFC 5176) there. If a device does not support dynamic authorization, set its client's disconnect port to none.",
+		"End these connections on the devices. Turn on dynamic authorization (RFC 5176) on each device, so that Keystone can end connections. For a device without that feature, set the RADIUS client's disconnect port to \"none\".",
 		"keystone client update CLIENT_ID --disconnect-port PORT", pageRADIUS,
 	}
 	radiusUnknownDeviceText = text{
 		radiusUnknownDevice, warning, "Addresses that sent RADIUS packets in the last hour, but belong to no RADIUS client: %d.",
-		"If they are your devices, add them to the allowed addresses of their client. The command replaces the list, so repeat the existing networks.",
+		"If they are your devices, add them to the allowed addresses of their client. The command replaces all allowed addresses, so include the existing ones too.",
 		"keystone client update CLIENT_ID --allowed-ip NETWORK", pageRADIUS,
 	}
 	radiusWrongSecretText = text{
@@ -44,12 +44,12 @@ var (
 	}
 	radiusCertificateText = text{
 		radiusCertificate, warning, "Devices whose RadSec handshake or certificate was refused in the last hour: %d.",
-		"Make these devices trust the server's certificate. Then register each device's own certificate in Keystone. The command replaces the client's list, so include every certificate.",
+		"Make these devices trust the server's certificate. Then register each device's own certificate in Keystone. The command replaces all certificates of the RADIUS client, so include the existing ones too.",
 		"keystone client update CLIENT_ID --radsec-certificate FILE", pageRADIUS,
 	}
 	radiusAmbiguousText = text{
 		radiusAmbiguous, warning, "Devices that get no RADIUS answers because two RADIUS clients list their network: %d.",
-		"Remove the network from one of the two clients. The command replaces the client's list, so include every network that the client should keep.", "keystone client update CLIENT_ID --allowed-ip NETWORK", pageRADIUS,
+		"Remove the network from one of the two clients. The command replaces all allowed addresses of the client, so include every network that the client should keep.", "keystone client update CLIENT_ID --allowed-ip NETWORK", pageRADIUS,
 	}
 	radiusClientUnusableText = text{
 		radiusClientUnusable, warning, "Devices that get no RADIUS answers because their client is disabled or has no shared secret: %d.",

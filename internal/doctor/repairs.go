@@ -16,11 +16,11 @@ var warningsOfRepairs = []text{
 	},
 	{
 		backupsFuture, warning, "Backups that are dated in the future: %d.",
-		"Check the clock. If the clock is right, don't rely on the dates when you restore. The newest backup has the highest log index, a number that grows with every change.", "keystone backup list FOLDER", pageBackups,
+		"Check the clock. If the clock is right, the dates of these backups are wrong. To find the newest backup, look for the highest log index instead. That number grows with every change.", "keystone backup list FOLDER", pageBackups,
 	},
 	{
 		clockSetBack, warning, "This node's system clock was set back. Keystone's own clock is still %s ahead of the system clock.",
-		"Wait. Keystone's clock runs at half speed until both clocks agree, which takes twice as long as the difference. Codes from authenticator apps may be refused until then.",
+		"Wait until the system clock catches up. Keystone's clock now runs at half speed, so a difference of one minute disappears in two minutes. Until then, Keystone may refuse codes from authenticator apps.",
 		"", "operator/recovery.html#a-clock-was-ahead",
 	},
 }

@@ -58,23 +58,23 @@ var warningsAtSite = []text{
 	},
 	{
 		siteRestored, warning, "This site was restored from a backup, so people who were removed or blocked after the backup may be able to sign in.",
-		"Import a new feed from the center. The feed blocks users again if this site had reported their block to the center. Repeat any other blocks and locks that were made after the backup.", importFeed, pageSiteRecovery + "#after-a-restore-of-a-site",
+		"Import a new feed from the center. The feed restores the blocks that this site had reported to the center. If you blocked or locked other users after the backup, block or lock them again.", importFeed, pageSiteRecovery + "#after-a-restore-of-a-site",
 	},
 	{
 		blocksToReview, warning, "People who are blocked at this site until you review them: %d. The center was restored from a backup, and the restore undid revocations of their access.",
-		"Ask the center whether each person should have access. If so, unblock the person. If not, replace the automatic block with your own block.", "keystone site blocks", pageSiteRecovery + "#after-a-restore-of-the-center",
+		"Ask the center's administrators which of these people should have access, and unblock those people. Block the others yourself, which replaces the automatic block.", "keystone site blocks", pageSiteRecovery + "#after-a-restore-of-the-center",
 	},
 	{
 		clientsWithoutSecret, warning, "Applications from the center that have no client secret at this site yet: %d.", "Create a secret for each application. Enter each secret in this site's installation of the application.",
 		"keystone site secrets FOLDER", pageSiteEnroll + "#client-secrets",
 	},
 	{
-		passkeysNotShared, warning, "Passkeys from the center do not work here. They belong to %s, but this site already has passkeys for its own domain.",
+		passkeysNotShared, warning, "Passkeys from the center do not work here. They were created for the domain %s, but this site already has passkeys for a different domain.",
 		"Remove all passkeys that were created at this site. The center's passkeys then arrive with the next update (feed).", showSite, pageSiteEnroll + "#passkeys",
 	},
 	{
-		certificateBeforeEnd, warning, "The TLS certificate expires on %s. This site's copy of the center's users (the feed) is valid for longer.",
-		"Install a certificate that expires later than the feed. If the site has no network connection, renewing the certificate may fail.", "", pageSiteEnroll + "#passkeys",
+		certificateBeforeEnd, warning, "The TLS certificate expires on %s, which is before this site's copy of the center's users (the feed) expires.",
+		"Install a certificate that expires later than the feed. Don't rely on renewing the certificate, because renewal may fail while the site has no network connection.", "", pageSiteEnroll + "#passkeys",
 	},
 }
 
@@ -82,7 +82,7 @@ var warningsAtSite = []text{
 var remediesAtSite = map[code]string{
 	noApplication:         "Select applications for this site at the center, or register a local application here.",
 	noPeople:              "Select people for this site at the center, or create local accounts here.",
-	peerCertificateEnding: "Before these applications or providers change their keys, get their new metadata and enter it in Keystone. If an application or provider comes from the center, enter its metadata at the center.",
+	peerCertificateEnding: "Get new metadata from these applications or providers. Enter the metadata in Keystone before they switch to their new keys. If an application or provider comes from the center, enter its metadata at the center.",
 	settingsIgnored:       "The nodes ignore their own values. They use the cluster's settings and the center's password rules. Remove the differing values from each node's configuration.",
 }
 

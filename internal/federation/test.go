@@ -113,7 +113,7 @@ func (s *Service) testSAML(ctx context.Context, r *Report, p iam.Provider, callb
 		return
 	}
 	if saml.CheckValidUntil(provider.ValidUntil, s.Now()) != nil {
-		r.Add("validUntil", "is in the past, but Keystone keeps using the metadata as long as the provider serves it", nil)
+		r.Add("validUntil", "is in the past, so the metadata has expired. Keystone keeps using the metadata as long as the provider still publishes it", nil)
 	}
 	status, err := s.visitSignIn(ctx, p, callback)
 	if status >= http.StatusBadRequest {

@@ -65,7 +65,7 @@ func (d *directory) testGroup(dn string) (string, error) {
 	case group == nil:
 		return "", fmt.Errorf("the directory shows no group %s", dn)
 	case !d.belowGroupBase(dn):
-		return "", fmt.Errorf("the group %s is not below %s, so Keystone can't find all of its members: set the base DN of groups", dn, d.groupBase())
+		return "", fmt.Errorf("the group %s is not below %s, so Keystone can't find all of the group's members. Set the base DN of groups so that it includes this group", dn, d.groupBase())
 	}
 	return "exists", nil
 }
@@ -87,7 +87,7 @@ func (d *directory) testPerson(r *Report, name string, now time.Time) {
 	entry := entries[0]
 	r.Add("person", entry.DN, nil)
 	if attribute := disabledBy(entry, now); attribute != "" {
-		r.Add("standing", "", fmt.Errorf("the directory attribute %s says that the account is disabled, has expired or is not a person", attribute))
+		r.Add("standing", "", fmt.Errorf("according to its attribute %s, this directory entry is disabled, has expired or is not a person", attribute))
 		return
 	}
 	found, err := d.describe(entry)
@@ -109,7 +109,7 @@ func (d *directory) explainAbsence(name string) error {
 	unfiltered := *d
 	unfiltered.Directory = &iam.Directory{Base: d.Directory.Base}
 	if entries, _ := unfiltered.findEntries(Person{Name: name}); len(entries) > 0 { // a failure explains nothing
-		return fmt.Errorf("the user filter does not match %s", entries[0].DN)
+		return fmt.Errorf("the entry %s exists, but the user filter does not match it", entries[0].DN)
 	}
-	return errors.New("no entry below the base DN has this name in its attribute " + strings.Join(attributeNames, " or "))
+	return errors.New("no entry below the base DN has this name. Keystone searched the attributes " + strings.Join(attributeNames, " or "))
 }

@@ -15,7 +15,7 @@ import (
 // Register makes an account for somebody who has none, signs them in, and goes on to the application that they came from.
 func (s *Site) Register(ctx context.Context, q *Request) (*Reply, error) {
 	if !s.mayRegister() {
-		return nil, iam.Errorf(reasonClosed, "Registration is closed, or this server cannot send the required confirmation email.")
+		return nil, iam.Errorf(reasonClosed, "You can't register here. Registration is closed, or this server cannot send the email that confirms your address.")
 	}
 	r, there, err := s.travelling(q)
 	if err != nil {

@@ -59,7 +59,7 @@ func (s *Site) reopen(q *Request, sealed string) (signin.Request, bool) {
 }
 
 func errTooLate() error {
-	return iam.Errorf(reasonTooLate, "The page was open for too long, or belongs to another browser. Go back to the application and start again.")
+	return iam.Errorf(reasonTooLate, "The page was open for too long, or the sign-in was started in another browser. Go back to the application and start again.")
 }
 
 // replace changes a parameter for all that the page makes of it.

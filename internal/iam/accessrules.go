@@ -189,7 +189,7 @@ func (a AccessRules) checkAccessRules() error {
 
 func (c Claim) check() error {
 	if !claimNameForm.MatchString(c.Name) {
-		return Invalid("claims", "must have names of 1 to 200 letters, digits and _ . : / # -")
+		return Invalid("claims", "must have claim names of 1 to 200 characters. Use only letters, digits and _ . : / # -")
 	}
 	field := "claims." + c.Name
 	attribute, isAttribute := strings.CutPrefix(c.From, AttributeSource)
@@ -201,7 +201,7 @@ func (c Claim) check() error {
 	case c.From != "" && !slices.Contains(ClaimSources, c.From) && !c.hasKeycloakSource() && !(isAttribute && attributeForm.MatchString(attribute)):
 		return Invalid(field, `must come from attributes.NAME, client_roles.CLIENT or one of %s. For a fixed value, write {"value": "…"}`, strings.Join(ClaimSources, ", "))
 	case !slices.Contains([]string{"", ClaimString, ClaimList, ClaimBoolean, ClaimNumber}, c.Type):
-		return Invalid(field, "must have the type string, list, boolean or number")
+		return Invalid(field, "must have the type \"string\", \"list\", \"boolean\" or \"number\"")
 	}
 	for _, one := range c.When {
 		if one.Role.IsZero() == one.Group.IsZero() || one.Value == "" {
@@ -215,7 +215,7 @@ func (c Claim) check() error {
 }
 
 func (c Claim) checkValue(field, value string) error {
-	return cmp.Or(CheckText(field, value, maxClaimValue), when(value != "" && !c.Takes(value), field, "must have values that match the claim's type: true or false for boolean, and a whole number for number"))
+	return cmp.Or(CheckText(field, value, maxClaimValue), when(value != "" && !c.Takes(value), field, "must have values that match the claim's type. The type \"boolean\" needs true or false, and the type \"number\" needs a whole number"))
 }
 
 // Takes tells whether a text is a value of the claim's type.

@@ -55,9 +55,9 @@ func (c *AuditChain) Follow(e AuditEntry) error {
 	case e.Sequence < want:
 		return &AuditBreak{e.Sequence, fmt.Sprintf("this entry appears where entry %d was expected", want)}
 	case e.Sum() != e.Hash:
-		return &AuditBreak{want, fmt.Sprintf("its content has the hash %s, but the hash %s is stored: the entry was changed", e.Sum(), e.Hash)}
+		return &AuditBreak{want, fmt.Sprintf("the entry was changed. Its content has the hash %s, but its stored hash is %s", e.Sum(), e.Hash)}
 	case e.Previous != c.Head:
-		return &AuditBreak{want, fmt.Sprintf("it expects the previous entry to have the hash %s, but that entry has the hash %s: one of the two entries was replaced", e.Previous, c.Head)}
+		return &AuditBreak{want, fmt.Sprintf("this entry or the previous one was replaced. The previous entry should have the hash %s, but has the hash %s", e.Previous, c.Head)}
 	}
 	c.Last, c.Head = e.Sequence, e.Hash
 	return c.pass()
@@ -75,7 +75,7 @@ func (c *AuditChain) begin(e AuditEntry) error {
 		return nil
 	case !removed:
 		c.First = 1
-		return &AuditBreak{1, fmt.Sprintf("the entry is missing: the log begins with entry %d, and no checkpoint records that earlier entries were removed", e.Sequence)}
+		return &AuditBreak{1, fmt.Sprintf("the entry is missing. The log begins with entry %d, but no checkpoint explains the removal of the earlier entries", e.Sequence)}
 	}
 	base := c.Checkpoints[c.passed]
 	if !e.SkipsFrom(base.Sequence) {
@@ -97,7 +97,7 @@ func (c *AuditChain) pass() error {
 	case next.Removed:
 		return &AuditBreak{next.Sequence, "the entry exists, although a checkpoint says that it was removed"}
 	case next.Hash != c.Head:
-		return &AuditBreak{next.Sequence, fmt.Sprintf("it has the hash %s, but a checkpoint says %s: the log was rewritten", c.Head, next.Hash)}
+		return &AuditBreak{next.Sequence, fmt.Sprintf("the log was rewritten. The entry has the hash %s, but a checkpoint recorded the hash %s", c.Head, next.Hash)}
 	}
 	return c.met(next)
 }
@@ -108,7 +108,7 @@ func (c *AuditChain) met(checkpoint AuditCheckpoint) error {
 		return nil
 	}
 	if err := c.Signed(checkpoint); err != nil {
-		return &AuditBreak{checkpoint.Sequence, "its checkpoint is not valid: " + err.Error()}
+		return &AuditBreak{checkpoint.Sequence, "the entry's checkpoint is not valid: " + err.Error()}
 	}
 	return nil
 }
@@ -119,9 +119,9 @@ func (c *AuditChain) End(sequence uint64, head AuditHash) error {
 	case c.Last < sequence:
 		return &AuditBreak{c.Last + 1, fmt.Sprintf("the entry is missing, although the log should continue up to entry %d", sequence)}
 	case c.Last > sequence:
-		return &AuditBreak{sequence + 1, fmt.Sprintf("the log should end at entry %d", sequence)}
+		return &AuditBreak{sequence + 1, fmt.Sprintf("the entry should not exist, because the log should end at entry %d", sequence)}
 	case c.Head != head:
-		return &AuditBreak{sequence, fmt.Sprintf("it has the hash %s, but the stored hash of the last entry is %s", c.Head, head)}
+		return &AuditBreak{sequence, fmt.Sprintf("this last entry has the hash %s, but the log should end with the hash %s", c.Head, head)}
 	case c.passed < len(c.Checkpoints):
 		return &AuditBreak{c.Last + 1, fmt.Sprintf("the entry is missing, although a checkpoint refers to entry %d", c.Checkpoints[c.passed].Sequence)}
 	}

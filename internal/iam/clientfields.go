@@ -6,7 +6,7 @@ import (
 
 var (
 	cutsOffClient = Need{ScopeAdminClients, "takes access away", InsufficientScope}
-	guardsClient  = Need{ScopeAdminClients, "can weaken the client's protection or lock it out", InsufficientScope}
+	guardsClient  = Need{ScopeAdminClients, "can weaken the client's security or stop the client from working", InsufficientScope}
 )
 
 func losesScope(old, next *Client) bool      { return losesAny(old.Scopes, next.Scopes) }

@@ -111,7 +111,7 @@ var (
 	erasesAudit    = Need{Scope: allRights, Why: "can erase the audit log"}
 	affectsTokens  = Need{Scope: ScopeAdminTokens, Why: "affects everybody's tokens"}
 	affectsKeys    = Need{Scope: ScopeAdminKeys, Why: "affects the signing keys"}
-	affectsClients = Need{Scope: ScopeAdminClients, Why: "affects which applications are accepted"}
+	affectsClients = Need{Scope: ScopeAdminClients, Why: "affects which applications can register or authenticate"}
 )
 
 // SettingsFields classifies the settings of the cluster. The audit entry names each one that changed.

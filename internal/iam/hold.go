@@ -20,5 +20,5 @@ func (h Hold) SourceMayDelete() bool { return h != HoldLockedDown }
 
 // Check refuses an unknown hold.
 func (h Hold) Check() error {
-	return when(h != "" && h != HoldDisabled && h != HoldLockedDown && h != HoldHelpDesk, "hold", "must be disabled, locked_down or help_desk")
+	return when(h != "" && h != HoldDisabled && h != HoldLockedDown && h != HoldHelpDesk, "hold", "must be \"disabled\", \"locked_down\" or \"help_desk\"")
 }

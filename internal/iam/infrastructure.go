@@ -48,7 +48,7 @@ func (o MailOAuth) check(username string) error {
 	}
 	return cmp.Or(
 		CheckMailTokenURL(o.TokenURL), when(o.ClientID == "", "oauth_client_id", "is needed for OAuth"),
-		when(username == "", "username", "is needed for OAuth: the address of the mailbox"),
+		when(username == "", "username", "is needed for OAuth, and must be the address of the mailbox"),
 		CheckText("oauth_client_id", o.ClientID, 255), CheckText("oauth_scope", o.Scope, 1000),
 	)
 }
@@ -66,11 +66,11 @@ func (m MailServer) check() error {
 	case notIP != nil && !mailHostForm.MatchString(m.Host):
 		return Invalid("host", "must be a host name or an IP address, without a port")
 	case MailPorts[m.TLS] == 0:
-		return Invalid("tls", "must be starttls, tls or none")
+		return Invalid("tls", "must be \"starttls\", \"tls\" or \"none\"")
 	case m.Port < 1 || m.Port > 65535:
 		return Invalid("port", "must be from 1 to 65535")
 	case m.Username != "" && m.TLS == "none":
-		return Invalid("tls", "must be starttls or tls, so that the password is not sent unencrypted")
+		return Invalid("tls", "must be \"starttls\" or \"tls\", so that the password is not sent unencrypted")
 	}
 	if err := CheckText("from", m.From, 320); err != nil {
 		return err

@@ -126,7 +126,7 @@ func (c Client) checkKeycloakOptions() error {
 	isWrongOrigin := func(origin string) bool { return !IsWebOrigin(origin) }
 	return cmp.Or(
 		when(c.WildcardRedirects && !c.mayHaveWildcards(), "allow_wildcard_redirects",
-			"must be false if the client registered itself, uses SAML, or requires pushed authorization requests or bound tokens"),
+			"must be false for self-registered clients and SAML clients. It must also be false if the client requires pushed authorization requests or bound tokens"),
 		when(len(c.WebOrigins) > maxURIs || slices.ContainsFunc(c.WebOrigins, isWrongOrigin), "web_origins",
 			"must be at most %d origins such as https://shop.example, in lower case and without a path, a wildcard or the default port", maxURIs),
 		when(len(Without(c.DefaultScopes, DefaultableScopes)) > 0, "default_scopes", "may contain only these values: %s", strings.Join(DefaultableScopes, ", ")),

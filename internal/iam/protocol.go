@@ -66,14 +66,14 @@ func (c *Client) WaivesSecondFactor() bool {
 
 func (c Client) checkProtocol() error {
 	if c.Protocol == "" {
-		return when(c.Passwords != "", "passwords", "is only for clients whose protocol is ldap or radius")
+		return when(c.Passwords != "", "passwords", "is only for clients whose protocol is \"ldap\" or \"radius\"")
 	}
 	const unlessOAuth = "must be empty for a client that uses LDAP or RADIUS, because such a client gets no tokens"
 	return cmp.Or(
-		when(c.Protocol != ProtocolLDAP && c.Protocol != ProtocolRADIUS, "protocol", "must be ldap, radius or empty"),
-		when(c.Passwords != "" && !slices.Contains(PasswordModes, c.Passwords), "passwords", "must be default, device, with-code or alone"),
+		when(c.Protocol != ProtocolLDAP && c.Protocol != ProtocolRADIUS, "protocol", "must be \"ldap\" or \"radius\", or be left empty"),
+		when(c.Passwords != "" && !slices.Contains(PasswordModes, c.Passwords), "passwords", "must be \"default\", \"device\", \"with-code\" or \"alone\""),
 		when(c.Passwords == PasswordsAlone && c.SecondFactor, "passwords", "can't be set to \"alone\" (password only) if the client requires a second factor"),
-		when(c.Type != Confidential, "client_type", "must be confidential for a client that uses LDAP or RADIUS"),
+		when(c.Type != Confidential, "client_type", "must be \"confidential\" for a client that uses LDAP or RADIUS"),
 		when(c.ThirdParty || c.Registrant != "", "first_party", "must be true for a client that uses LDAP or RADIUS, because such a client sees people's passwords"),
 		when(len(c.RedirectURIs) > 0, "redirect_uris", unlessOAuth),
 		when(len(c.Grants) > 0, "grant_types", unlessOAuth),

@@ -111,7 +111,7 @@ func (o *RADIUSOptions) withGroups(replace func(ID) ID) *RADIUSOptions {
 
 func (c Client) checkRADIUS() error {
 	if c.Protocol != ProtocolRADIUS {
-		return when(c.RADIUS != nil, "radius", "is only for clients whose protocol is radius")
+		return when(c.RADIUS != nil, "radius", "is only for clients whose protocol is \"radius\"")
 	}
 	o, size := c.RADIUSSettings(), 0
 	for _, a := range o.Attributes {

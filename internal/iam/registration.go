@@ -33,7 +33,7 @@ type RegistrationRules struct {
 // Check says what is wrong with the rules.
 func (r RegistrationRules) Check() error {
 	if r.Clients != "" && !slices.Contains(ClientRegistrations, r.Clients) {
-		return Invalid("client_registration", "must be off, token or open")
+		return Invalid("client_registration", "must be \"off\", \"token\" or \"open\"")
 	}
 	if err := checkAudiences(strings.Fields(r.Resources)); err != nil {
 		return err
@@ -147,7 +147,7 @@ func (m ClientMetadata) Client(clientID string, by Registrant, rules Registratio
 			return Client{}, Invalid("jwks", "or jwks_uri is needed if the client authenticates with private_key_jwt")
 		}
 	default:
-		return Client{}, Invalid("token_endpoint_auth_method", "must be none, client_secret_basic, client_secret_post or private_key_jwt")
+		return Client{}, Invalid("token_endpoint_auth_method", "must be \"none\", \"client_secret_basic\", \"client_secret_post\" or \"private_key_jwt\"")
 	}
 	if m.GrantTypes == nil {
 		m.GrantTypes = []string{GrantAuthorizationCode}
@@ -169,7 +169,7 @@ func (m ClientMetadata) checkSize() error {
 	for _, uri := range slices.Concat(m.RedirectURIs, m.LogoutURIs) {
 		said += len(uri)
 	}
-	return when(said > maxSaid, "redirect_uris", "must have at most %d bytes, counted together with post_logout_redirect_uris and jwks", maxSaid)
+	return when(said > maxSaid, "redirect_uris", "is too large. The fields redirect_uris, post_logout_redirect_uris and jwks can have at most %d bytes in total", maxSaid)
 }
 
 // host is that of the first redirect URI, for applications without a name.

@@ -146,7 +146,7 @@ func (c Client) checkSAML() error {
 	case c.SAML.NameID != "" && !slices.Contains(NameIDs, c.SAML.NameID):
 		return Invalid("saml.name_id", "must be one of %s", strings.Join(NameIDs, ", "))
 	case len(c.SAML.Attributes) > maxSAMLAttributes || !all(c.SAML.Attributes, SAMLAttribute.complete):
-		return Invalid("saml.attributes", "must be at most %d attributes, each with a name of 1 to 255 characters and the claim that supplies its value", maxSAMLAttributes)
+		return Invalid("saml.attributes", "must have at most %d attributes. Each attribute needs a name of 1 to 255 characters, and a claim to take its value from", maxSAMLAttributes)
 	case len(c.SAML.Indexes) > maxSAMLIndexes || !all(c.SAML.Indexes, SAMLIndex.valid):
 		return Invalid("saml.acs_indexes", "must have at most %d entries. Each entry needs an index from 0 to 65535 and the address of an assertion consumer service", maxSAMLIndexes)
 	case len(c.SAML.Required) > maxSAMLAttributes || !all(c.SAML.Required, func(name string) bool { return CheckText("", name, 255) == nil }):

@@ -221,7 +221,7 @@ func (s Settings) Check() error {
 	case s.RefreshSeconds < 1 || s.RefreshSeconds > 10*365*86400:
 		return Invalid("lifetime", "of refresh tokens must be between 1 second and ten years")
 	case s.AuditKeepDays < 0 || s.AuditKeepDays > MaxAuditDays || s.AuditKeepCount < 0 || s.AuditKeepCount > MaxAuditCount:
-		return Invalid("audit", "can keep entries for at most %d days, and can keep at most %d entries", MaxAuditDays, MaxAuditCount)
+		return Invalid("audit", "must have a retention time of 0 to %d days, and a limit of 0 to %d entries", MaxAuditDays, MaxAuditCount)
 	}
 	return CheckRoleName(s.DefaultRole)
 }
@@ -233,7 +233,7 @@ func (s Settings) CheckAll() error {
 	case len(s.URL) > 255:
 		return Invalid("public_url", "must be at most 255 characters")
 	case s.Registration != "" && !slices.Contains(Registrations, s.Registration):
-		return Invalid("registration", "must be open, verified or off")
+		return Invalid("registration", "must be \"open\", \"verified\" or \"off\"")
 	case s.KeyDays < 0 || s.KeyDays > 3650:
 		return Invalid("key_rotation", "must be 0 to 3650 days")
 	case s.KeyPublishSeconds < 0 || s.KeyPublishSeconds > int64(MaxKeyPublish.Seconds()):
@@ -243,7 +243,7 @@ func (s Settings) CheckAll() error {
 	case p.PreventReuse < 0 || p.PreventReuse > MaxPreviousHashes+1 || p.MaxAgeDays < 0 || p.MaxAgeDays > 3650:
 		return Invalid("password", "history must be at most %d passwords, and the maximum password age must be at most 3650 days", MaxPreviousHashes+1)
 	case s.SecondFactor != "" && s.SecondFactor != PolicyOptional && s.SecondFactor != PolicyRequired:
-		return Invalid("second_factor", "must be optional or required")
+		return Invalid("second_factor", "must be \"optional\" or \"required\"")
 	case s.SecondFactorFrom < 0:
 		return Invalid("second_factor_from", "must be a time after 1970")
 	case p.PassphraseLength != 0 && (p.PassphraseLength < MinPassphraseLength || p.PassphraseLength > 1024):

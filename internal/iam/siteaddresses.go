@@ -126,7 +126,7 @@ func (c Client) withSampleSite() (sample Client, wrong error) {
 		case c.Registrant != "":
 			wrong = Invalid(field, "must not contain variables for a client that registered itself")
 		case IsSiteAddress(scheme) || IsSiteAddress(rest):
-			wrong = Invalid(field, "may have variables only after the scheme. Write a variable like {site.domain}, with only lower-case letters, digits and underscores in its name")
+			wrong = Invalid(field, "has a variable that is misplaced or misspelled. A variable looks like {site.domain}, and must come after the URL's scheme. Its name can have only lower-case letters, digits and underscores")
 		default:
 			return scheme + ":" + rest
 		}

@@ -20,9 +20,9 @@ func TestAddressesWithVariables(t *testing.T) {
 		"https://wiki.{site.missing}/cb":            {problem: "no variable missing"},
 		"https://wiki.example:{site.word}/cb":       {problem: "invalid"},
 		"http://wiki.{site.domain}/cb":              {refusal: "must use https"},
-		"{site.word}://wiki.example/cb":             {refusal: "only after the scheme"},
-		"https://wiki.{site.Domain}/cb":             {refusal: "Write a variable like {site.domain}"},
-		"https://wiki.{site.domain/cb":              {refusal: "Write a variable like {site.domain}"},
+		"{site.word}://wiki.example/cb":             {refusal: "must come after the URL's scheme"},
+		"https://wiki.{site.Domain}/cb":             {refusal: "A variable looks like {site.domain}"},
+		"https://wiki.{site.domain/cb":              {refusal: "A variable looks like {site.domain}"},
 		"https://{site.name}@wiki.example/cb":       {refusal: "username"},
 		"https://wiki.{site.domain}/cb#{site.name}": {refusal: "fragment"},
 	} {

@@ -35,7 +35,7 @@ func ParseSMSPrefixes(text string) (all []SMSPrefix, err error) {
 	for part := range strings.SplitSeq(text, ",") {
 		found := smsPrefixForm.FindStringSubmatch(strings.TrimSpace(part))
 		if found == nil {
-			return nil, errors.New("not a list of prefixes of phone numbers")
+			return nil, errors.New("the value must be a comma-separated list of phone number prefixes, such as +49,+43")
 		}
 		p := SMSPrefix{Digits: found[1], PerHour: -1}
 		if found[2] != "" {

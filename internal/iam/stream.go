@@ -103,15 +103,15 @@ func (s Stream) Check() error {
 		known = func(e string) bool { return len(e) <= 200 }
 	}
 	for _, err := range []error{
-		when(s.Kind != StreamWebhook && !signals, "kind", "must be webhook, push or poll"),
+		when(s.Kind != StreamWebhook && !signals, "kind", "must be \"webhook\", \"push\" or \"poll\""),
 		CheckText("title", s.Title, 100),
 		when(problem != "", "url", "%s", problem),
 		when(len(s.URL) > 2000, "url", "must have at most 2000 characters"),
-		when(len(s.Events) > maxStreamEvents, "events", "must be at most %d types", maxStreamEvents),
+		when(len(s.Events) > maxStreamEvents, "events", "must list at most %d event types", maxStreamEvents),
 		when(slices.ContainsFunc(s.Events, func(e string) bool { return !known(e) }), "events", "must be event types such as user.created, or prefixes that end with *, such as user.*"),
 		when(!slices.Contains([]StreamState{StreamOn, StreamPaused, StreamOff, StreamBehind}, s.State), "state", "is not known"),
 		when(signals == (s.Client == ""), "client", "must be set for a Shared Signals receiver, and must be empty for any other stream"),
-		when(len(s.Excluded) > MaxExcluded, "subject", "can't be excluded, because a stream can exclude at most %d subjects", MaxExcluded),
+		when(len(s.Excluded) > MaxExcluded, "subject", "can't be excluded, because the stream has reached its limit of %d excluded subjects", MaxExcluded),
 	} {
 		if err != nil {
 			return err

@@ -109,7 +109,7 @@ func (c Client) checkWorkload() error {
 	case w == nil:
 		return nil
 	case c.Type == Public || c.Registrant != "":
-		return Invalid("workload", "must be empty for a public client, and for one that registered itself")
+		return Invalid("workload", "must be empty for a public client or a self-registered client")
 	case c.HasKeys() || len(c.CertThumbprints) > 0 || c.CertName != "":
 		return Invalid("workload", "must be empty for a client that authenticates with its own keys or a certificate")
 	}
@@ -132,7 +132,7 @@ func (w *Workload) checkConditions() error {
 	}
 	for _, c := range w.Conditions {
 		if c.Claim == "" || c.Value == "" || CheckText(field, c.Claim, 200) != nil || CheckText(field, c.Value, maxURIBytes) != nil {
-			return Invalid(field, "must each have a name of 1 to 200 characters, and a value of 1 to %d", maxURIBytes)
+			return Invalid(field, "must each have a name of 1 to 200 characters, and a value of 1 to %d characters", maxURIBytes)
 		}
 	}
 	return nil
@@ -147,7 +147,7 @@ func (w *Workload) checkKeySource() error {
 	}
 	field, address, otherwise := "workload.jwks_uri", w.KeysURI, ""
 	if address == "" {
-		field, address, otherwise = "workload.issuer", w.Issuer, ", unless you give jwks or jwks_uri"
+		field, address, otherwise = "workload.issuer", w.Issuer, ", unless you set the field jwks or jwks_uri"
 	}
 	u, problem := parseURI(address)
 	if problem == "" && u.Scheme != "https" {

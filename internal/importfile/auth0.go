@@ -98,7 +98,7 @@ func (r *row) readAuth0(members map[string]jsontext.Value, chosen map[string]str
 	})
 	columns, err := mapColumns(headers, here)
 	if err != nil {
-		r.refuse("", "has two fields with the same meaning")
+		r.refuse("", "has two fields that map to the same Keystone field")
 		return
 	}
 	for i, c := range columns {

@@ -30,7 +30,7 @@ func (r *row) fill(columns []column, values []string) {
 				r.told = append(r.told, fieldExpires)
 			}
 		case c.field != fieldPassword && c.field != fieldPhone && spoiled.MatchString(value):
-			r.refuse(c.field, "was altered by a spreadsheet: format the column as text, and enter the value again")
+			r.refuse(c.field, "was altered by a spreadsheet program: format the column as text, and enter the value again")
 		case c.field == fieldRoles:
 			r.roles, r.told = append(r.roles, splitList(value, c.separators)...), append(r.told, fieldRoles)
 		case c.field == fieldGroups:
@@ -200,5 +200,5 @@ func (r *row) setExpiry(text string) {
 			return
 		}
 	}
-	r.refuse(fieldExpires, "is not a date such as 2030-12-31: use this format, because Keystone does not guess the order of day and month")
+	r.refuse(fieldExpires, "is not a date in the format 2030-12-31. Use that format, because Keystone does not guess the order of day and month")
 }

@@ -245,9 +245,9 @@ func checkChosen(headers []string, chosen map[string]string) error {
 		case !slices.ContainsFunc(headers, func(h string) bool { return sameHeader(h, header) }):
 			return &Error{Reason: fmt.Sprintf("the header has no column %q", printable(header)), Option: "columns"}
 		case field == fieldDirectory && !accountstate.Knows(clean(header)):
-			return &Error{Reason: fmt.Sprintf("%q is not an attribute that a known directory uses to disable accounts", printable(header)), Option: "columns"}
+			return &Error{Reason: fmt.Sprintf("Keystone does not recognize %q as a directory attribute that disables accounts", printable(header)), Option: "columns"}
 		case field != "" && !isAttribute && !slices.Contains(Fields(), field):
-			return &Error{Reason: "a column can be mapped to " + strings.Join(Fields(), ", ") + " or attributes.NAME. Map a column to nothing to ignore it", Option: "columns"}
+			return &Error{Reason: "a column can be mapped to " + strings.Join(Fields(), ", ") + " or attributes.NAME. To ignore a column, map it to an empty value", Option: "columns"}
 		}
 	}
 	return nil

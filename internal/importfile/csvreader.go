@@ -43,7 +43,7 @@ func (l *lineReader) next(most int) (string, error) {
 			l.blank = 0
 		}
 		if l.blank > maxBlankLines {
-			return "", &Error{Line: l.number - maxBlankLines, Reason: "more than a million empty lines begin here"}
+			return "", &Error{Line: l.number - maxBlankLines, Reason: "the file has more than a million empty lines in a row, starting at this line"}
 		}
 		return strings.TrimSuffix(line.String(), "\n"), nil
 	}

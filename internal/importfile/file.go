@@ -178,7 +178,7 @@ func (f *File) detectEncoding() (err error) {
 	}
 	f.encoding, err = textfile.Detect(f.bytes())
 	if unclear := new(textfile.UnclearError); errors.As(err, &unclear) {
-		return &Error{Line: unclear.Line, Reason: "the encoding is unclear: save the file as UTF-8, or name its encoding, such as windows-1250", Option: "encoding"}
+		return &Error{Line: unclear.Line, Reason: "Keystone can't detect the file's encoding: save the file as UTF-8, or specify its encoding, such as windows-1250", Option: "encoding"}
 	}
 	return err
 }
@@ -221,7 +221,7 @@ func (f *File) detectFormat() error {
 	case err != nil || f.format == api.FormatCSV || len(f.o.Columns) == 0:
 		return err
 	case f.format == api.FormatKeycloak || f.format == api.FormatHtpasswd:
-		return &Error{Reason: "the file is " + f.format + ", and has no columns", Option: "columns"}
+		return &Error{Reason: "a file in the format " + f.format + " has no columns that you can map", Option: "columns"}
 	}
 	return checkChosenStatus(f.format, f.o.Columns)
 }
@@ -244,7 +244,7 @@ func (f *File) name() error {
 		f.original = sourceOf(copyMark.ReplaceAllString(base, "$1"))
 	}
 	if name = cmp.Or(name, base); name == "" {
-		return &Error{Reason: "the file has no name, so you must give the import a name", Option: "name"}
+		return &Error{Reason: "the import needs a name, and there is no file name to use instead: specify a name", Option: "name"}
 	}
 	f.source = sourceOf(name)
 	return nil

@@ -136,7 +136,7 @@ user left disabled
 refused in 8, enabled: has a value of the wrong type
 client shop grants=[authorization_code refresh_token] redirects=[https://shop.example/callback https://shop.example/*]
 client billing grants=[client_credentials refresh_token]
-refused in 19, protocol: is SAML, and SAML clients are not imported: register the application in Keystone with its SAML metadata`,
+refused in 19, protocol: is SAML. Keystone does not import SAML clients, so register the application in Keystone with its SAML metadata`,
 		"authelia.yml": `group admins
 group dev
 user ada email=ada@example.com name=Ada Lovelace hash groups=[admins dev]
@@ -195,9 +195,9 @@ func TestRows(t *testing.T) {
 		{" \n", "error: the file is empty"},
 		{"PK\x03\x04", "error: the file cannot be read as a workbook"},
 		{packed("username\nada\n")[:20], "error: the file is compressed with gzip, but damaged"},
-		{"username\njürgen\nj\xfcrgen\n", "error: line 3: the encoding is unclear"},
-		{encoded(t, charmap.Windows1251, "username\nиван\n"), "error: line 2: the encoding is unclear"},
-		{encoded(t, charmap.Macintosh, "username\njürgen\n"), "error: line 2: the encoding is unclear"},
+		{"username\njürgen\nj\xfcrgen\n", "error: line 3: Keystone can't detect the file's encoding"},
+		{encoded(t, charmap.Windows1251, "username\nиван\n"), "error: line 2: Keystone can't detect the file's encoding"},
+		{encoded(t, charmap.Macintosh, "username\njürgen\n"), "error: line 2: Keystone can't detect the file's encoding"},
 		{"{\"email\":\"ada@example.com\"}\n{\"email\":", "error: line 2: the JSON ends too early"},
 		{"[{\"email\":\"ada@example.com\"},\n{secret}]", "error: line 2: this is not valid JSON"},
 		{"[{\"realm\":\"a\"},\n{\"realm\":\"b\"}]", "error: line 2: a second realm"},
@@ -206,7 +206,7 @@ func TestRows(t *testing.T) {
 			`{"realm":"a","users":[{"username":"ada","enabled":true,"realmRoles":["x"]}]}{"realm":"a","roles":{"realm":[{"name":"x","composites":{"realm":["y"]}}]}}`,
 			"role x\nrole y\nuser ada roles=[x y]",
 		},
-		{"dn: uid=ada\nuid: ada\n\nsearch: 2\nresult: 4 Size limit exceeded\n", "error: line 4: the LDAP search that wrote this file failed"},
+		{"dn: uid=ada\nuid: ada\n\nsearch: 2\nresult: 4 Size limit exceeded\n", "error: line 4: the file is incomplete, because the LDAP search failed"},
 		{"dn: uid=ada\nuid: ada\ndn: uid=bob\nuid: bob\n", "refused in 1, : line 3 begins another entry"},
 		{"dn: uid=ada\nuid: ada\nuserAccountControl: 514\nshadowExpire: 22280\n", "user ada disabled expires=2031-01-01"},
 		{"dn: uid=ada\nuid: ada\nmemberOf: cn=dev,ou=a\nmemberOf: cn=dev,ou=b\n", "group cn=dev,ou=a\ngroup cn=dev,ou=b\nuser ada"},

@@ -219,14 +219,14 @@ func (k *realm) expand(r *row, granted []string) {
 var keycloakLeftBehind = map[string]string{
 	"identityProviders": "identity providers", "authenticationFlows": "authentication flows",
 	"organizations": "organizations", "federatedUsers": "users of external storage", "smtpServer": "mail settings",
-	"passwordPolicy": "password policy", "defaultGroups": "default groups", "ssoSessionMaxLifespan": "the maximum length of a session. A Keystone session lasts as long as it is refreshed",
+	"passwordPolicy": "password policy", "defaultGroups": "default groups", "ssoSessionMaxLifespan": "the maximum length of a session. In Keystone, a session continues as long as the application keeps refreshing its tokens",
 	"components": "keys and user federation",
 }
 
 // keycloakRules are settings of a realm that keep people out when they are false, and are not imported.
 var keycloakRules = map[string]string{
-	"registrationAllowed":  "the setting that turns registration off. In Keystone, anybody can register until you run keystone settings set KEYSTONE_REGISTRATION=off",
-	"resetPasswordAllowed": "the setting that forbids password resets. In Keystone, people can reset their password by email if a mail server is set",
+	"registrationAllowed":  "the realm's ban on registration. Anybody can register in Keystone. To prevent that, run: keystone settings set KEYSTONE_REGISTRATION=off",
+	"resetPasswordAllowed": "the realm's ban on password resets. If Keystone has a mail server, people can reset their password by email",
 }
 
 func (k *realm) parse(text io.Reader, emit func(*row) error) error {

@@ -52,7 +52,7 @@ func (k *realm) readClient(r *row, v jsontext.Value) {
 	}
 	r.kind, r.name, r.key = kindClient, from.ClientID, from.ClientID
 	if from.Protocol == "saml" {
-		r.refuse("protocol", "is SAML, and SAML clients are not imported: register the application in Keystone with its SAML metadata")
+		r.refuse("protocol", "is SAML. Keystone does not import SAML clients, so register the application in Keystone with its SAML metadata")
 		return
 	}
 	c := &r.client
@@ -75,13 +75,13 @@ func (k *realm) readClient(r *row, v jsontext.Value) {
 	r.readKeycloakAuthentication(from)
 	if len(from.Flows) > 0 {
 		c.Active = false
-		r.note("is_active", "the client was disabled, because its custom sign-in flow in Keycloak may refuse some people. Check who may use the client, then enable it")
+		r.note("is_active", "was set to false, because the client has a custom sign-in flow in Keycloak. That flow may keep some people out, and is not imported. Check who may use the client, then enable the client")
 	}
 	r.readWebOrigins(from)
 	k.readTokenOptions(r, from)
 	for _, scope := range slices.Concat(k.scopesOf(from), from.OptionalScopes) {
 		if !slices.Contains(builtInScopes, scope) {
-			r.leave("the client scope " + scope + ". Applications can't request this scope. If it is a default scope of a client, that client still gets the scope's mappers")
+			r.leave("the client scope " + scope + ". Applications can't request it. Its mappers still apply to clients that have it as a default scope")
 		}
 	}
 	for what, is := range map[string]bool{
@@ -124,7 +124,7 @@ func (r *row) usableURIs(field, root string, uris []string) (usable []string) {
 		}
 		if written == "*" && root != "" {
 			written = "/*"
-			r.note(field, "had the entry *, which would allow every website. The entry now allows only the pages below the client's root URL")
+			r.note(field, "had the entry \"*\", which would allow every website. The import limited the entry to the pages below the client's root URL")
 		}
 		if written[0] == '/' {
 			written = strings.TrimSuffix(root, "/") + written
@@ -132,7 +132,7 @@ func (r *row) usableURIs(field, root string, uris []string) (usable []string) {
 		for _, uri := range exactAndBelow(written) {
 			probe := iam.Client{ClientID: "probe", Name: "probe", Type: iam.Confidential, SignIn: iam.SignIn{RedirectURIs: []string{uri}}}
 			if probe.WildcardRedirects = iam.IsWildcardURI(uri); probe.WildcardRedirects && (c.RequirePushedRequests || c.BoundAccessTokens || c.CertBoundAccessTokens) {
-				r.note(field, printable(uri)+" was left out: a client with pushed requests or bound tokens needs exact addresses")
+				r.note(field, printable(uri)+" was left out, because wildcards are not allowed for a client that requires pushed authorization requests or bound tokens")
 				continue
 			}
 			insecure := probe.Check() != nil

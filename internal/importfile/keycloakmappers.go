@@ -99,7 +99,7 @@ func (k *realm) readMappers(r *row, from keycloakClient, scopes []string) (roles
 		case !isDefined && name == "roles":
 			roles.realm, roles.allClients = true, true
 		case len(k.scopeRoles[scopeOwner{Scope: name}]) > 0 && len(scope.Mappers) > 0:
-			r.note("claims", "don't include the claims of the client scope "+printable(name)+", because Keycloak applies that scope only to people with certain roles")
+			r.note("claims", "were imported without the claims of the client scope "+printable(name)+", because Keycloak applies that scope only to people with certain roles")
 		case len(mappers) <= maxMappers:
 			for _, m := range scope.Mappers[:min(len(scope.Mappers), maxMappers+1)] {
 				if !slices.Contains(r.client.DefaultScopes, name) || !m.isStandard() {
@@ -165,7 +165,7 @@ func (r *row) readMapper(m keycloakMapper) (problem string) {
 		client := m.Config["usermodel.clientRoleMapping.clientId"]
 		if claim = (api.Claim{From: iam.SourceRealmRoles}); m.Type == clientRoleMapper {
 			if client == "" && !strings.Contains(name, "${client_id}") {
-				return "the mapper combines the roles of all clients: add a claim from client_roles.CLIENT"
+				return "the mapper combines the roles of all clients. Instead, add a claim whose source is \"client_roles.CLIENT\""
 			}
 			client = cmp.Or(client, c.ClientID) // ID tokens are for the client itself
 			name, claim.From = strings.ReplaceAll(name, "${client_id}", strings.ReplaceAll(client, ".", `\.`)), iam.ClientRolesSource+client

@@ -115,7 +115,7 @@ func (k *realm) readTokenOptions(r *row, from keycloakClient) {
 	c.RefreshLifetime = firstPositive(from.Attributes["client.session.idle.timeout"], k.settings["clientSessionIdleTimeout"], k.settings["ssoSessionIdleTimeout"], "1800")
 	lifespan := firstPositive(from.Attributes["access.token.lifespan"], k.settings["accessTokenLifespan"], "300")
 	if c.AccessLifetime = min(max(lifespan, 60), int64(iam.MaxTokenLifetime.Seconds())); c.AccessLifetime != lifespan {
-		r.note("access_token_lifetime", fmt.Sprintf("is %d seconds instead of %d: it must be between a minute and a day", c.AccessLifetime, lifespan))
+		r.note("access_token_lifetime", fmt.Sprintf("was set to %d seconds instead of %d, because the lifetime must be between a minute and a day", c.AccessLifetime, lifespan))
 	}
 	for _, scope := range iam.DefaultableScopes {
 		if scope != iam.ScopeGroups && slices.Contains(scopes, scope) && len(k.scopeRoles[scopeOwner{Scope: scope}]) == 0 {

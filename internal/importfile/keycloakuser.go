@@ -119,7 +119,7 @@ func (k *realm) readUser(r *row, v jsontext.Value) {
 		r.leave("consents")
 	}
 	if !k.hasRoles {
-		r.leave("roles that users get through composite roles and groups. To import these roles, put the realm's file before this file")
+		r.leave("roles that users get through composite roles and groups. To import these roles, list the realm's export file before this file")
 	}
 }
 
@@ -135,7 +135,7 @@ func (r *row) readKeycloakAttributes(all map[string]api.StringList) {
 		switch values := all[name]; {
 		case len(values) == 0:
 		case len(values) > 1:
-			r.leave("attribute " + name + ", where a user has several values for it")
+			r.leave("the attribute " + name + " of users who have several values for that attribute")
 		case name == fieldLocale:
 			r.setLocale(values[0])
 		default:

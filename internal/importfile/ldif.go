@@ -200,7 +200,7 @@ func (d *directory) parse(text io.Reader, emit func(*row) error) error {
 			r.kind, r.user.Username = kindUser, e.first("dn")
 			r.refuse("", e.problem)
 		case e.values["dn"] == nil && result != "" && !strings.HasPrefix(result, "0 "):
-			return &Error{Line: e.line, Reason: "the LDAP search that wrote this file failed or hit a limit: export again, or delete this record to import only the entries before it"}
+			return &Error{Line: e.line, Reason: "the file is incomplete, because the LDAP search failed or hit a limit. Export the directory again. To import the incomplete file anyway, delete this record"}
 		case e.values["dn"] == nil: // the summary of ldapsearch, or a referral
 		case e.isChange():
 			r.kind, r.user.Username = kindUser, e.first("dn")
@@ -247,7 +247,7 @@ func (d *directory) readPerson(r *row, e *entry) {
 		r.told = append(r.told, fieldGroups)
 	}
 	if primary != "" && d.memberOf[primary] == nil {
-		r.leave("memberships in primary groups, where the file has no group entry with the matching objectSid")
+		r.leave("some memberships in primary groups, because the file has no group with the matching objectSid")
 	}
 	if len(e.values["mail"]) > 1 {
 		r.leave("further email addresses")
@@ -263,7 +263,7 @@ func (d *directory) readPerson(r *row, e *entry) {
 	}, time.Now()))
 	if line := d.disabledIn[normalDN(e.first("dn"))]; line > e.line && r.kind == kindUser {
 		u.Active, r.told = false, append(r.told, fieldActive)
-		r.note(fieldActive, fmt.Sprintf("was set to false, because the change in line %d disables or deletes this user's entry", line))
+		r.note(fieldActive, fmt.Sprintf("was set to false, because the record in line %d disables or deletes this user", line))
 	}
 	if r.kind == kindUser {
 		d.readOtherAttributes(r, e)

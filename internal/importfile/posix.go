@@ -15,7 +15,7 @@ func (r *row) posixNumber(field, text string) int64 {
 	case err != nil:
 		r.note(field, "was left out: it is not a whole number")
 	case refusal != nil && field == fieldGIDNumber: // everybody in the file may have the same
-		r.leave("group numbers that hosts use for system groups, such as those below 1000")
+		r.leave("group numbers that Linux hosts reserve for system groups, such as numbers below 1000")
 	case refusal != nil:
 		r.note(field, "was left out: the number is too large, or Linux hosts reserve it for system accounts")
 	default:

@@ -86,7 +86,7 @@ func (r *row) setStatus(field, value string, ifYes accountStatus) {
 // lockOut carries over a lockout after failed sign-ins. Most sources don't export when it ends, and it then lasts a day.
 func (r *row) lockOut(until time.Time) {
 	if r.user.LockedUntil.IsZero() {
-		r.note("locked_until", "is locked after failed sign-ins. The lock lasts for a day, unless the file gives an end time. To end it earlier, run keystone user unlock")
+		r.note("locked_until", "was set, because the account is locked after failed sign-ins. The lock ends at the time in the file, or otherwise after one day. To end the lock earlier, run keystone user unlock")
 	}
 	r.user.LockedUntil = cmp.Or(until, time.Now().Add(24*time.Hour).Truncate(time.Minute))
 }
@@ -106,7 +106,7 @@ func (r *row) setDirectoryState(s accountstate.State) {
 	}
 	if s.LoginsEndedBy != "" && s.DisabledBy == "" {
 		s.DisabledBy = s.LoginsEndedBy
-		r.note(fieldActive, "was set to false, because the attribute "+s.LoginsEndedBy+" makes Linux hosts refuse the account. Enable the user if they should be able to sign in")
+		r.note(fieldActive, "was set to false, because Linux hosts refuse this account due to its attribute "+s.LoginsEndedBy+". Enable the user if they should be able to sign in")
 	}
 	// Most locks are operational attributes, which a search leaves out unless asked. So a file without any must lift none.
 	if s.DisabledBy != "" || s.Enabled {
@@ -205,7 +205,7 @@ func errUnknownStatus(r *row) error {
 func checkChosenStatus(format string, chosen map[string]string) error {
 	for _, field := range chosen {
 		if !slices.Contains(statusFields, field) {
-			return &Error{Option: "columns", Reason: fmt.Sprintf("the file is %s, so its fields have fixed meanings. You can only ignore a field, or map it to one of %s",
+			return &Error{Option: "columns", Reason: fmt.Sprintf("the fields of the format %s have fixed meanings. You have only two choices for a field: ignore it, or map it to one of %s",
 				format, strings.Join(statusFields[:len(statusFields)-1], ", "))}
 		}
 	}

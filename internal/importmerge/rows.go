@@ -210,7 +210,7 @@ func (in *importIn) session(s api.ImportSession) {
 func (in *importIn) deleted(d api.ImportDeleted) {
 	kind := slices.Index(iam.ImportKinds[:], d.Kind)
 	if kind < int(iam.ImportScope) {
-		in.refuse("row", d.ID, "kind", "must be scope, role, group, user, client or session")
+		in.refuse("row", d.ID, "kind", "must be \"scope\", \"role\", \"group\", \"user\", \"client\" or \"session\"")
 		return
 	}
 	if id, ok := in.id(d.Kind, d.ID); ok {

@@ -25,7 +25,7 @@ func (s Service) checkGroupIdentities(ctx context.Context, in *importIn) error {
 				in.tidied(iam.ImportGroup, row.Group.ID, []iam.FieldError{{Field: "name", Message: reason + ". The two groups are merged, so check the members before you give the group access to an application"}})
 				return false
 			}
-			in.refuse("group", row.Group.ID.String(), "name", reason+". Those members would gain the imported group's roles, so rename one of the two groups")
+			in.refuse("group", row.Group.ID.String(), "name", reason+". Merging the two groups would give those members the imported group's roles. Rename one of the groups")
 			in.batch.Refused++
 			return true
 		})

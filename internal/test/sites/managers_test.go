@@ -42,7 +42,7 @@ func TestManagersAtASite(t *testing.T) {
 	// Once the group administers a site, it has no managers there or at the center.
 	f.change(s, api.SiteSpec{AdminGroups: list("bridge")})
 	f.carry(s)
-	refused(t, second(f.as("mira").ChangeMembers(ctx, "bridge", adding("mira"))), "gives administrative or support rights")
+	refused(t, second(f.as("mira").ChangeMembers(ctx, "bridge", adding("mira"))), "gives administrative or help desk permissions")
 	refused(t, second(mira.ChangeMembers(ctx, "bridge", adding("mira"))), "does not have the scope")
 	if left := must(s.admin().GroupInvitations(ctx, client.ListQuery{}))(t).Invitations; len(left) > 0 {
 		t.Errorf("the invitation outlasts its maker's permission: %+v", left)

@@ -243,7 +243,7 @@ func TestRefusedRestores(t *testing.T) {
 	config := old.Nodes[0].Config()
 	config.DataDir, config.Secret = folder, secret.ClusterSecret{}
 	for want, data := range map[string][]byte{
-		"checksum does not match, so it is damaged": flipped, "cut short": good[:len(good)-7], "not a Keystone backup": []byte("a foreign file, long enough to be looked at"), "": good,
+		"checksum does not match, so the file is damaged": flipped, "cut short": good[:len(good)-7], "not a Keystone backup": []byte("a foreign file, long enough to be looked at"), "": good,
 	} {
 		bad := filepath.Join(t.TempDir(), "bad")
 		if err := os.WriteFile(bad, data, 0o600); err != nil {
