@@ -140,7 +140,7 @@ func (s *bed) compare(row limits.Row, unit string, with, without func() float64)
 	s.b.ReportMetric(median(withs), unit+"-with")
 	s.b.ReportMetric(median(withouts), unit+"-without")
 	s.b.ReportMetric(median(ratios), "ratio")
-	row.Record(ratios, fmt.Sprintf("%.1f and %.1f %s", median(withs), median(withouts), unit))
+	row.Record(ratios, fmt.Sprintf("%.1f %s (baseline: %.1f)", median(withs), strings.Replace(unit, "/s", " per second", 1), median(withouts)))
 	benchreport.Write(s.b, row)
 }
 
@@ -181,7 +181,8 @@ func BenchmarkCallerCache(b *testing.B) {
 			return s.rate(1, func(n int) error { return active(caller.Introspect(ctx, tokens[n%len(tokens)])) })
 		}
 	}
-	s.compare(benchreport.AtLeast(50, "caller-cache", "checks of one Go caller with a cache lease", "introspection"), "checks/s", checks(cached), checks(plain))
+	row := benchreport.AtLeast(50, "caller-cache", "rate of token checks in one Go service that caches the results (cache lease)", "an introspection request for every check")
+	s.compare(row, "checks/s", checks(cached), checks(plain))
 }
 
 // BenchmarkCallerCacheFastAPI is the row caller-cache for a protected FastAPI route, against the same route without protection.
@@ -228,7 +229,8 @@ func benchmarkApp(b *testing.B, framework, interpreter, file string) {
 		s.must(errors.Join(get("/protected", n), get("/open", n)))
 	}
 	s.rounds, s.duration = 41, 300*time.Millisecond // the machine's speed drifts by more than the difference that is measured
-	row := benchreport.AtLeast(0.85, "caller-cache-"+strings.ToLower(framework), "a protected "+framework+" route with a cache lease", "no protection")
+	what := "request rate of a protected " + framework + " route that caches token checks (cache lease)"
+	row := benchreport.AtLeast(0.85, "caller-cache-"+strings.ToLower(framework), what, "the same route without token checks")
 	s.compare(row, "requests/s", requests("/protected"), requests("/open"))
 }
 
@@ -249,7 +251,7 @@ func BenchmarkCallerRevoke(b *testing.B) {
 		times := slices.Sorted(slices.Values(s.revocationTimes(scale(500))))
 		return times[len(times)*99/100]
 	}
-	row := limits.Row{Name: "caller-revoke", What: "p99 of a revocation with 100 callers", Against: "no callers", Unit: "×", Target: 3}
+	row := limits.Row{Name: "caller-revoke", What: "p99 latency of a revocation while 100 services cache token checks", Against: "no caching services", Unit: "×", Target: 3}
 	s.compare(row, "ms", func() float64 { return s.withCallers(100, 3, p99) }, p99)
 }
 
@@ -269,8 +271,8 @@ func BenchmarkCallerRevokeSilent(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(first, "ms-first")
 	b.ReportMetric(later, "ms-later")
-	row := limits.Row{Name: "caller-revoke-silent", What: "the first revocation after a caller falls silent", Unit: "ms", Target: 1050}
-	row.Record([]float64{first}, fmt.Sprintf("the slowest later one: %.0f ms", later))
+	row := limits.Row{Name: "caller-revoke-silent", What: "latency of the first revocation after a caching service stops responding", Unit: "ms", Target: 1050}
+	row.Record([]float64{first}, fmt.Sprintf("later revocations took at most %.0f ms", later))
 	if later > 100 {
 		row.Verdict = limits.Missed
 	}
@@ -350,7 +352,7 @@ func (s *bed) leasedCallers() (leased int) {
 func BenchmarkCallerIdle(b *testing.B) {
 	s := newBed(b)
 	introspections := s.introspections()
-	row := benchreport.AtLeast(0.85, "caller-idle", "introspection at a node with 1,000 idle callers", "no callers")
+	row := benchreport.AtLeast(0.85, "caller-idle", "introspection rate of a node while 1,000 idle services hold cache leases", "no caching services")
 	s.compare(row, "requests/s", func() float64 { return s.withBareCallers(scale(1000), introspections) }, introspections)
 }
 
@@ -358,7 +360,7 @@ func BenchmarkCallerIdle(b *testing.B) {
 func BenchmarkCallerIdleSDK(b *testing.B) {
 	s := newBed(b)
 	introspections := s.introspections()
-	row := benchreport.AtLeast(0, "caller-idle-sdk", "the same with 1,000 Go SDKs on the node's processors", "no callers")
+	row := benchreport.AtLeast(0, "caller-idle-sdk", "introspection rate of a node while 1,000 idle Go SDK clients hold cache leases and share the node's processors", "no caching services")
 	s.compare(row, "requests/s", func() float64 { return s.withCallers(scale(1000), 1, introspections) }, introspections)
 }
 

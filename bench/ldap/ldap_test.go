@@ -230,7 +230,7 @@ func compare(b *testing.B, row limits.Row, ours, theirs func(*testing.B) float64
 			rate, other := ours(b), theirs(b)
 			rates, others, ratios = append(rates, rate), append(others, other), append(ratios, rate/other)
 		}
-		benchreport.Record(b, row, ratios, fmt.Sprintf("%.0f and %.0f a second", bench.SpreadOf(rates).Median, bench.SpreadOf(others).Median))
+		benchreport.Record(b, row, ratios, fmt.Sprintf("%.0f per second (baseline: %.0f)", bench.SpreadOf(rates).Median, bench.SpreadOf(others).Median))
 	})
 }
 
@@ -245,23 +245,23 @@ func BenchmarkLDAP(b *testing.B) {
 		return load{server: s, app: k.app, requests: [][]byte{bind(name, password)}}
 	}
 	ours := searches(k.Server, k.app, *people)
-	compare(b, benchreport.AtLeast(1, "ldap-search", "LDAP searches by uid among 100,000 people", "slapd"), ours.rate, searches(slapd, k.app, *people).rate)
+	compare(b, benchreport.AtLeast(1, "ldap-search", "rate of LDAP searches by `uid` among 100,000 users", "OpenLDAP"), ours.rate, searches(slapd, k.app, *people).rate)
 	b.Run("ldap-log", func(b *testing.B) {
-		row := limits.Row{Name: "ldap-log", What: "log entries for 10,000 binds of one person", Target: 2}
+		row := limits.Row{Name: "ldap-log", What: "Raft log entries written during 10,000 LDAP binds of one user", Target: 2}
 		benchreport.Record(b, row, []float64{logEntriesOfBinds(b, k, bind(name, fill.Password))}, "")
 	})
-	compare(b, benchreport.AtLeast(1, "ldap-bind-device", "repeated binds with a device password", "slapd with {SSHA}"),
+	compare(b, benchreport.AtLeast(1, "ldap-bind-device", "rate of repeated LDAP binds with a device password", "OpenLDAP with salted SHA-1 password hashes"),
 		binds(k.Server, k.app.DevicePassword(b, k.node.Operator(), fill.Username(1))).rate, binds(slapd, fill.Password).rate)
-	compare(b, benchreport.AtLeast(1, "ldap-bind-remembered", "repeated binds with a remembered password", "slapd with {SSHA}"),
+	compare(b, benchreport.AtLeast(1, "ldap-bind-remembered", "rate of repeated LDAP binds with a recently verified account password", "OpenLDAP with salted SHA-1 password hashes"),
 		binds(k.Server, fill.Password).rate, binds(slapd, fill.Password).rate)
 	b.Run("ldap-everybody-memory", func(b *testing.B) {
-		row := limits.Row{Name: "ldap-everybody-memory", What: "more memory while everybody is read in pages", Unit: "MB", Target: 50}
+		row := limits.Row{Name: "ldap-everybody-memory", What: "extra memory during a paged LDAP search that returns all 100,000 users", Unit: "MB", Target: 50}
 		benchreport.Record(b, row, []float64{heapGrowth(func() { readEverybody(b, k.Server, k.app) })}, "")
 	})
-	compare(b, benchreport.AtLeast(0.7, "ldap-everybody", "reading everybody in pages", "slapd"),
+	compare(b, benchreport.AtLeast(0.7, "ldap-everybody", "entries per second in a paged LDAP search that returns all 100,000 users", "OpenLDAP"),
 		func(b *testing.B) float64 { return readEverybody(b, k.Server, k.app) }, func(b *testing.B) float64 { return readEverybody(b, slapd, k.app) })
 	small := startKeystone(b, *people/10)
-	compare(b, benchreport.AtLeast(0.9, "ldap-search-large", "LDAP searches among 100,000 people", "10,000"),
+	compare(b, benchreport.AtLeast(0.9, "ldap-search-large", "rate of LDAP searches among 100,000 users", "Keystone with 10,000 users"),
 		ours.rate, searches(small.Server, small.app, *people/10).rate)
 }
 

@@ -41,7 +41,7 @@ func compareMemory(other *testbed) func(context.Context, *testbed) ([]float64, s
 		for _, megabytes := range ours {
 			ratios = append(ratios, megabytes/usual)
 		}
-		return ratios, fmt.Sprintf("%.1f and %.1f MB", bench.SpreadOf(ours).Median, usual), nil
+		return ratios, fmt.Sprintf("%.1f MB (baseline: %.1f)", bench.SpreadOf(ours).Median, usual), nil
 	}
 }
 
@@ -60,7 +60,7 @@ func comparePasskeys(other *testbed) func(context.Context, *testbed) ([]float64,
 			})
 		}
 		ratios, a, b, err := l.pairs(ctx, sides[0], sides[1])
-		return ratios, fmt.Sprintf("%.2f and %.2f ms of processor time each", 1000/a.Median, 1000/b.Median), err
+		return ratios, fmt.Sprintf("%.2f ms of processor time per sign-in (baseline: %.2f)", 1000/a.Median, 1000/b.Median), err
 	}
 }
 
@@ -111,9 +111,9 @@ func comparisons(other *testbed) []measurement {
 	}
 	as := func(*bench.Plan) {}
 	return []measurement{
-		{Row{Name: "memory", What: "memory of an idle node with every optional listener off", Against: otherBuild, Unit: "×", Target: mostMemory}, compareMemory(other)},
+		{Row{Name: "memory", What: "memory of an idle node, with LDAP, RADIUS and other optional listeners turned off", Against: otherBuild, Unit: "×", Target: mostMemory}, compareMemory(other)},
 		// Before any heavy load, because its rounds are so short that they would count the work that the load has left behind.
-		{rate("passkey", "sign-ins by passkey in the same processor time", leastRateOfWrite), comparePasskeys(other)},
+		{rate("passkey", "passkey sign-ins per second of processor time", leastRateOfWrite), comparePasskeys(other)},
 		compare("introspect", "introspection, 10,000 tokens, Basic", "introspect", leastRate, 1, as),
 		compare("introspect-bearer", "introspection, 10,000 tokens, bearer", "introspect", leastRate, 1, func(p *bench.Plan) { p.Bearer = true }),
 		compare("forward-auth", "/auth/verify, 10,000 tokens", forwardAuth, leastRate, 1, as),

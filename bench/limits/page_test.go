@@ -20,7 +20,7 @@ import (
 const (
 	performancePage = "../../docs/performance.md"
 	figuresFile     = "testdata/figures.json"
-	tableHead       = "| row | what | against | measured on | median | range | target | verdict | absolute |\n|---|---|---|---|---|---|---|---|---|\n"
+	tableHead       = "| row | what is measured | baseline | measured release | median | range | target | verdict | details |\n|---|---|---|---|---|---|---|---|---|\n"
 )
 
 var (
@@ -166,6 +166,7 @@ func tableLines(rows []Row, ofBuilds bool) string {
 		if r.comparesBuilds() != ofBuilds {
 			continue
 		}
+		r = inPageWords(r)
 		median, spread, verdict := "–", "–", "–"
 		if r.Release != "" {
 			median, spread = withUnit(formatFigure(r.Figure.Median, r.Unit), r.Unit), formatRange(r.Figure, r.Unit)

@@ -60,7 +60,7 @@ func measureProfileChange(ctx context.Context, f *fleet, rows map[string]outcome
 		}
 		slowest = max(slowest, time.Since(begun))
 	}
-	rows[siteProfile] = outcome{answered, fmt.Sprintf("all sites have reported a removal after %.1f s", slowest.Seconds())}
+	rows[siteProfile] = outcome{answered, fmt.Sprintf("all sites confirmed the removal of an application within %.1f s", slowest.Seconds())}
 	return nil
 }
 

@@ -187,13 +187,13 @@ func BenchmarkRADIUS(b *testing.B) {
 			benchreport.Record(b, row, ratios, fmt.Sprintf(format, bench.SpreadOf(ours).Median, bench.SpreadOf(theirs).Median))
 		})
 	}
-	compare(benchreport.AtLeast(1, "radius-pap", "repeated PAP requests with a device password", "FreeRADIUS with a users file"), "%.0f and %.0f a second", server.papRate)
-	compare(limits.Row{Name: "radius-peap", What: "processor time of a PEAP sign-in", Against: "FreeRADIUS", Unit: "×", Target: 1}, "%.2f and %.2f ms", server.peapTime)
+	compare(benchreport.AtLeast(1, "radius-pap", "rate of repeated RADIUS PAP requests with a device password", "FreeRADIUS with the password in a text file"), "%.0f per second (baseline: %.0f)", server.papRate)
+	compare(limits.Row{Name: "radius-peap", What: "processor time of a RADIUS sign-in with PEAP", Against: "FreeRADIUS", Unit: "×", Target: 1}, "%.2f ms (baseline: %.2f)", server.peapTime)
 	b.Run("radius-abandoned", func(b *testing.B) {
 		device.T = b
 		before := memoryInUse()
 		keystone.abandon(device)
-		row := limits.Row{Name: "radius-abandoned", What: "more memory after 100,000 abandoned conversations", Unit: "MB", Target: 50}
+		row := limits.Row{Name: "radius-abandoned", What: "extra memory after 100,000 unfinished RADIUS (EAP) sign-ins", Unit: "MB", Target: 50}
 		benchreport.Record(b, row, []float64{(memoryInUse() - before) / 1e6}, "")
 	})
 }
