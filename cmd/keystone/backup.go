@@ -154,7 +154,7 @@ For the check, the command unpacks the backup into the folder TMPDIR. Only you c
 		}
 		scratch, err := os.MkdirTemp("", "keystone-verify-*")
 		if err != nil {
-			return fmt.Errorf("the backup cannot be unpacked: %w: set TMPDIR to a folder that has room", err)
+			return fmt.Errorf("the backup cannot be unpacked (%w). Set TMPDIR to a folder that has room", err)
 		}
 		defer func() { _ = os.RemoveAll(scratch) }()
 		report, err := backup.Verify(args[0], keys, scratch, secrets...)
@@ -287,8 +287,8 @@ mistake.
 Make sure that no node of the old cluster starts again. Otherwise two separate clusters run with the same cluster ID.
 
 With --force-new-cluster the cluster gets a new ID. You need this flag if the backup was made with another cluster
-secret. If you give no secret, a new one is created. Keystone cannot check who made such a backup, so restore only
-backups that you trust.`,
+secret. If you give no cluster secret, the command creates a new secret. Without the original secret, Keystone cannot
+check who made the backup, so restore only backups that you trust.`,
 		Example: `  keystone restore monday.ksb --identity ./identity --name a --cluster 10.0.0.7:7400 --data /var/lib/keystone
   keystone restore monday.ksb --passphrase-file ./passphrase --force-new-cluster --data ./copy-of-production`,
 		Args: cobra.ExactArgs(1),

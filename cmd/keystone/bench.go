@@ -49,9 +49,9 @@ Rate limits would distort the results. --exempt turns them off for the accounts 
 need the scope admin:cluster. The audit log records its use.
 
 Without --rate, each connection sends its next request as soon as it has an answer (closed loop). This finds the highest
-throughput. With --rate, requests are scheduled at fixed times (open loop), and latency counts from the scheduled time
-even if a request is sent late. This is the latency that independent callers see. With --p99, the command searches
-for the highest rate that stays within that latency, in up to 15 more rounds.`
+throughput. With --rate, requests are scheduled at fixed times (open loop). Latency is then measured from the scheduled
+time, even if a request is sent late. This is the latency that independent callers see. --p99 sets a limit for the 99th
+percentile of the latency. The command then runs up to 15 more rounds to find the highest rate within that limit.`
 	return cmd
 }
 
@@ -99,8 +99,8 @@ func (o *benchOptions) flags(cmd *cobra.Command, s bench.Scenario) {
 	f.BoolVar(&o.json, "json", false, "print the report as JSON, for scripts")
 	f.StringVar(&o.tokens, "tokens", "10000", "number of distinct tokens to introspect")
 	f.StringVar(&o.users, "users", "16", "number of users to create")
-	f.StringVar(&o.mix, "mix", "valid=90,revoked=5,expired=0,garbage=5", "mix of tokens to introspect; expired tokens take a minute to prepare")
-	f.StringVar(&o.auth, "auth", "basic", "how introspection requests authenticate: basic or bearer")
+	f.StringVar(&o.mix, "mix", "valid=90,revoked=5,expired=0,garbage=5", "kinds of tokens to introspect, each with its share. Preparing expired tokens takes a minute")
+	f.StringVar(&o.auth, "auth", "basic", "how introspection requests authenticate: \"basic\" or \"bearer\"")
 	if s.Name == "failover" {
 		f.StringVar(&o.kill, "kill", "", "process ID of a node on this machine. The command kills that node after one third of the first round (default: you kill a node yourself)")
 	}
@@ -139,7 +139,7 @@ func (o *benchOptions) read(cmd *cobra.Command) (err error) {
 		return err
 	}
 	if o.auth != "basic" && o.auth != "bearer" {
-		return errors.New("--auth must be basic or bearer")
+		return errors.New("--auth must be \"basic\" or \"bearer\"")
 	}
 	o.plan.Bearer = o.auth == "bearer"
 	if o.site.TokenURL == "" && o.site.IntrospectURL == "" {

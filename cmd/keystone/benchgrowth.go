@@ -33,7 +33,7 @@ measures writes with more and more concurrent requests. Creating a million users
 	f.StringVar(&most, "most", "1000000", "maximum number of tokens and users")
 	f.StringVar(&rounds, "rounds", "1", "number of measurements for each point of a chart")
 	f.DurationVar(&o.Duration, "duration", 3*time.Second, "length of each measurement")
-	f.StringVar(&report, "report", "", "folder for growth.json and a chart of each curve")
+	f.StringVar(&report, "report", "", "folder in which to save the results (growth.json) and the charts")
 	cli.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if o.Rounds, err = cli.WholeNumber("rounds", rounds, 1, 100); err != nil {

@@ -67,7 +67,7 @@ With --against, the command compares this build of Keystone with another build, 
 			return errors.New("--duration must be a time from 100ms to 1h")
 		}
 		if o.Soak < 10*time.Second || o.Soak > 23*time.Hour || o.SoakRate < 1 {
-			return errors.New("--soak must be a time from 10s to 23h, and --soak-rate at least 1")
+			return errors.New("--soak must be a time from 10s to 23h, and --soak-rate must be at least 1")
 		}
 		if o.Program, err = os.Executable(); err != nil {
 			return err

@@ -79,9 +79,9 @@ func clusterTransferCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "transfer [NAME]",
 		Short: "Make another node the leader",
-		Long: `Makes the named node the leader. If you name no node, any other voter becomes the leader. During the transfer, the
-cluster keeps answering requests, but writes are delayed by a few milliseconds. When you stop the leader, it passes the
-leadership to another node automatically.`,
+		Long: `Makes the given node the leader. If you give no node, one of the other voters becomes the leader. During the transfer,
+the cluster keeps answering requests, but writes are delayed by a few milliseconds. When you stop the leader, it passes
+the leadership to another node automatically.`,
 		Example: `  keystone cluster transfer
   keystone cluster transfer b`,
 		Args: cobra.MaximumNArgs(1),

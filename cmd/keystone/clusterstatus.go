@@ -51,8 +51,8 @@ func clusterRevokeAllCommand() *cobra.Command {
 		Aliases: []string{"invalidate-all"},
 		Short:   "Revoke every token and session in the cluster",
 		Long: `Revokes every token, session and emailed link on all nodes, and replaces the signing keys. Everybody has to sign in
-again. Use this command if tokens or keys may have been stolen and you don't know which ones. You don't need it after
-restoring a backup, because a restore already revokes everything.`,
+again. Use this command if you suspect a theft, but don't know which tokens or keys were stolen. You don't need the
+command after restoring a backup, because a restore already revokes everything.`,
 		Example: `  keystone cluster revoke-all --reason "a node was stolen" --yes`,
 		Args:    cobra.NoArgs,
 	}))
@@ -72,7 +72,7 @@ restoring a backup, because a restore already revokes everything.`,
 			if err != nil {
 				return fmt.Errorf("nothing was revoked: %w", err)
 			}
-			if cli.Summarize(cmd, "Revoked all tokens and sessions, and replaced the signing keys. The cluster now refuses every token that was issued earlier (new token epoch: %d).", e.Number) {
+			if cli.Summarize(cmd, "Revoked all tokens and sessions, and replaced the signing keys. The cluster now refuses every token that was issued earlier. New tokens belong to a new generation (epoch %d).", e.Number) {
 				return nil
 			}
 			return cli.Present(cmd, e, table.Row{"epoch", "begun", "reason"}, []table.Row{{e.Number, e.RaisedAt, e.Reason}})
@@ -92,7 +92,7 @@ func printStatus(cmd *cobra.Command, status api.Cluster) error {
 		if e := status.Epoch; e != nil {
 			fmt.Fprintf(out, cli.Wording(out,
 				"epoch %d since %s: %s\n",
-				"All earlier tokens were revoked when epoch %d began at %s. Reason: %s\n"), e.Number, e.RaisedAt.Format("2006-01-02 15:04:05 MST"), e.Reason)
+				"The current generation of tokens (epoch %d) began at %s. All earlier tokens were revoked. Reason: %s\n"), e.Number, e.RaisedAt.Format("2006-01-02 15:04:05 MST"), e.Reason)
 		}
 		if status.Stale {
 			fmt.Fprintln(out, cli.Wording(out,
@@ -109,7 +109,9 @@ func printStatus(cmd *cobra.Command, status api.Cluster) error {
 				fmt.Fprintf(out, "%s: %s\n", n.Name, n.Trouble)
 			}
 			if len(n.DamagedCopies) > 0 {
-				fmt.Fprintf(out, "%s found damaged data: check its disk. When all nodes are ready, delete %s from its data folder.\n", n.Name, strings.Join(n.DamagedCopies, ", "))
+				fmt.Fprintf(out, cli.Wording(out,
+					"%s found damaged data: check its disk. When all nodes are ready, delete %s from its data folder.\n",
+					"The node %s found damaged data. Check that node's disk. When all nodes are ready, delete %s from that node's data folder.\n"), n.Name, strings.Join(n.DamagedCopies, ", "))
 			}
 		}
 		if status.Mixed {
@@ -141,10 +143,10 @@ func tellCallers(cmd *cobra.Command, nodes []api.Node) {
 			fmt.Fprintf(cmd.OutOrStdout(), "Services that cache token checks from the node %s: %d\n", n.Name, n.Callers)
 		}
 		for _, slow := range n.SlowCallers {
-			fmt.Fprintf(cmd.OutOrStdout(), "The service %s (client %s, address %s) has delayed revocations on the node %s. Revocations that the service confirmed late: %d.",
+			fmt.Fprintf(cmd.OutOrStdout(), "The service %s (client %s, address %s) caches token checks, and made the node %s wait during revocations. Number of revocations that the service confirmed late: %d.",
 				slow.Caller, slow.ClientID, slow.Address, n.Name, slow.Late)
 			if slow.Paused {
-				fmt.Fprint(cmd.OutOrStdout(), " The service is not allowed to cache token checks for one minute.")
+				fmt.Fprint(cmd.OutOrStdout(), " As a result, the service must stop caching token checks for one minute.")
 			}
 			fmt.Fprintln(cmd.OutOrStdout())
 		}
@@ -154,7 +156,7 @@ func tellCallers(cmd *cobra.Command, nodes []api.Node) {
 // tellHeldVersion says which nodes hold the upgrade back, and how to go on.
 func tellHeldVersion(cmd *cobra.Command, status api.Cluster) {
 	if status.Held {
-		fmt.Fprintf(cmd.OutOrStdout(), "The upgrade is held at command version %d, because KEYSTONE_HOLD_COMMAND_VERSION is set on %s. "+
+		fmt.Fprintf(cmd.OutOrStdout(), "The upgrade is not finished. The cluster stays at command version %d (the format of replicated changes), because KEYSTONE_HOLD_COMMAND_VERSION is set on %s. "+
 			"You can still go back to the previous release, but the new features are off. To turn them on, run keystone upgrade finish.\n",
 			status.Commands, strings.Join(status.HoldingNodes(), ", "))
 	}

@@ -15,7 +15,7 @@ const databaseVariable = "DATABASE_URL"
 
 // databaseFlag gives a command the flag that names a database.
 func databaseFlag(cmd *cobra.Command, name, what string) *cobra.Command {
-	cmd.Flags().String(name, "", what+", as postgres://user@host:5432/name (default: "+databaseVariable+", or the file that "+databaseVariable+"_FILE names)")
+	cmd.Flags().String(name, "", what+", as a URL such as postgres://user@host:5432/name (default: "+databaseVariable+", or the file whose path is in "+databaseVariable+"_FILE)")
 	return cmd
 }
 

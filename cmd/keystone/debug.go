@@ -35,14 +35,14 @@ only on the node's own machine, and it works even if the cluster has no leader.`
 	}
 	config.AddFlags(cmd.Flags(), "config", "data")
 	cmd.Flags().DurationVar(&duration, "duration", 10*time.Second, "length of a CPU profile, from 100ms to 10m")
-	cmd.Flags().StringVar(&output, "output", "", "file to write, which must not exist (default: keystone-KIND-TIME.pprof)")
+	cmd.Flags().StringVar(&output, "output", "", "new file to write; an existing file is never replaced (default: keystone-KIND-TIME.pprof)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		kind := "cpu"
 		if len(args) > 0 {
 			kind = args[0]
 		}
 		if cobra.OnlyValidArgs(cmd, args) != nil {
-			return errors.New("the kind of profile must be cpu, heap or goroutine")
+			return errors.New("the kind of profile must be \"cpu\", \"heap\" or \"goroutine\"")
 		}
 		return saveProfile(cmd, kind, duration, cmp.Or(output, fmt.Sprintf("keystone-%s-%s.pprof", kind, time.Now().UTC().Format("20060102-150405"))))
 	}
@@ -57,7 +57,7 @@ func saveProfile(cmd *cobra.Command, kind string, duration time.Duration, path s
 	defer c.Close()
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600) // first, so that nobody waits in vain
 	if err != nil {
-		return fmt.Errorf("the profile cannot be saved: %w: name another file with --output", err)
+		return fmt.Errorf("the profile cannot be saved (%w). Choose another file with --output", err)
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), max(duration, 0)+operator.AskTimeout)
 	defer cancel()

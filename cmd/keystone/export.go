@@ -33,9 +33,10 @@ func exportCommand() *cobra.Command {
 		Use:   "export",
 		Short: "Export everything to a PostgreSQL database",
 		Long: `Writes a consistent copy of the cluster's data into a PostgreSQL database (14 or newer). The command creates the tables
-users, roles, scopes, service_clients, user_sessions and refresh_tokens, and the join tables between them. The manual
-describes these tables. The table refresh_tokens contains only tokens that your previous system issued and that are
-still valid. Other data, such as the audit log, goes into tables whose names begin with "keystone_".
+users, roles, scopes, service_clients, user_sessions and refresh_tokens, and the join tables between them. The page
+"PostgreSQL schema" in the documentation describes these tables. The table refresh_tokens contains only tokens that
+your previous system issued and that are still valid. Other data, such as the audit log, goes into tables whose names
+begin with "keystone_".
 The command "keystone import" reads users, roles, scopes and clients from both sets of tables.
 
 If the database already contains an export, only the differences are written. Rows that did not come from an export are
@@ -54,8 +55,8 @@ deletes the table. You can use this flag only on the machine of a node, and the 
 --second-factors exports the same secrets, and also passkeys, hashed recovery codes, and email and SMS factors. The flag
 --connected-accounts exports the accounts that people have at identity providers.
 
-With --follow the command keeps running and writes every later change. The free space in the folder TMPDIR must be about
-the size of the node's state file, or twice that size with --follow.`,
+With --follow the command keeps running and writes every later change. The folder TMPDIR needs about as much free space
+as the node's database (the state file). With --follow, it needs twice as much.`,
 		Example: `  keystone export --to postgres://keystone@db.example.org/reports
   DATABASE_URL_FILE=/run/secrets/database keystone export --follow --every 1m`,
 		Args: cobra.NoArgs,
@@ -75,7 +76,7 @@ the size of the node's state file, or twice that size with --follow.`,
 		}
 		if o.apps || o.factors {
 			if elsewhere, _ := cmd.Flags().GetString("url"); elsewhere != "" || o.follow {
-				return errors.New("--authenticator-apps and --second-factors cannot be used with --url or --follow: run the export once, on the machine of a node")
+				return errors.New("--authenticator-apps and --second-factors cannot be used with --url or --follow: run the export on a node's machine, without --url and --follow")
 			}
 			fmt.Fprintln(cmd.ErrOrStderr(), "warning: the table authenticator_apps will contain secrets in plain text: delete the table as soon as the other system has imported the secrets")
 		}

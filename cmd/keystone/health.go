@@ -28,7 +28,7 @@ func healthCommand() *cobra.Command {
 	}
 	config.AddFlags(cmd.Flags(), "data")
 	cmd.Flags().StringVar(&url, "url", "", "URL of the node to ask; needs no token (default: the node on this machine)")
-	cmd.Flags().DurationVar(&wait, "wait", 0, "keep trying for this long until the node is ready, for example after a restart")
+	cmd.Flags().DurationVar(&wait, "wait", 0, "maximum time to wait for the node to become ready, for example after a restart")
 	operator.CAFlag(cmd)
 	check := func() error {
 		ask := func(ctx context.Context, c *client.Client) error {

@@ -36,8 +36,8 @@ func importCommand() *cobra.Command {
 first shows which tables and columns it uses. It never changes the database.
 
 You can also pass a file to --from: CSV, LDIF, htpasswd, a Keycloak realm export or an Auth0 export. Keystone detects
-the format. An import from a file never deletes users. It updates an existing user only if an earlier import with the
-same --name created that user.
+the format. An import from a file never deletes users. It updates only users that were created by an earlier import with
+the same --name.
 
 You can run the command again at any time, from any machine. An interrupted import continues where it stopped. After a
 complete import, the next run imports only the data that has changed in the source. Changes that you made in Keystone
@@ -58,9 +58,9 @@ If some rows cannot be imported, the command reports them and imports the rest.`
 	f.BoolVar(&run.o.Sessions, "sessions", false, "also import the refresh tokens that are still valid; use this if the cluster accepts tokens from your previous system")
 	f.BoolVar(&run.o.RateLimits, "rate-limits", false, rateLimitsUsage)
 	f.BoolVar(&run.o.Restart, "restart", false, "start from the beginning, even if an earlier run was interrupted")
-	f.StringVar(&run.o.OnConflict, "on-conflict", api.ConflictSkip, "what to do if a username, email address or client_id is already in use: skip, rename or fail")
-	f.StringVar(&run.o.Name, "name", "", "name of the import, under which the cluster stores its progress (default: derived from the database or the file name)")
-	f.StringVar(&batch, "batch", "1000", "rows in each request, 1 to 2000")
+	f.StringVar(&run.o.OnConflict, "on-conflict", api.ConflictSkip, "what to do if a username, email address or client_id is already in use: \"skip\", \"rename\" or \"fail\"")
+	f.StringVar(&run.o.Name, "name", "", "name of the import. The cluster stores the import's progress under this name (default: derived from the database or the file name)")
+	f.StringVar(&batch, "batch", "1000", "number of rows to send in each request, from 1 to 2000")
 	f.StringVar(&run.notes, "report", "", "file to which notes about individual rows are appended, as JSON lines")
 	run.file.addFlags(f)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
@@ -68,7 +68,7 @@ If some rows cannot be imported, the command reports them and imports the rest.`
 			return err
 		}
 		if !slices.Contains([]string{api.ConflictSkip, api.ConflictRename, api.ConflictFail}, run.o.OnConflict) {
-			return errors.New("--on-conflict must be skip, rename or fail")
+			return errors.New("--on-conflict must be \"skip\", \"rename\" or \"fail\"")
 		}
 		return run.do(cmd)
 	}
@@ -220,9 +220,9 @@ func importMappingCommand() *cobra.Command {
 	cmd := sourceFlags(&cobra.Command{
 		Use:   "mapping",
 		Short: "Print a mapping file for a database with different table or column names",
-		Long: `Reads the table and column names of a database and prints a file for keystone import --mapping. If a name already
-matches the schema in the manual, it needs no mapping, so its line is commented out. For each other name, the file
-suggests the most likely column.`,
+		Long: `Reads the table and column names of a database and prints a file for keystone import --mapping. Lines are commented out
+for the names that already match the page "PostgreSQL schema" in the documentation. For each of the other names, the
+file suggests the most likely column.`,
 		Example: `  DATABASE_URL=postgres://app@db.example.org/app keystone import mapping > mapping.yaml
   keystone import mapping --from postgres://app@db.example.org/app --schema auth`,
 		Args: cobra.NoArgs,
@@ -246,8 +246,8 @@ func importTestLoginCommand() *cobra.Command {
 	cmd := sourceFlags(operator.Command(&cobra.Command{
 		Use:   "test-login",
 		Short: "Sign in as one user, to check that the imported password works",
-		Long: `Signs a user in as an application would, and then ends the session. If you also name the source database, the command
-prints the format of the user's password hash in that database. At a user's first sign-in, Keystone replaces the
+		Long: `Signs a user in as an application would, and then ends the session. If you also pass the source database to --from, the
+command prints the format of the user's password hash in that database. At a user's first sign-in, Keystone replaces the
 imported hash with a hash in its own format.`,
 		Example: `  keystone import test-login --username ada --password-file ./password
   DATABASE_URL=postgres://app@db.example.org/app keystone import test-login --username ada --password-file - < password`,

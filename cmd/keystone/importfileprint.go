@@ -62,7 +62,7 @@ func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
 	if r.WithoutPassword > 0 {
 		fmt.Fprintf(out, cli.Wording(out,
 			"People without a password in the file: %d. --invite FILE writes links for those who have none here.\n",
-			"People who have no usable password in the file: %d. To create invitation links for people who have no password in Keystone either, add --invite FILE.\n"), r.WithoutPassword)
+			"People who have no usable password in the file: %d. To create invitation links for them, add --invite FILE. People who already have a password in Keystone get no link.\n"), r.WithoutPassword)
 	}
 	switch {
 	case r.EarlierImport != "":
@@ -73,7 +73,7 @@ func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
 		fmt.Fprintln(out, cli.Wording(out,
 			"If these people came with another file, update them under the --name of that import.",
 			"Some names in the file are already in use. If an earlier import created these people, pass the name of that import to --name to update them."))
-		fmt.Fprintln(out, "If the people in the file are not the same people as the existing users, add --on-conflict rename.")
+		fmt.Fprintln(out, "If the file contains different people who happen to have the same names as existing users, add --on-conflict rename.")
 	}
 	if r.Resumed {
 		fmt.Fprintln(out, cli.Wording(out,

@@ -51,16 +51,17 @@ func initCommand() *cobra.Command {
 		Long: `Creates the configuration and the cluster secret of this machine, and prints what to do next. Existing files are
 never overwritten.
 
-Without --join, this command creates a new cluster, and prints a command line to run on the other machines. That line
-contains the cluster secret. The line passes the secret on standard input, so that the secret does not appear in the
-list of processes. The printed line starts with a space, so most shells don't save the line in their history.
+Without --join, this command creates a new cluster, and prints a command line to run on the other machines. The printed
+line contains the cluster secret, and passes the secret on standard input to keep it out of the list of processes. The
+line starts with a space, so most shells don't save it in their history.
 
 With --join, you can also give the secret in KEYSTONE_SECRET or KEYSTONE_SECRET_FILE. If you give no secret, the command
 asks for it at a terminal.
 
-By default, the node is named after the machine, and its API answers on this machine only. The command detects the
-address at which the other nodes can reach this node. The command normally creates the files in the current folder. If
-you are root and the folder /etc/keystone exists, it creates the files where the systemd service expects them.`,
+By default, the node is named after the machine, and only programs on this machine can reach its API. The command
+detects the address at which the other nodes can reach this node. The command normally creates the files in the current
+folder. If you are root and the folder /etc/keystone exists, the command uses the paths that the systemd service
+expects.`,
 		Example: `  keystone init
   keystone init --public-url https://auth.example.com
   keystone init --name a --cluster 10.0.0.7:7400 --http 10.0.0.7:8000 --tls-cert tls.crt --tls-key tls.key
@@ -125,9 +126,9 @@ func (s *firstSteps) places(*cobra.Command) (err error) {
 	}
 	s.secretFile = filepath.Join(folder, "cluster-secret")
 	if _, err := os.Lstat(s.config); err == nil {
-		return fmt.Errorf("%s already exists: start the node with that file, or name another file with --config; nothing was changed", s.config)
+		return fmt.Errorf("%s already exists: start the node with that file, or choose another file with --config; nothing was changed", s.config)
 	} else if !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%s cannot be created: %w: name another file with --config", s.config, err)
+		return fmt.Errorf("%s cannot be created (%w). Choose another file with --config", s.config, err)
 	}
 	return nil
 }
@@ -186,7 +187,7 @@ func (s *firstSteps) identity(*cobra.Command) error {
 	alone := len(s.join) == 0
 	s.join = slices.DeleteFunc(s.join, func(address string) bool { return address == s.cluster }) // it may take a lost node's place
 	if len(s.join) == 0 && !alone {
-		return fmt.Errorf("the only address in --join is %s, which is this node's own address: add another node to --join, or change this node's address with --cluster", s.cluster)
+		return fmt.Errorf("--join lists only this node's own address, %s: add the address of another node to --join, or change this node's address with --cluster", s.cluster)
 	}
 	return nil
 }
@@ -221,7 +222,7 @@ func (s *firstSteps) secret(cmd *cobra.Command) error {
 	case err == nil:
 		given, s.keep = string(kept), true
 	case !errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("the cluster secret cannot be read: %w: run this command as the user that owns the file", err)
+		return fmt.Errorf("the cluster secret cannot be read (%w). Run this command as the user that owns the file", err)
 	case given == "" && len(s.join) == 0:
 		given = secret.NewClusterSecret().Reveal()
 	case given == "":
@@ -229,7 +230,7 @@ func (s *firstSteps) secret(cmd *cobra.Command) error {
 	}
 	current, others, err := secret.ParseClusterSecrets(given)
 	if err != nil {
-		return fmt.Errorf("%w; to see the secret, run keystone cluster join-command on a node of the cluster", err)
+		return fmt.Errorf("%w. To see the secret, run \"keystone cluster join-command\" on a node of the cluster", err)
 	}
 	s.secrets = append([]secret.ClusterSecret{current}, others...)
 	return nil
@@ -308,7 +309,7 @@ func (s *firstSteps) make(*cobra.Command) (err error) {
 	}()
 	if !s.keep {
 		if err := newFile(s.secretFile, 0o600, s.revealed()); err != nil {
-			return fmt.Errorf("the file of the cluster secret cannot be created: %w: choose another folder with --config", err)
+			return fmt.Errorf("the file of the cluster secret cannot be created (%w). Choose another folder with --config", err)
 		}
 		undo = append(undo, func() { _ = os.Remove(s.secretFile) })
 	}
@@ -320,7 +321,7 @@ func (s *firstSteps) make(*cobra.Command) (err error) {
 		undo = append(undo, back)
 	}
 	if err := newFile(s.config, 0o644, s.yaml()); err != nil {
-		return fmt.Errorf("the configuration cannot be created: %w: choose another file with --config", err)
+		return fmt.Errorf("the configuration cannot be created (%w). Choose another file with --config", err)
 	}
 	return nil
 }

@@ -17,11 +17,11 @@ import (
 
 // yaml is the configuration file. A test checks that the lines which are commented out are valid too.
 func (s *firstSteps) yaml() string {
-	join, why := s.join, "Nodes of the cluster to contact if the data folder is empty."
+	join, why := s.join, "The nodes that this node contacts if its data folder is empty."
 	if len(join) == 0 {
 		join = []string{s.cluster}
-		why = `Nodes of the cluster to contact if the data folder is empty. After you create the other nodes, add their addresses here.
-# If this node later loses its data, it can then rejoin the cluster instead of starting a new cluster.`
+		why = `The nodes that this node contacts if its data folder is empty. After you create the other nodes, add their addresses here.
+# With these addresses, this node can rejoin the cluster after losing its data, instead of starting a new cluster.`
 	}
 	return fmt.Sprintf(`# Configuration of this Keystone node, created by keystone init. "keystone help environment" lists all settings, and
 # "keystone config check --config FILE" checks this file.
@@ -67,8 +67,8 @@ func (s *firstSteps) yamlShared() string {
 	return `# The cluster starts with these settings. Later, change them with "keystone settings set".
 # The URL at which browsers and services reach the cluster. It is also the issuer of the tokens.
 ` + url + `
-# Who can create an account: open (everybody), verified (everybody) or off (only administrators).
-# With verified, people must confirm their email address before they first sign in.
+# Who can create an account: "open" (everybody), "verified" (everybody) or "off" (only administrators).
+# With "verified", people must confirm their email address before they first sign in.
 keystone_registration: "off"
 `
 }
@@ -107,7 +107,7 @@ func (s *firstSteps) tell(out io.Writer) {
 	}
 	fmt.Fprintf(out, cli.Wording(out,
 		"On each other machine, paste this line, and then start the node there as it says. It holds the cluster secret,\nand begins with a space, which keeps it out of the history of most shells:\n\n%s\n\n",
-		"To add more nodes, run the command below on each of the other machines. It prints how to start the node there.\nThe command contains the cluster secret. Copy the leading space too, so that most shells do not save the command\nin their history:\n\n%s\n\n"),
+		"To add more nodes, run the command below on each of the other machines. Then follow the instructions that it prints.\nThe command contains the cluster secret. Copy the leading space too, so that most shells do not save the command\nin their history:\n\n%s\n\n"),
 		joinLine(s.secrets, []string{s.cluster}, likewise(s.cluster, s.http, s.tls, s.insecure)))
 	fmt.Fprintf(out, "Create an administrator, and check the nodes:\n\n  keystone admin create%s --username ada --email ada@example.org\n  keystone cluster status%s\n", s.dataFlag(), s.dataFlag())
 	if s.url == "" {

@@ -64,7 +64,7 @@ func clusterSecretsOf(c config.Config) ([]secret.ClusterSecret, error) {
 	}
 	text, err := textfile.Read(node.SecretFile(c.Node.DataDir))
 	if err != nil {
-		return nil, fmt.Errorf("the cluster secret cannot be read: %w: name the node's configuration with --config, or set KEYSTONE_SECRET_FILE", err)
+		return nil, fmt.Errorf("the cluster secret cannot be read (%w). Pass the node's configuration file to --config, or set KEYSTONE_SECRET_FILE", err)
 	}
 	current, others, err := secret.ParseClusterSecrets(string(text))
 	return append([]secret.ClusterSecret{current}, others...), err

@@ -26,6 +26,6 @@ func printConsequences(cmd *cobra.Command, c backup.Consequences) {
 	fmt.Fprintln(out, "All access tokens are invalid, including service tokens. All signing keys were replaced, except for a shared HS256 key.")
 	fmt.Fprintln(out, "New entries in the audit log and the Raft log get much higher numbers than before, so that no number is used twice.")
 	if c.CommandsWere > 0 {
-		fmt.Fprintf(out, "The data was upgraded from command version %d to this release's version. Earlier releases can no longer open the data.\n", c.CommandsWere)
+		fmt.Fprintf(out, "The data was upgraded from an older format (command version %d) to the format of this release. Earlier releases can no longer open the data.\n", c.CommandsWere)
 	}
 }

@@ -42,7 +42,7 @@ func execute(ctx context.Context, root *cobra.Command, stdout, stderr io.Writer)
 func rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "keystone",
-		Short: "Sign in users and services, on one node or a cluster",
+		Short: "Run a sign-in server for users and services, on one node or a cluster",
 		Long: `Keystone is an authentication server: it signs users in, and issues and checks tokens.
 All nodes of a cluster answer all requests. No other database or cache is needed.
 

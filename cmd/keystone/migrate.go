@@ -29,9 +29,9 @@ func migrateUpCommand() *cobra.Command {
 	cmd := databaseFlag(cli.JSONFlag(&cobra.Command{
 		Use:   "up",
 		Short: "Apply the missing migrations",
-		Long: `Creates the tables that the manual describes. For all other data, it creates tables whose names begin with "keystone_".
-If a table already exists and has the columns that an export needs, Keystone uses that table unchanged. "keystone
-export" runs this command automatically.`,
+		Long: `Creates the tables that are described on the page "PostgreSQL schema" in the documentation. For all other data, the
+command creates tables whose names begin with "keystone_". If a table already exists and has the columns that an export
+needs, Keystone uses that table unchanged. "keystone export" runs this command automatically.`,
 		Example: `  keystone migrate up --to postgres://keystone@db.example.org/reports`,
 		Args:    cobra.NoArgs,
 	}), "to", "the database")

@@ -24,14 +24,14 @@ func clusterRecoverCommand() *cobra.Command {
 start a majority of the nodes again, do that instead.
 
 If several nodes are left, run the command with --inspect on each node. The output shows the term (election number) and
-the index of the node's last log entry. Recover the node with the highest term. If several nodes have that term, choose
-the node with the highest index. On the other nodes, move the data folders to another place, and start those nodes with
---join.
+the index of the node's last log entry. Run the recovery on the node with the highest term. If several nodes have that
+term, choose the node with the highest index. On each of the other nodes, move the data folder to another place, and
+then start the node with --join.
 
-The command uses all intact data that it finds in the data folder. It also looks for intact data in the folders named
-damaged-* and in a damaged log. If --inspect shows damage on any node, copy the data folders of the other nodes to this
-machine and pass each folder to the flag --with. If the state file is damaged, you can also pass a backup to that flag.
-The command then starts from the backup, and applies the later changes from the log.
+The command uses all intact data in the data folder, including the intact parts of a damaged log and of the folders
+named damaged-*. If --inspect shows damage on any node, copy the data folders of the other nodes to this machine and
+pass each folder to the flag --with. If the node's database (the state file) is damaged, you can also pass a backup to
+--with. The command then starts from the backup, and applies the later changes from the log.
 
 If a change was stored only on the lost nodes, that change is gone. The lost changes may include revocations. For this
 reason, all tokens, sessions and mailed links stop working, and the signing keys are replaced. The shared key for HS256,
@@ -39,9 +39,9 @@ if you use one, is not replaced. API keys are suspended until you resume them. T
 ended or suspended. The cluster gets a new ID. If a lost node starts again with its old data, the cluster refuses that
 node, and the node prints instructions.
 
-The command also repairs the effects of a wrong clock. Suppose that the cluster made changes while its clock was ahead.
-After you correct the clock, the cluster refuses requests. The command sets those future timestamps back to this
-machine's current time, so check this machine's clock first.
+The command also repairs the effects of a wrong clock. Changes that were made while the clock was ahead have timestamps
+in the future. Because of these timestamps, the cluster refuses requests after you correct the clock. The command resets
+the timestamps to this machine's current time, so check this machine's clock first.
 
 The old data is kept in a subfolder of the data folder. Protect that subfolder as carefully as the current data.`,
 		Example: `  keystone cluster recover --data /var/lib/keystone --inspect
@@ -87,7 +87,7 @@ The old data is kept in a subfolder of the data folder. Protect that subfolder a
 
 func warnOfClockRepair(cmd *cobra.Command, c backup.ClockRepair) {
 	if !c.ClockWas.IsZero() {
-		fmt.Fprintf(cmd.ErrOrStderr(), "The last change was dated %s, which is in the future. Keystone set future timestamps back to this machine's current time. It did not change the audit log or any date that a person entered.\n", c.ClockWas.Format(time.RFC3339))
+		fmt.Fprintf(cmd.ErrOrStderr(), "The last change was dated %s, which is in the future. Keystone has reset all future timestamps to this machine's current time. It did not change the audit log, or dates that people entered.\n", c.ClockWas.Format(time.RFC3339))
 	}
 }
 

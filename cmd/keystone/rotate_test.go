@@ -96,7 +96,7 @@ func TestRotateTheClusterSecret(t *testing.T) {
 	for _, n := range c.Nodes {
 		step("", n, "--use")
 	}
-	refused("does not use the first secret", c.Nodes[0], "--finish")
+	refused("has not yet switched to the first secret", c.Nodes[0], "--finish")
 	rolling()
 	testcluster.Poll(t, "nothing needs the old secret", func() error {
 		_, err := command(t, "", "secret", "rotate", "--finish", "--data", c.Nodes[0].Dir)

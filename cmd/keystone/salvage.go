@@ -53,9 +53,9 @@ func warnOfDamage(cmd *cobra.Command, s backup.Standing) {
 		}
 	}
 	if len(s.Missing) > 0 {
-		fmt.Fprintf(w, "The log entries %s are missing or damaged in every source. Another node or a backup may have these changes.\n", s.MissingText())
+		fmt.Fprintf(w, "The log entries %s are missing or damaged in every source. Another node or a backup may still contain these entries.\n", s.MissingText())
 	}
 	if s.LostEnd != nil {
-		fmt.Fprintf(w, "The last log entries, %s, are damaged. Another node may have these changes.\n", s.LostEnd)
+		fmt.Fprintf(w, "The last log entries, %s, are damaged. Another node may still have intact copies.\n", s.LostEnd)
 	}
 }

@@ -30,7 +30,7 @@ func secretGenerateCommand() *cobra.Command {
 				_, _ = rand.Read(key) // never fails
 				fmt.Fprintln(cmd.OutOrStdout(), "whsec_"+base64.StdEncoding.EncodeToString(key))
 			default:
-				return errors.New("name the kind of secret: client, radius or webhook")
+				return errors.New("the kind of secret must be \"client\", \"radius\" or \"webhook\"")
 			}
 			return nil
 		},

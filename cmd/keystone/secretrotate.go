@@ -38,8 +38,8 @@ func secretRotateCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rotate",
 		Short: "Rotate the cluster secret, step by step, while the cluster runs",
-		Long: `Replaces the cluster secret in three steps, without downtime. Run each step on every machine, and then restart the nodes
-one after the other. Wait until each node is ready before you restart the next.
+		Long: `Replaces the cluster secret in three steps, without downtime. Run each step on every machine. After each step, restart
+the nodes one after the other. Wait until each node is ready before you restart the next.
 
   1. keystone secret rotate            adds a new secret, and prints the command for the other machines
   2. keystone secret rotate --use      uses the new secret, and still accepts the old one
@@ -60,7 +60,7 @@ those backups.`,
 	}
 	config.AddFlags(cmd.Flags(), "config", "data")
 	cmd.Flags().StringVar(&x.file, "file", "", "file with the cluster secret (default: from the node's configuration)")
-	cmd.Flags().StringVar(&x.with, "with", "", "file with the new secret, or - for standard input (default: a new one is generated)")
+	cmd.Flags().StringVar(&x.with, "with", "", "file with the new secret, or - for standard input (default: generate a new secret)")
 	cmd.Flags().BoolVar(&x.makeUsed, "use", false, "step 2: start using the new secret")
 	cmd.Flags().BoolVar(&x.drop, "finish", false, "step 3: remove all secrets except the one in use")
 	cmd.MarkFlagsMutuallyExclusive("with", "use", "finish")
@@ -78,7 +78,7 @@ func (x *exchange) step(cmd *cobra.Command) error {
 	}
 	text, err := textfile.Read(x.file)
 	if err != nil {
-		return fmt.Errorf("the cluster secret cannot be read: %w: pass the secret's file to --file, and run this command as the user that owns the file", err)
+		return fmt.Errorf("the cluster secret cannot be read (%w). Pass the secret's file to --file, and run this command as the user that owns the file", err)
 	}
 	current, others, err := secret.ParseClusterSecrets(string(text))
 	if err != nil {
@@ -209,9 +209,9 @@ func (x *exchange) ready(status api.Cluster, counts, takes secret.ClusterSecret)
 		case n.State != "alive" || len(n.Secrets) == 0:
 			return fmt.Errorf("node %s does not report which secrets it uses: start the node, or remove it from the cluster if it is permanently lost; nothing was changed", n.Name)
 		case !slices.Contains(n.Secrets, takes.Fingerprint()):
-			return fmt.Errorf("node %s does not yet accept the secret that this step needs: run the previous step on that node's machine, and restart the node; nothing was changed", n.Name)
+			return fmt.Errorf("node %s does not yet accept the secret that this step needs: run the previous step of the rotation on that node's machine, and restart the node; nothing was changed", n.Name)
 		case !counts.IsZero() && n.Secrets[0] != counts.Fingerprint():
-			return fmt.Errorf("node %s does not use the first secret in %s yet: run the previous step on every machine and restart the nodes; nothing was changed", n.Name, x.file)
+			return fmt.Errorf("node %s has not yet switched to the first secret in the file %s: run \"keystone secret rotate --use\" on each machine where you have not run it yet, and restart the nodes; nothing was changed", n.Name, x.file)
 		}
 	}
 	return nil
@@ -223,7 +223,7 @@ func (x *exchange) write(held []secret.ClusterSecret) error {
 		lines.WriteString(s.Reveal() + "\n")
 	}
 	if err := node.WriteFile(x.file, []byte(lines.String())); err != nil {
-		return fmt.Errorf("the file of the cluster secret cannot be written: %w: run this command as the user that owns the file", err)
+		return fmt.Errorf("the file of the cluster secret cannot be written (%w). Run this command as the user that owns the file", err)
 	}
 	return nil
 }
@@ -248,7 +248,7 @@ func secretFileOf(cmd *cobra.Command) (string, error) {
 	}
 	path := node.SecretFile(folder)
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("there is no cluster secret at %s: name the node's configuration with --config, or the file with --file", path)
+		return "", fmt.Errorf("there is no cluster secret at %s: pass the node's configuration file to --config, or pass the secret's file to --file", path)
 	}
 	return path, nil
 }

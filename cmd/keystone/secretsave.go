@@ -27,7 +27,7 @@ existing secret instead of generating one.`,
   keystone secret save ./cluster-secret --from - < copy-of-the-secret`,
 		Args: cobra.ExactArgs(1),
 	}
-	cmd.Flags().StringVar(&from, "from", "", "file with the secret to save, or - for standard input (default: a new one is generated)")
+	cmd.Flags().StringVar(&from, "from", "", "file with the secret to save, or - for standard input (default: generate a new secret)")
 	cmd.Flags().BoolVar(&force, "force", false, "with --from: replace the secret that is already in the file")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		given := ""
@@ -39,7 +39,7 @@ existing secret instead of generating one.`,
 				return fmt.Errorf("--from: %w", err)
 			}
 		} else if force {
-			return errors.New("--force needs --from: to give a cluster a new secret, use keystone secret rotate")
+			return errors.New("--force works only together with --from. To give a cluster a new secret, run \"keystone secret rotate\"")
 		}
 		if !force {
 			held, err := holdsClusterSecret(args[0], given)
@@ -55,7 +55,7 @@ existing secret instead of generating one.`,
 			given = secret.NewClusterSecret().Reveal()
 		}
 		if err := node.WriteFile(args[0], []byte(given+"\n")); err != nil {
-			return fmt.Errorf("the cluster secret cannot be saved: %w: choose a folder that this user may write to", err)
+			return fmt.Errorf("the cluster secret cannot be saved (%w). Choose a folder that this user may write to", err)
 		}
 		fmt.Fprintf(cmd.OutOrStdout(), "Saved the cluster secret in %s. Keep a copy elsewhere: you need it to restore backups.\n", args[0])
 		return nil
@@ -76,7 +76,7 @@ func holdsClusterSecret(path, want string) (bool, error) {
 		return false, fmt.Errorf("%s: %w; nothing was changed", path, err)
 	}
 	if want != "" && strings.TrimSpace(want) != strings.TrimSpace(string(text)) {
-		return false, fmt.Errorf("%s already contains a different secret. To replace that secret, add --force. Don't replace it if any data or backup was encrypted with it", path)
+		return false, fmt.Errorf("%s already contains a different secret. Keep that secret if any data or backup was encrypted with it. Otherwise, add --force to replace it", path)
 	}
 	return true, nil
 }

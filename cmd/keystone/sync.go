@@ -34,19 +34,19 @@ the database. If the command is interrupted, run it again from any machine. It c
 
 If possible, the command uses logical replication. The database then needs wal_level = logical, a role with REPLICATION,
 and primary keys. The command creates a publication and a replication slot, reads all rows once, and then follows
-PostgreSQL's write-ahead log. If publishing a table would make PostgreSQL refuse updates to it, the command leaves that
-table out of the publication. A TRUNCATE statement is not copied, and stops the command with an error. If an unusually
-large part of a table was deleted (see --most-deleted), the command stops before it deletes those rows in Keystone. At a
+PostgreSQL's write-ahead log. PostgreSQL refuses updates to some tables when they are in a publication, so the command
+leaves those tables out. A TRUNCATE statement is not copied, and stops the command with an error. If an unusually large
+part of a table was deleted (see --most-deleted), the command stops before it deletes those rows in Keystone. At a
 terminal, it asks whether to continue.
 
 Without logical replication, the command polls the database. Every few seconds (--every), it reads the rows that have a
 new value in the column updated_at. At longer intervals (--full-every), it compares all rows, to find deleted rows and
 changed roles.
 
-A replication slot makes the database keep its log until Keystone has read the log, even when this command is not
-running. If the log gets larger than --max-slot-bytes, the command drops the slot and ends with an error, so that the
-disk does not fill up. A gigabyte holds a few million changed rows. When everybody has moved to Keystone, run keystone
-sync --drop.`,
+Because of the replication slot, the database keeps its write-ahead log until Keystone has read it. The log therefore
+grows while this command is not running. If the log gets larger than --max-slot-bytes, the command drops the slot and
+ends with an error, so that the disk does not fill up. A gigabyte holds a few million changed rows. When everybody has
+moved to Keystone, run keystone sync --drop.`,
 		Example: `  DATABASE_URL=postgres://app@db.example.org/app keystone sync
   keystone sync --from postgres://app@db.example.org/app --until-idle && keystone verify --from postgres://app@db.example.org/app
   keystone sync --method polling --every 10s --full-every 30m
@@ -77,21 +77,21 @@ type syncRun struct {
 func (r *syncRun) flags(cmd *cobra.Command) {
 	cmd.Flags().Lookup("url").Usage = "use the nodes at these addresses, comma-separated; needs a token in " + cli.TokenVariable + " or --token-file"
 	f := cli.JSONFlag(cmd).Flags()
-	f.StringVar(&r.s.Method, "method", importer.SyncAuto, "how to find changes: logical (logical replication), polling (by the column updated_at), or auto (logical if possible)")
+	f.StringVar(&r.s.Method, "method", importer.SyncAuto, "how to find changes: \"logical\" (logical replication), \"polling\" (by the column updated_at), or \"auto\" (logical replication if possible)")
 	f.StringVar(&r.s.Slot, "slot", "", "name of the PostgreSQL replication slot (default: keystone_NAME, where NAME is the name of the import)")
 	f.StringVar(&r.s.Publication, "publication", importer.DefaultPublication, "PostgreSQL publication to use. Any publication other than the default must already exist")
 	f.StringVar(&r.slotBytes, "max-slot-bytes", "1GiB", "maximum size of the write-ahead log that PostgreSQL keeps for the replication slot. Above this size, the command drops the slot and stops")
-	f.BoolVar(&r.s.UntilIdle, "until-idle", false, "stop when Keystone has all changes")
+	f.BoolVar(&r.s.UntilIdle, "until-idle", false, "stop as soon as Keystone has caught up with the database")
 	f.BoolVar(&r.drop, "drop", false, "remove the replication slot and the default publication from the database, and exit without importing")
 	f.StringVar(&r.every, "every", "5s", "with polling: time between requests for new rows")
 	f.StringVar(&r.full, "full-every", "10m", "with polling: time between full comparisons")
-	f.StringVar(&r.overlap, "overlap", "1m", "with polling: how far each poll overlaps the previous poll. This finds changes that were committed up to this long after their updated_at")
-	f.StringVar(&r.most, "most-deleted", "0", "maximum number of rows that may be deleted from one table at a time. Above this limit, the command stops. With 0, the limit is 10 % of the table's rows (at least 3, at most 100). For a table with more than 2000 rows, it is 5 %")
+	f.StringVar(&r.overlap, "overlap", "1m", "with polling: how far each poll overlaps the previous poll. A change is still found if its commit came at most this long after its updated_at")
+	f.StringVar(&r.most, "most-deleted", "0", "maximum number of rows to delete from one table at a time. If there are more, the command stops. With 0, the limit depends on the table's size. Up to 2000 rows, the limit is 10 % of the rows (at least 3, at most 100). For larger tables, the limit is 5 %")
 	f.BoolVar(&r.s.Sessions, "sessions", false, "also import the refresh tokens that are still valid; use this if the cluster accepts tokens from your previous system")
 	f.BoolVar(&r.s.RateLimits, "rate-limits", false, rateLimitsUsage)
-	f.StringVar(&r.s.OnConflict, "on-conflict", api.ConflictSkip, "what to do if a username, email address or client_id is already in use: skip, rename or fail")
+	f.StringVar(&r.s.OnConflict, "on-conflict", api.ConflictSkip, "what to do if a username, email address or client_id is already in use: \"skip\", \"rename\" or \"fail\"")
 	f.StringVar(&r.s.Name, "name", "", "name of the import, as for keystone import (default: derived from the database)")
-	f.StringVar(&r.batch, "batch", "1000", "rows in each request, 1 to 2000")
+	f.StringVar(&r.batch, "batch", "1000", "number of rows to send in each request, from 1 to 2000")
 	f.StringVar(&r.notes, "report", "", "file to which notes about individual rows are appended, as JSON lines")
 }
 
@@ -114,10 +114,10 @@ func (r *syncRun) check() (err error) {
 		}
 	}
 	if !slices.Contains([]string{api.ConflictSkip, api.ConflictRename, api.ConflictFail}, r.s.OnConflict) {
-		return errors.New("--on-conflict must be skip, rename or fail")
+		return errors.New("--on-conflict must be \"skip\", \"rename\" or \"fail\"")
 	}
 	if !slices.Contains([]string{importer.SyncAuto, importer.SyncLogical, importer.SyncPolling}, r.s.Method) {
-		return errors.New("--method must be auto, logical or polling")
+		return errors.New("--method must be \"auto\", \"logical\" or \"polling\"")
 	}
 	if strings.Trim(r.s.Slot, "abcdefghijklmnopqrstuvwxyz0123456789_") != "" || len(r.s.Slot) > 63 {
 		return errors.New("--slot must be up to 63 lower-case letters, digits and underscores")

@@ -32,7 +32,7 @@ func upgradeCommand() *cobra.Command {
 func upgradeFinishCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "finish",
-		Short: "Finish an upgrade that you held back, and turn on the new features",
+		Short: "Finish an upgrade, and turn on the new features",
 		Long: `If any node has the setting KEYSTONE_HOLD_COMMAND_VERSION, the cluster keeps its old command version (the format of
 replicated changes). You can then still go back to the previous release. "keystone upgrade finish" switches the cluster
 to the new command version without a restart, and the new features become available. After that, you can go back to the
@@ -43,7 +43,7 @@ The command is refused unless every node answers and runs the new release.`,
 		Args:    cobra.NoArgs,
 	}))
 	cli.Asking(cmd, func(*cobra.Command, []string) string {
-		return "after this, the previous release can no longer open the data"
+		return "after you finish the upgrade, the previous release can no longer open the data"
 	})
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
@@ -75,8 +75,9 @@ func upgradeCheckCommand() *cobra.Command {
 program checks all rows and indexes, applies the log again, and computes a hash of the resulting data. The command fails
 if the two hashes differ, or if the new program rejects the data.
 
-The command never changes the node's data, so the node can keep running. The new program gets no secret and opens no connection. With
---wait, the command also collects the changes that the cluster makes during the waiting time, and lets both programs apply them.
+The command never changes the node's data, so the node can keep running. The new program gets no secret and opens no
+connection. With --wait, the command also records the cluster's new changes for the given time. Both programs then apply
+these changes.
 
 The copies are created in TMPDIR, where only your user can read them, and are deleted afterwards.`,
 		Example: `  keystone upgrade check ./keystone-new --data /var/lib/keystone
@@ -132,7 +133,7 @@ func checkUpgrade(ctx context.Context, program, folder string, wait time.Duratio
 	}
 	scratch, err := os.MkdirTemp("", "keystone-upgrade-*")
 	if err != nil {
-		return c, fmt.Errorf("can't store a copy of the data: %w: set TMPDIR to a folder that has room", err)
+		return c, fmt.Errorf("can't store a copy of the data (%w). Set TMPDIR to a folder that has room", err)
 	}
 	defer func() { _ = os.RemoveAll(scratch) }()
 	first, second := filepath.Join(scratch, "present"), filepath.Join(scratch, "new")
@@ -202,7 +203,7 @@ func replayBy(ctx context.Context, program, folder string) (out backup.Replay, e
 		return out, fmt.Errorf("REFUSED: %s cannot process the data: %s", program, reason)
 	}
 	if err := json.Unmarshal(said.Bytes(), &out); err != nil {
-		return out, fmt.Errorf("%s is not a Keystone program that supports this check: its output was not understood", program)
+		return out, fmt.Errorf("%s is not a Keystone program that supports this check: it printed unexpected output", program)
 	}
 	return out, nil
 }
@@ -220,7 +221,7 @@ func (c upgradeCheck) print(cmd *cobra.Command) error {
 		row(cli.Wording(out, "entries applied anew", "log entries replayed from the start"), p.Anew, n.Anew),
 		row(cli.Wording(out, "hash of that", "hash after the replay"), short(p.AnewHash), short(n.AnewHash)),
 		row(cli.Wording(out, "entries behind the state", "log entries newer than the data"), p.Tail, n.Tail),
-		row(cli.Wording(out, "hash after them", "hash after the newer entries"), short(p.TailHash), short(n.TailHash)),
+		row(cli.Wording(out, "hash after them", "hash after applying the newer entries"), short(p.TailHash), short(n.TailHash)),
 	})
 	switch asJSON, _ := cmd.Flags().GetBool("json"); {
 	case err != nil:
@@ -228,8 +229,8 @@ func (c upgradeCheck) print(cmd *cobra.Command) error {
 	case !c.Same:
 		return errUpgradeDiffers
 	case cli.AtTerminal(cmd) && p.Anew+p.Tail == 0:
-		cli.Announce(cmd, "OK: the new version reads the same data. Writes were not tested, because the oldest log entries are gone. "+
-			"To test writes too, check a running node with --wait 1m.")
+		cli.Announce(cmd, "OK: the new version reads the same data. The check could not replay any writes, because the node no longer has the beginning of its log. "+
+			"To test writes too, run this command with --wait 1m while the node is running.")
 	case cli.AtTerminal(cmd):
 		cli.Announce(cmd, "OK: the new version computes the same data as this version.")
 	case !asJSON && p.Anew+p.Tail == 0:

@@ -36,10 +36,10 @@ The following cases don't count as differences:
 Normal use of Keystone causes the following cases, so they count as differences only with --strict:
   - rows that were created in Keystone (column "own")
   - a later or higher last_login, locked_until, last_used, total_requests or updated_at (column "moved on")
-  - a password that was changed later in Keystone than in the database (column "moved on")
+  - a password that is newer in Keystone than in the database (column "moved on")
   - a password hash that Keystone replaced at a login (column "hashed anew")
 
-An imported row that was later deleted in the database always counts as a difference.
+The command always reports a difference if a row was imported and later deleted in the database.
 Sessions, refresh tokens and mailed links are not compared.`,
 		Example: `  keystone verify --from postgres://reader@db.example.org/auth
   keystone verify --from postgres://reader@db.example.org/reports --strict --json`,

@@ -39,4 +39,4 @@ func CompletionCommand() *cobra.Command {
 	}
 }
 
-var errNoShell = errors.New("name one shell: bash, zsh, fish or powershell")
+var errNoShell = errors.New("specify one shell: bash, zsh, fish or powershell")

@@ -41,7 +41,7 @@ func askPassphrase(cmd *cobra.Command, fresh bool) (string, error) {
 	terminal, isFile := cmd.InOrStdin().(*os.File)
 	if !isFile || !term.IsTerminal(int(terminal.Fd())) {
 		if fresh {
-			return "", errors.New("choose how to encrypt the backup: name a recipient with --recipient, give a passphrase with --passphrase-file or " + PassphraseVariable + ", or use --plain for no encryption")
+			return "", errors.New("choose how to encrypt the backup: give a public key with --recipient, give a passphrase with --passphrase-file or " + PassphraseVariable + ", or use --plain for no encryption")
 		}
 		return "", errors.New("the backup is encrypted with a passphrase: give it with --passphrase-file or " + PassphraseVariable)
 	}

@@ -73,7 +73,7 @@ func Load(flags *pflag.FlagSet, environ []string) (Config, error) {
 	case 1:
 		return r.config, r.problems[0]
 	}
-	return r.config, fmt.Errorf("%w (and %d more: keystone config check lists all problems)", r.problems[0], len(r.problems)-1)
+	return r.config, fmt.Errorf("%w (and %d more: run \"keystone config check\" to list all problems)", r.problems[0], len(r.problems)-1)
 }
 
 // resolve goes through the table, and names everything that is wrong.
@@ -162,7 +162,7 @@ func (r *resolution) settleAddress() {
 func (s Setting) Complaint(source, value string, err error) error {
 	switch {
 	case s.Want == "": // the cluster secrets
-		return fmt.Errorf("%s: %w; for a new cluster, create a secret with keystone secret new", source, err)
+		return fmt.Errorf("%s: %w. To create a secret for a new cluster, run \"keystone secret new\"", source, err)
 	case s.Secret:
 		return fmt.Errorf("%s must be %s", source, s.Want)
 	}
@@ -256,7 +256,7 @@ func (c *Config) finishCluster() error {
 	case len(n.Initial) > 0 && len(n.Join) > 0:
 		return errors.New("--initial and --join exclude each other: --initial creates a new cluster, and --join joins an existing one")
 	case len(n.Initial) > 0 && own < 0:
-		return fmt.Errorf("--initial lists no node named %q, which is this node's name: add it, or set --name to a name in the list", n.Name)
+		return fmt.Errorf("this node's name, %q, is missing from --initial: add this node to the list, or set --name to a name in the list", n.Name)
 	case own >= 0:
 		if err := c.checkOwn(n.Initial[own]); err != nil {
 			return err

@@ -41,15 +41,15 @@ func readConfigFile(named, path string) (configFile, []error) {
 	}
 	file, err := os.Open(path)
 	if err != nil {
-		return refuse(fmt.Errorf("%w: name a file that this user may read", err))
+		return refuse(fmt.Errorf("%w. Choose a file that this user may read", err))
 	}
 	defer file.Close()
 	text, err := io.ReadAll(io.LimitReader(file, largestConfig+1))
 	if err != nil {
-		return refuse(fmt.Errorf("%w: name a file that this user may read", err))
+		return refuse(fmt.Errorf("%w. Choose a file that this user may read", err))
 	}
 	if len(text) > largestConfig {
-		return refuse(fmt.Errorf("%s is larger than 1 MiB: name a file that contains only settings", path))
+		return refuse(fmt.Errorf("%s is larger than 1 MiB: choose a file that contains only settings", path))
 	}
 	if text = textfile.Decode(text); isEnvFile(string(text)) {
 		return parseEnvFile(path, string(text))
@@ -118,7 +118,7 @@ func settingOf(key *yaml.Node) (Setting, error) {
 		case strings.EqualFold(s.Key(), key.Value): // as the variable is written
 			return s, nil
 		case s.Secret && strings.EqualFold(s.Env, key.Value):
-			return s, fmt.Errorf("is a secret, which must not be in this file: put it into a separate file, and name that file with %s", s.Key())
+			return s, fmt.Errorf("is a secret, which must not be in this file: put the secret into a separate file, and set %s to that file's path", s.Key())
 		}
 	}
 	var keys []string

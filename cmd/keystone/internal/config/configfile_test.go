@@ -105,7 +105,7 @@ func TestConfigFileRefusals(t *testing.T) {
 	f("allowed_origins: [[https://a.example]]", "FILE:1: allowed_origins must be a list of single values, but the item in line 1 is empty, is nested or contains a comma")
 	f("allowed_origins: ['https://a.example,https://b.example']", "FILE:1: allowed_origins must be a list of single values")
 	f("allowed_origins: []", "FILE:1: allowed_origins is an empty list")
-	f("jwt_secret_key: hunter2", "FILE:1: jwt_secret_key is a secret, which must not be in this file: put it into a separate file, and name that file with jwt_secret_key_file")
+	f("jwt_secret_key: hunter2", "FILE:1: jwt_secret_key is a secret, which must not be in this file: put the secret into a separate file, and set jwt_secret_key_file to that file's path")
 	f("keystone_secret: kss_hunter2", "FILE:1: keystone_secret is a secret")
 	f("database_url: postgresql://u:hunter2@db/auth", "FILE:1: database_url is a secret")
 	f("jwt_secret_key_file: /nowhere/to/be/found", "FILE:1: jwt_secret_key_file names a file that cannot be read")

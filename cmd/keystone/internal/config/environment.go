@@ -29,11 +29,11 @@ func EnvironmentTopic() *cobra.Command {
 	return &cobra.Command{Use: "environment", Short: "Settings that you can pass as environment variables", Long: page.String()}
 }
 
-const environmentIntroduction = `All settings of "keystone serve". A flag overrides an environment variable, and a variable overrides the file that
---config or KEYSTONE_CONFIG names. Empty variables are ignored. The file is YAML, and its keys are the names of the
-variables in lower case. The YAML file cannot contain secrets. Put each secret into a separate file, and name that file
-with a key such as jwt_secret_key_file.
-A .env file with lines such as PORT=8000 works too, and may hold secrets.
+const environmentIntroduction = `All settings of "keystone serve". A flag overrides an environment variable, and a variable overrides the configuration
+file. Empty variables are ignored. Give the path of the configuration file in --config or KEYSTONE_CONFIG.
+The file is YAML, and its keys are the names of the variables in lower case. The YAML file cannot contain secrets. Put
+each secret into a separate file, and give that file's path in a key such as jwt_secret_key_file.
+Instead of YAML, you can use a .env file with lines such as PORT=8000. A .env file can contain secrets.
 `
 
 // AddFlags gives the flag set the flags of those settings; none named means all that have one.

@@ -36,7 +36,7 @@ func linkTemplate(target func(*Config) *string) func(*Config, string) error {
 
 func smtpTokenURL() Setting {
 	return Setting{
-		Env: "KEYSTONE_SMTP_OAUTH_TOKEN_URL", Doc: "token endpoint of the mail provider, for OAuth sign-in (XOAUTH2) to the mail server (default: sign in with the password)",
+		Env: "KEYSTONE_SMTP_OAUTH_TOKEN_URL", Doc: "token endpoint of your mail provider. Set this if Keystone must sign in to the mail server with XOAUTH2 (default: Keystone signs in with the password)",
 		Want: "a URL such as https://login.microsoftonline.com/TENANT/oauth2/v2.0/token",
 		Set: func(c *Config, v string) error {
 			c.Mail.SMTP.OAuth.TokenURL = v
@@ -84,7 +84,7 @@ func (c *Config) finishMail() error {
 	case m.SMTP.OAuth != iam.MailOAuth{} && (m.SMTP.OAuth.TokenURL == "" || m.SMTP.OAuth.ClientID == "" || m.SMTP.Password.IsZero()):
 		return errors.New("XOAUTH2 needs KEYSTONE_SMTP_OAUTH_TOKEN_URL, KEYSTONE_SMTP_OAUTH_CLIENT_ID, and the client's secret in KEYSTONE_SMTP_PASSWORD")
 	case m.SMTP.Username != "" && m.SMTP.TLS == mail.TLSNone:
-		return errors.New("KEYSTONE_SMTP_TLS=none would send the password of KEYSTONE_SMTP_USERNAME in the clear: use starttls or tls")
+		return errors.New("KEYSTONE_SMTP_TLS=none would send the password of KEYSTONE_SMTP_USERNAME unencrypted: set KEYSTONE_SMTP_TLS to \"starttls\" or \"tls\"")
 	case m.ToLog:
 		c.Node.MailToLog = true
 	case m.SMTP.Host != "":

@@ -53,7 +53,7 @@ var Settings = []Setting{
 	shared("KEYSTONE_INTERNAL_URLS"),
 	{
 		Flag: "cluster", Env: "KEYSTONE_CLUSTER", list: true, Doc: "address on which this node listens for the other nodes. If the other nodes reach this node at a different address, add that address after a comma",
-		Want: "an address such as 10.0.0.7:7400, or two with a comma between them",
+		Want: "an address such as 10.0.0.7:7400, or two addresses with a comma between them",
 		Set:  clusterAddress,
 	},
 	{
@@ -91,7 +91,7 @@ var Settings = []Setting{
 	},
 	{
 		Env: "KEYSTONE_TRUSTED_PROXIES", list: true, Doc: "addresses of your proxies, comma-separated. For requests from these proxies, Keystone reads the client's address from the header X-Forwarded-For or Forwarded",
-		Want: "addresses and networks such as 10.0.0.7,192.168.0.0/16,2001:db8::/32, but not a network that contains all addresses",
+		Want: "addresses and networks such as 10.0.0.7,192.168.0.0/16,2001:db8::/32, but not a network that covers every address, such as 0.0.0.0/0",
 		Set:  trustedProxies,
 	},
 	{
@@ -100,13 +100,13 @@ var Settings = []Setting{
 		Set:  boolean(func(c *Config) *bool { return &c.Node.NoLimits }),
 	},
 	{
-		Env: "LOG_LEVEL", Std: "info", Doc: "minimum level of log messages: debug, info, warning or error",
-		Want: "debug, info, warning or error",
+		Env: "LOG_LEVEL", Std: "info", Doc: "minimum level of log messages: \"debug\", \"info\", \"warning\" or \"error\"",
+		Want: "\"debug\", \"info\", \"warning\" or \"error\"",
 		Set:  logLevel,
 	},
 	{
-		Env: "LOG_FORMAT", Std: "auto", Doc: "log format: json, text or auto. With auto, logs are text on a terminal and JSON otherwise",
-		Want: "json, text or auto",
+		Env: "LOG_FORMAT", Std: "auto", Doc: "log format: \"json\", \"text\" or \"auto\". With \"auto\", logs are text on a terminal and JSON otherwise",
+		Want: "\"json\", \"text\" or \"auto\"",
 		Set:  text(func(c *Config) *string { return &c.LogFormat }, regexp.MustCompile(`^(json|text|auto)$`)),
 	},
 	debugRow(),
@@ -125,7 +125,7 @@ var Settings = []Setting{
 	shared("KEYSTONE_TOKEN_FORMAT"),
 	shared("KEYSTONE_REFRESH_RETRY_MINUTES"),
 	{
-		Env: "JWT_SECRET_KEY", Secret: true, Doc: "key for JWT_ALGORITHM=HS256, shared with services that verify tokens themselves",
+		Env: "JWT_SECRET_KEY", Secret: true, Doc: "signing key for JWT_ALGORITHM=HS256. Services that verify tokens themselves need the same key",
 		Want: "at least 32 bytes (RFC 7518 §3.2)",
 		Set: func(c *Config, v string) error {
 			c.Node.SharedKey = secret.NewText(v)
@@ -176,8 +176,8 @@ var Settings = []Setting{
 		Set:  count(func(c *Config) *int { return &c.Mail.SMTP.Port }, 1, 65535),
 	},
 	{
-		Env: "KEYSTONE_SMTP_TLS", Std: mail.TLSStart, Doc: "encryption of the connection to the mail server: starttls, tls or none",
-		Want: "starttls, tls or none",
+		Env: "KEYSTONE_SMTP_TLS", Std: mail.TLSStart, Doc: "encryption of the connection to the mail server: \"starttls\", \"tls\" or \"none\"",
+		Want: "\"starttls\", \"tls\" or \"none\"",
 		Set:  text(func(c *Config) *string { return &c.Mail.SMTP.TLS }, regexp.MustCompile(`^(starttls|tls|none)$`)),
 	},
 	{

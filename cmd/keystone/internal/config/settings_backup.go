@@ -42,8 +42,8 @@ func backupKeep() Setting {
 
 func backupRecipients() Setting {
 	return Setting{
-		Env: "KEYSTONE_BACKUP_RECIPIENTS", list: true, Want: "recipients such as age1…, files with recipients, or plain",
-		Doc: "age recipients (age1…) that can decrypt scheduled backups, or files with recipients, comma-separated; the value \"plain\" turns encryption off",
+		Env: "KEYSTONE_BACKUP_RECIPIENTS", list: true, Want: "age public keys (age1…), files that contain such keys, or the word \"plain\"",
+		Doc: "age public keys (age1…) for which scheduled backups are encrypted, comma-separated. You can also list files that contain such keys. The value \"plain\" turns encryption off",
 		Set: func(c *Config, v string) error {
 			c.backupFor = nil
 			for item := range strings.SplitSeq(v, ",") {
@@ -62,7 +62,7 @@ func (c *Config) finishBackup() error {
 	case c.Node.Backup.Folder == "":
 		return nil
 	case len(c.backupFor) == 0:
-		return errors.New("KEYSTONE_BACKUP_DIR needs KEYSTONE_BACKUP_RECIPIENTS: the age public keys to encrypt backups for, or plain for no encryption")
+		return errors.New("KEYSTONE_BACKUP_DIR needs KEYSTONE_BACKUP_RECIPIENTS: set it to the age public keys that encrypt the backups, or to \"plain\" for no encryption")
 	case len(c.backupFor) == 1 && c.backupFor[0] == plainBackups:
 		c.Node.Backup.Lock = backup.Plain
 		return nil

@@ -14,7 +14,7 @@ import (
 
 func leaseLength() Setting {
 	return Setting{
-		Env: "KEYSTONE_LEASE", Std: "1s", Doc: "how long a node keeps answering requests after it loses contact with the leader. If a node cannot be reached, Keystone waits this long before it confirms a revocation. By then, that node has stopped answering. Must be the same on every node",
+		Env: "KEYSTONE_LEASE", Std: "1s", Doc: "how long a node keeps answering requests after it loses contact with the leader. Before Keystone confirms a revocation, it waits this long for any unreachable node to stop answering. Must be the same on every node",
 		Want: "a duration from 100ms to 3s",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.Timings.Lease, err = time.ParseDuration(v)
@@ -37,7 +37,7 @@ func leaseMargin() Setting {
 
 func staleReads() Setting {
 	return Setting{
-		Env: "KEYSTONE_STALE_READS", Std: "0s", Doc: "maximum age of the data that this node may use for answers when it cannot reach the other nodes. Such answers have the header Keystone-Staleness-Ms. With 0s, the node refuses requests instead",
+		Env: "KEYSTONE_STALE_READS", Std: "0s", Doc: "lets this node answer from its own data when it cannot reach the other nodes. The value is the maximum age of that data. Such answers have the header Keystone-Staleness-Ms. With 0s, the node refuses requests instead",
 		Want: "a duration from 0s to 1h, such as 30s",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.StaleReads, err = time.ParseDuration(v)
@@ -48,7 +48,7 @@ func staleReads() Setting {
 
 func electionTimeout() Setting {
 	return Setting{
-		Env: "KEYSTONE_ELECTION_TIMEOUT", Std: "500ms", Doc: "how long voting nodes wait for an unresponsive leader before they elect a new one. If the nodes need a slow network link to form a majority, use eight times that link's round-trip time, on every node",
+		Env: "KEYSTONE_ELECTION_TIMEOUT", Std: "500ms", Doc: "how long voting nodes wait for an unresponsive leader before they elect a new one. If a majority of the nodes can be reached only over a slow network link, set this to eight times that link's round-trip time. Use the same value on every node",
 		Want: "a duration from 500ms to 10s",
 		Set: func(c *Config, v string) error {
 			d, err := time.ParseDuration(v)
@@ -60,7 +60,7 @@ func electionTimeout() Setting {
 
 func maxClockJump() Setting {
 	return Setting{
-		Env: "KEYSTONE_MAX_CLOCK_JUMP", Std: "24h", Doc: "largest forward jump of the system clock that a running cluster accepts. After a larger jump, the cluster refuses requests until the clock is set back or the nodes are restarted; 0s = no limit",
+		Env: "KEYSTONE_MAX_CLOCK_JUMP", Std: "24h", Doc: "largest forward jump of the system clock that a running cluster accepts. After a larger jump, the cluster refuses requests until you set the clock back or restart the nodes. The value 0s turns this check off",
 		Want: "0s, or a duration of at least 1m",
 		Set: func(c *Config, v string) error {
 			d, err := time.ParseDuration(v)
@@ -72,9 +72,9 @@ func maxClockJump() Setting {
 
 func holdCommandVersion() Setting {
 	return Setting{
-		Env: "KEYSTONE_HOLD_COMMAND_VERSION", Doc: "highest command version (the format of replicated changes) that the cluster switches to automatically. Before an upgrade, set this to the cluster's current " +
+		Env: "KEYSTONE_HOLD_COMMAND_VERSION", Doc: "stops the cluster from switching automatically to a command version above this number. The command version is the format of replicated changes. Before an upgrade, set this to the cluster's current " +
 			"command version. You can then go back to the previous release until you run keystone upgrade finish",
-		Want: "the command version that keystone cluster status shows, such as 4",
+		Want: "a command version such as 4 (see \"keystone cluster status\")",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.HoldCommands, err = strconv.ParseUint(v, 10, 16)
 			return cmp.Or(err, refuse(c.Node.HoldCommands == 0))
@@ -107,7 +107,7 @@ func minFreeDisk() Setting {
 
 func commitNotices() Setting {
 	return Setting{
-		Env: "KEYSTONE_COMMIT_NOTICES", Std: "true", Doc: "whether the leader tells the other nodes immediately that a change is committed. If false, they learn this from the next Raft message, so changes and revocations take a few milliseconds longer",
+		Env: "KEYSTONE_COMMIT_NOTICES", Std: "true", Doc: "whether the leader tells the other nodes immediately that a change is committed. If false, the other nodes wait for the next Raft message, so changes and revocations take a few milliseconds longer",
 		Want: "true or false",
 		Set: func(c *Config, v string) error {
 			on, err := strconv.ParseBool(v)

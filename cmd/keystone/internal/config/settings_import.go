@@ -19,7 +19,7 @@ func flaskSecuritySalt() Setting {
 func devisePepper() Setting {
 	return Setting{
 		Env: "KEYSTONE_DEVISE_PEPPER", Secret: true,
-		Doc: "config.pepper of the Devise application from which you imported users, or another secret that is appended to passwords before bcrypt; must be the same on every node",
+		Doc: "secret (pepper) that your previous system appended to passwords before hashing them with bcrypt, such as config.pepper in Devise; must be the same on every node",
 		Set: func(c *Config, v string) error {
 			c.Node.Hasher.Peppers.Appended = secret.NewText(v)
 			return nil

@@ -12,8 +12,8 @@ import (
 func outboundAllow() Setting {
 	return Setting{
 		Env: "KEYSTONE_OUTBOUND_ALLOW", list: true,
-		Doc: "addresses to unblock for outgoing connections. By default, Keystone does not connect to its own machine, to link-local " +
-			"addresses or to the cluster port. Give host names or IP addresses, with or without a port, or networks, comma-separated " +
+		Doc: "blocked addresses that Keystone may connect to anyway. By default, Keystone does not connect to its own machine, to link-local " +
+			"addresses or to the cluster port. List host names, IP addresses or networks, comma-separated. A host name or IP address can include a port " +
 			"(default: none; private networks are always allowed)",
 		Want: "a list such as localhost:3000,apps.example.com,169.254.7.0/24",
 		Set: func(c *Config, v string) error {

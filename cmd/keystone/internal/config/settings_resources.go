@@ -31,7 +31,7 @@ func hashNiceness() Setting {
 
 func maxConnections() Setting {
 	return Setting{
-		Env: "KEYSTONE_MAX_CONNECTIONS", Doc: "maximum number of open API connections (default: as many as fit into an eighth of the node's memory; each connection counts as 48 KiB). Keystone lowers this number if the limit of open files is too small",
+		Env: "KEYSTONE_MAX_CONNECTIONS", Doc: "maximum number of open API connections (default: as many connections of 48 KiB each as fit into an eighth of the node's memory). Keystone lowers this number if the system allows too few open files",
 		Want: "a whole number from 16 to 1000000",
 		Set:  count(func(c *Config) *int { return &c.Node.Connections.Most }, 16, 1_000_000),
 	}

@@ -240,7 +240,7 @@ func TestAllHosts(t *testing.T) {
 // TestAllProblemsAreTold: whoever mends one of five should not start the program five times.
 func TestAllProblemsAreTold(t *testing.T) {
 	_, err := load(t, "", "DEBUG=x", "PORT=x", "JWT_ALGORITHM=HS256", "KEYSTONE_JOIN=b:7400")
-	if err == nil || !strings.HasPrefix(err.Error(), "PORT must be") || !strings.HasSuffix(err.Error(), "(and 3 more: keystone config check lists all problems)") {
+	if err == nil || !strings.HasPrefix(err.Error(), "PORT must be") || !strings.HasSuffix(err.Error(), "(and 3 more: run \"keystone config check\" to list all problems)") {
 		t.Errorf("four problems give %v", err)
 	}
 }

@@ -70,7 +70,7 @@ var domainForm = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\.[a-z0
 
 func acmeAgree() Setting {
 	return Setting{
-		Env: "KEYSTONE_ACME_AGREE", Std: "false", Doc: "accept the terms of service of the ACME certificate authority, which is required to get a certificate",
+		Env: "KEYSTONE_ACME_AGREE", Std: "false", Doc: "accept the terms of service of the ACME certificate authority. You must accept them to get a certificate",
 		Want: "true or false",
 		Set:  boolean(func(c *Config) *bool { return &c.acmeAgreed }),
 	}
@@ -78,7 +78,7 @@ func acmeAgree() Setting {
 
 func acmeEmail() Setting {
 	return Setting{
-		Env: "KEYSTONE_ACME_EMAIL", Doc: "email address at which the certificate authority can report problems",
+		Env: "KEYSTONE_ACME_EMAIL", Doc: "your email address, to which the certificate authority can send notices about problems",
 		Want: "an address such as ops@example.com",
 		Set:  text(func(c *Config) *string { return &c.Node.TLS.ACME.Email }, regexp.MustCompile(`^[^\s@]+@[^\s@]+$`)),
 	}
@@ -109,7 +109,7 @@ func acmeBindingID() Setting {
 func acmeBindingKey() Setting {
 	return Setting{
 		Env: "KEYSTONE_ACME_EAB_HMAC_KEY", Secret: true, Doc: "HMAC key for external account binding",
-		Want: "the key in Base64, as the authority shows it",
+		Want: "the Base64 key that you got from the certificate authority",
 		Set: func(c *Config, v string) error {
 			v = strings.NewReplacer("+", "-", "/", "_", "=", "").Replace(typed.Line(v)) // authorities use both alphabets
 			c.Node.TLS.ACME.BindingKey = secret.NewText(v)
@@ -158,11 +158,11 @@ func (c *Config) FinishTLS() error {
 	case (t.ACME.BindingID == "") != t.ACME.BindingKey.IsZero():
 		return errors.New("KEYSTONE_ACME_EAB_KEY_ID and KEYSTONE_ACME_EAB_HMAC_KEY must be set together")
 	case (t.CertFile == "") != (t.KeyFile == ""):
-		return errors.New("KEYSTONE_TLS_CERT and KEYSTONE_TLS_KEY name a certificate and its key: set both, or none")
+		return errors.New("KEYSTONE_TLS_CERT and KEYSTONE_TLS_KEY must be set together: a certificate needs its private key")
 	case t.ACME.Enabled() && t.CertFile != "":
 		return errors.New("KEYSTONE_ACME_DOMAINS and KEYSTONE_TLS_CERT exclude each other: get the certificate either by ACME or from a file")
 	case t.ACME.Enabled() && !c.acmeAgreed:
-		return errors.New("KEYSTONE_ACME_AGREE=true is missing: the certificate authority requires you to accept its terms of service")
+		return errors.New("the certificate authority requires you to accept its terms of service: set KEYSTONE_ACME_AGREE=true")
 	case t.ACME.Enabled() && c.acmeCA != "":
 		roots, err := certs.ReadRoots("KEYSTONE_ACME_CA", c.acmeCA)
 		t.ACME.Roots = roots

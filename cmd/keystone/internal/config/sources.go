@@ -115,9 +115,9 @@ func secretFrom(name, path string, at level) (Value, error) {
 	line := strings.TrimRight(string(textfile.Decode(text)), "\r\n")
 	switch {
 	case err == nil && len(text) > LongestSecret:
-		err = errors.New("it is larger than 64 KiB")
+		err = errors.New("the file is larger than 64 KiB")
 	case err == nil && strings.TrimSpace(line) == "":
-		err = errors.New("it is empty")
+		err = errors.New("the file is empty")
 	}
 	if err != nil {
 		return Value{}, unreadableSecret(name, err)
@@ -126,7 +126,7 @@ func secretFrom(name, path string, at level) (Value, error) {
 }
 
 func unreadableSecret(name string, err error) error {
-	return fmt.Errorf("%s names a file that cannot be read: %w: name a readable file that holds the secret, or unset the variable", name, err)
+	return fmt.Errorf("%s names a file that cannot be read: %w. Give the path of a readable file that contains the secret, or unset the variable", name, err)
 }
 
 // Environment returns the variables of os.Environ by name.

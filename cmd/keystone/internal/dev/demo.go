@@ -45,7 +45,7 @@ func (d *Cluster) claimDemoPorts(o devOptions) error {
 	}
 	app, next := &d.site.Demo, d.listenForDemo(&d.site.Demo, port+1, port+tries)
 	if next == 0 {
-		return fmt.Errorf("the site's demo application needs a port just above %d, but those ports are in use: choose other ports with --demo-port, or start without the demo application with --no-demo", port)
+		return fmt.Errorf("the site's demo application found no free port just above %d: choose another port with --demo-port, or start without the demo application with --no-demo", port)
 	}
 	app.clientID, app.name, app.url = "site-demo-app", "Demo application at the site", d.site.urlOf(next)
 	return nil

@@ -46,12 +46,13 @@ If you kill a node, the others carry on. To start the killed node again, send SI
 (kill -HUP). Ctrl-C stops everything. The next start continues with the same data. To start over, delete the data folder.
 
 Other commands, such as keystone cluster status, find the cluster automatically if you run them in the same working
-directory. In another directory, name the data folder with --data.
+directory. In another directory, pass the data folder to --data.
 
 With --site, the command also starts a site: a separate cluster of one node. The site gets a few users from the main
 cluster, and has its own demo application. To disconnect or reconnect the two clusters, run "keystone dev link".
 
-Use this command only for trying Keystone and for tests, because it stores the passwords in dev.json in the data folder.`,
+The command stores the passwords unencrypted in the file dev.json in the data folder. So use it only to try Keystone and
+to run tests.`,
 		Example: `  keystone dev
   keystone dev --data ./my-cluster --port 9000
   keystone dev --site
@@ -75,7 +76,7 @@ Use this command only for trying Keystone and for tests, because it stores the p
 	f.BoolVar(&o.noDemo, "no-demo", false, "leave the demo application out")
 	f.BoolVar(&o.site, "site", false, "also run a site, which is a separate cluster that gets its users from this cluster. The command remembers this choice until you pass --site=false")
 	f.StringVar(&o.data, "data", DefaultData, "folder for the data of all nodes")
-	f.BoolVar(&o.json, "json", false, "print one line of JSON when the nodes are ready, and everything else on standard error")
+	f.BoolVar(&o.json, "json", false, "print one line of JSON when the nodes are ready; all other output goes to standard error")
 	f.BoolVar(&o.noRateLimit, "no-rate-limit", false, "disable all rate limits")
 	f.BoolVar(&o.ldap, "ldap", false, "make each node an LDAP server too, with one port for StartTLS and one for TLS")
 	f.BoolVar(&o.radius, "radius", false, "make each node a RADIUS and RadSec server too")

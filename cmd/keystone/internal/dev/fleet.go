@@ -73,11 +73,11 @@ func (f *fleet) start(i int) error {
 	}
 	log, err := os.OpenFile(f.log(i), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
-		return fmt.Errorf("the log of %s cannot be written: %w: choose another data folder with --data", n.Name, err)
+		return fmt.Errorf("the log of %s cannot be written (%w). Choose another data folder with --data", n.Name, err)
 	}
 	defer log.Close() // the process has its own handle
 	if f.logFrom[i], err = log.Seek(0, io.SeekEnd); err != nil {
-		return fmt.Errorf("the log of %s cannot be written: %w: choose another data folder with --data", n.Name, err)
+		return fmt.Errorf("the log of %s cannot be written (%w). Choose another data folder with --data", n.Name, err)
 	}
 	cmd := exec.Command(program, f.arguments(n)...)
 	cmd.Env = append(nodeEnvironment(os.Environ()), PublicURLVariable+"="+f.dev.publicURL()) // the last one counts

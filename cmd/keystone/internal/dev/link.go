@@ -85,17 +85,17 @@ func (l *siteLink) pass(to, from net.Conn) {
 func linkCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "link cut|restore", Short: "Disconnect or reconnect the test cluster and its site",
-		Long:      "Cuts or restores the connection between the main test cluster and its site. \"keystone dev --site\" starts these two clusters. After you cut the connection, they cannot reach each other, even after a restart.",
+		Long:      "Cuts or restores the connection between the main test cluster and its site. A site is a separate cluster that gets its users from the main cluster. To start both clusters, run \"keystone dev --site\". A cut connection stays cut, even after a restart, until you restore it.",
 		Example:   "  keystone dev link cut\n  keystone dev link restore --data ./my-cluster",
 		ValidArgs: []string{"cut", "restore"},
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 || args[0] != "cut" && args[0] != "restore" {
-				return errors.New("name the action: cut or restore")
+				return errors.New("the action must be \"cut\" or \"restore\"")
 			}
 			return nil
 		},
 	}
-	data := cmd.Flags().String("data", DefaultData, "folder for the data of all nodes")
+	data := cmd.Flags().String("data", DefaultData, "data folder of \"keystone dev\"")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		d := &Cluster{Path: *data}
 		if err := d.Read(); errors.Is(err, fs.ErrNotExist) || err == nil && d.Site == nil {

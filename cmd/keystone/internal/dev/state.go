@@ -80,7 +80,7 @@ func (d *Cluster) file() string { return filepath.Join(d.Path, devFile) }
 func (d *Cluster) Read() error {
 	text, err := os.ReadFile(d.file())
 	if err != nil {
-		return fmt.Errorf("the saved state of keystone dev cannot be read: %w: choose another data folder with --data", err)
+		return fmt.Errorf("the saved state of keystone dev cannot be read (%w). Choose another data folder with --data", err)
 	}
 	if err := json.Unmarshal(text, d); err != nil || len(d.Nodes) == 0 {
 		return fmt.Errorf("%s is broken: restore the file from a copy, or choose another data folder with --data", d.file())
@@ -148,7 +148,7 @@ func (d *Cluster) prepare(o devOptions) error {
 		}
 	} else {
 		if err := os.WriteFile(filepath.Join(d.Path, ".gitignore"), []byte("*\n"), 0o600); err != nil { // there are secrets in it
-			return fmt.Errorf("the data folder cannot be written: %w: choose another data folder with --data", err)
+			return fmt.Errorf("the data folder cannot be written (%w). Choose another data folder with --data", err)
 		}
 		d.Secret = secret.NewClusterSecret().Reveal()
 		for i := range o.nodes {
@@ -197,7 +197,7 @@ func (d *Cluster) save() error {
 		err = node.WriteFile(d.file(), append(text, '\n'))
 	}
 	if err != nil {
-		return fmt.Errorf("the ports and credentials cannot be saved: %w: choose another data folder with --data", err)
+		return fmt.Errorf("the ports and credentials cannot be saved (%w). Choose another data folder with --data", err)
 	}
 	return nil
 }
@@ -212,7 +212,7 @@ func (d *Cluster) claimPorts(known bool) error {
 	for i := range d.Nodes {
 		n := &d.Nodes[i]
 		if d.isClusterPort(n.Port) {
-			return fmt.Errorf("port %d, which %s needs, is already reserved for traffic between the nodes: choose other ports with --port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
+			return fmt.Errorf("port %d is reserved for traffic between the nodes, so %s cannot use it for HTTP: choose other ports with --port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
 		}
 		if !freeBy(patience, PortIsFree, n.address()) {
 			return fmt.Errorf("port %d, which %s needs, is in use: choose other ports with --port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
@@ -221,7 +221,7 @@ func (d *Cluster) claimPorts(known bool) error {
 			n.ClusterPort = d.pickPort()
 		}
 		if !freeBy(patience, freeForCluster, n.clusterAddress()) {
-			return fmt.Errorf("port %d, which %s needs for traffic between the nodes, is in use: stop the program that uses it, or choose another data folder with --data", n.ClusterPort, n.Name)
+			return fmt.Errorf("port %d is in use, but %s needs it for traffic between the nodes: stop the program that uses the port, or create a new test cluster by passing another folder to --data", n.ClusterPort, n.Name)
 		}
 	}
 	return nil
@@ -389,7 +389,7 @@ func (d *Cluster) makeClient(ctx context.Context, operator *client.Client) error
 		return err
 	})
 	if client.CodeOf(err) == string(iam.Conflict) {
-		return errors.New("an earlier start created this client, but was interrupted before it saved the client's secret: choose a new data folder with --data")
+		return errors.New("an earlier run of \"keystone dev\" created this client, but was interrupted before it saved the client's secret: choose a new data folder with --data")
 	}
 	if err != nil {
 		return err

@@ -45,8 +45,8 @@ func tokenCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "token", Short: "Print an access token for testing your service",
 		Long: `Prints a real access token from the test cluster that "keystone dev" is running. The command creates the client
-dev-token and a test user. If you name scopes, roles or groups that don't exist yet, the command creates them too. The
-test user keeps these roles and groups. To get a token without them, name another user.`,
+dev-token and a test user. It also creates any scopes, roles and groups that you ask for, if they don't exist yet. The
+test user keeps these roles and groups in later runs. To get a token without them, pass another name to --user.`,
 		Example: `  curl -H "Authorization: Bearer $(keystone dev token)" http://localhost:3000
   keystone dev token --scope read:orders --audience https://billing.example
   keystone dev token --user grace --role manager --group Finance
@@ -54,10 +54,10 @@ test user keeps these roles and groups. To get a token without them, name anothe
 		Args: cobra.NoArgs,
 	}
 	f := cmd.Flags()
-	data := f.String("data", DefaultData, "data folder of keystone dev")
+	data := f.String("data", DefaultData, "data folder of \"keystone dev\"")
 	f.StringVar(&t.user, "user", "test-user", "name of the test user")
 	f.BoolVar(&t.service, "service", false, "get a service token, which belongs to no user")
-	f.StringSliceVar(&t.audiences, "audience", nil, "service that the token is for; can be repeated (default: "+guideAudience+", and Keystone itself)")
+	f.StringSliceVar(&t.audiences, "audience", nil, "audience of the token, which is the service that will accept it; can be repeated (default: "+guideAudience+", and Keystone itself)")
 	f.StringSliceVar(&t.scopes, "scope", nil, "scope that the token has; can be repeated (default: all scopes of the user or client)")
 	f.StringSliceVar(&t.roles, "role", nil, "role to give the user; can be repeated")
 	f.StringSliceVar(&t.groups, "group", nil, "group to add the user to; can be repeated")
@@ -93,7 +93,7 @@ func (d *Cluster) issueTestToken(ctx context.Context, t testToken) (string, erro
 	}
 	defer operator.Close()
 	if _, err := operator.Health(ctx); err != nil {
-		return "", errors.New("keystone dev is not running: start it first")
+		return "", errors.New("the test cluster is not running: start it with \"keystone dev\"")
 	}
 	operator = operator.WithRetries()
 	if len(t.audiences) == 0 {

@@ -114,7 +114,7 @@ func LogoutCommand() *cobra.Command {
 			return fmt.Errorf("the login cannot be removed: %w", err)
 		}
 		if ended != nil {
-			return fmt.Errorf("the login was removed from this machine, but its session at the cluster could not be ended: %w", ended)
+			return fmt.Errorf("your saved tokens were removed from this machine, but your session at the cluster could not be ended: %w", ended)
 		}
 		cli.Announce(cmd, "Logged out of %s.", address)
 		return nil
@@ -151,7 +151,7 @@ func loginFile(address string) (string, error) {
 // ReadLogin returns the saved login for an address, and its file.
 func ReadLogin(address string) (path string, login SavedLogin, err error) {
 	if address == "" {
-		return "", login, errors.New("name the cluster with --url, such as --url https://auth.example.org")
+		return "", login, errors.New("give the address of the cluster with --url, such as --url https://auth.example.org")
 	}
 	if path, err = loginFile(address); err != nil {
 		return "", login, err

@@ -39,17 +39,17 @@ func confirmation(done api.Effective) string {
 // printCachesAndSites names the services that have confirmed a revocation too, and the sites that have not.
 func printCachesAndSites(w io.Writer, done api.Effective) {
 	if done.Callers > 0 {
-		fmt.Fprintf(w, "Services that cache token checks have also confirmed (%d in total).\n", done.Callers)
+		fmt.Fprintf(w, "Services that cache token checks have also confirmed the change (%d in total).\n", done.Callers)
 	}
 	pending := done.PendingSites
 	if pending == nil {
 		return
 	}
-	fmt.Fprintln(w, "Pending at these sites until they get their next update (feed). Each site applies the change no later than the time shown:")
+	fmt.Fprintln(w, "Pending at these sites until they get their next update from this cluster. Each site applies the change no later than the time shown:")
 	for _, site := range pending.First {
 		fmt.Fprintf(w, "  %s  %s\n", cli.UTC(site.Deadline), site.Name)
 	}
 	if more := pending.Count - len(pending.First); more > 0 {
-		fmt.Fprintf(w, "  and %d more, with the same or earlier deadlines: see keystone site list\n", more)
+		fmt.Fprintf(w, "  and %d more sites, which apply the change no later than the sites above: see keystone site list\n", more)
 	}
 }

@@ -56,7 +56,7 @@ func printLastingLoss(w io.Writer, loss api.AccessLoss) (question string) {
 		question = "the owners of these device passwords will have to create new ones"
 	}
 	if PrintSiteLoss(w, loss) {
-		question = "the access listed above will be removed when each site gets its next feed"
+		question = "the access listed above will be removed when each site gets its next update from this cluster"
 	}
 	return question
 }
@@ -122,7 +122,7 @@ func PrintSiteLoss(w io.Writer, loss api.AccessLoss) bool {
 	printPeopleAtSites(w, loss.SiteRights, "1 person loses", "people lose", "a role, a scope or a group at")
 	PrintSiteLosses(w, loss.SiteLosses)
 	if loss.Partial {
-		fmt.Fprintln(w, "    There were too many people to check them all, so more may be removed")
+		fmt.Fprintln(w, "    Keystone could not check all people, because there are too many. More people may lose access.")
 	}
 	return true
 }

@@ -24,7 +24,7 @@ func aboutPerson(cmd *cobra.Command, run func(ctx context.Context, cmd *cobra.Co
 	user := cmd.Flags().String("user", "", "username, email address or ID of the person (default: your own account, if you have run \"keystone login\")")
 	return cli.JSONFlag(asking(cmd, func(ctx context.Context, cmd *cobra.Command, c *client.Client, args []string) error {
 		if address, _ := cmd.Flags().GetString("url"); *user == "" && (address == "" || cmd.Flags().Changed("user")) {
-			return errors.New("name the person with --user. For your own account, run keystone login, and then pass the same --url to this command")
+			return errors.New("specify the person with --user. For your own account, run \"keystone login\", and then pass the same --url to this command")
 		}
 		all, err := c.SSHCredentials(ctx, *user)
 		if err != nil {

@@ -34,9 +34,9 @@ type identity struct {
 func loginCommand() *cobra.Command {
 	cmd := cli.JSONFlag(urlFlags(&cobra.Command{
 		Use: "login HOSTS", Short: "Get a short-lived SSH certificate for a group of Linux hosts", Args: cobra.ExactArgs(1),
-		Long: `Get a short-lived SSH certificate. HOSTS is the client_id of a set of Linux hosts. Your account page lists the hosts
-that you can use. You approve the request in any browser. The command creates a new key in memory, and loads the key and
-the certificate into your SSH agent.
+		Long: `Get a short-lived SSH certificate. The argument HOSTS selects a group of Linux hosts by its client_id. Your account page
+lists the hosts that you can use. You approve the request in any browser. The command creates a new key in memory, and
+loads the key and the certificate into your SSH agent.
 
 If you have no SSH agent, or if you use Windows, add --output FILE, and then log in with ssh -i FILE.`,
 		Example: "  keystone ssh login servers --url https://auth.example.org\n  keystone ssh login servers --url https://auth.example.org --output ~/.ssh/keystone",
@@ -127,7 +127,7 @@ func withAgent(ctx context.Context, use func(agent.Agent) error) error {
 		err = use(agent.NewClient(conn))
 	}
 	if err != nil {
-		return fmt.Errorf("the SSH agent refused (%w): it may be locked, or may not support certificates; use --output FILE", err)
+		return fmt.Errorf("the SSH agent refused the request (%w). The agent may be locked, or may not support certificates. To save the key in a file instead, add --output FILE", err)
 	}
 	return nil
 }
