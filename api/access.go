@@ -10,7 +10,7 @@ type Browser struct {
 	CreatedAt    time.Time `json:"created_at"`
 	LastActivity time.Time `json:"last_activity"`
 	ExpiresAt    time.Time `json:"expires_at"`
-	// Whether this is the browser in which the user signed in to the application that makes this request.
+	// Whether this is the current browser. The current browser is the one in which the user signed in to get this request's access token.
 	Current bool `json:"current"`
 }
 

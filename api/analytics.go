@@ -4,7 +4,7 @@ import "time"
 
 // Analytics is the user activity over a period, per hour or per day.
 type Analytics struct {
-	Step   string          `json:"step"` // The length of each interval: hour or day, in UTC.
+	Step   string          `json:"step"` // The length of each interval: "hour" or "day". The intervals follow UTC.
 	Points []ActivityPoint `json:"points"`
 }
 

@@ -10,18 +10,19 @@ type APIKeyRequest struct { //nolint:revive // a Key signs tokens
 	Scopes []string `json:"scopes,omitzero"`
 	// The number of days until the key expires, from 1 to 730. The default is 90.
 	ExpiresInDays int64 `json:"expires_in_days,omitzero"`
-	// For a user's API key, the client_id of the application in which the key is used. The key gets that application's audiences, access
-	// rules and claims.
+	// The client_id of the application in which a user will use this API key. The key gets that application's audiences, access rules and
+	// claims. This field applies only to the keys of users.
 	Application string `json:"application,omitzero"`
 }
 
 // APIKey is a long-lived secret that scripts send as a bearer token. Services check the key by introspection or forward authentication.
 type APIKey struct { //nolint:revive // a Key signs tokens
-	ID          string     `json:"id"`
-	Name        string     `json:"name"`
-	Key         string     `json:"key,omitzero"` // The secret. It is shown only when the key is created.
-	Scopes      []string   `json:"scopes"`
-	Application string     `json:"application,omitzero"` // For a user's API key, the client_id of the application in which the key is used.
+	ID     string   `json:"id"`
+	Name   string   `json:"name"`
+	Key    string   `json:"key,omitzero"` // The secret. It is shown only when the key is created.
+	Scopes []string `json:"scopes"`
+	// The client_id of the application in which the key is used. This field applies only to the keys of users.
+	Application string     `json:"application,omitzero"`
 	CreatedAt   time.Time  `json:"created_at"`
 	ExpiresAt   time.Time  `json:"expires_at"`
 	LastUsedAt  *time.Time `json:"last_used_at"` // When the key was last used, to within a few minutes. Null if it was never used.

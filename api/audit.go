@@ -49,8 +49,8 @@ type AuditEvent struct {
 	// The site (remote cluster) that reported the event. The sequence number and hashes then belong to that site's log. Absent if the event
 	// happened in this cluster.
 	Site string `json:"site,omitzero"`
-	// The value is `gap` if some of the site's events are missing before this event. It is `fork` if this event contradicts the site's
-	// earlier events.
+	// Marks a break in a site's audit log. The value is "gap" if some of the site's events are missing before this event. The value is
+	// "fork" if this event contradicts the site's earlier events.
 	SiteBreak string `json:"site_break,omitzero"`
 }
 
@@ -59,7 +59,7 @@ type LiveEvent struct {
 	// The current position in the stream. When you reconnect, send this value in the parameter `after`.
 	Sequence uint64      `json:"sequence"`
 	Event    *AuditEvent `json:"event,omitzero"` // The event. Absent in messages that only keep the stream alive.
-	// Whether you have missed more events than the stream can resend. If so, read the missing events from the audit log.
+	// Whether you have missed too many events for the stream to resend them all. If so, read the missing events from the audit log.
 	Partial bool `json:"partial,omitzero"`
 }
 
@@ -79,8 +79,8 @@ type AuditCheckpoint struct {
 	Sequence uint64    `json:"sequence"`
 	Hash     string    `json:"hash"`
 	Time     time.Time `json:"time"`
-	// Whether Keystone has deleted the events up to this checkpoint. Keystone deletes events if they are too old or the log has too many
-	// events.
+	// Whether Keystone has deleted the events up to this checkpoint. Keystone deletes events when they are too old, or when the log grows
+	// too long.
 	Removed   bool   `json:"removed"`
 	PublicKey string `json:"key"`       // The public key, in hexadecimal.
 	Signature string `json:"signature"` // The signature, in hexadecimal.

@@ -9,8 +9,8 @@ type AuthzCheck struct {
 // AuthzVerdict is the result of a permission check.
 type AuthzVerdict struct {
 	Allowed bool `json:"allowed"`
-	// Why access is allowed or denied: granted_by_role, granted_to_client, superuser, not_held (the user or client lacks the scope),
-	// disabled or unknown_subject.
+	// Why access is allowed or denied: "granted_by_role", "granted_to_client", "superuser", "not_held" (the user or client lacks the
+	// scope), "disabled" or "unknown_subject".
 	Reason string   `json:"reason"`
 	Roles  []string `json:"roles"` // The names of the roles that grant the permission.
 }

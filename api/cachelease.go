@@ -22,8 +22,8 @@ type CacheLease struct {
 	Stream string `json:"stream"`
 	// The sequence number of the last revocation notice. Each node numbers its own notices, so this is not a Raft log index.
 	Index uint64 `json:"index"`
-	// For how many milliseconds your service may answer from its cache, counted from when it sent the request. Apply the revocation notices
-	// to the cache first. 0 means that the lease (the permission to use the cache) is not renewed.
+	// How long your service may answer from its cache, in milliseconds. The time starts when your service sent the request. Apply the
+	// revocation notices to the cache before you use it. 0 means that Keystone has not renewed the lease (the permission to use the cache).
 	LeaseMs int64    `json:"lease_ms"`
 	Tags    []string `json:"tags,omitzero"`  // The caller must remove every cached answer that has one of these tags.
 	Clear   bool     `json:"clear,omitzero"` // Whether the caller must empty its whole cache.
@@ -40,13 +40,16 @@ type CacheTerms struct {
 
 // CacheEntry holds the rules for caching one introspection result.
 type CacheEntry struct {
-	Tags []string `json:"tags,omitzero"` // Opaque tags that identify the result's token, session, user and client.
-	// How many milliseconds the result may be cached, counted from when the request was sent. 0 means that the result must not be cached.
+	// Opaque tags for the token, and for its session, user and client. Remove the result from your cache when a revocation notice lists one
+	// of these tags.
+	Tags []string `json:"tags,omitzero"`
+	// How long your service may cache the result, in milliseconds. The time starts when your service sent the request. 0 means that your
+	// service must not cache the result.
 	TTLMs int64 `json:"ttl_ms"`
 }
 
-// SlowCaller is a service that caches introspection results and has delayed a revocation. The service acknowledged a revocation notice late
-// within the last ten minutes.
+// SlowCaller is a service that caches introspection results and has delayed a revocation. Within the last ten minutes, the service was late
+// in acknowledging a revocation notice.
 type SlowCaller struct {
 	ClientID string `json:"client_id"`
 	Caller   string `json:"caller"`  // The name that the service sent when it opened its stream of revocation notices.

@@ -16,9 +16,10 @@ const (
 
 // SiteStatus is the state of this site's feed (its copy of the center's data) and of its connection to the center.
 type SiteStatus struct {
-	// The state of the site's feed: none, requested, applying, valid, ending, expired, clock_behind or retired. `none` means that this
-	// cluster is not a site. `requested` means that the cluster has asked to join a center. `applying` means that the site is importing its
-	// first feed. `ending` means that half of the feed's lifetime has passed.
+	// The state of the site's feed (its copy of the center's data): "none", "requested", "applying", "valid", "ending", "expired",
+	// "clock_behind" or "retired". The value "none" means that this cluster is not a site. "requested" means that the cluster has asked to
+	// join a center. "applying" means that the site is importing its first feed. "ending" means that half of the feed's lifetime has
+	// passed. "clock_behind" means that the feed's date is in the future, according to the site's clock.
 	State       string `json:"state"`
 	Name        string `json:"name"`        // The name that the center has given this site.
 	Fingerprint string `json:"fingerprint"` // The fingerprint of this site's keys.
@@ -30,7 +31,8 @@ type SiteStatus struct {
 	// Why the connection to the center is down. Empty if the connection works.
 	LinkProblem string `json:"link_problem"`
 
-	AsOf       *time.Time `json:"as_of"` // When the data in the feed was current.
+	// The time at which the center read the data for this site's feed (its copy of the center's data).
+	AsOf       *time.Time `json:"as_of"`
 	ValidUntil *time.Time `json:"valid_until"`
 	People     int        `json:"people"` // The number of people in the feed.
 	// The number of accounts that were created at the site.
@@ -62,11 +64,12 @@ type SiteLinkRequest struct {
 // FeedRequest imports a feed (a copy of the center's users and applications) at a site.
 type FeedRequest struct {
 	Content []byte `json:"content"` // The content of the feed file.
-	// The center's fingerprint, which you get from the center's administrator. Setting this field makes this cluster a site of that center.
+	// The fingerprint of the center (your main cluster), which you get from the center's administrator. If you send this field, this
+	// cluster becomes a site of that center.
 	Fingerprint string `json:"fingerprint,omitzero"`
 	// Whether the new site will import its feeds as files, without a network connection to the center.
 	Offline bool `json:"offline,omitzero"`
-	// Set to true to check the file without importing it. The check accepts a feed from any center.
+	// Set to true to check the file without importing it. A dry run does not require that the file comes from this site's own center.
 	DryRun bool `json:"dry_run,omitzero"`
 }
 
@@ -100,8 +103,8 @@ type BlockRequest struct {
 	Reason string `json:"reason,omitzero"`
 }
 
-// SetupCode is a code for setting up a second factor at a site. It is for users from the center who have no second factor yet. The user
-// needs both the code and their password.
+// SetupCode is a code that lets a user set up a second factor at a site. The code is meant for users who were copied from the center (your
+// main cluster) and have no second factor yet. The user needs both the code and their password.
 type SetupCode struct {
 	Username  string    `json:"username"`
 	Code      string    `json:"code"` // The code. It is shown only once.

@@ -8,15 +8,17 @@ import (
 // Claim is the definition of a custom claim for an application. As a shorthand, you can write a string instead of an object. Keystone uses
 // that string as the value of the field `from`.
 type Claim struct {
-	// Where the value comes from: attributes.NAME, id, roles, groups, realm_roles, client_roles.CLIENT, direct_groups, direct_group_names, or a standard claim such as email or preferred_username.
+	// Where the claim's value comes from: "attributes.NAME", "id", "roles", "groups", "realm_roles", "client_roles.CLIENT", "direct_groups"
+	// or "direct_group_names". You can also use a standard claim, such as "email" or "preferred_username".
 	From string `json:"from,omitzero"`
-	// Values for people who have a certain role or are in a certain group. These values override the field `from`. Keystone uses only the
-	// first matching entry, unless the claim's type is `list`.
+	// Rules that set the claim's value for people with a certain role or group. A matching rule overrides the field `from`. Keystone uses
+	// the first matching rule. If the claim's type is "list", Keystone uses all matching rules.
 	When []ClaimCase `json:"when,omitzero"`
-	// The value to use if neither the field `from` nor the field `when` supplies one. If you leave out both of those fields, the claim
-	// always has this value.
+	// The claim's default value. Keystone uses the default if the fields `from` and `when` supply no value. To give the claim a fixed
+	// value, leave out both of those fields.
 	Value string `json:"value,omitzero"`
-	// The JSON type of the claim: string, list, boolean or number. The default is list for roles and groups, otherwise string.
+	// The JSON type of the claim: "string", "list", "boolean" or "number". The default is "list" for roles and groups, and "string" for all
+	// other values.
 	Type string `json:"type,omitzero"`
 	// Whether dots in the claim's name create nested objects, as in realm_access.roles.
 	Nested bool `json:"nested,omitzero"`

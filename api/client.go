@@ -66,8 +66,8 @@ type Client struct {
 	LastUsed           *time.Time `json:"last_used"`
 	TotalRequests      int64      `json:"total_requests"`
 
-	// When the client's services may cache introspection results again. Keystone suspends the option cache_lease if these services delay
-	// revocations repeatedly. The field is set only during a suspension.
+	// When the suspension of the option `cache_lease` ends. Keystone suspends the option if the services that use this client repeatedly
+	// delay revocations. Until this time, these services may not cache introspection results. Present only during a suspension.
 	CacheLeaseSuspendedUntil *time.Time `json:"cache_lease_suspended_until,omitzero"`
 
 	RedirectURIs             []string `json:"redirect_uris"`

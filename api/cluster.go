@@ -7,7 +7,7 @@ type Health struct {
 	Status       string `json:"status"` // "healthy" or "unhealthy"
 	Version      string `json:"version"`
 	Node         string `json:"node"`
-	Role         string `json:"role"`   // The node's role: leader, follower, candidate, nonvoter or forming.
+	Role         string `json:"role"`   // The node's role: "leader", "follower", "candidate", "nonvoter" or "forming".
 	Leader       string `json:"leader"` // The name of the leader. Empty if no leader is known.
 	AppliedIndex uint64 `json:"applied_index"`
 	// A problem, such as full disks, that needs attention but does not stop the node from answering.
@@ -16,9 +16,9 @@ type Health struct {
 
 // Cluster is the status of all nodes, as seen by the node that answers.
 type Cluster struct {
-	// Whether the response may be out of date. This happens if the answering node cannot reach a leader that is backed by a majority of
-	// nodes. The node then checks only the signature and expiry of your access token. It may therefore accept a token that was revoked very
-	// recently.
+	// Whether the response may be out of date. This happens if the answering node cannot reach the leader, or if the leader has lost its
+	// majority. The node then checks only the signature and expiry of your access token. The node may therefore accept a token that was
+	// revoked very recently.
 	Stale     bool   `json:"stale"`
 	ReadOnly  bool   `json:"read_only"` // Whether the cluster refuses all changes because its disks are full.
 	ClusterID string `json:"cluster_id"`
@@ -28,12 +28,12 @@ type Cluster struct {
 	// earlier version cannot join.
 	Commands uint64 `json:"commands"`
 	Mixed    bool   `json:"mixed"` // Whether the reachable nodes run different versions of Keystone, as during an upgrade.
-	// Whether a node's configuration prevents the cluster from finishing an upgrade. You can go back to the previous release until the
-	// upgrade is finished.
+	// Whether the setting KEYSTONE_HOLD_COMMAND_VERSION on a node stops the cluster from finishing an upgrade. Until the upgrade is
+	// finished, you can go back to the previous release.
 	Held  bool   `json:"held,omitempty"`
 	Nodes []Node `json:"nodes"`
-	// The current epoch: the period since all tokens were last revoked, for example by a restore. Absent if the cluster has never revoked
-	// all tokens.
+	// The current epoch. A new epoch begins each time Keystone revokes all tokens, for example during a restore. Absent if that has never
+	// happened.
 	Epoch *Epoch `json:"epoch,omitzero"`
 	// Whether all data is encrypted with the answering node's current cluster secret. If so, older cluster secrets are no longer needed.
 	SecretSettled bool `json:"secret_settled"`
@@ -49,9 +49,10 @@ func (c Cluster) HoldingNodes() (names []string) {
 	return names
 }
 
-// Epoch is the period since Keystone last revoked all tokens at once. All tokens and sessions from before this period are invalid.
+// Epoch is the period that began when Keystone last revoked all tokens. All tokens and sessions from before this period are invalid.
 type Epoch struct {
-	Number   uint64    `json:"number"` // The number of this period. The first number is 1.
+	// The number of the epoch. A new epoch begins each time Keystone revokes all tokens. The first epoch has the number 1.
+	Number   uint64    `json:"number"`
 	RaisedAt time.Time `json:"raised_at"`
 	Reason   string    `json:"reason"`
 }
@@ -85,7 +86,7 @@ type Node struct {
 	Address string `json:"address"` // The address of the node's cluster port.
 	HTTP    string `json:"http"`
 	Role    string `json:"role"`
-	State   string `json:"state"` // The node's state: alive, dead or unknown.
+	State   string `json:"state"` // The node's state: "alive", "dead" or "unknown".
 	Version string `json:"version"`
 	// The highest command version that the node supports. A command version is a version of the rules by which nodes apply changes. 0 if
 	// the node does not answer.
@@ -100,13 +101,14 @@ type Node struct {
 	// The hash of the node's data, in hexadecimal. The hash was computed at the log position in `state_hash_index`.
 	StateHash      string `json:"state_hash"`
 	StateHashIndex uint64 `json:"state_hash_index"`
-	// Whether this node has the same data as the node that answers the request. Keystone compares hashes of the data. Null if the two nodes
-	// have no hashes from the same log position.
+	// Whether this node's data matches the data of the answering node. Keystone compares hashes that both nodes computed at the same
+	// position in the cluster's log. Null if there is no such pair of hashes.
 	Agrees *bool `json:"agrees"`
 	// Fingerprints of the cluster secrets that the node accepts, starting with the secret that the node uses. A fingerprint reveals
 	// nothing about its secret.
 	Secrets []string `json:"secrets,omitzero"`
-	// The settings for which the node's own configuration differs from the cluster's value. The node uses the cluster's value.
+	// The settings for which this node is configured with a different value than the cluster. The node ignores its own value and uses the
+	// cluster's value.
 	OtherSettings []string `json:"other_settings,omitzero"`
 	// Whether the leader currently permits the node to answer from its own copy of the data. Without this permission (a lease), the node
 	// refuses requests that a revocation could affect.

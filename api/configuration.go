@@ -2,9 +2,9 @@ package api
 
 import "time"
 
-// Configuration is the desired setup of a cluster. Each entry describes a whole resource, so a field that you leave out is reset to its
-// default. These fields are exceptions and keep their values: secrets, `is_active`, `enabled`, and the fields that link a resource to an
-// external directory. If you leave out a whole list, Keystone does not change resources of that kind.
+// Configuration is the desired setup of a cluster. Each entry describes a whole resource, so Keystone resets every omitted field to its
+// default. A few omitted fields keep their values instead: secrets, `is_active`, `enabled`, and links to an external directory. If you
+// leave out a whole list, Keystone does not change resources of that kind.
 type Configuration struct {
 	// The cluster's settings, by name. A setting that is left out stays as it is, and null restores the default.
 	Settings map[string]*string `json:"settings,omitzero"`
@@ -22,18 +22,18 @@ type Configuration struct {
 	Clients []ClientSpec `json:"clients,omitzero"`
 	// Site profiles, identified by their name.
 	SiteProfiles []SiteProfileSpec `json:"site_profiles,omitzero"`
-	// The sites, identified by their name. To add a site, include the field `request` in its entry. Keystone never retires a site because
-	// it is missing from this list, even with the option `prune`.
+	// The sites, identified by their name. To add a site, include the field `request` in its entry. Leaving a site out of this list never
+	// retires the site, even with the option `prune`.
 	Sites []SiteSpec `json:"sites,omitzero"`
 	// The webhooks, identified by their url.
 	Webhooks []WebhookSpec `json:"webhooks,omitzero"`
-	// Logos and colors of Keystone's pages, identified by their client_id.
+	// The logos and colors of Keystone's pages. Each entry is identified by the client_id of its application.
 	Looks []LookSpec `json:"looks,omitzero"`
 }
 
 // LookSpec is the logo and color of Keystone's pages, as an entry in a configuration.
 type LookSpec struct {
-	// The application whose users see this logo and color. If this field is absent, the entry sets the organization's default logo.
+	// The application that this logo and color are for. Leave this field out to set your organization's default logo.
 	ClientID string `json:"client_id,omitzero"`
 	LookRequest
 }
@@ -49,7 +49,7 @@ type WebhookSpec struct {
 type ApplyRequest struct {
 	// The desired configuration.
 	Configuration Configuration `json:"configuration"`
-	// Whether to only check the configuration, and report what would change.
+	// Set to true to check the configuration and report what would change. Keystone then changes nothing.
 	DryRun bool `json:"dry_run,omitzero"`
 	// Whether to delete resources that are missing from the configuration's lists. Keystone never deletes built-in resources, or resources
 	// that are managed by a directory or an import.
@@ -82,11 +82,11 @@ type Applied struct {
 type AppliedChange struct {
 	// The change: `create`, `update` or `delete`.
 	Action string `json:"action"`
-	// The kind of resource: `settings`, `scope`, `role`, `group`, `provider`, `client`, `site_profile`, `site`, `webhook` or `look` (the
+	// The kind of resource: "settings", "scope", "role", "group", "provider", "client", "site_profile", "site", "webhook" or "look" (the
 	// logo and color of Keystone's pages).
 	Kind string `json:"kind"`
-	// The name of the resource. For a webhook, its title or its host. Empty for settings, and for the organization's default logo and
-	// color.
+	// The name of the resource. For a webhook, the value is the webhook's title or host. Empty if the change is to the settings, or to the
+	// organization's default logo and color.
 	Name string `json:"name"`
 	// The fields that change. Only for the action `update`.
 	Members []ChangedMember `json:"members,omitzero"`
@@ -124,17 +124,18 @@ type AccessLoss struct {
 	APIKeys int `json:"api_keys,omitzero"`
 	// How many device passwords stop working.
 	DevicePasswords int `json:"device_passwords,omitzero"`
-	// How many people would have to set up a second factor. These people count toward the field `people` only if they also lose access.
+	// How many people would have to set up a second factor. The total in the field `people` includes such a person only if they also lose
+	// access.
 	SecondFactor int `json:"second_factor,omitzero"`
-	// How many people are signed out of at least one browser or application. These people count toward the field `people` only if they also
-	// lose access.
+	// How many people are signed out of at least one browser or application. The total in the field `people` includes such a person only if
+	// they also lose access.
 	SignedOut int `json:"signed_out,omitzero"`
 	// The usernames of up to 20 affected people. Included only if the caller may read users.
 	Usernames []string `json:"usernames,omitzero"`
 	// Whether the caller is among the affected people.
 	AffectsCaller bool `json:"affects_caller,omitzero"`
-	// How many of the resources named in the request could not be changed. The other numbers in the response do not include these
-	// resources.
+	// For a preview of several resources, how many of the changes Keystone would refuse. The other numbers in the response leave out the
+	// refused changes.
 	Refused int `json:"refused,omitzero"`
 	// The access that people will lose when the grace period for setting up a second factor ends. Present only if the change sets or
 	// shortens that period.
@@ -143,8 +144,8 @@ type AccessLoss struct {
 	Partial bool `json:"partial"`
 }
 
-// GracePeriodLoss is the access that people will lose at the end of the grace period for second factors. To keep their access, people must
-// set up a second factor and sign in with it before then.
+// GracePeriodLoss is the access that people will lose when the grace period for setting up a second factor ends. To keep their access,
+// people must set up a second factor and use it to sign in during the grace period.
 type GracePeriodLoss struct {
 	// When the grace period ends.
 	At time.Time `json:"at"`

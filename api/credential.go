@@ -9,7 +9,7 @@ type Credential struct {
 	// may add types.
 	Type  string `json:"type"`
 	Title string `json:"title"`         // The name of the type, for display.
-	ID    string `json:"id,omitzero"`   // The ID of the credential. Absent for types that exist only once per user or client.
+	ID    string `json:"id,omitzero"`   // The ID of the credential. Absent if a user or client can have only one credential of this type.
 	Name  string `json:"name,omitzero"` // The name of the API key, second factor or identity provider.
 	// The user or client that the credential belongs to.
 	Owner CredentialParty `json:"owner"`
@@ -25,7 +25,7 @@ type Credential struct {
 
 // CredentialParty is the user or client that owns or created a credential.
 type CredentialParty struct {
-	Kind string `json:"kind"`          // The kind of owner or creator: user, client, group, operator or deleted.
+	Kind string `json:"kind"`          // The kind of owner or creator: "user", "client", "group", "operator" or "deleted".
 	ID   string `json:"id,omitzero"`   // The user's ID or the client_id. Absent if you lack permission to read users or clients.
 	Name string `json:"name,omitzero"` // The username or the client_id. Absent if you lack permission to read users or clients.
 }
@@ -33,18 +33,18 @@ type CredentialParty struct {
 // Credentials are the credentials of a user or client. A second list has the credentials that this user or client created for others.
 type Credentials struct {
 	Credentials []Credential `json:"credentials"`
-	// Up to 1,000 credentials that this user or client created for others. Some credentials would keep working after a lock-down of their
-	// creator. Those credentials are listed first.
+	// Up to 1,000 credentials that this user or client created for others. The list begins with the credentials that would keep working if
+	// you locked down their creator.
 	MadeForOthers []Credential `json:"made_for_others"`
 	// Whether the list `made_for_others` was cut off after 1,000 credentials.
 	Truncated bool `json:"truncated,omitzero"`
 }
 
-// MadeCredentials are the credentials that a user or client created for others before being locked down. Keystone has revoked the
-// credentials whose field `ends_with_maker` is true. The other credentials still work, so review them.
+// MadeCredentials are the credentials that a locked-down user or client had created for others. If a credential's field `ends_with_maker`
+// is true, Keystone has revoked that credential. The other credentials still work, so review them.
 type MadeCredentials struct {
 	Credentials []Credential `json:"credentials"`        // Up to 1,000 credentials. The credentials that still work come first.
-	Truncated   bool         `json:"truncated,omitzero"` // Whether there were more credentials than are listed.
+	Truncated   bool         `json:"truncated,omitzero"` // Whether the list of credentials was cut off because it was too long.
 }
 
 // SuspendedAPIKeys are the API keys that Keystone suspended when the cluster was restored or recovered. An administrator must resume or
@@ -54,7 +54,7 @@ type SuspendedAPIKeys struct {
 	Warning string       `json:"warning,omitzero"` // A warning that administrators should read before they resume any of these keys.
 }
 
-// SuspendedAPIKeysRequest selects the suspended API keys to resume or revoke. Set either the field `ids` or the field `all`.
+// SuspendedAPIKeysRequest selects which suspended API keys you want to resume or revoke. Send either the field `ids` or the field `all`.
 type SuspendedAPIKeysRequest struct {
 	IDs []string `json:"ids,omitzero"` // The ID of each suspended key to select.
 	All bool     `json:"all,omitzero"` // Set to true to select all suspended keys.

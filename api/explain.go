@@ -8,8 +8,8 @@ type AccessExplanation struct {
 	Username string `json:"username"`
 	ClientID string `json:"client_id"`
 	Allowed  bool   `json:"allowed"`
-	// The value "admitted" if the person has access. Otherwise the cause of the refusal, such as not_assigned, user_disabled or
-	// client_disabled.
+	// The value is "admitted" if the person has access. Otherwise the value says why access is denied, such as "not_assigned",
+	// "user_disabled" or "client_disabled".
 	Decision string `json:"decision"`
 	// A sentence that explains the decision.
 	Reason string `json:"reason"`
@@ -36,8 +36,8 @@ type AccessExplanation struct {
 type AccessPath struct {
 	// The chain of groups, from the person's own group to the outermost parent. Empty if the person has the role directly.
 	Groups []string `json:"groups"`
-	// The role that gives access. If the list `groups` is not empty, the person gets this role from the last group in that list. Absent if
-	// membership in that last group is enough for access.
+	// The role that gives access. The person gets this role from the last group in the list `groups`, or has it directly if that list is
+	// empty. Absent if the group itself gives access.
 	Role string `json:"role,omitzero"`
 }
 
@@ -56,8 +56,8 @@ type AccessReport struct {
 	// Whether the application is limited to some roles and groups.
 	Restricted bool         `json:"restricted"`
 	Users      []AccessUser `json:"users"`
-	// The people who got their access from a site's own administrators. Their accounts were created at the site or came from the center.
-	// These people are listed only on the last page.
+	// The people who got their access from a site's own administrators. Such a person has either an account that was created at the site,
+	// or an account from the center (your main cluster). Only the last page has this list.
 	SiteUsers []SiteAccessUser `json:"site_users,omitzero"`
 	// The cursor for the next page, or null on the last page. A page can be short or empty even if more pages follow.
 	NextCursor *string `json:"next_cursor"`

@@ -4,8 +4,9 @@ import "time"
 
 // Factor is a second factor: a way to prove who you are in addition to the password.
 type Factor struct {
-	ID        string    `json:"id"`
-	Kind      string    `json:"kind"` // One of totp (an authenticator app), passkey, email, sms or recovery_codes.
+	ID string `json:"id"`
+	// The kind of factor: "totp" (an authenticator app), "passkey", "email", "sms" or "recovery_codes".
+	Kind      string    `json:"kind"`
 	Name      string    `json:"name,omitzero"`
 	CreatedAt time.Time `json:"created_at"`
 	// When the factor was last used. Absent if the factor was never used.
@@ -50,7 +51,8 @@ type RenameFactorRequest struct {
 // SendCodeRequest sends a code by email or SMS for the second step of a sign-in.
 type SendCodeRequest struct {
 	MFAToken string `json:"mfa_token"`
-	Method   string `json:"method"`             // Either email or sms. It must be one of the methods in the second_factor_required error.
+	// How to send the code: "email" or "sms". Choose one of the methods that the error `second_factor_required` listed.
+	Method   string `json:"method"`
 	ClientID string `json:"client_id,omitzero"` // The same client_id as in the first request of the sign-in.
 }
 

@@ -17,7 +17,8 @@ type Group struct {
 	Protected bool `json:"protected"`
 	// The names of the groups that manage this group. Their members may add people to this group and remove people from it.
 	ManagedBy []string `json:"managed_by"`
-	// Whether people who were refused by an application can ask to join this group. The group's managers decide on the request.
+	// Whether people can ask to join this group when an application denies them access. The group's managers approve or decline each
+	// request.
 	AllowRequests bool `json:"allow_requests"`
 	// The number of direct members. Counting stops at 10000.
 	MemberCount int       `json:"member_count"`
@@ -52,14 +53,15 @@ type GroupSpec struct {
 	Protected Patch[bool] `json:"protected,omitzero"`
 	// The names of the groups that manage this group. Their members may add people to this group and remove people from it.
 	ManagedBy Patch[[]string] `json:"managed_by,omitzero"`
-	// Whether people who were refused by an application can ask to join this group. The group's managers decide on the request.
+	// Whether people can ask to join this group when an application denies them access. The group's managers approve or decline each
+	// request.
 	AllowRequests Patch[bool] `json:"allow_requests,omitzero"`
 	// The name of the group on Linux hosts. You can't use a value that another group has or ever had. To set this field, you need all
 	// administrative scopes.
 	PosixName Patch[string] `json:"posix_name,omitzero"`
-	// The group's number (GID) on Linux hosts, from 1000 to 59999 or from 65536 to 2147352574. You can't use a value that another group has
-	// or ever had. To set this field, you need all administrative scopes. Sending null for gid_number or posix_name leaves that field
-	// unchanged.
+	// The group's number (GID) on Linux hosts, from 1000 to 59999 or from 65536 to 2147352574. You can't use the current or former GID of
+	// another group. To set this field, you need all administrative scopes. Null leaves this field unchanged, and the same is true for the
+	// field `posix_name`.
 	GIDNumber Patch[*int64] `json:"gid_number,omitzero"`
 }
 
@@ -75,7 +77,7 @@ type MembersRequest struct {
 	Until *time.Time `json:"until,omitzero"`
 }
 
-// MembersChanged holds the counts of people whose membership the request has changed.
+// MembersChanged holds the number of memberships that the request added, removed and updated.
 type MembersChanged struct {
 	Added   int `json:"added"`
 	Removed int `json:"removed"`
@@ -109,10 +111,11 @@ type ImportGroup struct {
 	Provider    string   `json:"provider,omitempty"`    // The name of the identity provider that manages the group's members.
 	ExternalID  string   `json:"external_id,omitempty"` // The group's identifier in the other system, or in the directory that provisions it.
 	Protected   bool     `json:"protected,omitempty"`   // Whether the group is protected: the help desk can't change the accounts of its members and managers.
-	// The IDs, in the source system, of the groups that manage this group. This field uses IDs instead of names, because the managing
-	// groups may be imported after this group.
+	// The groups that manage this group, identified by their IDs in the other system. Names would not work here, because a managing group
+	// may be imported after this group.
 	ManagerIDs []string `json:"manager_ids,omitempty"`
-	// Whether people who were refused by an application can ask to join this group. The group's managers decide on the request.
+	// Whether people can ask to join this group when an application denies them access. The group's managers approve or decline each
+	// request.
 	AllowRequests bool      `json:"allow_requests,omitempty"`
 	Provisioned   bool      `json:"provisioned,omitempty"` // Whether a directory created the group through SCIM.
 	CreatedAt     time.Time `json:"created_at,omitzero"`

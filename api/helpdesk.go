@@ -4,7 +4,8 @@ import "time"
 
 // OneTimeCodeRequest creates a code that replaces the second factor for one sign-in.
 type OneTimeCodeRequest struct {
-	ExpiresIn int64 `json:"expires_in,omitzero"` // For how many seconds the code works, from one minute to 24 hours. The default is one hour.
+	// The number of seconds until the code expires, from one minute to 24 hours. The default is one hour.
+	ExpiresIn int64 `json:"expires_in,omitzero"`
 }
 
 // OneTimeCode is a code that replaces the second factor for one sign-in. The person still needs their password.
@@ -20,15 +21,16 @@ type UsableApplication struct {
 	Name     string `json:"name"`
 	// The roles and groups that give access to the application. Empty if the application allows everybody.
 	Paths []AccessPath `json:"paths"`
-	// Whether signing out of Keystone also ends access to the application. The value is true if Keystone notifies the application of
-	// sign-outs, or if Keystone checks each request to the application. If false, the application may keep its own session.
+	// Whether signing out of Keystone also ends access to the application. True if Keystone notifies the application of sign-outs, or if a
+	// proxy asks Keystone about each request. If false, the person may stay signed in to the application.
 	FollowsSignOut bool `json:"follows_sign_out"`
 }
 
 // UsableApplications are the applications that a person or the members of a group can use.
 type UsableApplications struct {
-	Applications []UsableApplication `json:"applications"`       // Up to 1,000 applications, sorted by name.
-	Truncated    bool                `json:"truncated,omitzero"` // Whether there are more applications than are listed.
+	Applications []UsableApplication `json:"applications"` // Up to 1,000 applications, sorted by name.
+	// Whether the list of applications was cut off because it was too long.
+	Truncated bool `json:"truncated,omitzero"`
 }
 
 // Offboarding is the access that a person has lost through off-boarding. A preview shows the access that the person would lose.

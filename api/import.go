@@ -9,23 +9,26 @@ const (
 	ConflictFail   = "fail"   // refuse the whole batch, of which nothing is kept
 )
 
-// ImportRequest is a batch of rows from another system. The rows and the import's progress are saved in one step. Rows refer to roles and
-// scopes by name, because their IDs may differ in this cluster. Existing rows with the same ID are replaced.
+// ImportRequest is a batch of rows from another system. Keystone saves the rows and the import's progress in one step. Rows refer to roles
+// and scopes by name, because a role or scope may have a different ID in this cluster. Each row replaces any existing resource with the
+// same ID.
 type ImportRequest struct {
 	// The name of the import. Keystone stores the import's cursor (its position in the source) under this name.
 	Source string `json:"source"`
-	// The cursor that you expect Keystone to have stored for this import. If the stored cursor is different, another run of the import is
-	// in progress.
-	After      string `json:"after"`
-	Cursor     string `json:"cursor"`      // The import's position after this batch. Keystone stores this cursor together with the rows.
-	OnConflict string `json:"on_conflict"` // How to handle a conflict with an existing name: skip, rename or fail.
-	// Set to true to report the changes without making them. A dry run ignores the cursor. It also does not see rows that other batches
-	// would import.
+	// The import's position before this batch: the cursor that Keystone stored with the previous batch. If Keystone now has a different
+	// cursor, another run of the import is in progress.
+	After  string `json:"after"`
+	Cursor string `json:"cursor"` // The import's position after this batch. Keystone stores this cursor together with the rows.
+	// What to do with a row whose name is already in use. "skip" leaves the row out. "rename" imports the row under another name. "fail"
+	// refuses the whole batch.
+	OnConflict string `json:"on_conflict"`
+	// Set to true to report the changes without making them. A dry run ignores the cursor. Each batch is checked separately, without the
+	// rows from the dry runs of other batches.
 	DryRun bool `json:"dry_run,omitempty"`
 	// Whether to ignore the rate limit fields of the imported clients. Existing clients then keep their limits, and new clients get no
 	// limits of their own.
 	IgnoreRateLimits bool `json:"ignore_rate_limits,omitempty"`
-	// Set this field if the source, such as a file, contains only some of the users or only some of their fields.
+	// Set this field if you import only some of the users or only some of their fields, as from a file.
 	Partial *ImportPartial `json:"partial,omitempty"`
 
 	Scopes   []ImportScope   `json:"scopes,omitempty"` // The scopes to import.
@@ -36,7 +39,8 @@ type ImportRequest struct {
 	Sessions []ImportSession `json:"sessions,omitempty"`
 	Deleted  []ImportDeleted `json:"deleted,omitempty"`
 
-	// Linux (POSIX) names and numeric IDs that the source no longer uses. Keystone never assigns these values to anybody else.
+	// The former Linux (POSIX) names and numeric IDs of users and groups in the other system. Keystone never assigns these values to
+	// anybody else.
 	FormerPosix []ImportFormerPosix `json:"former_posix,omitempty"`
 }
 
@@ -89,11 +93,11 @@ type ImportUser struct {
 	// The user's second factors other than authenticator apps. If this field is absent, the user keeps the existing factors. An empty list
 	// removes the factors that this import added.
 	Factors []ImportFactor `json:"second_factors,omitzero"`
-	// The names of the groups that the user is a direct member of. Later imports change the user's groups in Keystone only if this list has
-	// changed.
+	// The names of the groups that the user is a direct member of. A later import updates the user's groups only if this list differs from
+	// the previous import's list.
 	Groups []string `json:"groups,omitzero"`
-	// Who assigned each of the user's roles and groups, and when each assignment ends. By default, Keystone records the import as the
-	// source of a role or group. For a group that has an identity provider, the default source is that provider.
+	// Who assigned each of the user's roles and groups, and when each assignment ends. By default, Keystone records that the import made
+	// the assignment. If an identity provider manages the group, the default is that provider.
 	Memberships []ImportMembership `json:"memberships,omitzero"`
 	// The user's SSH public keys in the other system. The import does not remove keys that were added in Keystone.
 	SSHKeys []ImportSSHKey `json:"ssh_keys,omitempty"`
@@ -103,8 +107,8 @@ type ImportUser struct {
 
 // ImportIdentity is the account of a user at an identity provider.
 type ImportIdentity struct {
-	// The name of the identity provider in Keystone. You can also use your old system's name for the kind of provider, such as
-	// google_oauth2. That works only if Keystone has exactly one provider of that kind.
+	// The name of the identity provider in Keystone. Alternatively, send the provider type from your old system, such as "google_oauth2".
+	// Keystone must then have exactly one provider of that type.
 	Provider string `json:"provider"`
 	Subject  string `json:"subject"` // The user's ID at the provider. For Microsoft, this is the object ID (oid).
 	// The account's name as the user sees it at the provider, such as an email address.
@@ -115,8 +119,9 @@ type ImportIdentity struct {
 
 // ImportApp is an authenticator app (TOTP, RFC 6238) that a user has set up in another system. Its secret is stored encrypted.
 type ImportApp struct {
-	Secret   string `json:"secret"`
-	Encoding string `json:"encoding,omitempty"` // The encoding of the secret: base32 (the default), hex, or text as in Keycloak.
+	Secret string `json:"secret"`
+	// The encoding of the secret: "base32" (the default), "hex" or "text". Keycloak uses "text".
+	Encoding string `json:"encoding,omitempty"`
 	// The type of the app. Only totp (the default) is supported. If the type is hotp, Keystone skips the app and adds a note to the result.
 	Type      string `json:"type,omitempty"`
 	Algorithm string `json:"algorithm,omitempty"` // SHA1 (the default), SHA256 or SHA512
@@ -160,8 +165,8 @@ type ImportClient struct {
 	ClientDetails
 }
 
-// ImportSession is a valid refresh token from your previous system. If Keystone is configured to accept that system's tokens, the first use
-// of the token creates a Keystone session.
+// ImportSession is a valid refresh token from your previous system. Keystone creates a session when the token is first used. Keystone must
+// be configured to accept that system's tokens.
 type ImportSession struct {
 	ID        string    `json:"id"`
 	UserID    string    `json:"user_id"`
@@ -174,7 +179,7 @@ type ImportSession struct {
 
 // ImportDeleted is a row that was deleted in the other system.
 type ImportDeleted struct {
-	Kind string `json:"kind"` // The kind of resource: scope, role, group, user, client or session.
+	Kind string `json:"kind"` // The kind of resource: "scope", "role", "group", "user", "client" or "session".
 	ID   string `json:"id"`
 }
 
@@ -196,15 +201,16 @@ type ImportResponse struct {
 	Unchanged int    `json:"unchanged"`
 	Deleted   int    `json:"deleted"`
 	Refused   int    `json:"refused"`
-	// One note for every row that was refused, or imported with changes.
+	// One note for each row that Keystone refused, or had to adjust during the import.
 	Notes []ImportNote `json:"notes,omitempty"`
 }
 
 // ImportNote is the result of importing one row.
 type ImportNote struct {
-	Kind string `json:"kind"` // The kind of resource: scope, role, group, user, client or session.
+	Kind string `json:"kind"` // The kind of resource: "scope", "role", "group", "user", "client" or "session".
 	ID   string `json:"id"`
-	// The result for the row: created, updated, unchanged, deleted, refused or kept. "kept" means that the row was imported with changes.
+	// The result for the row: "created", "updated", "unchanged", "deleted", "refused" or "kept". The value "kept" means that Keystone
+	// imported the row but had to adjust it.
 	Outcome string `json:"outcome"`
 	Field   string `json:"field,omitempty"` // The field of the row that the note is about.
 	Reason  string `json:"reason"`
@@ -228,7 +234,7 @@ type Imports struct {
 	Imports []ImportState `json:"imports"`
 }
 
-// ImportedRows holds the identifiers of the rows that came from an import. A later batch of the same import may delete these rows.
+// ImportedRows holds the IDs of the resources that came from one import. A later batch of the same import can delete these resources.
 type ImportedRows struct {
 	IDs  []string `json:"ids"`
 	Next string   `json:"next,omitempty"` // To get the next page, send this value in the parameter `after`. Absent on the last page.

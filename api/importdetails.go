@@ -4,18 +4,20 @@ import "time"
 
 // RoleDetails are additional fields of an imported role. Keystone writes these fields in its own exports.
 type RoleDetails struct {
-	SecondFactor  bool   `json:"second_factor,omitempty"`  // Whether people with this role need a second factor.
-	DirectoryName string `json:"directory_name,omitempty"` // The name of the group in the directory that provisions the role.
-	ExternalID    string `json:"external_id,omitempty"`    // The identifier of the directory group that provisions the role.
-	Protected     bool   `json:"protected,omitempty"`      // Whether the role is protected: the help desk can't change the accounts of people who have it.
-	BuiltIn       bool   `json:"built_in,omitempty"`       // Whether this is one of Keystone's built-in roles, support or audit-reader.
+	SecondFactor bool `json:"second_factor,omitempty"` // Whether people with this role need a second factor.
+	// For a role that an external directory manages, the name of the matching group in that directory.
+	DirectoryName string `json:"directory_name,omitempty"`
+	// For a role that an external directory manages, the ID of the matching group in that directory.
+	ExternalID string `json:"external_id,omitempty"`
+	Protected  bool   `json:"protected,omitempty"` // Whether the role is protected: the help desk can't change the accounts of people who have it.
+	BuiltIn    bool   `json:"built_in,omitempty"`  // Whether this is one of Keystone's built-in roles, support or audit-reader.
 }
 
 // UserDetails are additional fields of an imported user. Keystone writes these fields in its own exports.
 type UserDetails struct {
 	PreviousHashes []string `json:"previous_hashes,omitempty"` // The hashes of up to 24 earlier passwords, latest first.
 	MustConfirm    bool     `json:"must_confirm,omitempty"`    // Whether the user must confirm the email address before signing in.
-	// When the email address was confirmed. Present only if the user confirmed it in a browser in which they were not signed in.
+	// When the user confirmed the email address. Present only if the user opened the confirmation link without being signed in.
 	ConfirmedApart  time.Time `json:"confirmed_apart,omitzero"`
 	DirectoryName   string    `json:"directory_name,omitempty"`   // The userName in the directory that provisions the user.
 	OwningDirectory string    `json:"owning_directory,omitempty"` // The name of the LDAP provider that checks the account's password.
@@ -58,15 +60,16 @@ type ClientDetails struct {
 
 	AllowInsecureRedirects bool `json:"allow_insecure_redirects,omitempty"` // Whether the client's redirect and logout URIs may use http:// with any host.
 
-	// For a website behind a proxy, the paths that need no sign-in.
+	// The paths that people can open without signing in, if the client is a website behind a proxy.
 	OpenPaths []string `json:"open_paths,omitempty"`
 
-	// Whether the client's services may cache introspection results. Revocations then wait until these caches are updated.
+	// Whether services that use this client may cache introspection results. Keystone then confirms a revocation only after these caches
+	// are updated.
 	CacheLease bool `json:"cache_lease,omitempty"`
 
 	// The value is "ldap" or "radius" for an application that uses one of these protocols instead of tokens.
 	Protocol string `json:"protocol,omitempty"`
-	// Which passwords an LDAP or RADIUS client accepts: `default`, `device`, `with-code` or `alone`.
+	// Which passwords an LDAP or RADIUS client accepts: "default", "device", "with-code" or "alone".
 	Passwords string `json:"passwords,omitempty"`
 
 	// Whether this client represents a set of Linux hosts.
@@ -77,7 +80,8 @@ type ClientDetails struct {
 	// The settings of a RADIUS client. The shared secret is never exported or imported.
 	RADIUS *RADIUSOptions `json:"radius,omitempty"`
 
-	// The Kubernetes pod or CI job that authenticates as this client. The bearer token in these settings is never exported or imported.
+	// The Kubernetes pod or CI job that authenticates as this client. Exports and imports never include the bearer token with which
+	// Keystone fetches the issuer's keys.
 	Workload *Workload `json:"workload,omitempty"`
 
 	AllowWildcardRedirects bool     `json:"allow_wildcard_redirects,omitempty"` // Whether the client's redirect and logout URIs may end with /*.
@@ -124,7 +128,7 @@ type ImportSAMLAttribute struct {
 // ImportFactor is a second factor other than an authenticator app. It contains no secret.
 type ImportFactor struct {
 	ID          string   `json:"id"`
-	Kind        string   `json:"kind"` // The kind of factor: passkey, recovery_codes, email or sms.
+	Kind        string   `json:"kind"` // The kind of factor: "passkey", "recovery_codes", "email" or "sms".
 	Name        string   `json:"name,omitempty"`
 	Credential  []byte   `json:"credential_id,omitempty"`   // The credential ID of a passkey.
 	PublicKey   []byte   `json:"public_key,omitempty"`      // The public key of a passkey, as a COSE key.
@@ -134,7 +138,8 @@ type ImportFactor struct {
 	Model       []byte   `json:"aaguid,omitempty"`          // The AAGUID of a passkey.
 	CodeDigests [][]byte `json:"code_digests,omitempty"`    // SHA-256 of each unused recovery code
 	Phone       string   `json:"phone,omitempty"`           // The phone number to which codes are sent.
-	// Whether codes by email are suspended. The suspension ends when the user signs in with another second factor.
+	// Whether the user is temporarily unable to sign in with emailed codes. Emailed codes work again after the user signs in with another
+	// second factor.
 	Suspended bool      `json:"suspended,omitempty"`
 	CreatedAt time.Time `json:"created_at,omitzero"`
 	LastUsed  time.Time `json:"last_used,omitzero"` // When the factor was last used.

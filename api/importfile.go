@@ -20,14 +20,15 @@ const (
 	MaxImportFileRows  = 100_000
 )
 
-// ImportPartial marks an import whose source has only some of the users or fields. Keystone then keeps the data that is missing from the
-// source. The batch can change only the users and clients that this import created. Other users and clients stay unchanged, even if their
-// IDs match. An existing role or group with the same name, in any letter case, also stays unchanged. Imported users also get the default
-// role.
+// ImportPartial marks an import as partial: the imported data has only some of the users or fields. Keystone then keeps all existing data
+// that the import does not mention. The batch can change a user or client only if this import created it. Other users and clients stay
+// unchanged, even if their IDs match. If a role or group with the same name (ignoring case) already exists, it stays unchanged too.
+// Imported users get the default role in addition to their own roles.
 type ImportPartial struct {
-	// The user fields that the source has, such as email or attributes.NAME. Other fields keep their values.
+	// The user fields that are present in the imported data, such as `email` or `attributes.NAME`. All other fields keep their values.
 	Fields []string `json:"fields"`
-	// Whether the source includes each group's roles and parent groups. If so, the import updates the groups that it created earlier.
+	// Whether the imported data includes each group's roles and parent groups. If so, Keystone updates the groups that earlier runs of this
+	// import created.
 	DefinesGroups bool `json:"defines_groups,omitempty"`
 	// The number of source rows that were left out of this batch because they could not be read. Keystone adds this number to the import's
 	// count of refused rows.
@@ -39,19 +40,21 @@ type ImportFileRequest struct {
 	FileName string `json:"file_name"` // The name of the file, such as people.csv. The format is detected from the content.
 	Content  []byte `json:"content"`   // The bytes of the file, in Base64. The file can have at most 16 MiB and 100,000 rows.
 	DryRun   bool   `json:"dry_run,omitempty"`
-	// The name of the import. A file updates only the people who were imported under the same import name. The default is derived from
-	// file_name, or from the name of the Keycloak realm.
-	Name       string `json:"name,omitempty"`
-	OnConflict string `json:"on_conflict,omitempty"` // How to handle a conflict with an existing name: skip (the default), rename or fail.
+	// The name of the import. To update people from an earlier import, use the same name again. A file never updates people from an import
+	// with another name. The default is derived from the field `file_name`, or from the name of the Keycloak realm.
+	Name string `json:"name,omitempty"`
+	// What to do with a row whose name is already in use. "skip" (the default) leaves the row out. "rename" imports the row under another
+	// name. "fail" refuses the whole file.
+	OnConflict string `json:"on_conflict,omitempty"`
 	// The character encoding of the file, such as windows-1251 or shift_jis. Needed only if the encoding is neither Unicode nor
 	// Windows-1252.
 	Encoding string `json:"encoding,omitempty"`
-	// Overrides the detected meaning of CSV columns. Each key is a column header. Its value is one of the fields that the import report
-	// lists, or attributes.NAME, or "" to ignore the column. For LDIF, JSON and YAML files, use this map to name the fields that say
-	// whether an account is enabled.
+	// Tells Keystone how to import CSV columns, and overrides the automatic detection. Each key is a column header. Each value is
+	// `attributes.NAME`, or one of the user fields that the import report lists in `fields`. An empty value makes Keystone ignore the
+	// column. For LDIF, JSON and YAML files, use this map to tell Keystone which fields mark an account as enabled.
 	Columns map[string]string `json:"columns,omitempty"`
-	// By default, Keystone refuses a file if an unknown column or attribute might mark accounts as disabled, locked or expired. Set to true
-	// to import such a file anyway. Alternatively, map that column in the field `columns`.
+	// Set to true to import the file even if an unknown column or attribute might mark accounts as disabled, locked or expired. By default,
+	// Keystone refuses such a file. Instead of setting this option, you can map the column in the field `columns`.
 	IgnoreUnknownStatus bool `json:"ignore_unknown_status,omitempty"`
 	// Set to true to mark every email address in the file as verified, whatever the file says. Use this option if your organization has
 	// assigned these addresses.
@@ -64,14 +67,13 @@ type ImportFileReport struct {
 	Format   string `json:"format"`   // The format of the file: csv, xlsx, ldif, htpasswd, json, keycloak, auth0 or authelia.
 	Encoding string `json:"encoding"` // The encoding in which the file was read.
 	DryRun   bool   `json:"dry_run"`
-	// Whether this import continued an earlier run that had imported the first part of the file. The rows of that earlier run are not
-	// counted in this report.
+	// Whether this run continued an earlier, unfinished import of the file. This report does not count the rows that were imported earlier.
 	Resumed  bool `json:"resumed"`
 	Finished bool `json:"finished"`
-	// The name of an earlier import whose file name is similar. For example, "people (1).csv" looks like a copy of "people.csv". To update
-	// the people from that earlier import, import the file again and send this value in the field `name`.
+	// The name of an earlier import, if this file looks like a copy of that import's file. An example is "people (1).csv" after
+	// "people.csv". To update the people from the earlier import, import this file again and send this value in the field `name`.
 	EarlierImport string `json:"earlier_import,omitempty"`
-	// The columns of a CSV file. The list `fields` has the user fields that you can map a column to.
+	// The columns of a CSV file. You can map each column to any user field in the list `fields`.
 	Columns []ImportColumn `json:"columns,omitempty"`
 	Fields  []string       `json:"fields,omitempty"`
 	Counts  []ImportCounts `json:"counts"`
@@ -94,7 +96,7 @@ type ImportColumn struct {
 
 // ImportCounts are the row counts for one kind of resource in an imported file.
 type ImportCounts struct {
-	Kind      string `json:"kind"` // The kind of resource: role, group, user or client.
+	Kind      string `json:"kind"` // The kind of resource: "role", "group", "user" or "client".
 	Read      int    `json:"read"`
 	Created   int    `json:"created"` // How many rows were imported as new resources.
 	Updated   int    `json:"updated"`
@@ -116,10 +118,11 @@ type ImportPerson struct {
 
 // ImportFileNote is the result of importing one row of a file.
 type ImportFileNote struct {
-	Line    int    `json:"line"`            // The line on which the row begins.
-	Kind    string `json:"kind"`            // The kind of resource: role, group, user or client.
-	Name    string `json:"name"`            // The name in the row, if it has one.
-	Outcome string `json:"outcome"`         // The value is "refused" if the row was not imported, or "kept" if it was imported with changes.
+	Line int    `json:"line"` // The line on which the row begins.
+	Kind string `json:"kind"` // The kind of resource: "role", "group", "user" or "client".
+	Name string `json:"name"` // The name of the user, group, role or client in this row, if the row has a name.
+	// The value is "refused" if Keystone did not import the row. The value is "kept" if Keystone imported the row but had to adjust it.
+	Outcome string `json:"outcome"`
 	Field   string `json:"field,omitempty"` // The field of the row that the note is about.
 	Reason  string `json:"reason"`
 }
@@ -134,7 +137,7 @@ type ImportLeftBehind struct {
 type ImportInvitationsRequest struct {
 	// The value of `next` in the previous response.
 	After     string `json:"after,omitempty"`
-	ExpiresIn int64  `json:"expires_in,omitzero"` // For how many seconds the links work. The default is 7 days.
+	ExpiresIn int64  `json:"expires_in,omitzero"` // The number of seconds until the links expire. The default is 7 days.
 }
 
 // ImportInvitations are up to 100 new invitation links for imported people. The links are shown only once.

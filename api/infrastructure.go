@@ -21,7 +21,7 @@ type MailServer struct {
 	Host string `json:"host"` // The host name or IP address of the mail server.
 	// The mail server's port. The default is 587 for starttls, 465 for tls, and 25 without encryption.
 	Port     int    `json:"port,omitzero"`
-	TLS      string `json:"tls,omitzero"`      // How the connection is encrypted: starttls (the default), tls or none.
+	TLS      string `json:"tls,omitzero"`      // How the connection is encrypted: "starttls" (the default), "tls" or "none".
 	From     string `json:"from"`              // The sender's email address, optionally with a name before it.
 	Username string `json:"username,omitzero"` // The username. Absent if the server needs no sign-in.
 

@@ -9,8 +9,8 @@ type GroupInvitationRequest struct {
 	Note string `json:"note,omitzero"`
 	// How many people can use the invitation, from 1 to 1000. The default is 1.
 	MaxUses int `json:"max_uses,omitzero"`
-	// For how many seconds the invitation can be used, from 60 seconds to 30 days. The default is 7 days. If `until` is earlier, the
-	// invitation expires at that time instead.
+	// The number of seconds until the invitation expires, from 60 seconds to 30 days. The default is 7 days. If the time in the field
+	// `until` is earlier, the invitation expires at that time instead.
 	ExpiresIn int64 `json:"expires_in,omitzero"`
 	// The time at which people who accepted this invitation lose their group memberships. Accounts that were created with the invitation
 	// expire at the same time. Absent if there is no end date.
@@ -68,7 +68,8 @@ type AccessRequest struct {
 	Reason      string    `json:"reason"`
 	State       string    `json:"state"` // Either `waiting` or `declined`.
 	CreatedAt   time.Time `json:"created_at"`
-	// For a waiting request, when the request expires. For a declined request, when the person can ask again.
+	// If the request is waiting for a decision, the time at which it expires. If the request was declined, the time from which the person
+	// can ask again.
 	ExpiresAt time.Time `json:"expires_at"`
 	// Whether the caller may approve the request. Only in responses of the administration API.
 	MayApprove bool `json:"may_approve,omitzero"`

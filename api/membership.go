@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// Membership is one group or role that was assigned directly to a user, with its source and end time.
+// Membership is one group or role that was assigned directly to a user. The entry says who made the assignment, and when it ends.
 type Membership struct {
 	// The name of the group. Each entry has either the field `group` or the field `role`.
 	Group string `json:"group,omitzero"`
@@ -12,7 +12,8 @@ type Membership struct {
 
 // MembershipTerms are the source, end time and state of a membership.
 type MembershipTerms struct {
-	// Who assigned the membership: administrator, scim, import or provider. At a site, the value can also be center.
+	// Who assigned the membership: "administrator", "scim", "import" or "provider". At a site, the value can also be "center" (your main
+	// cluster).
 	Source string `json:"source"`
 	// The identity provider that assigned the membership. Absent if the membership has another source, or if the provider was deleted.
 	Provider string `json:"provider,omitzero"`
@@ -23,12 +24,12 @@ type MembershipTerms struct {
 	State string `json:"state"`
 }
 
-// ImportMembership is one group or role of an imported user, with its source and end time.
+// ImportMembership is one group or role of an imported user. The entry says who assigned the group or role, and when the assignment ends.
 type ImportMembership struct {
 	// The name of the group. Each entry has either the field `group` or the field `role`.
 	Group  string `json:"group,omitempty"`
 	Role   string `json:"role,omitempty"`   // The name of the role.
-	Source string `json:"source,omitempty"` // Who assigned the group or role: administrator, scim, import or provider.
+	Source string `json:"source,omitempty"` // Who assigned the group or role: "administrator", "scim", "import" or "provider".
 	// The name of the identity provider, if `source` is `provider`.
 	Provider string    `json:"provider,omitempty"`
 	Until    time.Time `json:"until,omitzero"` // when the membership ends
@@ -36,9 +37,9 @@ type ImportMembership struct {
 
 // AccessPreviewRequest previews who would lose access through a change. The change is not made.
 type AccessPreviewRequest struct {
-	// The kind of resource: client, group, members, provider, role, scope, settings, site, site_profile or user. To preview changes to a
-	// group's members, use the kind `members` and set the field `name` to the group's name. Then put the lists `add` and `remove` into the
-	// field `change`.
+	// The kind of resource: "client", "group", "members", "provider", "role", "scope", "settings", "site", "site_profile" or "user". To
+	// preview changes to a group's members, use "members" and set the field `name` to the group's name. Then put the lists `add` and
+	// `remove` into the field `change`.
 	Kind string `json:"kind"`
 	// The ID or name of the resource, as in its API path. Not needed for the settings.
 	Name string `json:"name,omitzero"`
@@ -50,8 +51,8 @@ type AccessPreviewRequest struct {
 	// The body of the PATCH request to preview. For a user, the body can have the fields is_active, is_superuser, roles, groups,
 	// expires_at, add_roles and remove_roles.
 	Change map[string]any `json:"change,omitzero"`
-	// Set to true if you need only the effects on sites and device passwords. This lets Keystone skip the check if the cluster has no
-	// sites, LDAP clients or RADIUS clients.
+	// Set to true if you only want to know how the change affects sites and device passwords. If the cluster has no sites, LDAP clients or
+	// RADIUS clients, Keystone then skips the preview and reports no losses.
 	SitesOnly bool `json:"sites_only,omitzero"`
 	// Whether to preview deleting the resource instead of changing it.
 	Delete bool `json:"delete,omitzero"`

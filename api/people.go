@@ -24,10 +24,11 @@ type UpdateUserRequest struct {
 	IsSuperuser *bool     `json:"is_superuser,omitzero"`
 	Roles       *[]string `json:"roles,omitzero"`  // The names of all of the user's roles. Replaces the current list.
 	Groups      *[]string `json:"groups,omitzero"` // The names of all groups that the user is a direct member of. Replaces the current list.
-	// Where the password is kept: local, or ldap:NAME for an LDAP provider. Changing this field removes the user's password and ends all
-	// of the user's sessions.
+	// The system that checks the user's password: "local" for Keystone, or "ldap:NAME" for an LDAP provider. Changing this field removes
+	// the user's password and ends all of the user's sessions.
 	Owner *string `json:"owner,omitzero"`
-	// When each of the user's roles ends, by role name. Null means never. Roles that are left out keep their end time.
+	// The end times of the user's roles. Each key is a role name, and its value is the time at which the user loses that role. Null means
+	// no end time. If you leave a role out, its end time does not change.
 	RoleEnds *map[string]*time.Time `json:"role_ends,omitzero"`
 	// Whether the person must choose a new password the next time they sign in with the current password.
 	MustChangePassword *bool `json:"must_change_password,omitzero"`

@@ -17,8 +17,8 @@ type PosixRequest struct {
 	PosixName *string `json:"posix_name,omitzero"`
 	// The user's UID, from 1000 to 59999 or from 65536 to 2147352574. You can't use a value that another user has or ever had.
 	UIDNumber *int64 `json:"uid_number,omitzero"`
-	// The GID of the user's primary group. If you use the GID of a Keystone group, the value applies only while the user is a member of
-	// that group. The default is 1879048192.
+	// The GID of the user's primary group. The default is 1879048192. If you choose the GID of a Keystone group, the user has this GID only
+	// as long as they are in that group.
 	GIDNumber *int64 `json:"gid_number,omitzero"`
 }
 
@@ -27,7 +27,8 @@ type PosixRequest struct {
 type ImportFormerPosix struct {
 	ID      string `json:"id"`                 // The ID of the user or group. That user or group does not have to exist.
 	IsGroup bool   `json:"is_group,omitempty"` // True if `id` refers to a group, and false if it refers to a user.
-	// Up to 51 hashes of former names. Each entry is the first 16 bytes of the name's SHA-256, written like a UUID.
+	// Up to 51 hashes of Linux names that the user or group had earlier. Each entry is the first 16 bytes of the name's SHA-256 hash, in
+	// the format of a UUID.
 	NameDigests []string `json:"name_digests,omitempty"`
-	Numbers     []int64  `json:"numbers,omitempty"` // Up to 51 former UIDs or GIDs.
+	Numbers     []int64  `json:"numbers,omitempty"` // Up to 51 UIDs or GIDs that the user or group had earlier.
 }

@@ -20,8 +20,8 @@ type Problem struct {
 	LockedUntil *time.Time `json:"locked_until,omitzero"`
 	// The token for the second step of the sign-in. It is valid for five minutes. Only for the error second_factor_required.
 	MFAToken string `json:"mfa_token,omitzero"`
-	// The second factors that the user can use to finish signing in: otp, recovery_code, email or sms. Codes by email and SMS must be
-	// requested first. Passkeys work only on the sign-in page.
+	// The second factors with which the user can finish signing in: "otp", "recovery_code", "email" or "sms". For "email" and "sms", ask
+	// Keystone to send a code first. Passkeys work only on the sign-in page.
 	Methods []string `json:"methods,omitzero"`
 }
 
@@ -36,14 +36,14 @@ type Message struct {
 	Message string `json:"message"`
 }
 
-// Effective confirms that a revocation is in force on all nodes. This includes any node that has not confirmed the revocation. Such a node
-// must ask the leader before it answers any request.
+// Effective confirms that a revocation is in force on all nodes. The revocation is in force even on a node that has not confirmed it. Such
+// a node must check with the leader before answering any request.
 type Effective struct {
 	Index    uint64  `json:"index"`     // The position of the change in the Raft log. Every later response reflects the change.
 	Nodes    string  `json:"nodes"`     // How many nodes have confirmed the change, out of all nodes, such as 3/3.
-	WaitedMs float64 `json:"waited_ms"` // Milliseconds from the change until it was in force on all nodes.
-	// The number of services that have permission (a lease) to cache introspection results. All of these services now refuse the revoked
-	// tokens. Absent if there are no such services.
+	WaitedMs float64 `json:"waited_ms"` // How many milliseconds it took for the change to take effect on all nodes.
+	// The number of services that are allowed to cache introspection results. All of these services now refuse the revoked tokens. Absent
+	// if there are no such services.
 	Callers int `json:"callers,omitzero"`
 	// The sites where the revocation is not in force yet. Absent if there are none.
 	PendingSites *PendingSites `json:"pending_sites,omitzero"`

@@ -48,8 +48,8 @@ type PatchClientRequest struct {
 	WebhookURL           Patch[string]   `json:"webhook_url,omitzero"`
 
 	RedirectURIs Patch[[]string] `json:"redirect_uris,omitzero"`
-	// Whether the application is your own (first-party). Null restores the default. The default is true if the client has no redirect_uris,
-	// or if one of them ends with /.keystone/callback. Otherwise it is false.
+	// Whether the application is your own (first-party). Null restores the default. The default is true if the client has no redirect URI,
+	// or has a redirect URI that ends with `/.keystone/callback`. For other clients, the default is false.
 	FirstParty        Patch[*bool]    `json:"first_party,omitzero"`
 	RequestableScopes Patch[[]string] `json:"requestable_scopes,omitzero"`
 	// The grant types that the client can use. Null restores the default of a new client.
@@ -74,7 +74,7 @@ type PatchClientRequest struct {
 
 // RotateSecretRequest gives a client a new secret.
 type RotateSecretRequest struct {
-	// The new secret, in the same format as for a new client. If this field is absent, Keystone generates a value.
+	// The new secret. The format is the same as when you create a client. If this field is absent, Keystone generates a secret.
 	ClientSecret string `json:"client_secret,omitzero"`
 	GraceSeconds int64  `json:"grace_seconds,omitzero"` // How many seconds the old secret keeps working, 0 to 2592000.
 }
@@ -119,7 +119,7 @@ type Role struct {
 	// Whether the role is protected: the help desk can't change the accounts of people who have it. Roles with administrative scopes are
 	// always protected.
 	Protected bool `json:"protected"`
-	// Whether Keystone created the role. A built-in role can't be deleted unless it is renamed first.
+	// Whether Keystone created the role. To delete a built-in role, you must rename it first.
 	BuiltIn bool `json:"built_in,omitzero"`
 	// How many users have the role. Counting stops at 10000.
 	UserCount int `json:"user_count"`

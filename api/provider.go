@@ -75,8 +75,8 @@ type ProviderSettings struct {
 	Organizations Patch[[]string] `json:"organizations,omitzero"`
 	// Whether an account is created for people who sign in and don't have one yet, even if registration is closed.
 	SignUp Patch[bool] `json:"sign_up,omitzero"`
-	// Whether a second factor that the provider has checked is enough for Keystone. If false, people who have a second factor in Keystone
-	// must also use that factor.
+	// Whether Keystone trusts the provider's check of a second factor. If false, people who have a second factor in Keystone must use that
+	// factor too.
 	TrustMFA Patch[bool] `json:"trust_mfa,omitzero"`
 	// Whether email addresses count as verified even if the provider does not mark them as verified.
 	TrustEmail Patch[bool] `json:"trust_email,omitzero"`
@@ -95,15 +95,15 @@ type ProviderSettings struct {
 	// Whether Keystone copies each person's groups from the identity provider. Missing groups are created, and the person's memberships are
 	// updated at each sign-in.
 	SyncGroups Patch[bool] `json:"sync_groups,omitzero"`
-	// Whether to store a hash of a user's directory password at each sign-in. This applies only to users whose accounts are copied to a
-	// site, and the hash is used only at sites.
+	// Whether Keystone stores a hash of a user's directory password at each sign-in. Keystone does so only for users whose accounts are
+	// copied to a site. Only sites use the hash.
 	CachePasswords Patch[bool] `json:"cache_passwords,omitzero"`
 	// The claim or SAML attribute that lists a person's groups. If it is null, Keystone reads "groups".
 	GroupsClaim Patch[string] `json:"groups_claim,omitzero"`
 	// The metadata of a SAML identity provider, as a URL or as the XML document.
 	SAMLMetadata Patch[string] `json:"saml_metadata,omitzero"`
-	// Tells Keystone which claim each SAML attribute supplies, if the identity provider uses unusual attribute names. Each entry is
-	// ATTRIBUTE=CLAIM, where the claim is sub, email, preferred_username, given_name, family_name or name.
+	// Maps SAML attributes to claims. You need this field if the identity provider uses unusual attribute names. Write each entry as
+	// ATTRIBUTE=CLAIM. The claim is "sub", "email", "preferred_username", "given_name", "family_name" or "name".
 	SAMLAttributes Patch[[]string] `json:"saml_attributes,omitzero"`
 	// Whether people who sign out of Keystone are also signed out of the SAML identity provider. This signs them out of the provider's other
 	// applications too.
@@ -114,7 +114,7 @@ type ProviderSettings struct {
 
 // ProviderRequest adds an identity provider.
 type ProviderRequest struct {
-	// The kind of provider. For every kind except oidc, the fields `issuer` and `title` have defaults.
+	// The kind of provider. The fields `issuer` and `title` have defaults, unless the kind is "oidc".
 	Kind string `json:"kind"`
 	// The address of the provider. You can't change this field later. To change the servers of an LDAP directory, use the field
 	// `addresses`.

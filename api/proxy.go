@@ -19,7 +19,7 @@ type ProxyOptions struct {
 
 // ProxyConfig is the configuration of a reverse proxy.
 type ProxyConfig struct {
-	Proxy    string `json:"proxy"`     // The kind of proxy: nginx, caddy, traefik or envoy.
+	Proxy    string `json:"proxy"`     // The kind of proxy: "nginx", "caddy", "traefik" or "envoy".
 	FileName string `json:"file_name"` // The name under which the file is usually saved, such as nginx.conf.
 	Text     string `json:"text"`      // The content of the file.
 }

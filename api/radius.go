@@ -2,9 +2,9 @@ package api
 
 // RADIUSOptions are the settings of a client whose protocol is radius.
 type RADIUSOptions struct {
-	// The attributes that Keystone sends to the device in an Access-Accept. A person gets the first VLAN in the list that applies to them.
-	// Any other attribute can also be listed for several of the person's groups. Keystone then sends only the values of the first such
-	// group.
+	// The attributes that Keystone sends to the device in an Access-Accept. If several VLANs apply to a person, Keystone sends the VLAN
+	// that is listed first. Other attributes follow the same rule. If several of a person's groups set the same attribute, Keystone uses
+	// the values of the group that is listed first.
 	Attributes []RADIUSAttribute `json:"attributes,omitempty"`
 	// Whether to accept password requests that have no Message-Authenticator. Older versions of pam_radius send such requests. Accepting
 	// them weakens the protocol.
@@ -13,8 +13,8 @@ type RADIUSOptions struct {
 	DisconnectPort int64 `json:"disconnect_port,omitzero"`
 	// Set to true to send no Disconnect-Request when a person's access ends.
 	NoDisconnect bool `json:"no_disconnect,omitzero"`
-	// The SHA-256 fingerprints of the certificates with which devices authenticate for RadSec (RADIUS over TLS). These devices may use the
-	// shared secret `radsec`.
+	// The SHA-256 fingerprints of the devices' certificates for RadSec (RADIUS over TLS). A device with one of these certificates may use
+	// the standard word "radsec" as its shared secret.
 	Certificates []string `json:"certificates,omitempty"`
 }
 

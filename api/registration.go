@@ -7,7 +7,7 @@ type ClientMetadata struct {
 	Name         string   `json:"client_name,omitzero"`
 	URI          string   `json:"client_uri,omitzero"` // the application's website
 	RedirectURIs []string `json:"redirect_uris,omitzero"`
-	// How the client authenticates: none, client_secret_basic (the default), client_secret_post or private_key_jwt.
+	// How the client authenticates: "none", "client_secret_basic" (the default), "client_secret_post" or "private_key_jwt".
 	AuthMethod string `json:"token_endpoint_auth_method,omitzero"`
 	// The grant types that the client uses. The default is authorization_code. Keystone ignores grant types that only an administrator can
 	// allow.

@@ -31,8 +31,8 @@ type SAML struct {
 	// The application's assertion consumer service URLs. Each key is the index that identifies the URL in the application's requests.
 	// Keystone uses a URL only if it is also in redirect_uris.
 	ACSIndexes map[string]string `json:"acs_indexes,omitzero"`
-	// The attributes that the application's metadata marks as required. If Keystone has no value for one of them, define it in the field
-	// `attributes` or in the client's claims.
+	// The attributes that the application's metadata marks as required. If Keystone has no value for a required attribute, define the
+	// attribute in the field `attributes` or in the client's claims.
 	RequiredAttributes []string `json:"required_attributes,omitzero"`
 	// Where the application receives logout responses. The default is logout_uri.
 	LogoutResponseURI string `json:"logout_response_uri,omitzero"`

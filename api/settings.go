@@ -13,7 +13,8 @@ type ClusterSetting struct {
 	Value       string `json:"value"`
 	Default     string `json:"default"`
 	Description string `json:"description"`
-	// The value in the answering node's own configuration, if one is set. Keystone uses this value only when it creates a new cluster.
+	// The setting's value in the configuration of the answering node, if that configuration sets it. Keystone uses this value only when it
+	// creates a new cluster.
 	Configured *string `json:"configured,omitzero"`
 }
 

@@ -27,7 +27,7 @@ type SetupLink struct {
 	// the email address to which the link is sent. The field `delivery` says whether the email was sent
 	SentTo    string    `json:"sent_to,omitzero"`
 	ExpiresAt time.Time `json:"expires_at"`
-	// The state of the email: sent, queued or failed. Absent if the link was not emailed.
+	// The state of the email: "sent", "queued" or "failed". Absent if the link was not emailed.
 	Delivery string `json:"delivery,omitzero"`
 	// Why the email is queued or has failed.
 	DeliveryProblem string `json:"delivery_problem,omitzero"`
@@ -49,8 +49,8 @@ type UnsentEmail struct {
 	UserID   string `json:"user_id"`
 	Username string `json:"username"`
 	Email    string `json:"email"`
-	// The purpose of the email: setup_link (an invitation, or a reset by an administrator), password_reset, verification, email_change or
-	// code.
+	// The purpose of the email: "setup_link" (an invitation, or a reset by an administrator), "password_reset", "verification",
+	// "email_change" or "code".
 	Purpose         string    `json:"purpose"`
 	Delivery        string    `json:"delivery"`                  // Either `queued` or `failed`.
 	DeliveryProblem string    `json:"delivery_problem,omitzero"` // why the email was not sent

@@ -11,9 +11,9 @@ type SignIn struct {
 	// The URLs to which people return after signing in. The redirect_uri of a request must match one of these URLs exactly. For
 	// http://127.0.0.1 and http://[::1], the port may differ.
 	RedirectURIs []string `json:"redirect_uris,omitzero"`
-	// Whether the application is your own (first-party). Such an application does not need its users' consent, and can get every scope
-	// that the user has. The default is true if the client has no redirect_uris, or if one of them ends with /.keystone/callback.
-	// Otherwise it is false.
+	// Whether the application is your own (first-party). Such an application does not need its users' consent, and can get every scope that
+	// the user has. The default is true if the client has no redirect URI, or has a redirect URI that ends with `/.keystone/callback`. For
+	// other clients, the default is false.
 	FirstParty *bool `json:"first_party,omitzero"`
 	// Scopes that a third-party application can ask people for, in addition to openid, profile, email, phone, address, groups and
 	// offline_access.
@@ -31,8 +31,8 @@ type SignIn struct {
 	RequirePushedRequests bool `json:"require_pushed_authorization_requests,omitzero"`
 	// Whether the client gets only access tokens that are bound to a key (RFC 9449).
 	BoundAccessTokens bool `json:"dpop_bound_access_tokens,omitzero"`
-	// The client's public signing keys, either as a JWK Set or as the URL of a JWK Set. In both cases, the client authenticates by
-	// private_key_jwt and has no secret.
+	// The client's public signing keys, as a JWK Set. Alternatively, send the URL of a JWK Set in the field `jwks_uri`. A client with such
+	// keys authenticates by `private_key_jwt` and has no secret.
 	JWKS    KeySet `json:"jwks,omitzero"`
 	JWKSURI string `json:"jwks_uri,omitzero"`
 	// SHA-256 thumbprints, in base64url, of the certificates with which the client authenticates (self_signed_tls_client_auth, RFC 8705).

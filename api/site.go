@@ -15,29 +15,34 @@ type SiteSpec struct {
 	// The accounts of these groups' members are copied to the site. The accounts of Keystone administrators are never copied.
 	Groups  Patch[[]string] `json:"groups,omitzero"`
 	Clients Patch[[]string] `json:"clients,omitzero"` // The client_id of each application that is sent to the site.
-	// Whether to send all of each person's roles and groups to the site. By default, the site gets only two kinds: the roles and groups
-	// that select its people, and those that its clients use.
+	// Whether people keep all of their roles and groups at the site. By default, the site gets only the roles and groups that it needs.
+	// These are the ones that you selected for the site, and the ones that the site's applications use.
 	AllRoles Patch[bool] `json:"all_roles,omitzero"`
 	// Set to true to send no password hashes to the site. People then sign in with a passkey, or with a password that is stored only at the
 	// site.
 	NoPasswords Patch[bool] `json:"no_passwords,omitzero"`
 	// How many seconds a feed (the site's copy of the center's data) is valid, from one hour to 365 days. The default is 14 days.
 	MaxAge Patch[int64] `json:"max_age,omitzero"`
-	// The groups whose members become administrators of the site. This field alone does not copy any account to the site. The members must
-	// also be selected by the field `roles` or `groups`.
+	// The groups whose members become administrators of the site. Listing a group here does not copy its members' accounts to the site. To
+	// copy the accounts, also select the members in the field `roles` or `groups`.
 	AdminGroups Patch[[]string] `json:"admin_groups,omitzero"`
-	// The maximum number of seconds by which an extension code can delay the expiry of a feed: 0, or one hour to 90 days. If you leave this
-	// field out for a new site, the limit is 14 days. Sending null sets the limit to 0.
+	// The longest time, in seconds, by which an extension code can delay the expiry of the site's feed (its copy of the center's data). Use
+	// a value from one hour to 90 days. To allow no extension codes, send 0 or null. If you leave this field out for a new site, the limit
+	// is 14 days.
 	MaxExtension Patch[int64] `json:"max_extension,omitzero"`
-	// The maximum number of seconds by which two site administrators can extend an expired feed: 0, or one hour to 90 days. The default is 0.
+	// The length of an emergency extension, in seconds. With this extension, a site can keep using its expired feed (its copy of the
+	// center's data). Two site administrators must approve the extension. Use a value from one hour to 90 days, or 0 (the default) to allow
+	// no emergency extension.
 	EmergencyExtension Patch[int64] `json:"emergency_extension,omitzero"`
-	// Security settings, by name, that the site gets instead of the center's values.
+	// Security settings for the site, keyed by the setting's name. At the site, these values replace the values of the center (your main
+	// cluster).
 	Settings Patch[map[string]string] `json:"settings,omitzero"`
-	// The profile that the site uses. The site's own roles, groups, clients and admin_groups are added to the profile's lists. All other
-	// limits come from the profile. If you remove the profile from a site, the site keeps its current values.
+	// The site's profile (a set of settings that several sites share). The site's fields `roles`, `groups`, `clients` and `admin_groups`
+	// add entries to the profile's lists. The site gets its other limits from the profile. If you remove the profile from a site, the site
+	// keeps its current values.
 	Profile Patch[string] `json:"profile,omitzero"`
-	// Values that replace {site.NAME} in the addresses of clients. Every site also has the variables name and host. If you send this
-	// field, it replaces all variables.
+	// The site's variables. In a client's addresses, Keystone replaces `{site.NAME}` with the value of the variable NAME. Every site also
+	// has the built-in variables "name" and "host". If you send this field, it replaces all variables that you set before.
 	Variables Patch[map[string]string] `json:"variables,omitzero"`
 	// Set to true to confirm a change that removes many people from the site: 20 or more, or more than half of its people.
 	DropPeople bool `json:"drop_people,omitzero"`
@@ -56,19 +61,21 @@ type SitePreview struct {
 	Fingerprint string `json:"fingerprint"`
 	// All people whose accounts are sent to the site.
 	People SomePeople `json:"people"`
-	// The people whose accounts reach the site without a password hash or a passkey. They need a reset link at the site.
+	// The people who would have neither a password nor a passkey at the site. To sign in there, they need a password reset link from the
+	// site.
 	WithoutCredentials SomePeople `json:"without_credentials"`
 	// The people who need a second factor but have no passkey that works at the site. To sign in there, they need a setup code from a site
 	// administrator.
 	NeedSetupCode SomePeople `json:"need_setup_code"`
-	// The Keystone administrators who match the selection. Their accounts are not copied to the site.
+	// The Keystone administrators who have one of the roles or groups selected for the site. Their accounts are not copied to the site.
 	Administrators SomePeople `json:"administrators"`
 	// The people whose accounts the change would remove from the site.
 	Dropped SomePeople `json:"dropped"`
 	// Whether the change removes so many people that you must confirm it with the field `drop_people`.
 	NeedsConfirmation bool `json:"needs_confirmation"`
 	PasswordHashes    int  `json:"password_hashes"` // How many password hashes are sent.
-	// Whether people's passkeys work at the site. They work if the site's address is within the passkey domain.
+	// Whether people's passkeys work at the site. Passkeys work if the site's host name is in the passkey domain (the domain for which the
+	// passkeys were created).
 	SharesPasskeys bool     `json:"shares_passkeys"`
 	Roles          []string `json:"roles"`
 	Groups         []string `json:"groups"`
@@ -102,7 +109,7 @@ type Site struct {
 	ID          string   `json:"id"`
 	Name        string   `json:"name"`
 	URL         string   `json:"url"`
-	State       string   `json:"state"`       // The site's state: active, expired, unconfirmed, paused or retired.
+	State       string   `json:"state"`       // The site's state: "active", "expired", "unconfirmed", "paused" or "retired".
 	Fingerprint string   `json:"fingerprint"` // The fingerprint of the site's keys.
 	Roles       []string `json:"roles"`
 	Groups      []string `json:"groups"`
@@ -114,17 +121,21 @@ type Site struct {
 	AdminGroups []string `json:"admin_groups"`
 	// The maximum number of seconds by which an extension code can delay the expiry of a feed.
 	MaxExtension int64 `json:"max_extension"`
-	// The maximum number of seconds by which two site administrators together can extend an expired feed.
-	EmergencyExtension int64             `json:"emergency_extension"`
-	Settings           map[string]string `json:"settings"`  // Security settings that the site gets instead of the center's values.
-	Variables          map[string]string `json:"variables"` // The site's variables, without the built-in name and host.
-	Profile            string            `json:"profile"`   // The name of the site's profile. Empty if it has none.
-	// The roles, groups and clients that this site selects in addition to the entries of its profile. The site's fields roles, groups,
-	// clients and admin_groups show the combined lists. Absent if the site has no profile.
+	// The length of an emergency extension, in seconds. With this extension, a site can keep using its expired feed (its copy of the
+	// center's data). Two site administrators must approve the extension.
+	EmergencyExtension int64 `json:"emergency_extension"`
+	// Security settings for the site, keyed by the setting's name. At the site, these values replace the values of the center (your main
+	// cluster).
+	Settings map[string]string `json:"settings"`
+	// The site's variables, except for the built-in variables "name" and "host".
+	Variables map[string]string `json:"variables"`
+	Profile   string            `json:"profile"` // The name of the site's profile. Empty if it has none.
+	// The site's own selection of roles, groups and clients, without the entries from its profile. The site's fields `roles`, `groups`,
+	// `clients` and `admin_groups` combine both selections. Absent if the site has no profile.
 	Added *SiteSelection `json:"added,omitzero"`
 
-	// Why the site needs attention, the most urgent reason first: paused, expired, unconfirmed, audit_fork, ending, no_feed,
-	// disabled_applications, missing_secrets, audit_gap and older_release.
+	// The reasons why the site needs attention, with the most urgent reason first. The possible values are "paused", "expired",
+	// "unconfirmed", "audit_fork", "ending", "no_feed", "disabled_applications", "missing_secrets", "audit_gap" and "older_release".
 	Attention []string `json:"attention"`
 	// One warning for each setting from the center that does not work at this site.
 	Warnings []string `json:"warnings"`
@@ -135,7 +146,8 @@ type Site struct {
 	MissingSecrets   int                     `json:"missing_secrets"` // How many applications have no secret at the site yet, as of the site's last report.
 
 	People int `json:"people"` // The number of people in the newest feed.
-	// When the last feed that was issued to this site expires. By then, every revocation made so far is in force at the site.
+	// The latest time by which all revocations made so far will be in force at the site. By then, every feed (copy of the center's data)
+	// issued to the site has expired, including any extensions.
 	Deadline *time.Time `json:"deadline"`
 	// The number of revocations that the site has not confirmed yet. Each person, client, role or group counts once.
 	PendingRevocations int `json:"pending_revocations"`
@@ -143,9 +155,11 @@ type Site struct {
 	// When the site's last report arrived over the network. If the report came as a file, this is when the site wrote the file. Null if
 	// there is no report yet.
 	LastContact *time.Time `json:"last_contact"`
-	// When the data in the site's feed was current. This refers to the latest feed whose import the site has confirmed.
+	// When the center read the data for the site's feed (its copy of the center's data). The value is from the latest feed that the site
+	// has confirmed importing.
 	FeedAsOf *time.Time `json:"feed_as_of"`
-	// When the site's feed expires. This refers to the latest feed whose import the site has confirmed.
+	// When the site's feed (its copy of the center's data) expires. The value is from the latest feed that the site has confirmed
+	// importing.
 	FeedValidUntil *time.Time `json:"feed_valid_until"`
 	Version        string     `json:"version"`     // The version of Keystone at the site.
 	BlockCount     int        `json:"block_count"` // how many people the site has blocked
@@ -174,7 +188,8 @@ type SiteBlock struct {
 	Username  string    `json:"username"` // The username. Empty if this cluster has no such account.
 	BlockedAt time.Time `json:"blocked_at"`
 	Reason    string    `json:"reason"`
-	// Whether the site blocked the person automatically. This happens if a restore of the center brought back access that had been revoked.
+	// Whether the site blocked the person automatically. A site does so if the center (your main cluster) was restored from a backup, and
+	// the person got revoked access back.
 	Review bool `json:"review"`
 	// Whether the caller may remove this block. Only the site itself returns this field.
 	MayLift bool `json:"may_lift,omitzero"`
@@ -205,7 +220,8 @@ type SiteReportRequest struct {
 // SiteEvent is an audit event that a site has reported. The center cannot verify the event independently.
 type SiteEvent struct {
 	AuditEvent
-	// The value is `gap` if events are missing before this event. It is `fork` if this event contradicts the site's earlier events.
+	// Marks a break in the site's audit log. The value is "gap" if events are missing before this event. The value is "fork" if this event
+	// contradicts the site's earlier events.
 	Break string `json:"break,omitzero"`
 }
 
@@ -221,9 +237,10 @@ type ExposedPerson struct {
 	ID       string `json:"id"`
 	Username string `json:"username"`
 	Email    string `json:"email"`
-	// Whether the password needs a reset, because the site may have a hash of the user's current password.
+	// Whether the user's password should be reset. True if the site may have a hash of the current password.
 	NeedsReset bool `json:"needs_reset"`
-	// Whether the person has a second factor. If so, the password alone is not enough to sign in at the center.
+	// Whether the person has a second factor. If so, somebody who learns the password still cannot sign in at the center with the password
+	// alone.
 	HasSecondFactor bool `json:"has_second_factor"`
 	// The LDAP provider that stores the password. The password can be changed only in that directory.
 	Directory string `json:"directory,omitzero"`
@@ -236,15 +253,15 @@ type ExposedPerson struct {
 // ExposedPeople is one page of the users whose password hashes were ever sent to a site. Deleted users are not listed.
 type ExposedPeople struct {
 	People []ExposedPerson `json:"people"`
-	// When this center was last restored from a backup. Present only if the site already existed at that time. In that case, the list is
-	// incomplete. It lacks the accounts that were first copied to the site after the backup was made.
+	// When this cluster was last restored from a backup. Present only if the site already existed at that time. If this field is present,
+	// the list `people` is incomplete. Accounts are missing from the list if they were first copied to the site after the backup was made.
 	RestoredAt time.Time `json:"restored_at,omitzero"`
 	// The cursor for the next page, or null on the last page.
 	NextCursor *string `json:"next_cursor"`
 }
 
-// ResetExposedRequest resets the passwords of users whose password hashes were sent to a site that is now retired. Each request handles the
-// next 100 users.
+// ResetExposedRequest resets users' passwords after you have retired a site. The request affects the users whose password hashes were sent
+// to that site. Each request handles the next 100 users.
 type ResetExposedRequest struct {
 	Cursor string `json:"cursor,omitzero"` // The next_cursor of the previous response.
 }
@@ -266,5 +283,5 @@ type PendingSites struct {
 // PendingSite is a site that has not confirmed a revocation.
 type PendingSite struct {
 	Name     string    `json:"name"`
-	Deadline time.Time `json:"deadline"` // When the site's feed expires.
+	Deadline time.Time `json:"deadline"` // The latest time by which the revocation will be in force at this site.
 }

@@ -5,7 +5,8 @@ import "time"
 // ExtensionCodeRequest creates an extension code at the center. A site can use the code to delay the expiry of its feed (its copy of the
 // center's data).
 type ExtensionCodeRequest struct {
-	// The number of seconds by which to delay the expiry, rounded down to whole hours. The default is the site's max_extension.
+	// The number of seconds by which the code delays the expiry of the site's feed (its copy of the center's data). Keystone rounds the
+	// value down to whole hours. The default is the value of the site's field `max_extension`.
 	Duration int64 `json:"duration,omitzero"`
 }
 
@@ -14,8 +15,8 @@ type ExtensionCode struct {
 	Site     string `json:"site"`
 	Code     string `json:"code"`     // The extension code, which has 29 characters and is shown only once.
 	Duration int64  `json:"duration"` // The number of seconds by which the code delays the expiry.
-	// The first 1,000 revocations that the site has not confirmed. The revoked access may still work there, so the site's administrators
-	// should block these people.
+	// The first 1,000 revocations that the site has not confirmed. The affected people may still have access at the site, so the site's
+	// administrators should block them.
 	Revocations []PendingRevocation `json:"revocations"`
 	// The total number of revocations that the site has not confirmed.
 	RevocationCount int `json:"revocation_count"`
@@ -24,15 +25,15 @@ type ExtensionCode struct {
 // PendingRevocation is a revocation that was made at the center but that a site has not confirmed. The revoked access may still work at
 // that site.
 type PendingRevocation struct {
-	// The kind of resource: user, local_account, client, group, role or other. "other" means that the center's settings for this site were
-	// changed.
+	// The kind of resource: "user", "local_account", "client", "group", "role" or "other". The value "other" means that the site's settings
+	// were changed at the center.
 	Kind string `json:"kind"`
 	ID   string `json:"id"`
 	// The name of the user, client, group or role. For a deleted group or role, the name is empty. For other deleted resources, the name
 	// becomes empty 120 days after the deletion.
 	Name string `json:"name"`
-	// What happened at the center: disabled, removed, deleted or reduced. "removed" means that the resource is no longer selected for the
-	// site. "reduced" means that a password, session, membership or permission was taken away.
+	// What happened to the resource at the center: "disabled", "removed", "deleted" or "reduced". The value "removed" means that the
+	// resource is no longer selected for the site. "reduced" means that a password, session, membership or permission was taken away.
 	Change string `json:"change"`
 }
 
@@ -48,10 +49,10 @@ type FeedExtensions struct {
 	MaxExtension int64 `json:"max_extension"`
 	// Whether an extension code has already been used for this feed.
 	CodeUsed bool `json:"code_used"`
-	// The number of seconds by which two site administrators together can extend the feed after it has expired. 0 if the feed allows no
-	// emergency extension.
+	// The length of an emergency extension, in seconds. With this extension, the site can keep using its expired feed (its copy of the
+	// center's data). Two site administrators must approve the extension. 0 if no emergency extension is allowed.
 	EmergencyExtension int64 `json:"emergency_extension"`
-	// Whether two administrators have used the emergency extension.
+	// Whether the emergency extension has already been used for the current feed (the site's copy of the center's data).
 	EmergencyUsed bool `json:"emergency_used"`
 	// The username of the administrator who has requested an emergency extension. The field is cleared when a second administrator confirms
 	// the request.
@@ -60,8 +61,8 @@ type FeedExtensions struct {
 
 // SiteAccounts are the accounts to which a site's own administrators have given access, according to the site's last report.
 type SiteAccounts struct {
-	// The accounts that were created at the site, and the accounts from the center that got extra roles or groups there. Administrators
-	// come first.
+	// The accounts that were created at the site. The list also has accounts from the center (your main cluster) if the site gave them
+	// extra roles or groups. Administrators come first.
 	Accounts []SiteAccount `json:"accounts"`
 	// The total number of these accounts at the site. The list may be shorter, because a report has room for only several hundred accounts.
 	Total int `json:"total"`
@@ -69,15 +70,16 @@ type SiteAccounts struct {
 	ReportedAt *time.Time `json:"reported_at"`
 }
 
-// SiteAccount is an account to which a site's own administrators have given access. The account was either created at the site, or came
-// from the center and got extra roles or groups. The center cannot verify this data.
+// SiteAccount is an account that got access from a site's own administrators. The account was either created at the site, or copied from
+// the center (your main cluster) and given extra roles or groups. The center cannot verify this data.
 type SiteAccount struct {
-	ID       string `json:"id"`
-	Username string `json:"username"` // The username. Empty if the center has disabled the account and the site no longer reports it.
+	ID string `json:"id"`
+	// The username. Empty if the account was disabled from the center and is missing from the site's last report.
+	Username string `json:"username"`
 	// True if the account was created at the site, and false if it came from the center. For an account from the center, this entry lists
 	// only the roles and groups that the site has added.
 	Local bool `json:"local"`
-	// False if the account is disabled, expired or blocked at the site.
+	// Whether the account is usable at the site. False if the account is disabled, expired or blocked there.
 	Active bool `json:"active"`
 	// Whether the account has administrative rights at the site.
 	Administrator   bool `json:"administrator"`

@@ -47,8 +47,8 @@ type PersonSites struct {
 	// Whether the person can choose a separate password for sites. This option is for people who sign in through an OpenID Connect or SAML
 	// identity provider.
 	MayChoosePassword bool `json:"may_choose_password"`
-	// When the person chose their separate password for sites. For an LDAP user, this is when Keystone cached the directory password. Null
-	// if the center stores neither password.
+	// When the person chose their separate password for sites. For an LDAP user, the time when Keystone cached a hash of the directory
+	// password. Null if the center (your main cluster) has no such password for the person.
 	PasswordSetAt *time.Time `json:"password_set_at"`
 }
 
@@ -56,7 +56,7 @@ type PersonSites struct {
 type PersonSite struct {
 	Name   string `json:"name"`            // The name of the site.
 	URL    string `json:"url"`             // The URL at which people sign in at the site.
-	Ready  bool   `json:"ready"`           // Whether the person could sign in at the site now.
+	Ready  bool   `json:"ready"`           // Whether the person would be able to sign in at the site right now.
 	Reason string `json:"reason,omitzero"` // Why the person would be unable to sign in, as a code such as needs_setup_code.
 	Advice string `json:"advice,omitzero"` // A sentence that explains the problem, and how an administrator can fix it.
 	// When the person last signed in at the site, according to the site's reports.
@@ -68,32 +68,34 @@ type PasswordForSitesRequest struct {
 	NewPassword string `json:"new_password"`
 }
 
-// SiteReview holds the people whom sites blocked after the center was restored from a backup. These people had lost their access, but the
-// restore brought that access back.
+// SiteReview is the list of people who were blocked at sites after the center (your main cluster) was restored from a backup. The restore
+// gave these people back access that they had lost.
 type SiteReview struct {
 	People []ReviewedPerson `json:"people"` // The people, sorted by username.
 }
 
-// ReviewedPerson is a user whom sites blocked after the center was restored from a backup. The block lasts until an administrator reviews
-// the user's access.
+// ReviewedPerson is a user who was blocked at sites after the center (your main cluster) was restored from a backup. The block lasts until
+// an administrator reviews the user's access.
 type ReviewedPerson struct {
 	ID       string `json:"id"`
 	Username string `json:"username"` // The username. Empty if the account was deleted.
-	// The sites that still blocked the user when they last reported to the center.
+	// The sites at which the user is still blocked, according to each site's last report.
 	Sites []string `json:"sites"`
-	// Whether the center has removed the block. If so, the field `sites` lists the sites that have not confirmed the removal yet.
+	// Whether the block has been removed at the center (your main cluster). If so, the field `sites` lists the sites that have not
+	// confirmed the removal yet.
 	Lifted bool `json:"lifted"`
 }
 
-// EndSiteReviewRequest unblocks users whom sites blocked automatically after the center (your main cluster) was restored from a backup.
+// EndSiteReviewRequest removes automatic blocks from users. Sites set these blocks after the center (your main cluster) is restored from a
+// backup.
 type EndSiteReviewRequest struct {
 	Users []string `json:"users,omitzero"` // up to 500 usernames or ids
 	// Set to true to unblock everybody. You then don't have to list the users.
 	Everybody bool `json:"everybody,omitzero"`
 }
 
-// SiteHoldings are the clients that were sent to a site. Each entry shows which keys and addresses Keystone removes from the client when
-// you retire the site.
+// SiteHoldings are the clients that were copied to a site. When you retire the site, Keystone removes some keys and addresses from these
+// clients. Each entry shows what Keystone would remove from one client.
 type SiteHoldings struct {
 	Clients []HeldClient `json:"clients"` // The clients, sorted by client_id.
 }
@@ -101,13 +103,13 @@ type SiteHoldings struct {
 // HeldClient is a client that was copied to a site.
 type HeldClient struct {
 	ClientID string `json:"client_id"`
-	// Whether the client still uses keys or certificates that were sent to the site. Retiring the site removes these keys and certificates
-	// from the client, which affects all other sites too.
+	// Whether the client still uses keys or certificates that were sent to the site. When you retire the site, Keystone removes these keys
+	// and certificates from the client. The client then loses them at all other sites too.
 	Keys bool `json:"keys"`
 	// The client's redirect URIs, logout URIs and web origins that point to the site's host or its subdomains. Retiring the site removes
 	// these addresses from the client.
 	Addresses []string `json:"addresses"`
-	// The client's other redirect URIs. Keystone keeps these URIs when you retire the site. If one of them leads to the site, remove it
-	// yourself.
+	// The client's redirect URIs that do not use the site's host name. Keystone keeps these URIs when you retire the site. If such a URI
+	// leads to the site anyway, remove the URI yourself.
 	OtherAddresses []string `json:"other_addresses"`
 }

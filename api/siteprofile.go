@@ -14,11 +14,11 @@ type SiteProfileSpec struct {
 	// never copied.
 	Groups  Patch[[]string] `json:"groups,omitzero"`
 	Clients Patch[[]string] `json:"clients,omitzero"` // The client_id of each application that is sent to the sites.
-	// The groups whose members become administrators of a site. This field alone does not copy any account to a site. The members must
-	// also be selected by the field `roles` or `groups`.
+	// The groups whose members become administrators of the profile's sites. Listing a group here does not copy its members' accounts to
+	// the sites. To copy the accounts, also select the members in the field `roles` or `groups`.
 	AdminGroups Patch[[]string] `json:"admin_groups,omitzero"`
-	// Whether to send all of each person's roles and groups to the site. By default, the site gets only two kinds: the roles and groups
-	// that select its people, and those that its clients use.
+	// Whether people keep all of their roles and groups at the site. By default, the site gets only the roles and groups that it needs.
+	// These are the ones that you selected for the site, and the ones that the site's applications use.
 	AllRoles Patch[bool] `json:"all_roles,omitzero"`
 	// Set to true to send no password hashes to the sites that use this profile.
 	NoPasswords Patch[bool] `json:"no_passwords,omitzero"`
@@ -26,9 +26,12 @@ type SiteProfileSpec struct {
 	MaxAge Patch[int64] `json:"max_age,omitzero"`
 	// The maximum number of seconds by which an extension code can extend a feed: 0, or one hour to 90 days. The default is 14 days.
 	MaxExtension Patch[*int64] `json:"max_extension,omitzero"`
-	// The maximum number of seconds by which two site administrators can extend an expired feed: 0, or one hour to 90 days. The default is 0.
+	// The length of an emergency extension, in seconds. With this extension, a site can keep using its expired feed (its copy of the
+	// center's data). Two site administrators must approve the extension. Use a value from one hour to 90 days, or 0 (the default) to allow
+	// no emergency extension.
 	EmergencyExtension Patch[int64] `json:"emergency_extension,omitzero"`
-	// Security settings, by name, that the sites get instead of the center's values.
+	// Security settings for the profile's sites, keyed by the setting's name. At those sites, these values replace the values of the center
+	// (your main cluster).
 	Settings Patch[map[string]string] `json:"settings,omitzero"`
 	// Set to true to confirm a change that removes many people: 20 or more from all sites together, or more than half of the people at one
 	// site.
@@ -55,12 +58,15 @@ type SiteProfile struct {
 	MaxAge      int64 `json:"max_age"` // How many seconds a feed (the site's copy of the center's data) is valid.
 	// The maximum number of seconds by which an extension code can delay the expiry of a feed.
 	MaxExtension int64 `json:"max_extension"`
-	// The maximum number of seconds by which two site administrators together can extend an expired feed.
-	EmergencyExtension int64             `json:"emergency_extension"`
-	Settings           map[string]string `json:"settings"`   // Security settings that the sites get instead of the center's values.
-	SiteCount          int               `json:"site_count"` // How many sites use the profile, not counting retired sites.
-	CreatedAt          time.Time         `json:"created_at"`
-	UpdatedAt          time.Time         `json:"updated_at"`
+	// The length of an emergency extension, in seconds. With this extension, a site can keep using its expired feed (its copy of the
+	// center's data). Two site administrators must approve the extension.
+	EmergencyExtension int64 `json:"emergency_extension"`
+	// Security settings for the profile's sites, keyed by the setting's name. At those sites, these values replace the values of the center
+	// (your main cluster).
+	Settings  map[string]string `json:"settings"`
+	SiteCount int               `json:"site_count"` // How many sites use the profile, not counting retired sites.
+	CreatedAt time.Time         `json:"created_at"`
+	UpdatedAt time.Time         `json:"updated_at"`
 }
 
 // SiteProfiles are all site profiles.
@@ -104,7 +110,7 @@ type SiteSettingDifference struct {
 	AtSite   string `json:"at_site"`  // The value at the site, according to the site's last report.
 }
 
-// SiteLoss is an application or another item that a change removes from sites. People are not listed as such items.
+// SiteLoss is an item, such as an application, that sites would lose through a change. Lost user accounts are reported separately.
 type SiteLoss struct {
 	Text  string   `json:"text"`  // A sentence that describes the loss, such as "The application wiki is removed."
 	Count int      `json:"count"` // The number of affected sites.

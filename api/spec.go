@@ -32,8 +32,8 @@ type ClientOptions struct {
 	// Whether the client's redirect and logout URIs may use http:// with any host. Anybody who can read that traffic can sign in as the
 	// client's users.
 	AllowInsecureRedirects Patch[bool] `json:"allow_insecure_redirects,omitzero"`
-	// For a website behind a proxy, the paths that need no sign-in. Requests to these paths get no identity headers. A path that ends with
-	// a slash includes everything below it.
+	// The paths that people can open without signing in, if the client is a website behind a proxy. Requests to these paths get no identity
+	// headers. A path that ends with a slash includes everything below it.
 	OpenPaths Patch[[]string] `json:"open_paths,omitzero"`
 	// Whether the client's redirect and logout URIs may end with /*, which matches all pages below that path. Each of these pages can then
 	// receive authorization codes.
@@ -47,25 +47,26 @@ type ClientOptions struct {
 	KeycloakTokens Patch[bool] `json:"keycloak_tokens,omitzero"`
 	// If true, the client's tokens contain only the roles in token_roles. If that list is empty, the tokens then contain no roles.
 	LimitRoles Patch[bool] `json:"limit_roles,omitzero"`
-	// The roles that may appear in the client's tokens and claims. If this list is empty, all of the person's roles appear, unless
-	// limit_roles is true.
+	// The roles that may appear in the client's tokens and claims. An empty list normally allows all roles. If the field `limit_roles` is
+	// true, an empty list allows no roles.
 	TokenRoles Patch[[]string] `json:"token_roles,omitzero"`
-	// Roles to put into the client's own service tokens if keycloak_tokens is on. These roles give the client no scopes.
+	// The roles that appear in the client's own service tokens, if the option `keycloak_tokens` is on. The client gets no scopes from these
+	// roles.
 	ServiceRoles Patch[[]string] `json:"service_roles,omitzero"`
-	// The names under which roles appear in the claims realm_access and resource_access. If a role is not listed here, Keystone uses the
-	// role's own name. For example, shop:refund appears as the role "refund" of the client "shop".
+	// Renames roles in the claims `realm_access` and `resource_access`. If a role is not listed here, Keystone uses the role's own name.
+	// For example, the Keystone role "shop:refund" then appears as the role "refund" of the client "shop".
 	RoleNames Patch[map[string]RoleName] `json:"role_names,omitzero"`
-	// Whether the client's services may cache introspection answers. Revocations then wait until these caches are updated. To turn this
-	// option on, you need the scope admin:cluster.
+	// Whether services that use this client may cache introspection results. Keystone then confirms a revocation only after these caches
+	// are updated. To turn this option on, you need the scope `admin:cluster`.
 	CacheLease Patch[bool] `json:"cache_lease,omitzero"`
 
 	// Set to `ldap` or `radius` for an application that sends users' passwords to Keystone instead of getting tokens. The protocol can't be
 	// changed later.
 	Protocol Patch[string] `json:"protocol,omitzero"`
-	// Which passwords an LDAP or RADIUS client accepts. `device` accepts only device passwords. `default` also accepts the account password
-	// if the user has no second factor and needs none. `alone` accepts device passwords and every user's account password. `with-code`
-	// accepts only the account password together with a code from an authenticator app. To choose `alone`, you need all administrative
-	// scopes.
+	// Which passwords an LDAP or RADIUS client accepts. With "device", only device passwords work. With "default", the account password
+	// works too, but only for users who neither have nor need a second factor. With "alone", device passwords and account passwords work
+	// for every user. With "with-code", users must send the account password together with a code from an authenticator app. To choose
+	// "alone", you need all administrative scopes.
 	Passwords Patch[string] `json:"passwords,omitzero"`
 	// The VLANs, attributes and other settings of a RADIUS client. If you send this field, it replaces the whole object.
 	RADIUS Patch[*RADIUSOptions] `json:"radius,omitzero"`
@@ -76,8 +77,8 @@ type ClientOptions struct {
 	// empty, nobody may use sudo.
 	SudoGroup Patch[string] `json:"sudo_group,omitzero"`
 
-	// The Kubernetes pod or CI job that authenticates with a token from its own platform instead of a client secret. If you send this
-	// field, it replaces the whole object. Null means that the client has no workload.
+	// The Kubernetes pod or CI job that authenticates as this client. The pod or job sends a token from its own platform instead of a
+	// client secret. If you send this field, it replaces the whole object. Send null to remove the workload.
 	Workload Patch[*Workload] `json:"workload,omitzero"`
 }
 
@@ -91,6 +92,8 @@ type RoleName struct {
 // RoleSpec holds the fields of a role that an administrator or a directory can set.
 type RoleSpec struct {
 	PatchRoleRequest
-	DirectoryName Patch[string] `json:"directory_name,omitzero"` // The name of the group in the directory that provisions the role.
-	ExternalID    Patch[string] `json:"external_id,omitzero"`    // The identifier of the directory group that provisions the role.
+	// For a role that an external directory manages, the name of the matching group in that directory.
+	DirectoryName Patch[string] `json:"directory_name,omitzero"`
+	// For a role that an external directory manages, the ID of the matching group in that directory.
+	ExternalID Patch[string] `json:"external_id,omitzero"`
 }

@@ -19,7 +19,8 @@ type SSHKey struct {
 	CreatedAt   time.Time `json:"created_at"`
 	// Whether the key was added after a sign-in with a second factor. Hosts that require a second factor accept only such keys.
 	SecondFactor bool `json:"second_factor"`
-	// Whether the key is suspended. This happens if a second factor is now required, but the person did not use one when adding the key.
+	// Whether the key is suspended. Keystone suspends a key if the person now needs a second factor, but added the key without using a
+	// second factor.
 	Suspended bool `json:"suspended,omitzero"`
 	// Only at a site: whether the key was copied from the center (your main cluster).
 	Fed bool `json:"fed,omitzero"`

@@ -3,8 +3,8 @@ package api
 // TokenQuestion checks whether a token is active. If the token is not active, the response explains why.
 type TokenQuestion struct {
 	Token string `json:"token"` // an access token or an API key
-	// Set this field to get the result that a specific client would get by introspection. By default, Keystone answers as it would for a
-	// client that may introspect every token.
+	// Set this field to see the introspection result that a specific client would get. Without this field, you get the result for a client
+	// that may introspect every token.
 	ClientID string `json:"client_id,omitzero"`
 }
 

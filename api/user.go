@@ -21,7 +21,8 @@ type CreateUserRequest struct {
 	Roles      []string `json:"roles,omitzero"`
 	Groups     []string `json:"groups,omitzero"`      // The names of the groups that the user joins.
 	IsVerified bool     `json:"is_verified,omitzero"` // Whether the email address is already verified.
-	// Whether to create the account without a password, so that nobody can sign in to it yet. Invite the user afterward with a setup link.
+	// Set to true to create the account without a password. Nobody can sign in to the account yet, so invite the user afterward with a
+	// setup link.
 	WithoutPassword bool `json:"without_password,omitzero"`
 	// Set to true to make the password temporary. The person must then choose a new password on the sign-in page.
 	MustChangePassword bool `json:"must_change_password,omitzero"`
@@ -49,9 +50,10 @@ type User struct {
 	// The user's identifier in the system that they were imported from. Only set if that identifier is not a UUID.
 	ExternalID  string     `json:"external_id,omitempty"`
 	LockedUntil *time.Time `json:"locked_until,omitzero"` // When the lock ends. Only set while the account is locked.
-	Owner       string     `json:"owner,omitempty"`       // Where the password is kept: local, or ldap:NAME for an LDAP provider.
-	// The value is "disabled" or "locked_down" if an administrator disabled or locked down the account, and "help_desk" if the help desk
-	// disabled it. SCIM and imports then cannot enable the account again.
+	// The system that checks the user's password: "local" for Keystone, or "ldap:NAME" for an LDAP provider.
+	Owner string `json:"owner,omitempty"`
+	// A mark that stops SCIM and imports from enabling the account again. The value is "disabled" or "locked_down" if an administrator
+	// disabled or locked down the account. The value is "help_desk" if the help desk disabled the account.
 	Hold string `json:"hold,omitempty"`
 
 	Groups []string `json:"groups"` // The names of the groups that the person is a direct member of.
@@ -70,7 +72,8 @@ type User struct {
 	// When the account stops working. Absent if the account does not expire.
 	ExpiresAt          *time.Time `json:"expires_at,omitzero"`
 	SetupLinkExpiresAt *time.Time `json:"setup_link_expires_at,omitzero"` // When the invitation or reset link expires. Only set while the link is unused.
-	SetupLinkDelivery  string     `json:"setup_link_delivery,omitzero"`   // The value is "queued" or "failed" if the email with the invitation or reset link has not been sent.
+	// The state of an unsent email with an invitation or reset link: "queued" or "failed".
+	SetupLinkDelivery string `json:"setup_link_delivery,omitzero"`
 
 	// Whether the person has set up a passkey, an authenticator app, or codes by email or SMS.
 	HasSecondFactor bool `json:"has_second_factor,omitzero"`
@@ -78,8 +81,8 @@ type User struct {
 	IsInvited      bool `json:"is_invited,omitzero"`
 	SelfRegistered bool `json:"self_registered,omitzero"` // Whether the email address was entered at self-registration and has not been verified yet.
 
-	// Why the account is locked: administrator or failed_sign_ins. Present only if the lock has no end date. In that case, locked_until has
-	// a placeholder date in the year 9998.
+	// Why the account is locked: "administrator" or "failed_sign_ins". Present only if the lock has no end date. In that case, the field
+	// `locked_until` has a placeholder date in the year 9998.
 	LockedBy string `json:"locked_by,omitzero"`
 	// The reason why the help desk can't change this account, such as "is in the protected group Finance". Only in responses of the
 	// administration API.

@@ -37,8 +37,8 @@ type Receiver struct {
 	// How the service gets events. With `push`, Keystone sends the events to the service's URL. With `poll`, the service fetches them.
 	Delivery string `json:"delivery"`
 	URL      string `json:"url,omitzero"`
-	// One of `active`, `paused`, `off` or `behind`. The service itself chooses among the first three states. `behind` means that delivery
-	// failed for a week, and undelivered events have since been removed from the audit log.
+	// The state of the event stream: "active", "paused", "off" or "behind". The receiving service sets the first three states. "behind"
+	// means that delivery failed for a week, and undelivered events have since been removed from the audit log.
 	State string `json:"state"`
 	// When the service stopped accepting events. Keystone keeps retrying until the events are delivered. Absent if delivery works.
 	FailingSince time.Time `json:"failing_since,omitzero"`

@@ -19,7 +19,7 @@ var tags = []tag{
 	{"Roles", "Manage roles, which give users scopes."},
 	{"Scopes", "Manage scopes, which are the individual permissions."},
 	{"Authorization", "Check whether a user or client has a permission, and through which roles."},
-	{"Import", "Import users, roles and clients from another system, in batches that are never lost or applied twice."},
+	{"Import", "Import users, roles and clients from another system in batches. No batch is ever lost or applied twice."},
 	{"Audit", "The audit log. Its events are chained by hashes, so that any change can be detected."},
 	{"Keys", "The keys that sign tokens."},
 	{"SSH", "Public keys and certificates for Linux hosts."},
@@ -109,9 +109,9 @@ var sharedParameters = map[string]engine.Object{
 		{"name", engine.HeaderConsistency},
 		{"in", "header"},
 		{"description", "How current the response must be. With `strict`, the response includes every change that was confirmed before the " +
-			"call. With `bounded; ms=N`, the response may be up to N milliseconds out of date. With `local`, there is no such limit. " +
-			"Without this header, the response includes every revocation made before the call. Only callers with client credentials can " +
-			"get an outdated response. Such a response has the header `Keystone-Staleness-Ms`."},
+			"call. With `bounded; ms=N`, the response may be up to N milliseconds out of date. With `local`, the response may be of " +
+			"any age. Without this header, the response includes all confirmed revocations, but may miss other recent changes. The values " +
+			"`bounded` and `local` work only with client credentials. A response that may be outdated has the header `Keystone-Staleness-Ms`."},
 		{"schema", engine.Object{{"type", "string"}, {"pattern", `^\s*([Ss]trict|[Ll]ocal|[Bb]ounded\s*;\s*ms=[0-9]{1,7})\s*$`}}},
 		{"example", "bounded; ms=500"},
 	},
@@ -119,7 +119,7 @@ var sharedParameters = map[string]engine.Object{
 		{"name", engine.HeaderConsistency},
 		{"in", "header"},
 		{"description", "Send `strict` to get a response that includes every change that was confirmed before the call. Without this header, the " +
-			"response includes every revocation made before the call."},
+			"response includes all confirmed revocations, but may miss other recent changes."},
 		{"schema", engine.Object{{"type", "string"}, {"pattern", `^\s*[Ss]trict\s*$`}}},
 		{"example", "strict"},
 	},
