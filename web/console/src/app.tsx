@@ -123,7 +123,7 @@ function Majority() {
 	);
 	return waiting ? (
 		<Note tone="bad">
-			<strong>Keystone does not answer, or more than half of its nodes are down.</strong> What you see may be out of date, and nothing can be
+			<strong>Either Keystone is not responding, or more than half of its nodes are down.</strong> What you see may be out of date, and nothing can be
 			changed. This page reconnects automatically.
 		</Note>
 	) : null;

@@ -54,9 +54,9 @@ export const clientTasks = ({ cluster, open, read, create }) => ({
 		await create("users", { username: "carla", roles: ["user", "client-admin"], password });
 		const page = await open({ path: "/clients?open=gateway&tab=tokens" });
 		const limited = await openConsole(page.context().browser(), { ...cluster, admin: { username: "carla", password } }, { path: "/clients?open=gateway&tab=tokens" });
-		expect("the option is disabled for Carla", await limited.getByLabel("Let its services cache token checks").isDisabled(), true);
+		expect("the option is disabled for Carla", await limited.getByLabel("Let this client's services cache token checks").isDisabled(), true);
 		await limited.context().close();
-		await page.getByLabel("Let its services cache token checks").check();
+		await page.getByLabel("Let this client's services cache token checks").check();
 		await save(page);
 		await openTab(page, "Overview");
 		await page.getByText("Services that use this client can cache the results of token checks").waitFor();

@@ -161,7 +161,7 @@ const tasks = {
 		first.quiet = second.quiet = true; // the refusals are on the browser's console
 		const again = async (theirs) => {
 			await second.getByRole("button", { name: "Save" }).click();
-			await second.getByText("Somebody else has changed this").waitFor();
+			await second.getByText("While you were editing, somebody else changed these fields").waitFor();
 			await second.getByText(theirs).waitFor();
 			await save(second);
 		};

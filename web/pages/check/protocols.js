@@ -113,7 +113,7 @@ const steps = {
 		await ask("PATCH", "clients/wifi", { radius: theirs });
 		page.quiet = true; // the browser logs the refused attempt
 		await page.getByRole("button", { name: "Save" }).click();
-		await page.getByText("Somebody else has changed this").waitFor();
+		await page.getByText("While you were editing, somebody else changed these fields").waitFor();
 		expect("the VLAN in the form", await page.getByLabel("VLAN number").inputValue(), "30");
 		await save(page);
 		page.quiet = false;

@@ -112,7 +112,7 @@ const steps = {
 	},
 
 	async "a fed application gets a secret, and what is fed is read-only"() {
-		await card(atSite, "Applications that await a secret").getByRole("link", { name: "logbook" }).click();
+		await card(atSite, "Applications that need a client secret").getByRole("link", { name: "logbook" }).click();
 		await atSite.getByText("This application comes from the center").waitFor();
 		expect("its actions", await offered(atSite), "New secret");
 		await confirm(atSite, "New secret", (question) => question.getByText("the first secret").waitFor());
@@ -162,14 +162,14 @@ const steps = {
 		await go(atSite, "Sites");
 		await card(atSite, "Blocks").getByText("Left at Rotterdam").waitFor();
 		await upload(atCenter, "Import a report", await saved(atSite, "Download a report"));
-		await atCenter.getByText("is imported: 1 block").waitFor();
+		await atCenter.getByText("is imported. The site has blocked 1 person").waitFor();
 		await openTab(atCenter, "Its audit log");
 		await atCenter.getByText("blocked bruno").waitFor();
 		await look("its audit log", atCenter);
 		await openTab(atCenter, "Blocks (1)");
 		await atCenter.getByRole("link", { name: "bruno" }).click();
 		await confirm(atCenter, "Disable");
-		await atCenter.getByText(/Pending at 1 site: ship7\. The change takes effect at each site with the site's next update \(feed\), or at the latest on \w+ \d/).waitFor();
+		await atCenter.getByText(/Pending at 1 site: ship7\. Each site applies the change when it gets its next update \(feed\)\. Even without an update, the change takes effect by \w+ \d/).waitFor();
 		await go(atCenter, "Sites");
 		await atCenter.getByRole("row", { name: /ship7.* in 21 days 1 1 Active/ }).waitFor(); // the deadline includes 14 days for an extension code
 		await look("sites", atCenter);
@@ -178,7 +178,7 @@ const steps = {
 	async "the center sees who is ready and who administers the site, and extends its feed by a code"() {
 		await open(atCenter, "Sites", "ship7");
 		await openTab(atCenter, "Readiness");
-		await atCenter.getByText("could sign in at this site").waitFor();
+		await atCenter.getByText("Ready to sign in at this site").waitFor();
 		await look("readiness", atCenter);
 		await openTab(atCenter, "Accounts");
 		await atCenter.getByText("Administrator without a second factor").waitFor();
@@ -213,7 +213,7 @@ const steps = {
 		await atCenter.getByLabel("Remove 3 people from the site").check();
 		await look("settings", atCenter);
 		await button(atCenter, "Save").click();
-		await atCenter.getByText("The site gets the change with its next feed").waitFor();
+		await atCenter.getByText("The site gets the change with its next update (feed)").waitFor();
 		await atSite.getByText("answered with status 404").waitFor();
 		await confirm(atSite, "Change the link", (question) => question.getByLabel("Address").fill(center.url));
 		await atSite.getByText("1 from the center, 1 local").waitFor();
@@ -233,7 +233,7 @@ const steps = {
 		await button(atCenter, "Preview").click();
 		await card(atCenter, "Preview").getByText("the site has no variable domain").waitFor();
 		await button(atCenter, "Save").click();
-		await atCenter.getByText("The site gets the change with its next feed").waitFor();
+		await atCenter.getByText("The site gets the change with its next update (feed)").waitFor();
 		await go(atCenter, "Sites");
 		await atCenter.getByRole("link", { name: "Applications disabled: 1" }).click();
 		await atCenter.getByRole("row", { name: /ship7.* ships .*Applications disabled/ }).waitFor();
@@ -242,10 +242,10 @@ const steps = {
 		await atCenter.getByRole("checkbox", { name: "Wiki", exact: true }).uncheck();
 		await button(atCenter, "Preview").click();
 		await atCenter.getByText("The application wiki is removed").waitFor();
-		await atCenter.getByLabel("Remove this access at the sites").check();
+		await atCenter.getByLabel("Remove the access listed above from the sites").check();
 		await look("profile", atCenter);
 		await button(atCenter, "Save").click();
-		await atCenter.getByText("Each site gets the change with its next feed").waitFor();
+		await atCenter.getByText("Each site gets the change with its next update (feed)").waitFor();
 		await open(atCenter, "Sites", "ship7");
 	},
 

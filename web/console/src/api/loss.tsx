@@ -25,10 +25,10 @@ function afterGracePeriod(later: Schemas["AccessLoss"]["after_grace_period"]): s
 	if (!later) {
 		return [];
 	}
-	const missing = later.second_factor > 0 ? `${people(later.second_factor)} would have to set up a second factor by then${among(later.usernames, later.second_factor)}` : "Everybody has a second factor already";
+	const missing = later.second_factor > 0 ? `${people(later.second_factor)} would have to set up a second factor before that time${among(later.usernames, later.second_factor)}` : "Everybody has a second factor already";
 	const ending = [later.api_keys && counted(later.api_keys, "API key"), later.device_passwords && counted(later.device_passwords, "device password")].filter(Boolean);
 	const keys = ending.length > 0 ? `, and ${ending.join(" and ")} would stop working` : "";
-	return [`Nothing changes until ${exactly(later.at)}`, missing, `At that time, sessions without a second factor would end${keys}`];
+	return [`Nothing changes until ${exactly(later.at)}`, missing, `At that time, Keystone would end the sessions that were started without a second factor${keys}`];
 }
 
 // described is empty if nobody is affected.

@@ -24,7 +24,7 @@ function revokeKey({ id, service }: Owner, key_id: string) {
 const createAction = (owner: Owner): Action => ({
 	label: "Create a key",
 	icon: KeyRound,
-	question: "Anybody who has the key can act as its owner, with the scopes that you give the key.",
+	question: "Anybody who has the key can act on behalf of the key's owner. The key is limited to the scopes that you enter here.",
 	fields: (
 		<>
 			<Field label="Name" name="name" required hint="What the key is for." autoFocus />
@@ -75,7 +75,7 @@ export function APIKeys({ of, ...owner }: Owner & { of: Schemas["User"] | Schema
 								{keys.map((key) => (
 									<li key={key.id}>
 										<span>
-											<bdi>{key.name}</bdi> <span className="quiet">{[key.suspended && "suspended until an administrator with all administrative scopes resumes it on the Backups page", key.application, key.scopes.join(" "), `until ${exactly(key.expires_at)}`].filter(Boolean).join(" · ")}</span>
+											<bdi>{key.name}</bdi> <span className="quiet">{[key.suspended && "suspended (to resume this key on the Backups page, you need all administrative scopes)", key.application, key.scopes.join(" "), `until ${exactly(key.expires_at)}`].filter(Boolean).join(" · ")}</span>
 										</span>
 										<Time at={key.last_used_at} empty="never used" />
 									</li>

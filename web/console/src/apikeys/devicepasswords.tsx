@@ -35,7 +35,7 @@ const revokeAction = (id: string, all: Schemas["DevicePassword"][]): Action => (
 	label: "Revoke a device password",
 	icon: Trash2,
 	danger: true,
-	question: "Revoke a device password? The device can't sign in with it again.",
+	question: "Revoke a device password? The device can then no longer sign in with that password.",
 	fields: <Select label="Device" name="password" options={all.map((one) => [one.id, `${one.name} for ${one.client_id}, created ${exactly(one.created_at)}`])} />,
 	run: async (entered) => {
 		const { effective } = await must(call.DELETE("/api/v1/admin/users/{id}/device-passwords/{key_id}", { params: { path: { id, key_id: entered.text("password") } } }));
@@ -57,7 +57,7 @@ export function DevicePasswords({ user }: { user: Schemas["User"] }) {
 									<li key={one.id}>
 										<span>
 											<bdi>{one.name}</bdi>{" "}
-											<span className="quiet">{[one.suspended && "suspended until an administrator with all administrative scopes resumes it on the Backups page", one.client_id, `until ${exactly(one.expires_at)}`].filter(Boolean).join(" · ")}</span>
+											<span className="quiet">{[one.suspended && "suspended (to resume this password on the Backups page, you need all administrative scopes)", one.client_id, `until ${exactly(one.expires_at)}`].filter(Boolean).join(" · ")}</span>
 										</span>
 										<Time at={one.last_used} empty="never used" />
 									</li>

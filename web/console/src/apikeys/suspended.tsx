@@ -66,7 +66,7 @@ export function SuspendedKeys() {
 								))}
 							</ul>
 						) : (
-							<p className="quiet">Nothing is suspended. When you restore or recover the cluster, Keystone suspends all API keys and device passwords. You can then resume them here.</p>
+							<p className="quiet">Nothing is suspended. Keystone suspends all API keys and device passwords when you restore or recover the cluster. You can then resume the suspended keys and passwords here.</p>
 						)}
 						<Actions actions={actions(keys, warning ?? "")} />
 					</>

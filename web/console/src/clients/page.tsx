@@ -59,7 +59,7 @@ export function ClientPage({ id, close }: { id: string; close: () => void }) {
 					const oauth = !row.saml && !row.protocol;
 					return (
 						<>
-							{row.fed && <FedNote what="application" path={`/clients?open=${encodeURIComponent(id)}`}>Its secret and branding are managed at this site.</FedNote>}
+							{row.fed && <FedNote what="application" path={`/clients?open=${encodeURIComponent(id)}`}>You manage the application's secret and branding here at the site.</FedNote>}
 							<ClientActions client={row} close={close} />
 							<Tabs
 								tabs={[

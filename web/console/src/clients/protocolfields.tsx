@@ -15,7 +15,7 @@ export function passwordModes(protocol?: string): [value: string, label: string]
 		["alone", "Everybody's account password, without a second factor (unsafe)"],
 	];
 	// Without a choice, a sign-in by EAP accepts only device passwords.
-	return protocol === "radius" ? [["", "Device passwords. People who have no second factor can also use their account password, except for Wi-Fi"], ["default", usual], ...others] : [["", usual], ...others];
+	return protocol === "radius" ? [["", "Device passwords. People who have no second factor can also use their account password, but not on Wi-Fi"], ["default", usual], ...others] : [["", usual], ...others];
 }
 
 // modeOf is the value of passwordModes that a client has.
@@ -95,7 +95,7 @@ function Attributes({ start, put }: { start: Attribute[]; put: (radius: RADIUS) 
 	const [rows, setRows] = useState(start.map((row, key) => ({ key, row })));
 	const add = () => setRows([...rows, { key: (rows.at(-1)?.key ?? 0) + 1, row: {} }]);
 	return (
-		<FieldGroup<RADIUS> legend="VLANs and attributes" name="radius" put={put} hint="If several VLANs apply to a person, the person gets the first one in the list. If several of the person's groups set the same attribute, Keystone uses the first group's values.">
+		<FieldGroup<RADIUS> legend="VLANs and attributes" name="radius" put={put} hint="If several VLANs apply to a person, Keystone uses the first of those VLANs in this list. If several of the person's groups set the same attribute, Keystone uses the values of the first of those groups.">
 			{rows.map(({ key, row }, i) => (
 				<AttributeRow key={key} row={row} number={i + 1} remove={() => setRows(rows.filter((other) => other.key !== key))} />
 			))}
@@ -118,7 +118,7 @@ function RADIUSFields({ start }: { start: RADIUS }) {
 				<summary>More settings for devices</summary>
 				<div className="fields">
 					<Field label="Port for Disconnect-Request" name="disconnect_port" type="number" min={1} max={65535} defaultValue={radius?.disconnect_port} placeholder="3799" />
-					<Check label="Send no Disconnect-Request" name="no_disconnect" defaultChecked={radius?.no_disconnect} hint="With this option, people who lose access stay connected until the network device checks with Keystone again." />
+					<Check label="Send no Disconnect-Request" name="no_disconnect" defaultChecked={radius?.no_disconnect} hint="If you turn this on, Keystone doesn't disconnect people who lose access. They stay connected until the network device asks Keystone again." />
 					<Check
 						label="Accept requests without a Message-Authenticator"
 						name="message_authenticator_optional"

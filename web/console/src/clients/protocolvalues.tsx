@@ -93,7 +93,7 @@ function LinuxValues({ client }: { client: Client }) {
 								<p>{warning}</p>
 							</Note>
 						))}
-						<Snippet label="Run this on a node to write the files to a folder. On another machine, run “keystone login” first and add --url" text={`keystone client linux ${id} --output ${id}-setup`} />
+						<Snippet label="This command writes the setup files to a folder. If you are not on a Keystone node, run “keystone login” first, and add --url to the command" text={`keystone client linux ${id} --output ${id}-setup`} />
 						<Snippet label="Copy the folder to each host, and run these commands there" text={`sudo apt install sssd-ldap libnss-sss libpam-sss openssh-server curl\nsudo ${id}-setup/install.sh`} />
 						<p className="quiet">The script asks for the client's secret, and replaces CLIENT_SECRET in sssd.conf with that secret.</p>
 						<Select label="Show a file" name="file" options={files.map(({ path }): [string, string] => [path, path])} value={chosen} onChange={(event) => choose(event.target.value)} />
@@ -122,7 +122,7 @@ function RADIUSValues({ client, listeners }: { client: Client; listeners: Schema
 			<p className="quiet">
 				Add the other Keystone nodes as additional RADIUS servers.{" "}
 				{!client.radius?.no_disconnect && `Turn on dynamic authorization (CoA) on port ${client.radius?.disconnect_port ?? 3799} of the devices, so that Keystone can disconnect people who lose access. `}
-				People find their own settings under Wi-Fi on their account page.
+				Each person can look up their connection settings on their account page, under “Wi-Fi”.
 			</p>
 		</>
 	);

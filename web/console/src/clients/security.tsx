@@ -104,7 +104,7 @@ export function proofOf(client: Client): string {
 		return "None (public client)";
 	}
 	if (client.workload) {
-		return "With a token from its platform";
+		return "With a token from its platform, such as Kubernetes";
 	}
 	if (client.jwks || client.jwks_uri) {
 		return "With its own keys";

@@ -7,7 +7,7 @@ import type { Client } from "./clients";
 import { kindOf } from "./kinds";
 
 export const FirstParty = ({ checked }: { checked: boolean }) => (
-	<Check label="This is our own application" name="first_party" defaultChecked={checked} hint="People are not asked whether the application may see their data. Turn this off for other people's applications." />
+	<Check label="This is our own application" name="first_party" defaultChecked={checked} hint="Keystone doesn't ask people for consent before this application gets their data. Turn this off for third-party applications." />
 );
 
 const readGeneral = (entered: Entered) => ({
@@ -46,7 +46,7 @@ const grantTypes: { value: Client["grant_types"][number]; label: string; about: 
 ];
 
 export function InsecureRedirects({ checked }: { checked?: boolean | null }) {
-	return <Check label="Allow http:// addresses" name="allow_insecure_redirects" defaultChecked={checked ?? false} hint="Anybody who can read the unencrypted traffic can sign in as the application's users." />;
+	return <Check label="Allow http:// addresses" name="allow_insecure_redirects" defaultChecked={checked ?? false} hint="Traffic to http:// addresses is not encrypted. An attacker who reads that traffic can impersonate the application's users." />;
 }
 
 export function OpenPaths({ paths }: { paths?: string[] | null }) {
@@ -71,7 +71,7 @@ export function SignIn({ client }: { client: Editable<Client> }) {
 				<>
 					<Lines label="Redirect URIs" name="redirect_uris" values={client.redirect_uris} hint="People return here after signing in. One address per line." />
 					<InsecureRedirects checked={client.allow_insecure_redirects} />
-					<Check label="Allow addresses that end with /*" name="allow_wildcard_redirects" defaultChecked={client.allow_wildcard_redirects ?? false} hint="If a redirect URI ends with /*, every page below its path can receive people's authorization codes." />
+					<Check label="Allow addresses that end with /*" name="allow_wildcard_redirects" defaultChecked={client.allow_wildcard_redirects ?? false} hint="Every page that matches such an address can receive people's authorization codes." />
 					{(kindOf(client).id === "proxy" || Boolean(client.open_paths?.length)) && (
 						<>
 							<input type="hidden" name="has_open_paths" />
@@ -126,11 +126,11 @@ export function Tokens({ client }: { client: Editable<Client> }) {
 						<>
 							<input type="hidden" name="has_cache_lease" />
 							<Check
-								label="Let its services cache token checks"
+								label="Let this client's services cache token checks"
 								name="cache_lease"
 								defaultChecked={client.cache_lease ?? false}
 								disabled={!mayLease && !client.cache_lease}
-								hint="Revocations still take effect at once. But a service that does not respond can delay a revocation by up to a second. You need the scope admin:cluster to turn this option on."
+								hint="Revocations normally still take effect immediately. If one of the services is not responding, a revocation can take up to one second longer. You need the scope admin:cluster to turn this option on."
 							/>
 						</>
 					)}

@@ -11,7 +11,7 @@ export function ExplainToken({ client }: { client: string }) {
 	return (
 		<Card title="Explain a token">
 			<Form submit="Explain" done={show} send={(entered) => must(call.POST("/api/v1/admin/tokens/explain", { body: { token: entered.text("token"), client_id: client } }))}>
-				<Lines label="Access token or API key" name="token" hint="Paste a token that this client received. Keystone does not store the token, and does not record it as used." />
+				<Lines label="Access token or API key" name="token" hint="Paste a token that this client received. Keystone does not store the token. This check does not count as a use of the token." />
 			</Form>
 			{found && (
 				<div role="status">

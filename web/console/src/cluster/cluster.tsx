@@ -65,7 +65,7 @@ function NodeCard({ node, cluster }: { node: Node; cluster: Cluster }) {
 						["Version", node.version],
 						["Held at", !!node.hold_commands && `command version ${node.hold_commands}`],
 						["Started", node.started_at && <Time key="started" at={node.started_at} />],
-						["Lease", node.state === "alive" && (node.has_lease ? "Valid" : "None. A node needs a lease (a short-lived permission) to answer requests")],
+						["Lease", node.state === "alive" && (node.has_lease ? "Valid" : "None. This node can't answer requests until it gets a lease (a short-lived permission)")],
 						["Free disk", node.disk_free_bytes > 0 && bytes(node.disk_free_bytes)],
 						["Log", node.state === "alive" && `entry ${count.format(node.applied_index)}${node.lag > 0 ? `, ${count.format(node.lag)} behind` : ""}`],
 						["State", cluster.nodes.length > 1 && node.agrees !== null && (node.agrees ? "the same as on the other nodes" : "differs from the other nodes")],
@@ -144,7 +144,7 @@ function HeldUpgrade({ cluster }: { cluster: Cluster }) {
 			</header>
 			<div className="body stack">
 				<p>
-					The cluster still uses the previous release's rules (command version {cluster.commands}), so you can go back to that release. New features and rules apply after you finish the upgrade.
+					You can still go back to the previous release, because the cluster still changes its data by that release's rules. Keystone calls these rules “command version {cluster.commands}”. The new release's features and rules take effect after you finish the upgrade.
 				</p>
 				{may("admin:cluster") && <Actions actions={[finish]} />}
 			</div>

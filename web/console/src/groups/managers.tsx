@@ -31,9 +31,9 @@ export function Managers({ group }: { group: Editable<Group> }) {
 							name="managed_by"
 							source={groupSource}
 							chosen={group.managed_by}
-							hint="Choose the groups whose members manage this group. These managers use their own account page to add, remove and invite members. Managers can't manage a group whose members get administrative, support or audit permissions."
+							hint="Members of the groups that you choose become managers of this group. Managers add, remove and invite members on their own account page. They can't do so if this group gives its members administrative, support or audit permissions."
 						/>
-						<Check label="Allow access requests" name="allow_requests" defaultChecked={group.allow_requests} hint="People can ask to join this group when they open an application that is limited to the group." />
+						<Check label="Allow access requests" name="allow_requests" defaultChecked={group.allow_requests} hint="If an application is limited to this group, non-members who open the application can ask to join the group." />
 					</>
 				)}
 			</EditCard>
@@ -117,7 +117,7 @@ const inviteAction = (group: Group): Action => ({
 		<>
 			<Lifetime invitation />
 			<Field label="Number of people" name="max_uses" type="number" min={1} max={1000} defaultValue={1} required />
-			<Field label="Access ends" name="until" type="datetime-local" hint="The memberships and the new accounts end at this time. Leave this empty for no end date." />
+			<Field label="Access ends" name="until" type="datetime-local" hint="At this time, the invited people lose their membership. Accounts that were created with the invitation also expire. Leave this empty for no end date." />
 			<Field label="Note" name="note" maxLength={100} hint="For example, the name of the invited person. Invited people don't see this note." />
 			<Picker legend="Further groups" name="groups" source={groupSource} except={group.name} />
 		</>

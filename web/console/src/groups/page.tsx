@@ -128,7 +128,7 @@ function Settings({ group, close }: { group: Editable<Group>; close: () => void 
 						<Field label="Name" name="name" defaultValue={group.name} readOnly={!allows(group, "administer_group")} required hint="Applications see this name in the “groups” claim." />
 						<Field label="Description" name="description" defaultValue={group.description} />
 						<Check label="Protected" name="protected" defaultChecked={group.protected} disabled={!allows(group, "administer_group")} hint="The help desk can't change the accounts of this group's members and managers. Groups with administrative roles are always protected." />
-						<Field label="Identity provider" name="provider" defaultValue={group.provider} readOnly={!allows(group, "administer_group")} hint="The name of the identity provider that manages the members. Leave this empty if administrators or SCIM manage the members." />
+						<Field label="Identity provider" name="provider" defaultValue={group.provider} readOnly={!allows(group, "administer_group")} hint="If an identity provider manages this group's members, enter the provider's name. Leave this empty if you manage the members by hand or through SCIM." />
 						<Field label="Its name there" name="external_id" defaultValue={group.external_id} hint="The group's name in the provider's “groups” claim, or the group's DN in the directory." />
 					</>
 				)}

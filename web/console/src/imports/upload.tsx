@@ -68,7 +68,7 @@ export function UploadCard() {
 				<Check
 					label="Ignore columns that might mark people as disabled"
 					name="ignore_unknown_status"
-					hint="With this option, people are imported as enabled even if such a column says that they are disabled. To avoid that, set the meaning of each column in the preview instead."
+					hint="If you turn this on, a person whom such a column marks as disabled gets an enabled account. To keep these people disabled, leave this off and choose each column's meaning in the preview."
 					checked={options.ignore_unknown_status ?? false}
 					disabled={importing}
 					onChange={({ target }) => preview(file, { ...options, ignore_unknown_status: target.checked })}
@@ -87,7 +87,7 @@ export function UploadCard() {
 			{report && <Outcome report={report} />}
 			{file && report?.earlier_import && (
 				<Note tone="warn">
-					This file seems to have been imported before. To update the people from the earlier import, use that import's name.{" "}
+					This file seems to have been imported before. To update the people who were imported then, give this import the same name as the earlier import.{" "}
 					<button type="button" onClick={() => preview(file, { ...options, name: report.earlier_import })}>
 						Use the name {report.earlier_import}
 					</button>
@@ -145,7 +145,7 @@ function OptionFields({ options, report, change }: { options: Options; report?: 
 				<summary>More options</summary>
 				<div className="fields pair">
 					<Select label="If a name is taken" name="on_conflict" options={conflicts} value={options.on_conflict ?? "skip"} onChange={({ target }) => change({ on_conflict: target.value as Options["on_conflict"] })} />
-					<Field label="Name of the import" key={options.name} defaultValue={options.name} placeholder={report?.source} hint="To update people from an earlier import, enter that import's name. An import never updates other existing people." {...typed("name")} />
+					<Field label="Name of the import" key={options.name} defaultValue={options.name} placeholder={report?.source} hint="Enter the name of an earlier import to update the people that it imported. Keystone leaves all other existing accounts unchanged." {...typed("name")} />
 					<Field label="Encoding" placeholder={report?.encoding} hint="If letters look wrong, enter the file's encoding, such as windows-1251 or shift_jis." {...typed("encoding")} />
 				</div>
 			</details>

@@ -83,7 +83,7 @@ export function Keys() {
 						<h2 id="withdraw">Withdraw one key</h2>
 					</header>
 					<div className="body stack">
-						<p>When you withdraw a key, Keystone rejects all tokens that the key has signed. The other keys and their tokens remain valid. If a key was leaked, choose “Replace immediately” below instead, because an attacker who could read one key could read all keys.</p>
+						<p>When you withdraw a key, Keystone rejects all tokens that the key has signed. The other keys and their tokens remain valid. If a key was leaked, withdrawing that key is not enough, because the attacker could have read all the keys. In that case, choose “Replace immediately” below.</p>
 						<Actions actions={query.data.keys.map((key) => ({ label: `Withdraw ${key.algorithm} ${key.kid.slice(0, 8)}`, icon: KeyRound, danger: true, question: loss(key), run: () => withdraw(key) }))} />
 					</div>
 				</section>

@@ -32,7 +32,7 @@ export function SAMLCertificates() {
 					may("admin:keys") && {
 						label: "Announce the next certificate",
 						icon: RefreshCw,
-						question: "Every SAML application must know the next certificate before Keystone starts signing with it.",
+						question: "Make sure that every SAML application has the next certificate before Keystone starts signing with that certificate.",
 						fields: <Field label="It signs from" name="sign_from" type="datetime-local" hint="Empty: in 30 days." autoFocus />,
 						run: async (entered) => {
 							await must(call.POST("/api/v1/admin/saml/rotate", { body: { sign_from: entered.time("sign_from") } }));

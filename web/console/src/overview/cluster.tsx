@@ -26,12 +26,12 @@ export function verdict(cluster: Cluster): { good: boolean; text: string } {
 		return { good: false, text: "The disks are full. Nothing can be changed" };
 	}
 	if (gone.length > 0) {
-		return { good: false, text: spare > 0 ? `${answer}. The cluster keeps working if ${spare} more ${spare === 1 ? "node fails" : "nodes fail"}` : `${answer}. If one more node fails, the cluster stops` };
+		return { good: false, text: spare > 0 ? `${answer}. The cluster keeps working even if ${spare} more ${spare === 1 ? "node fails" : "nodes fail"}` : `${answer}. If one more node fails, the cluster stops` };
 	}
 	if (troubled) {
 		return { good: false, text: `${troubled.name}: ${troubled.trouble}` };
 	}
-	return { good: true, text: spare > 0 ? `All ${all.length} nodes are running, and the cluster keeps working if ${spare} ${spare === 1 ? "fails" : "fail"}` : all.length === 1 ? "Keystone is running on one node" : "Both nodes are running. With three nodes, the cluster would keep working if one failed" };
+	return { good: true, text: spare > 0 ? `All ${all.length} nodes are running, and the cluster keeps working if ${spare} ${spare === 1 ? "fails" : "fail"}` : all.length === 1 ? "Keystone is running on one node" : "Both nodes are running. Add a third node, so that the cluster keeps working if one node fails" };
 }
 
 const roles: Record<string, string> = { leader: "Leader", follower: "Follower", candidate: "Candidate", nonvoter: "Standby", forming: "Starting", "": "Unknown" };
@@ -102,7 +102,7 @@ function Nodes({ title, replication, cluster, at, old }: { title: string; replic
 				<span className={differs ? "wrong" : undefined}>
 					{differs
 						? `${differs.name} has different data than the other nodes. Remove ${differs.name} from the cluster, and then add it again`
-						: replication && `${agree} ${agree === 1 ? "node has" : "nodes have"} the same data, as of Raft log entry ${count.format(index)}`}
+						: replication && `${agree} ${agree === 1 ? "node has" : "nodes have"} the same data, compared at Raft log entry ${count.format(index)}`}
 				</span>
 				<span>{old || cluster.stale ? "May be out of date" : "Live"}</span>
 			</footer>

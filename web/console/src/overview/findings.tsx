@@ -14,7 +14,7 @@ const thisSite: [string, string] = ["See this site", "/sites"];
 // places are where in the console a finding is dealt with. For the others there is a command, or the manual.
 const places: Record<string, [label: string, path: string]> = {
 	addresses_unverified: ["See the users", "/users?state=unconfirmed"],
-	admin_without_second_factor: ["Require a second factor for their role", "/roles?search=admin"],
+	admin_without_second_factor: ["Require a second factor for the administrators' role", "/roles?search=admin"],
 	api_keys_suspended: ["Review the keys", "/backups"],
 	backup_missing: ["Make a backup", "/backups"],
 	backup_not_scheduled: ["Schedule backups", "/settings?tab=backups"],

@@ -111,15 +111,15 @@ function Settings({ kind, title, provider }: { kind: Provider["kind"]; title: st
 			{apple && <Field label="Team ID" name="apple_team_id" required defaultValue={provider?.apple_team_id} />}
 			{apple && <Field label="Key ID" name="apple_key_id" required defaultValue={provider?.apple_key_id} />}
 			{apple ? (
-				<Lines label="Private key" name="client_secret" hint={provider ? "Leave this empty to keep the key." : "The content of the file that ends in .p8."} />
+				<Lines label="Private key" name="client_secret" hint={provider ? "Leave this empty to keep the current key." : "The content of the file that ends in .p8."} />
 			) : (
-				<Field label="Client secret" name="client_secret" type="password" hint={provider?.has_client_secret ? "Leave this empty to keep the secret." : undefined} />
+				<Field label="Client secret" name="client_secret" type="password" hint={provider?.has_client_secret ? "Leave this empty to keep the current secret." : undefined} />
 			)}
 			{(kind === "google" || kind === "microsoft") && (
 				<Lines label="Organizations" name="organizations" values={provider?.organizations} hint={kind === "google" ? "Only people from these Google Workspace domains can sign in. Leave this empty to allow everybody." : "Enter tenant IDs. Only people from these tenants can sign in. Leave this empty to allow everybody."} />
 			)}
 			<SignUp provider={provider} own={kind === "oidc"} />
-			<Check label="Trust its second factor" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="If this option is off, Keystone also asks people for the second factor that they have set up in Keystone." />
+			<Check label="Trust its second factor" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="Keystone accepts a second factor that a person used at the provider. If this option is off, Keystone still asks for the person's Keystone second factor." />
 			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email} hint="Turn this on only if the provider controls its users’ email addresses but doesn’t mark the addresses as verified." />
 			<GroupSettings provider={provider} claim="Claim that lists the groups" />
 		</>
@@ -142,13 +142,13 @@ function DirectorySettings({ title, provider }: { title: string; provider?: Prov
 			<Field label="Title" name="title" required defaultValue={provider?.title ?? title} />
 			<Lines label="Servers" name="addresses" values={provider?.addresses} placeholder="ldaps://ldap.example.org" hint="One address per line. Begin it with ldaps://, or with ldap:// to use StartTLS. If a server fails, the next one is tried." />
 			<Field label="Search account" name="client_id" required defaultValue={provider?.client_id} placeholder="cn=keystone,dc=example,dc=org" hint="The DN of an account that is allowed to search the directory for people and groups." />
-			<Field label="Its password" name="client_secret" type="password" required={!provider} hint={provider && "Leave this empty to keep the password."} />
+			<Field label="Its password" name="client_secret" type="password" required={!provider} hint={provider && "Leave this empty to keep the current password."} />
 			<Field label="Base DN" name="base_dn" required defaultValue={provider?.base_dn} placeholder="dc=example,dc=org" />
 			<Field label="Base DN of groups" name="group_base_dn" defaultValue={provider?.group_base_dn} hint="Leave this empty to search for groups under the base DN above." />
 			<Field label="Filter" name="user_filter" defaultValue={provider?.user_filter} placeholder="(objectClass=person)" hint="Only people who match this filter can sign in. Leave this empty to allow everybody." />
 			<Lines label="Roles for groups" name="group_roles" values={provider?.group_roles} hint="One per line, such as editor=cn=editors,dc=example,dc=org." />
 			<GroupSettings provider={provider} />
-			<Check label="Cache passwords for sites" name="cache_passwords" defaultChecked={provider?.cache_passwords} hint="Stores a hash of the directory password at each sign-in, so that the person can sign in at sites too. Keystone does this only for users whose accounts are copied to a site. The hash is used only at sites." />
+			<Check label="Cache passwords for sites" name="cache_passwords" defaultChecked={provider?.cache_passwords} hint="Lets people sign in at sites with their directory password. Keystone stores a hash of the password each time the person signs in here. Hashes are stored only for accounts that are copied to a site, and are used only at sites." />
 			<SignUp provider={provider} own />
 		</>
 	);
@@ -163,12 +163,12 @@ function SAMLSettings({ provider }: { provider?: Provider }) {
 				label="Metadata"
 				name="saml_metadata"
 				values={provider?.saml_metadata_url ? [provider.saml_metadata_url] : undefined}
-				hint={provider && !provider.saml_metadata_url ? "Leave this empty to keep the metadata." : "The address where the provider publishes its metadata, or the XML document."}
+				hint={provider && !provider.saml_metadata_url ? "Leave this empty to keep the current metadata." : "Enter the URL of the provider's metadata, or paste the metadata as XML."}
 			/>
 			<Lines label="Attributes" name="saml_attributes" values={provider?.saml_attributes} hint="Needed only if the provider's attributes have unusual names. One per line, such as workEmail=email." />
 			<SignUp provider={provider} own />
-			<Check label="Trust its second factor" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="If this option is off, Keystone also asks people for the second factor that they have set up in Keystone." />
-			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email ?? true} hint="Turn this on only if the provider controls its users’ email addresses. If this option is off, Keystone creates no accounts for the provider’s users. People whose accounts were created through SCIM then can’t sign in with the provider either." />
+			<Check label="Trust its second factor" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="Keystone accepts a second factor that a person used at the provider. If this option is off, Keystone still asks for the person's Keystone second factor." />
+			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email ?? true} hint="Turn this on only if the provider controls its users’ email addresses. If this option is off, Keystone creates no accounts for the provider’s users. Keystone then also refuses sign-ins through this provider to accounts that SCIM created." />
 			<Check label="Sign people out of the provider too" name="saml_sign_out" defaultChecked={provider?.saml_sign_out} hint="When people sign out of Keystone, they are also signed out of the provider. The provider may then sign them out of other applications too." />
 			<Check label="Encrypt assertions" name="saml_encryption" defaultChecked={provider?.saml_encryption} hint="After you turn this on, the provider must reload Keystone’s metadata. The provider must encrypt with AES-GCM." />
 			<GroupSettings provider={provider} claim="Attribute that lists the groups" />

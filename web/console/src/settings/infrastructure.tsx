@@ -42,7 +42,7 @@ function Part({ title, about, overridden, fields, read, removal, test }: PartPro
 				return (
 					<Card title={title} narrow>
 						<p className="quiet">{about}</p>
-						{overridden?.(now) && <Note>Node {now.node} ignores these values, because its own configuration overrides them.</Note>}
+						{overridden?.(now) && <Note>Node {now.node} ignores the values below, and uses the values from its own configuration instead.</Note>}
 						<Form
 							key={String(!remove)}
 							submit="Save"
@@ -98,7 +98,7 @@ export function MailServer() {
 					<Field label="Sender" name="from" required defaultValue={mail?.from} placeholder="auth@example.com" />
 					<Field label="Username" name="username" defaultValue={mail?.username} hint="Leave it empty if the server needs no sign-in." />
 					<Field label="Password" name="password" type="password" autoComplete="new-password" hint={mail?.username && "Leave it empty to keep the current password. If you change the host, port, username or OAuth client, enter the password again."} />
-					<Field label="OAuth token URL" name="oauth_token_url" type="url" defaultValue={mail?.oauth_token_url} placeholder="https://login.microsoftonline.com/TENANT/oauth2/v2.0/token" hint="For Microsoft 365. Leave it empty to sign in with a password." />
+					<Field label="OAuth token URL" name="oauth_token_url" type="url" defaultValue={mail?.oauth_token_url} placeholder="https://login.microsoftonline.com/TENANT/oauth2/v2.0/token" hint="Needed for Microsoft 365. Leave this empty if Keystone signs in to the mail server with a password." />
 					<Field label="OAuth client ID" name="oauth_client_id" defaultValue={mail?.oauth_client_id} hint="With OAuth, enter the OAuth client's secret in the password field, and the mailbox address in the username field." />
 					<Field label="OAuth scope" name="oauth_scope" defaultValue={mail?.oauth_scope} placeholder="https://outlook.office365.com/.default" />
 				</>
@@ -169,7 +169,7 @@ export function Authorities() {
 							<strong>{subject}</strong> <span className="quiet">until {exactly(expires_at)}</span> <Ending at={expires_at} />
 						</p>
 					))}
-					<Lines label="Certificates" name="authorities_pem" values={[authorities_pem]} placeholder="-----BEGIN CERTIFICATE-----" hint="The certificates of all these authorities, in PEM format." />
+					<Lines label="Certificates" name="authorities_pem" values={[authorities_pem]} placeholder="-----BEGIN CERTIFICATE-----" hint="Paste the certificate of every authority that you want to add, in PEM format. Keep the existing certificates that you still need." />
 				</>
 			)}
 			read={(entered) => ({ authorities_pem: entered.text("authorities_pem") })}

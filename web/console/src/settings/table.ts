@@ -31,7 +31,7 @@ export const groups: [title: string, settings: Record<string, string>][] = [
 		"Second factors",
 		{
 			KEYSTONE_SECOND_FACTOR: "Who needs a second factor",
-			KEYSTONE_SECOND_FACTOR_FROM: "End of the grace period",
+			KEYSTONE_SECOND_FACTOR_FROM: "End of the grace period for setting up a second factor",
 			KEYSTONE_KNOWN_DEVICE_DAYS: "Remember a browser (days)",
 			KEYSTONE_EMAIL_CODES: "Codes by email",
 			KEYSTONE_SMS_PREFIXES: "Phone prefixes for codes by SMS",
@@ -84,7 +84,7 @@ export const groups: [title: string, settings: Record<string, string>][] = [
 			RATE_LIMIT_REGISTER: "Registrations",
 			RATE_LIMIT_REFRESH: "Refreshes",
 			RATE_LIMIT_SERVICE_TOKEN: "Failed service tokens",
-			KEYSTONE_RATE_LIMIT_MAIL: "Requests that send an email or SMS",
+			KEYSTONE_RATE_LIMIT_MAIL: "Requests that make Keystone send an email or SMS",
 			RATE_LIMIT_API: "All other requests",
 		},
 	],
@@ -123,8 +123,8 @@ export const choices: Record<string, [value: string, label: string][]> = {
 		["open", "Everybody"],
 	],
 	KEYSTONE_ASSERTION_AUDIENCE: [
-		["issuer", "The issuer"],
-		["endpoint", "The issuer or the token endpoint"],
+		["issuer", "Keystone's issuer URL"],
+		["endpoint", "Keystone's issuer URL or the URL of its token endpoint"],
 	],
 	KEYSTONE_OAUTH_ISSUER: [
 		["public_url", "The public URL"],

@@ -25,11 +25,11 @@ export function SiteAccounts({ site }: { site: Schemas["Site"] }) {
 		label: "Disable an account",
 		icon: UserX,
 		danger: true,
-		question: `The account is disabled when ${site.name} imports its next feed (its copy of users and applications). A feed never disables the site's last local administrator.`,
+		question: `The site ${site.name} will disable the account when it imports its next update (feed). But the site never disables its last local administrator this way.`,
 		fields: choose(local),
 		run: async (entered) => {
 			const { effective } = await must(call.POST("/api/v1/admin/sites/{id}/accounts/disable", { params, body: { account: entered.text("account") } }));
-			return <Receipt effective={effective}>The site will disable the account when it imports its next feed.</Receipt>;
+			return <Receipt effective={effective}>The site will disable the account when it imports its next update (feed).</Receipt>;
 		},
 	};
 	const release: Action = {
@@ -39,7 +39,7 @@ export function SiteAccounts({ site }: { site: Schemas["Site"] }) {
 		fields: choose(disabled),
 		run: async (entered) => {
 			const { effective } = await must(call.POST("/api/v1/admin/sites/{id}/accounts/release", { params, body: { account: entered.text("account") } }));
-			return <Receipt effective={effective}>The site's administrators can enable the account after the site has imported its next feed.</Receipt>;
+			return <Receipt effective={effective}>After the site imports its next update (feed), the site's administrators can enable the account.</Receipt>;
 		},
 	};
 	return (

@@ -13,11 +13,11 @@ export interface Concern {
 
 // reasons are the values of a site's attention. The center decides which apply, so that it can count and filter all sites.
 export const reasons: Record<string, Concern> = {
-	paused: { label: "Paused", tone: "bad", advice: "This cluster was restored from a backup, so it has stopped sending updates (feeds) to the site. Repeat any revocations that were made after the backup, and then choose “Resume”." },
-	expired: { label: "Expired", tone: "bad", advice: "The site's feed (its copy of users and applications) has expired. Users from this cluster can't sign in there until the site gets a new feed or an extension." },
-	unconfirmed: { label: "May have expired", tone: "bad", advice: "The last feed (copy of users and applications) that the site confirmed has expired. The site may have imported a newer feed without reporting it." },
+	paused: { label: "Paused", tone: "bad", advice: "This cluster was restored from a backup, and has lost any revocations that were made after the backup. The cluster has therefore stopped sending updates (feeds) to the site. Repeat those revocations, and then choose “Resume”." },
+	expired: { label: "Expired", tone: "bad", advice: "The site's copy of users and applications (the feed) has expired, so this cluster's users can't sign in there. Send the site a new feed, or extend the expired feed." },
+	unconfirmed: { label: "May have expired", tone: "bad", advice: "According to the site's last report, its copy of users and applications (the feed) has now expired. But the site may have imported a newer feed after that report." },
 	audit_fork: { label: "Audit fork", tone: "bad", advice: "The site's audit log contradicts its earlier reports. Ask the site's administrator whether the site was restored from a backup." },
-	ending: { label: "Past half time", tone: "warn", advice: "The site's feed (its copy of users and applications) has passed half of its lifetime. Check the site's connection to this cluster, or import a new feed file at the site." },
+	ending: { label: "Past half time", tone: "warn", advice: "The site's copy of users and applications (the feed) is more than halfway to its expiry date. Check the site's connection to this cluster, or import a new feed file at the site." },
 	no_feed: { label: "No feed yet", tone: "warn", advice: "Download the site's first feed (its copy of users and applications), and take the file to the site." },
 	disabled_applications: { label: "Applications disabled", tone: "warn", advice: "Some applications are disabled at the site. This happens if an application uses a variable that is not set for the site. It also happens if the site can't enforce one of the application's restrictions." },
 	missing_secrets: { label: "Secrets missing", tone: "warn", advice: "Some applications have no secret at the site yet, so they don't work there. Run this at the site: keystone site secrets FOLDER" },

@@ -10,7 +10,7 @@ import { Badge, Empty, Loaded, Note } from "../ui/state";
 import { Time, count, counted } from "../ui/time";
 import { FleetSummary, type Site, SiteState, reasons } from "./attention";
 import { FileField, contentOf } from "./files";
-import { Fingerprint } from "./parts";
+import { Fingerprint, people } from "./parts";
 import { ProfileList, useProfiles } from "./profiles";
 import { Review } from "./review";
 
@@ -49,7 +49,7 @@ export const importReport: Action = {
 		const site = await must(call.POST("/api/v1/admin/site-reports", { body: { content: await contentOf(entered) } }));
 		return (
 			<Note tone="good">
-				The report of <Link href={`/sites?open=${site.id}`}>{site.name}</Link> is imported: {counted(site.block_count, "block")}, {counted(site.pending_revocations, "pending revocation")}.
+				The report of <Link href={`/sites?open=${site.id}`}>{site.name}</Link> is imported. The site has blocked {people(site.block_count)}, and has {counted(site.pending_revocations, "revocation")} left to confirm.
 			</Note>
 		);
 	},
@@ -58,10 +58,10 @@ export const importReport: Action = {
 const rotateKey: Action = {
 	label: "Replace the key",
 	icon: RefreshCw,
-	question: "Replace the key that signs the feeds (the data that is sent to sites)? Sites trust the new key automatically when they import their next feed, because Keystone signs the new key with the old key.",
+	question: "Replace the key that signs the updates (feeds) for your sites? Keystone signs the new key with the old key. Each site therefore trusts the new key automatically when it imports its next feed.",
 	run: async () => {
 		const { fingerprint } = await must(call.POST("/api/v1/admin/site-key/rotate"));
-		return <Note tone="good">The key is replaced. The new fingerprint is {fingerprint}.</Note>;
+		return <Note tone="good">The key is replaced. The fingerprint of the new key is {fingerprint}.</Note>;
 	},
 };
 
@@ -136,13 +136,13 @@ function Introduction({ manages, requested }: { manages: boolean; requested: boo
 			</header>
 			{requested && manages && (
 				<Note>
-					This cluster has asked to become a site. <Link href="/sites?open=join">Join with the center's first feed</Link>
+					This cluster has asked to become a site. <Link href="/sites?open=join">Finish joining with the feed file from your main cluster</Link>
 				</Note>
 			)}
 			<div className="card">
 				<Empty title="There are no sites yet">
 					<p className="measure">
-						A site is a separate cluster, such as on a ship or in a shop, where people can sign in for days without a network connection. Your main cluster, called the center, sends the site a signed copy of selected users and applications. This copy is called a feed, and travels over the network or as a file.
+						A site is a separate cluster, for example on a ship or in a shop. People can sign in at a site even if it is offline for days. Your main cluster, called the center, sends the site a signed copy of selected users and applications. This copy is called a feed. The site gets the feed over the network or as a file.
 					</p>
 					{manages && (
 						<div className="buttons">

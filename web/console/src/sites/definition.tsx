@@ -46,7 +46,7 @@ export function SelectedFields({ chosen }: { chosen?: Selected }) {
 			<Picker legend="Applications" name="clients" source={clientSource} chosen={chosen?.clients} hint="Applications are sent without their secrets. The site creates its own secrets." />
 			<details open={Boolean(chosen?.admin_groups.length)}>
 				<summary>Administrators of the site</summary>
-				<Picker legend="Admin groups" name="admin_groups" source={groupSource} chosen={chosen?.admin_groups} hint="Members of these groups become administrators of the site. This field does not copy their accounts to the site, so they must also have one of the groups or roles above." />
+				<Picker legend="Admin groups" name="admin_groups" source={groupSource} chosen={chosen?.admin_groups} hint="Members of these groups become administrators of the site. To get an account at the site, they also need one of the groups or roles that you selected above." />
 			</details>
 		</>
 	);
@@ -59,7 +59,7 @@ export function LimitFields({ limits }: { limits?: Limits }) {
 	return (
 		<>
 			<div className="pair">
-				<Field label="Maximum age" name="max_age" type="number" min={0} step="any" required defaultValue={age / unit} hint="How long the site keeps working without a new feed. A revocation can take up to this long to reach the site." />
+				<Field label="Maximum age" name="max_age" type="number" min={0} step="any" required defaultValue={age / unit} hint="The site keeps working for this long without an update (feed) from this cluster. A revocation can therefore take this long to reach the site." />
 				<Select
 					label="Unit"
 					name="unit"
@@ -71,12 +71,12 @@ export function LimitFields({ limits }: { limits?: Limits }) {
 				/>
 			</div>
 			<div className="pair">
-				<Field label="Days by extension code" name="max_extension" {...days} defaultValue={(limits?.max_extension ?? 14 * day) / day} hint="If the site can't get a new feed, you can extend its current feed with a code. Enter the maximum number of extra days. Enter 0 to turn extension codes off." />
-				<Field label="Days in an emergency" name="emergency_extension" {...days} defaultValue={(limits?.emergency_extension ?? 0) / day} hint="Two of the site's administrators together can extend an expired feed without a code. Enter the maximum number of extra days, or 0 to turn emergency extensions off." />
+				<Field label="Days by extension code" name="max_extension" {...days} defaultValue={(limits?.max_extension ?? 14 * day) / day} hint="If the site can't get an update (feed), you can give the site a code that keeps it working for longer. Enter the maximum number of extra days, or 0 to turn extension codes off." />
+				<Field label="Days in an emergency" name="emergency_extension" {...days} defaultValue={(limits?.emergency_extension ?? 0) / day} hint="In an emergency, the site can keep using an expired feed (its copy of users and applications) without a code. Two of the site's administrators must agree. Enter the maximum number of extra days, or 0 to turn emergency extensions off." />
 			</div>
-			<Check label="Send no password hashes" name="no_passwords" defaultChecked={limits?.no_passwords} hint="People sign in with a passkey, or with a password that only the site has." />
-			<Check label="People keep all their roles and groups" name="all_roles" defaultChecked={limits?.all_roles} hint="If this option is off, the site gets only the roles and groups that you selected here, and those that its applications need." />
-			<Lines label="Security settings" name="settings" values={pairLines(limits?.settings)} placeholder="MAX_LOGIN_ATTEMPTS=3" hint="One setting on each line. The site uses these values instead of this cluster's values." />
+			<Check label="Send no password hashes" name="no_passwords" defaultChecked={limits?.no_passwords} hint="If you turn this on, people need a passkey or a separate site password to sign in at the site." />
+			<Check label="People keep all their roles and groups" name="all_roles" defaultChecked={limits?.all_roles} hint="If this option is off, the site gets only some roles and groups: the ones selected here, and the ones that the site's applications need." />
+			<Lines label="Security settings" name="settings" values={pairLines(limits?.settings)} placeholder="MAX_LOGIN_ATTEMPTS=3" hint="Write one setting per line, as NAME=VALUE. At the site, these values replace the values from this cluster." />
 		</>
 	);
 }

@@ -53,7 +53,7 @@ function Request({ made }: { made: boolean }) {
 	const query = useQuery({ queryKey: ["site request"], queryFn: () => must(call.POST("/api/v1/admin/center/request")), enabled: asked, staleTime: "static", gcTime: 0 });
 	return (
 		<Card title="1. Ask the center">
-			<p>Send the request to an administrator of the center, who adds the site and sends you its first feed. The request holds no secret.</p>
+			<p>Send the request to an administrator of the center (your main cluster). The request contains no secrets. That administrator adds your site, and sends you a file with users and applications, called a feed.</p>
 			{asked ? (
 				<Loaded query={query} size="12rem">
 					{({ request, fingerprint }) => (
@@ -66,7 +66,7 @@ function Request({ made }: { made: boolean }) {
 								</button>
 							</div>
 							<Fingerprint of="site" text={fingerprint} />
-							<p className="hint">Ask the center's administrator whether the center shows the same fingerprint, for example by phone. Don't ask over the channel that you used to send the request.</p>
+							<p className="hint">Compare this fingerprint with the fingerprint that the center's administrator sees. Use a different channel than you used for the request, such as a phone call.</p>
 						</Outcome>
 					)}
 				</Loaded>
@@ -115,7 +115,7 @@ function Join({ done }: { done: (feed: Feed) => void }) {
 				</Outcome>
 			) : (
 				<Form submit="Check the feed" send={check} done={setChecked}>
-					<FileField label="Feed file" hint="Before anything changes, Keystone shows you which center signed the feed." />
+					<FileField label="Feed file" hint="Keystone first shows you which cluster signed this file. Nothing changes in this step." />
 				</Form>
 			)}
 		</Card>

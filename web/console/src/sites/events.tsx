@@ -45,11 +45,11 @@ export function SiteEvents({ site: { id, name } }: { site: Site }) {
 function Break({ kind }: { kind: string }) {
 	return kind === "gap" ? (
 		<p>
-			<Badge tone="warn">Gap</Badge> Entries before this one are missing.
+			<Badge tone="warn">Gap</Badge> Some entries are missing before this entry.
 		</p>
 	) : (
 		<p>
-			<Badge tone="bad">Fork</Badge> This entry contradicts earlier entries, for example after a restore.
+			<Badge tone="bad">Fork</Badge> This entry contradicts earlier entries. This can happen if the site was restored from a backup.
 		</p>
 	);
 }

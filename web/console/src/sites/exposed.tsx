@@ -29,8 +29,8 @@ export function Exposed({ site }: { site: Site }) {
 	const due = query.hasNextPage || listed.some((person) => person.needs_reset);
 	return (
 		<Card title="Passwords sent to this site">
-			<p>Anybody who steals the site's machines can try to crack the password hashes there, and then use the passwords at this center. {!retired && "If the machines are stolen, retire the site, and then reset the passwords here."}</p>
-			{restored && <Note tone="warn">This center was restored from a backup. This list therefore shows only the people whose accounts were copied to the site before that backup was made.</Note>}
+			<p>The site's machines store password hashes. A thief could try to crack these hashes, and then use the passwords to sign in to this cluster. {!retired && "If the site's machines are stolen, first retire the site. Then reset the passwords on this page."}</p>
+			{restored && <Note tone="warn">This list may be incomplete, because this cluster was restored from a backup. The list omits people who were first copied to the site after the backup was made.</Note>}
 			{retired && resets && <Actions actions={[due && resetAll(site)]} />}
 			<Loaded query={query} size="6rem">
 				{() =>

@@ -25,7 +25,7 @@ export const extensionCode = (site: Schemas["Site"]): Action => ({
 		return (
 			<Note tone="good">
 				<p>
-					This code extends the feed of {site.name} by {duration(made.duration)}. An administrator of the site enters the code on the Sites page, or runs: keystone site extend
+					With this code, {site.name} can use its current copy of users and applications for another {duration(made.duration)}. An administrator of the site enters the code on the Sites page, or runs: keystone site extend
 				</p>
 				<Secret text={made.code} label="Extension code" />
 				<Revocations made={made} />
@@ -42,7 +42,7 @@ function Revocations({ made: { revocations, revocation_count: total } }: { made:
 	}
 	return (
 		<>
-			<p>The site has not confirmed these revocations. Read this list out along with the code, so that the site's administrator can block these people.</p>
+			<p>The site has not confirmed these revocations. Give this list to the site's administrator together with the code. The administrator can then block these people at the site.</p>
 			<ul className="lines">
 				{revocations.map(({ id, kind, name, change }) => (
 					<li key={id}>
@@ -61,13 +61,13 @@ function Revocations({ made: { revocations, revocation_count: total } }: { made:
 
 function extended(status: Status) {
 	forget(); // a token from after the deadline opens almost nothing
-	return <Note tone="good">The feed is valid until {exactly(status.valid_until ?? "")}. If the center has revoked anybody's access since the last feed, block those people here.</Note>;
+	return <Note tone="good">This site's copy of users and applications (the feed) is now valid until {exactly(status.valid_until ?? "")}. Some people may have lost access at your main cluster after that copy was made. Block those people at this site.</Note>;
 }
 
 const enterCode: Action = {
 	label: "Enter an extension code",
 	icon: CalendarPlus,
-	question: "Ask the center's administrator for an extension code. Also ask whose access the center has revoked since the last feed.",
+	question: "Ask an administrator of the center (your main cluster) for an extension code. Also ask who has lost access since this site's last update (feed).",
 	fields: <Field label="Extension code" name="code" required autoComplete="off" spellCheck={false} placeholder="XXXX-XXXX-XXXX-XXXX-XXXX-XXXX" autoFocus />,
 	run: async (entered) => extended(await must(call.POST("/api/v1/admin/center/extension", { body: { code: entered.text("code") } }))),
 };
@@ -76,10 +76,10 @@ const emergency = ({ emergency_extension: seconds, emergency_requested_by: first
 	label: first ? "Confirm the emergency extension" : "Request an emergency extension",
 	icon: Siren,
 	danger: true,
-	question: `Extend the expired feed by ${duration(seconds)} without a code from the center (your main cluster)? Users from the center can then sign in here again, even those who were disabled after the feed was created. Two administrators must confirm the extension. Each feed can be extended this way only once.`,
+	question: `This site's copy of users and applications (the feed) has expired. Extend the feed by ${duration(seconds)} without a code from the center (your main cluster)? Users from the center can then sign in here again. This includes users whom the center disabled after it created the feed. Two administrators must confirm the extension. You can extend each feed this way only one time.`,
 	run: async () => {
 		const status = await must(call.POST("/api/v1/admin/center/emergency-extension"));
-		return status.extensions.emergency_used ? extended(status) : <Note>A second administrator must now sign in and confirm on this page, within an hour.</Note>;
+		return status.extensions.emergency_used ? extended(status) : <Note>Within one hour, a second administrator must sign in and confirm the extension on this page.</Note>;
 	},
 });
 
@@ -88,7 +88,7 @@ export function Extensions({ status, manages }: { status: Status; manages: boole
 	const left = status.extensions;
 	const takesCode = left.max_extension > 0 && !left.code_used;
 	const takesEmergency = left.emergency_extension > 0 && !left.emergency_used;
-	const without = (used: boolean) => (used ? "Used for this feed" : "Not allowed by the center");
+	const without = (used: boolean) => (used ? "Used for this feed" : "Turned off by the center (your main cluster)");
 	return (
 		<Card title="Extending the deadline">
 			<Facts
@@ -108,7 +108,7 @@ export const blockByName: Action = {
 	label: "Block somebody",
 	icon: Ban,
 	danger: true,
-	question: "Sign a user out, and block them from signing in at this site? New feeds do not lift the block.",
+	question: "Sign a user out, and block them from signing in at this site? Updates from your main cluster do not lift the block.",
 	fields: (
 		<>
 			<Field label="Username, email address or ID" name="user" required autoFocus />

@@ -13,7 +13,7 @@ export function contentOf(entered: Entered): Promise<string> {
 		throw invalid("content", "this file is empty");
 	}
 	if (file.size > largest) {
-		throw invalid("content", "this file is larger than 23 MiB, so it can't be a feed for a site or a report from a site");
+		throw invalid("content", "this file is too large. A site's feed file or report file is at most 23 MiB");
 	}
 	return base64Of(file);
 }

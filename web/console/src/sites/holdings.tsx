@@ -11,9 +11,9 @@ import { saveSiteFile } from "./files";
 export function Holdings({ id }: { id: string }) {
 	const { data } = useQuery({ queryKey: ["site holdings", id], queryFn: () => must(call.GET("/api/v1/admin/sites/{id}/holdings", { params: { path: { id } } })), enabled: useMay()("read:clients") });
 	const lines = (data?.clients ?? []).flatMap(({ client_id: name, keys, addresses, other_addresses: others }) => [
-		...(keys ? [`${name} loses its keys and certificates at all sites. It needs new keys or certificates to keep working at the other sites.`] : []),
+		...(keys ? [`The keys and certificates of the client ${name} will stop working at all sites. To keep using the client at the other sites, give it new keys or certificates.`] : []),
 		...(addresses.length > 0 ? [`${name} loses these addresses: ${addresses.join(", ")}`] : []),
-		...(others.length > 0 ? [`${name} keeps these redirect URIs: ${others.join(", ")}. If any of them lead to the site, remove them yourself.`] : []),
+		...(others.length > 0 ? [`${name} keeps these redirect URIs: ${others.join(", ")}. If one of these URIs points to the site, remove that URI yourself.`] : []),
 	]);
 	return (
 		lines.length > 0 && (

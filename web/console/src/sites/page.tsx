@@ -93,14 +93,14 @@ const downloadFeed = (site: Site): Action => ({
 		return (
 			<Note tone="good">
 				<p>
-					Your browser saves {file.file_name}. This feed contains {people(file.people ?? 0)} and is valid until {exactly(file.valid_until ?? "")}. Only {site.name} can read the file.
+					Your browser saves {file.file_name}. This file is an update (feed) for the site. It contains {people(file.people ?? 0)} and is valid until {exactly(file.valid_until ?? "")}. Only {site.name} can read the file.
 				</p>
 				{site.last_contact ? (
 					<p>At the site, import the file on the Sites page, or run: keystone site import {file.file_name}</p>
 				) : (
 					<>
 						<p>To join, the site's administrator uploads this file on the Sites page, or runs: keystone site join {file.file_name}</p>
-						<p>Give this fingerprint to the site's administrator, separately from the file.</p>
+						<p>Give this fingerprint to the site's administrator. Don't send the fingerprint together with the file.</p>
 						<Fingerprint of="center" text={file.fingerprint ?? ""} />
 					</>
 				)}
@@ -112,7 +112,7 @@ const downloadFeed = (site: Site): Action => ({
 const resume = (site: Site): Action => ({
 	label: "Resume",
 	icon: CirclePlay,
-	question: `Send updates (feeds) to ${site.name} again? This cluster was restored from a backup, so later changes were lost. First make sure that nobody retired the site after the backup. Also repeat all revocations that were made after the backup.`,
+	question: `Send updates (feeds) to ${site.name} again? This cluster was restored from a backup, and has lost all changes made after the backup. Before you resume, repeat any revocations that were lost. Also check that nobody retired the site after the backup was made.`,
 	run: async () => <Receipt effective={(await must(call.POST("/api/v1/admin/sites/{id}/resume", pathOf(site.id)))).effective}>{site.name} gets feeds again.</Receipt>,
 });
 
@@ -120,7 +120,7 @@ const retire = (site: Site): Action => ({
 	label: "Retire",
 	icon: PowerOff,
 	danger: true,
-	question: `Retire ${site.name} permanently? The site gets no more updates (feeds), and ${people(site.people)} would lose access there. If the site is connected to this cluster, the site deletes all data that came from here. If the site is offline, people can sign in there until its current feed expires.`,
+	question: `Retire ${site.name} permanently? The site will get no more updates (feeds), and ${people(site.people)} will lose access there. If the site is online, it deletes all data that came from this cluster. If the site is offline, people can sign in there until the site's current feed expires.`,
 	fields: (
 		<>
 			<Holdings id={site.id} />
@@ -135,7 +135,7 @@ const retire = (site: Site): Action => ({
 		const admitsUntil = deadline && Date.parse(deadline) > Date.now() && exactly(deadline);
 		return (
 			<Note tone={admitsUntil ? "warn" : "good"}>
-				{site.name} is retired. {admitsUntil && `If the site is offline, this cluster's users can still sign in there until ${admitsUntil} at the latest.`}
+				{site.name} is retired. {admitsUntil && `If the site is offline, this cluster's users may still be able to sign in there until ${admitsUntil}.`}
 			</Note>
 		);
 	},
@@ -156,7 +156,7 @@ function Overview({ site }: { site: Site }) {
 						["Version", site.version],
 					]}
 				/>
-				<p className="hint">A revocation takes effect at the site when the site imports its next feed (its copy of users and applications). If no feed arrives, the revocation takes effect when the current feed expires. The revocation is listed as pending until the site confirms it in a report.</p>
+				<p className="hint">The site learns about a revocation from its next update (feed). If no feed arrives, the revoked access still ends when the site's current feed expires. This page lists a revocation as pending until a report from the site confirms the revocation.</p>
 			</Card>
 			<Card title="What travels">
 				<Facts
@@ -186,7 +186,7 @@ function Overview({ site }: { site: Site }) {
 function Blocks({ site: { blocks = [], block_count: total } }: { site: Site }) {
 	return (
 		<Card title="Blocks">
-			<p>A blocked person can't sign in at this site, but can still sign in elsewhere. Only the site itself can lift a block. To disable the person everywhere, open the person's page.</p>
+			<p>A blocked person can't sign in at this site, but can still sign in elsewhere. You can lift a block only at the site, not here. To stop a person from signing in anywhere, open the person's page and disable the account.</p>
 			<BlockList blocks={blocks} />
 			{total > blocks.length && <p className="quiet">The site has {count.format(total - blocks.length)} more.</p>}
 		</Card>

@@ -50,7 +50,7 @@ export function BlockList({ blocks }: { blocks: Schemas["SiteBlock"][] }) {
 				<li key={id}>
 					<span>
 						{username ? <Link href={`/users?open=${id}`}>{username}</Link> : `${id} (no account here)`} {review && <Badge tone="warn">To review</Badge>}{" "}
-						<span className="quiet">{review ? "This person's access was revoked. The revocation was lost when the center (your main cluster) was restored from a backup." : reason}</span>
+						<span className="quiet">{review ? "The center (your main cluster) revoked this person's access. Later, the center was restored from a backup that did not contain this revocation." : reason}</span>
 					</span>
 					<Time at={at} />
 				</li>

@@ -25,10 +25,10 @@ export function PreviewFacts({ preview }: { preview: Preview }) {
 				facts={[
 					["Address", preview.url],
 					["People", some(preview.people, `${count.format(preview.password_hashes)} with a password hash.`)],
-					["Removed", some(preview.dropped, "These people have an account at the site now, and would lose that account.")],
+					["Removed", some(preview.dropped, "If you save, these people will lose their account at the site.")],
 					["Stay behind", some(preview.administrators, "Administrators never travel.")],
 					["Need a reset link", some(preview.without_credentials, "These people have no password or passkey that works at the site.")],
-					["Need a setup code", some(preview.need_setup_code, "These people need a setup code to set up a second factor at the site.")],
+					["Need a setup code", some(preview.need_setup_code, "These people must add a second factor at the site. To do so, they need a setup code from the site's administrator.")],
 					["Passkeys", preview.shares_passkeys ? "Work at the site" : "Passkeys don't work at the site, because the site's address is outside the passkey domain"],
 					["Groups", <Badges key="groups" names={preview.groups} empty="none" />],
 					["Roles", <Badges key="roles" names={preview.roles} empty="none" />],

@@ -102,7 +102,7 @@ export function ProfilePage({ id }: { id: string }) {
 						)}
 						{saved && (
 							<Outcome>
-								<Receipt effective={saved.effective}>Saved. Each site gets the change with its next feed.</Receipt>
+								<Receipt effective={saved.effective}>Saved. Each site gets the change with its next update (feed).</Receipt>
 							</Outcome>
 						)}
 						{manages ? <EditProfile key={version} start={{ row, version }} done={setSaved} /> : <ProfileFacts profile={row} />}
@@ -150,11 +150,11 @@ function EditProfile({ start, done }: { start: Versioned<Profile>; done: (saved?
 							<p key={text}>{text}</p>
 						))}
 						<Form submit="Save" send={(entered) => save({ ...shown.spec, drop_people: entered.checked("drop_people") })}>
-							{shown.losses.length > 0 && <Check label="Remove this access at the sites" name="drop_people" required />}
+							{shown.losses.length > 0 && <Check label="Remove the access listed above from the sites" name="drop_people" required />}
 						</Form>
 					</Outcome>
 				) : (
-					<p className="quiet">Choose Preview to see which access the sites would lose. After that, you can save.</p>
+					<p className="quiet">Choose Preview to see whether your changes would remove any access at the sites. After that, you can save.</p>
 				)}
 			</Card>
 		</div>

@@ -26,7 +26,7 @@ export function Readiness({ id }: { id: string }) {
 				{() => (
 					<>
 						<p>
-							{count.format(ready)} of {people(ready + notReady)} could sign in at this site. {notReady > 0 && "The people below could not. Fix their accounts before the site goes offline, because most fixes reach the site only with its next update (feed)."}
+							Ready to sign in at this site: {count.format(ready)} of {people(ready + notReady)}. {notReady > 0 && "The people below are not ready. Fix their accounts before the site goes offline. Most fixes take effect only after the site gets its next update (feed)."}
 						</p>
 						<ul className="lines roomy">
 							{listed.map((person) => (
@@ -49,10 +49,10 @@ const endCredentials = (user: User): Action => ({
 	label: "End credentials at sites",
 	icon: KeyRound,
 	danger: true,
-	question: `Sign ${user.username} out at all sites, and revoke the credentials that work only at sites? This includes passwords, second factors, API keys, device passwords and links. The person's credentials in this cluster keep working.`,
+	question: `Sign ${user.username} out at all sites, and revoke this person's site credentials? Site credentials are the passwords, second factors, API keys, device passwords and links that work only at sites. The person's credentials in this cluster keep working.`,
 	run: async () => {
 		await must(call.DELETE("/api/v1/admin/users/{id}/site-credentials", { params: { path: { id: user.id } } }));
-		return <Note tone="good">Each site revokes these credentials when it imports its next feed.</Note>;
+		return <Note tone="good">Each site will revoke these credentials when it imports its next update (feed).</Note>;
 	},
 });
 
@@ -67,7 +67,7 @@ export function UserSites({ user }: { user: User }) {
 		<Card title="Sites">
 			{data.password_set_at && (
 				<p>
-					A password for sites was {data.may_choose_password ? "chosen" : "saved"} on {exactly(data.password_set_at)}. That password works only at sites, not in this cluster.
+					This person's password for signing in at sites was {data.may_choose_password ? "chosen" : "saved"} on {exactly(data.password_set_at)}. Only sites accept this stored password. This cluster does not use it.
 				</p>
 			)}
 			<ul className="lines roomy">

@@ -13,7 +13,7 @@ const lift = (label: string, question: string, body: { users?: string[]; everybo
 	question,
 	run: async () => {
 		await must(call.POST("/api/v1/admin/site-review/lift", { body }));
-		return <Note tone="good">Each site lifts the blocks with its next feed.</Note>;
+		return <Note tone="good">Each site will lift the blocks when it imports its next update (feed).</Note>;
 	},
 });
 
@@ -25,19 +25,19 @@ export function Review({ manages }: { manages: boolean }) {
 	}
 	return (
 		<Card title="Review after a restore">
-			<p>Some revocations were lost when this cluster was restored from a backup. Sites have therefore blocked the affected people from signing in. Repeat those revocations first, and then lift the blocks.</p>
+			<p>This cluster was restored from a backup, which undid some revocations. To keep the affected people out, sites have blocked them from signing in. First repeat those revocations in this cluster. Then lift the blocks.</p>
 			<ul className="lines roomy">
 				{data.people.map(({ id, username, sites, lifted }) => (
 					<li key={id}>
 						<span>
 							{username ? <Link href={`/users?open=${id}`}>{username}</Link> : `${id} (no account here)`} <span className="quiet">{sites.join(", ")}</span>
 						</span>
-						{lifted ? <Badge tone="good">Will be lifted with the next feed</Badge> : manages && username && <Actions actions={[lift("Lift", `Allow ${username} to sign in at all sites again?`, { users: [id] })]} />}
+						{lifted ? <Badge tone="good">Ends with each site's next update</Badge> : manages && username && <Actions actions={[lift("Lift", `Allow ${username} to sign in at all sites again?`, { users: [id] })]} />}
 					</li>
 				))}
 			</ul>
 			{manages && data.people.some((person) => !person.lifted) && (
-				<Actions actions={[lift("Lift for everybody", "Lift all blocks that the restore caused at sites? This includes blocks that no site has reported yet. Blocks that a site's administrator has set are not lifted.", { everybody: true })]} />
+				<Actions actions={[lift("Lift for everybody", "Unblock everybody whom the sites blocked because of the restore? This includes people whom the sites have not reported yet. If a site's administrator blocked a person, that person stays blocked.", { everybody: true })]} />
 			)}
 		</Card>
 	);

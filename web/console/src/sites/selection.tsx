@@ -62,7 +62,7 @@ export function EditSite({ latest }: { latest: Versioned<Site> }) {
 		<div className="fields" onChange={() => setSaved(undefined)}>
 			{saved && (
 				<Outcome>
-					<Receipt effective={saved.effective}>Saved. The site gets the change with its next feed.</Receipt>
+					<Receipt effective={saved.effective}>Saved. The site gets the change with its next update (feed).</Receipt>
 				</Outcome>
 			)}
 			{overtaken && (
@@ -70,7 +70,7 @@ export function EditSite({ latest }: { latest: Versioned<Site> }) {
 					<Note tone="warn">
 						<p>Somebody else has changed this site in the meantime. Your changes are not saved.</p>
 						<button type="button" onClick={() => begin(latest)}>
-							Start again from their version
+							Discard my changes and reload
 						</button>
 					</Note>
 				</Outcome>
@@ -114,11 +114,11 @@ function Selection({ site, save }: { site?: Site; save: (spec: Spec) => Promise<
 							{!site && (
 								<>
 									<Fingerprint of="site" text={shown.preview.fingerprint} />
-									<Check label="The site shows the same fingerprint" name="compared" required hint="Ask the site's administrator, for example by phone." />
+									<Check label="The site shows the same fingerprint" name="compared" required hint="Ask the site's administrator to read you the fingerprint, for example by phone." />
 								</>
 							)}
 							{shown.preview.needs_confirmation && (
-								<Check label={`Remove ${people(shown.preview.dropped.count)} from the site`} name="drop_people" required hint="Their sessions at the site end when the site imports its next feed." />
+								<Check label={`Remove ${people(shown.preview.dropped.count)} from the site`} name="drop_people" required hint="Their sessions at the site end when the site imports its next update (feed)." />
 							)}
 						</Form>
 					</Outcome>
@@ -160,7 +160,7 @@ function SelectionFields({ site }: { site?: Site }) {
 					value={profile}
 					onChange={({ target }) => choose(target.value)}
 					options={[["", "None"], ...names.map((name): [string, string] => [name, name])]}
-					hint="With a profile, the site gets the profile's people and applications, plus any that you choose below."
+					hint="A profile is a set of settings that many sites share. The site gets the profile's people and applications. You can add more people and applications below."
 				/>
 			)}
 			<SelectedFields key={String(own === site)} chosen={own} />

@@ -17,11 +17,11 @@ import type { Status } from "./origin";
 import { BlockList, ShowMore, byCursor, dated, people } from "./parts";
 
 const verdicts: Record<string, [tone: Tone, title: string, meaning: string]> = {
-	applying: ["plain", "The first feed is being applied.", "Users from the center can sign in after the feed has been applied."],
-	valid: ["good", "The feed is valid.", "Users from the center can sign in until the feed expires."],
-	ending: ["warn", "More than half of the feed's lifetime has passed.", "Get a new feed (the copy of users and applications) before the current feed expires. Otherwise, users from the center can no longer sign in here."],
-	expired: ["bad", "The feed has expired.", "Users from the center are refused until you import a new feed or extend this one. Local accounts keep working."],
-	clock_behind: ["bad", "This site's clock shows a time that is earlier than the feed's creation time.", "Users from the center are refused until you correct the clock."],
+	applying: ["plain", "The first feed is being applied.", "The feed is a copy of users and applications from your main cluster. These users can sign in here after the feed has been applied."],
+	valid: ["good", "The feed is valid.", "The feed is a copy of users and applications from your main cluster. These users can sign in here until the feed expires."],
+	ending: ["warn", "The feed is more than halfway to its expiry date.", "The feed is a copy of users and applications from your main cluster. When the feed expires, these users can no longer sign in here. Import a new feed before then."],
+	expired: ["bad", "The feed has expired.", "Users from your main cluster can't sign in here. Import a new feed (a copy of users and applications), or extend the expired feed. Local accounts keep working."],
+	clock_behind: ["bad", "This site's clock is behind.", "According to this clock, the site's copy of users and applications (the feed) was created in the future. Users from your main cluster can't sign in here until you correct the clock."],
 	retired: ["bad", "The center has retired this site.", "All data from the center is removed. Local accounts keep working."],
 };
 
@@ -51,7 +51,7 @@ export function ThisSite({ status }: { status: Status }) {
 							["Made", dated(status.as_of)],
 							["Valid until", status.state !== "retired" && dated(status.valid_until)],
 							["People", `${count.format(status.people)} from the center, ${count.format(status.local_people)} local`],
-							["Passkeys", status.shares_passkeys ? "Passkeys that people added at the center work here" : "Passkeys that people added at the center don't work here"],
+							["Passkeys", status.shares_passkeys ? "Passkeys from the center (your main cluster) work at this site" : "Passkeys from the center (your main cluster) don't work at this site"],
 						]}
 					/>
 					{manages && <Actions actions={[importFeed, downloadReport]} />}
@@ -69,7 +69,7 @@ export function FeedOutcome({ feed }: { feed: Schemas["FeedImport"] }) {
 		<Note>This site has that feed already. Nothing was changed.</Note>
 	) : (
 		<Note tone="good">
-			The feed is applied: {count.format(feed.added)} added, {count.format(feed.changed)} changed, {count.format(feed.removed)} removed. The feed contains {people(feed.people)} and is valid until {exactly(feed.valid_until)}.
+			The feed was imported. People, applications, groups, roles and scopes: {count.format(feed.added)} added, {count.format(feed.changed)} changed, {count.format(feed.removed)} removed. The feed contains {people(feed.people)} and is valid until {exactly(feed.valid_until)}.
 		</Note>
 	);
 }
@@ -77,8 +77,8 @@ export function FeedOutcome({ feed }: { feed: Schemas["FeedImport"] }) {
 const importFeed: Action = {
 	label: "Import a feed",
 	icon: Upload,
-	question: "Get the feed file from an administrator of the center (your main cluster). That administrator downloads the file from this site's page in the console there, or runs: keystone site feed",
-	fields: <FileField label="Feed file" hint="Nothing changes if the file is damaged, outdated or meant for another site." />,
+	question: "Get the feed file from an administrator of the center (your main cluster). In the center's console, the administrator can download the file from this site's page. The administrator can also run: keystone site feed",
+	fields: <FileField label="Feed file" hint="If the file is damaged, outdated or meant for another site, Keystone doesn't import it." />,
 	run: async (entered) => {
 		const feed = await must(call.POST("/api/v1/admin/center/feed", { body: { content: await contentOf(entered) } }));
 		forget(); // a token from after the deadline opens almost nothing
@@ -141,7 +141,7 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 				<>
 					<Actions actions={[change, status.link !== "" && turnOff]} />
 					<p className="hint">
-						If the center was reinstalled, <Link href="/sites?open=join">join the center again</Link>.
+						If the center (your main cluster) was reinstalled, <Link href="/sites?open=join">join the center again</Link>.
 					</p>
 				</>
 			)}
@@ -151,7 +151,7 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 
 function AwaitingSecrets({ clients }: { clients: string[] }) {
 	return (
-		<Card title="Applications that await a secret">
+		<Card title="Applications that need a client secret">
 			<p>The center (your main cluster) never sends client secrets to sites. Open each application, and create a secret that works at this site.</p>
 			<ul className="lines roomy">
 				{clients.map((id) => (
@@ -182,7 +182,7 @@ function Blocks() {
 	};
 	return (
 		<Card title="Blocks">
-			<p>A block immediately stops a person from signing in at this site. New feeds do not lift a block. This site's next report tells the center (your main cluster) about the block.</p>
+			<p>A block immediately stops a person from signing in at this site. Updates from the center (your main cluster) do not lift a block. This site's next report tells the center about the block.</p>
 			<Loaded query={query} size="2.5rem">
 				{() => <BlockList blocks={blocks} />}
 			</Loaded>

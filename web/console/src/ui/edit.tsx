@@ -60,7 +60,7 @@ export function EditForm<T extends object>({ start, latest, read, save, done, ca
 			{theirs.length > 0 && (
 				<Note tone="warn">
 					<p>
-						<strong>Somebody else has changed this in the meantime:</strong>
+						<strong>While you were editing, somebody else changed these fields:</strong>
 					</p>
 					<ul>
 						{theirs.map(({ label, value, both }) => (

@@ -92,7 +92,7 @@ export function Empty({ title, children }: { title: string; children?: ReactNode
 // confirmation says how many nodes have confirmed a change. The other nodes refuse requests until they have caught up.
 export function confirmation({ nodes }: Schemas["Effective"]): string {
 	const [confirmed, all] = nodes.split("/");
-	return confirmed === all ? "All nodes have confirmed." : `${confirmed} of ${all} nodes have confirmed. The other nodes refuse requests until they have received the change.`;
+	return confirmed === all ? "All nodes have confirmed." : `${confirmed} of ${all} nodes have confirmed the change. Each remaining node refuses all requests until it has received the change.`;
 }
 
 // Receipt reports a change, and whether it is in force everywhere.
@@ -118,5 +118,5 @@ export function Pending({ sites }: { sites?: Schemas["PendingSites"] }) {
 	}
 	const names = sites.first.slice(0, 5).map(({ name }) => name);
 	const more = sites.count > names.length ? ` and ${sites.count - names.length} more` : "";
-	return ` Pending at ${counted(sites.count, "site")}: ${names.join(", ")}${more}. The change takes effect at each site with the site's next update (feed), or at the latest on ${exactly(sites.deadline)}.`;
+	return ` Pending at ${counted(sites.count, "site")}: ${names.join(", ")}${more}. Each site applies the change when it gets its next update (feed). Even without an update, the change takes effect by ${exactly(sites.deadline)}.`;
 }

@@ -57,7 +57,7 @@ function Grants({ user }: { user: User }) {
 	const withdraw = ({ client_id, client_name: name }: Schemas["Grants"]["grants"][number]) => ({
 		label: `Withdraw from ${name}`,
 		icon: Unplug,
-		question: `Revoke the tokens that ${name} has for ${nameOf(user)}? The application must then ask this person for consent again.`,
+		question: `Revoke the tokens that let the application ${name} access the account of ${nameOf(user)}? The application must then ask this person for consent again.`,
 		run: async () => {
 			const { effective } = await must(call.DELETE("/api/v1/admin/users/{id}/grants/{client_id}", { params: { path: { id, client_id } } }));
 			return <Receipt effective={effective}>{name} has no access anymore.</Receipt>;

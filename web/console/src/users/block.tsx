@@ -23,7 +23,7 @@ export const blockAction = (user: User): Action => ({
 	label: "Block",
 	icon: Ban,
 	danger: true,
-	question: `Sign ${nameOf(user)} out, and block them from signing in at this site? New feeds do not lift the block.`,
+	question: `Sign ${nameOf(user)} out, and block them from signing in at this site? Updates from your main cluster do not lift the block.`,
 	loss: { kind: "user", name: user.id, action: "block" },
 	fields: <Field label="Reason" name="reason" maxLength={200} hint="Optional. The reason is reported to the center." autoFocus />,
 	run: async (entered) => {

@@ -98,7 +98,7 @@ function Password({ user }: { user: User }) {
 	const withdraw: Action = {
 		label: "Withdraw the link",
 		icon: Link2Off,
-		question: `Withdraw the link of ${name}? It stops working at once.`,
+		question: `Withdraw the invitation or reset link for ${name}? The link stops working immediately.`,
 		run: async () => {
 			await must(call.DELETE("/api/v1/admin/users/{id}/setup-link", { params: { path: { id: user.id } } }));
 			return <Note tone="good">The link no longer works.</Note>;

@@ -86,7 +86,7 @@ function Ended({ of }: { of: Schemas["Offboarding"] }) {
 					["Credentials", joined(of.credentials.map(titleOf))],
 				]}
 			/>
-			{ownSessions.length > 0 && <Note tone="warn">These applications may keep a session of their own, so check them too: {joined(ownSessions)}.</Note>}
+			{ownSessions.length > 0 && <Note tone="warn">The person may still be signed in to applications that manage their own sessions. Check these applications too: {joined(ownSessions)}.</Note>}
 			{of.made_for_others.length > 0 && (
 				<Note tone="warn">This person created credentials for others. These credentials still work, so review them: {joined(of.made_for_others.map((one) => `${titleOf(one)} of ${partyName(one.owner)}`))}.</Note>
 			)}

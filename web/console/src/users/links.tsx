@@ -27,7 +27,7 @@ export async function issueLink(user: User, entered?: Entered): Promise<Issued> 
 export const Lifetime = ({ invitation }: { invitation: boolean }) => <Select label="Valid for" name="expires_in" options={lifetimes} defaultValue={invitation ? 7 * 24 * hour : 24 * hour} autoFocus />;
 
 function SendByEmail() {
-	return useMail() ? <Check label="Send it by email" name="send_email" hint="Otherwise you copy or print the link." /> : <p className="hint">No mail server is set up, so you copy or print the link.</p>;
+	return useMail() ? <Check label="Send it by email" name="send_email" hint="If you leave this off, you can copy or print the link instead." /> : <p className="hint">No mail server is set up, so you copy or print the link.</p>;
 }
 
 const linkFields = (users: User[]) => (

@@ -11,7 +11,7 @@ import type { User } from "./users";
 const changeAction = (user: User): Action => ({
 	label: "Change name or numbers",
 	icon: SquareTerminal,
-	question: "On Linux hosts, this person gets access to all files and sudo rules that use the new name, UID or GID. Existing files keep the old UID and GID. A new name also changes the home directory.",
+	question: "On Linux hosts, this person gets access to all files that belong to the new UID or GID. Any sudo rules for the new name, UID or GID also apply to this person. Existing files keep the old UID and GID. A new name also changes the home directory.",
 	fields: (
 		<>
 			<Field label="POSIX name" name="posix_name" defaultValue={user.posix_name} maxLength={32} required hint="Lowercase letters, digits, dots, hyphens and underscores. You can't use a name that another user has or once had." />
