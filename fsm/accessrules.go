@@ -35,15 +35,15 @@ func checkNotInRules(tx *store.Tx, kind string, id iam.ID) error {
 	if naming := tx.ClientsNaming(id, 1); len(naming) > 0 {
 		c, _ := tx.Client(naming[0])
 		if slices.Contains(c.TokenRoles, id) || slices.Contains(c.ServiceRoles, id) || slices.ContainsFunc(c.RoleNames, func(n iam.RoleName) bool { return n.Role == id }) {
-			return iam.Errorf(iam.Conflict, "The client %s uses this role in the field token_roles, service_roles or role_names. Change the client first.", c.ClientID)
+			return iam.Errorf(iam.Conflict, "The client %s uses this role in its field \"token_roles\", \"service_roles\" or \"role_names\". Change the client first.", c.ClientID)
 		}
 		if c.SudoGroup == id {
-			return iam.Errorf(iam.Conflict, "The client %s allows this group to use sudo on Linux hosts. Change the client's field sudo_group first.", c.ClientID)
+			return iam.Errorf(iam.Conflict, "The client %s allows this group to use sudo on Linux hosts. First change the field \"sudo_group\" of that client.", c.ClientID)
 		}
 		if slices.Contains(c.RADIUSSettings().Groups(), id) {
 			return iam.Errorf(iam.Conflict, "The client %s assigns a VLAN or a RADIUS attribute to this group. Change the client first.", c.ClientID)
 		}
-		return iam.Errorf(iam.Conflict, "The client %s uses this %s in the field allowed_%[2]ss or claims. Change the client first.", c.ClientID, kind)
+		return iam.Errorf(iam.Conflict, "The client %s uses this %s in its field \"allowed_%[2]ss\" or \"claims\". Change the client first.", c.ClientID, kind)
 	}
 	for _, p := range tx.SiteProfilesSelecting(id) {
 		return iam.Errorf(iam.Conflict, "The site profile %s uses this %s to select the users for its sites: change the profile first.", p.Name, kind)
@@ -57,7 +57,7 @@ func checkNotInRules(tx *store.Tx, kind string, id iam.ID) error {
 // checkRoleUnused refuses to delete a role that a group or a client refers to.
 func checkRoleUnused(tx *store.Tx, id iam.ID) error {
 	if len(tx.GroupsWithRole(id, 1)) > 0 {
-		return iam.Errorf(iam.Conflict, "A group still has this role: remove the role from the group first.")
+		return iam.Errorf(iam.Conflict, "This role is still assigned to a group. Remove the role from that group first.")
 	}
 	return checkNotInRules(tx, "role", id)
 }
@@ -144,7 +144,7 @@ func takeFromMembers(tx *store.Tx, m Meta, group iam.ID, change func()) error {
 	if slices.Contains(before, admin.ID) && hasAdmin(tx, iam.ID{}) {
 		if err := tx.Attempt(func() error {
 			if change(); !hasAdmin(tx, iam.ID{}) {
-				return iam.Errorf(iam.Conflict, "The last active administrator gets the role admin through this group, and would lose that role. Create another administrator first.")
+				return iam.Errorf(iam.Conflict, "This change would remove the role \"admin\" from the last active administrator, who has that role through this group. Create another administrator first.")
 			}
 			return nil
 		}); err != nil {

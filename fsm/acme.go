@@ -80,7 +80,7 @@ func (*DeleteACME) event() Event { return Event{} }
 // Validate implements Command.
 func (c *DeleteACME) Validate() error {
 	if c.Key == "" || len(c.Key) > maxACMEKey {
-		return iam.Errorf(iam.InternalError, "The request to delete certificate data does not name the item to delete.")
+		return iam.Errorf(iam.InternalError, "Keystone can't delete the certificate data, because the name of the item is missing or too long.")
 	}
 	return nil
 }
@@ -123,7 +123,7 @@ func (c *TakeLock) apply(tx *store.Tx, m Meta) (any, error) {
 	held, exists := tx.Lock(c.Name)
 	switch {
 	case exists && held.Holder != c.Holder && held.ExpiresAt > m.At:
-		return nil, iam.Errorf(iam.Conflict, "Somebody else holds the lock.")
+		return nil, iam.Errorf(iam.Conflict, "Another node or task already holds this lock.")
 	case !exists && len(tx.Locks(maxLocks)) == maxLocks:
 		return nil, iam.Errorf(iam.Conflict, "There are too many locks already.")
 	}

@@ -53,7 +53,7 @@ func (c *CreateAPIKey) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Errorf(iam.InsufficientLogin, "This session ended when a second factor became required. Sign in again.")
 	}
 	if len(access.Filter(k.Scope, access.HoldsForAPIKey(&tx.Reader, k))) < len(k.Scope) {
-		return nil, iam.Invalid("scopes", "must list only scopes that the key's user or client has. First add the missing scopes to the client, or to one of the user's roles")
+		return nil, iam.Invalid("scopes", "contains a scope that the key's user or client does not have. First add that scope to the client, or to one of the user's roles")
 	}
 	_, sameID := tx.APIKey(k.ID)
 	_, sameSecret := tx.APIKeyByDigest(k.Digest)

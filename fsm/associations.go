@@ -8,7 +8,7 @@ import (
 // checkAssociationRoom bounds the files that list the apps of all clients. old is the zero client for a new one.
 func checkAssociationRoom(tx *store.Tx, old, c iam.Client) error {
 	if c.HasAssociations() && !old.HasAssociations() && len(tx.AssociatedClients()) >= iam.MaxAssociatedClients {
-		return iam.Errorf(iam.Conflict, "At most %d clients can have android_apps, apple_apps or passkey_origins.", iam.MaxAssociatedClients)
+		return iam.Errorf(iam.Conflict, "At most %d clients can use the fields android_apps, apple_apps or passkey_origins.", iam.MaxAssociatedClients)
 	}
 	return nil
 }

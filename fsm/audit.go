@@ -35,7 +35,7 @@ func (c *TrimAudit) event() Event {
 // Validate implements Command.
 func (c *TrimAudit) Validate() error {
 	if !c.Checkpoint.Removed {
-		return iam.Errorf(iam.InternalError, "To remove audit entries, the checkpoint must be marked as the checkpoint of a removal.")
+		return iam.Errorf(iam.InternalError, "The audit entries can't be removed, because the checkpoint in the request does not record a removal.")
 	}
 	return checkCheckpoint(c.Checkpoint)
 }
@@ -111,7 +111,7 @@ func (c *SignAudit) apply(tx *store.Tx, _ Meta) (any, error) {
 // fitsAudit refuses a checkpoint that is not about what this log holds.
 func fitsAudit(tx *store.Tx, c iam.AuditCheckpoint) error {
 	if e, ok := tx.AuditEntry(c.Sequence); !ok || e.Hash != c.Hash {
-		return iam.Errorf(iam.Conflict, "The checkpoint is not about an entry of this audit log.")
+		return iam.Errorf(iam.Conflict, "The checkpoint does not match any entry of this audit log.")
 	}
 	return nil
 }

@@ -145,7 +145,7 @@ func (c *EndSiteReview) Validate() error {
 func (c *EndSiteReview) apply(tx *store.Tx, m Meta) (any, error) {
 	source, _ := tx.FeedSource()
 	if len(source.Restores) == 0 {
-		return nil, iam.Errorf(iam.Conflict, "There is nothing to review. Sites block users for a review only after the center was restored from a backup, and this center was never restored.")
+		return nil, iam.Errorf(iam.Conflict, "There are no blocked users to review, because this center was never restored from a backup. Sites block users for review only after such a restore.")
 	}
 	restore := source.Restores[len(source.Restores)-1].Epoch
 	if len(c.Users) == 0 {

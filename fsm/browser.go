@@ -199,7 +199,7 @@ func (c *EndBrowsers) event() Event {
 // Validate implements Command.
 func (c *EndBrowsers) Validate() error {
 	if (c.User.IsZero() || c.Browser.IsZero()) == (c.Expired == 0) || c.Expired < 0 {
-		return iam.Errorf(iam.InternalError, "A request to end browser sessions must either name one session or say how many expired sessions to end.")
+		return iam.Errorf(iam.InternalError, "A request to end browser sessions must specify either one session or the number of expired sessions to end.")
 	}
 	return nil
 }

@@ -58,7 +58,7 @@ func (c *CreateClient) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	if m.Version >= 2 {
 		if _, alike := tx.ClientAlike(n.ClientID); alike {
-			return nil, iam.Errorf(iam.Conflict, "The client_id is already taken (upper and lower case are the same).")
+			return nil, iam.Errorf(iam.Conflict, "The client_id is already taken (client IDs are not case-sensitive).")
 		}
 	}
 	// Whoever reads the subject of a token must not take a program for the person of that id.

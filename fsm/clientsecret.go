@@ -99,7 +99,7 @@ func (c *RecordUse) Validate() error {
 	}
 	for _, u := range c.Uses {
 		if u.Requests < 0 || u.Last < 0 {
-			return iam.Errorf(iam.InternalError, "The request count and the last use recorded for a client must not be negative.")
+			return iam.Errorf(iam.InternalError, "A client's request count and time of last use must not be negative.")
 		}
 	}
 	return nil

@@ -197,7 +197,7 @@ func (f *FSM) Check(entry []byte) (at iam.Time, needs uint64, err error) {
 	case e.MinVersion > f.Version:
 		return 0, 0, iam.Errorf(iam.Conflict, "This change is not possible until all nodes run the newer Keystone. The change needs command version %d (the rules for applying changes), but the leader supports only version %d. Upgrade the other nodes.", e.MinVersion, f.Version)
 	case err != nil:
-		return 0, 0, iam.Errorf(iam.InternalError, "The leader cannot make this change, because it runs another version of Keystone than the node that received the request.")
+		return 0, 0, iam.Errorf(iam.InternalError, "The cluster's leader can't make this change. The leader and the node that received your request run different versions of Keystone.")
 	}
 	return e.At, e.MinVersion, nil
 }

@@ -26,7 +26,7 @@ func (c *StartDevice) event() Event { return Event{} }
 func (c *StartDevice) Validate() error {
 	r := c.Request
 	if r.ID.IsZero() || len(r.UserCode) != sha256.Size || r.ClientID == "" || r.Answered() {
-		return iam.Errorf(iam.InternalError, "A new device sign-in needs an id, a user code and a client, and must not be approved or denied yet.")
+		return iam.Errorf(iam.InternalError, "A new device sign-in needs an id, a user code and a client. The sign-in must still be waiting for approval.")
 	}
 	if len(iam.JoinScopes(r.Scope))+len(strings.Join(r.Audience, " ")) > maxAsked {
 		return iam.Errorf(iam.InvalidRequest, "The request is too long: scope and resource together must be at most %d bytes.", maxAsked)

@@ -59,7 +59,7 @@ func (c *IssueEmailToken) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Errorf(iam.Conflict, "The e-mail address is already confirmed.")
 	}
 	if last, sent := tx.EmailToken(c.Purpose, c.User); c.Unasked && m.Version >= 3 && sent && len(last.Issued) > 0 && m.At.Sub(last.Issued[0]) < iam.MailDelivery {
-		return nil, iam.Errorf(iam.Conflict, "No new email was sent, because the previous email may still be on its way.")
+		return nil, iam.Errorf(iam.Conflict, "No new email was sent, because the previous email was requested recently and may still arrive.")
 	}
 	return nil, putEmailToken(tx, m, iam.EmailToken{Purpose: c.Purpose, User: c.User, Digest: c.Digest, Email: c.Email, Client: c.Client})
 }
@@ -100,7 +100,7 @@ func redeem(tx *store.Tx, m Meta, purpose iam.EmailTokenPurpose, user iam.ID, di
 
 // BadTicket is the refusal of a ticket that is not, or no longer, good.
 func BadTicket() *iam.Error {
-	return iam.Errorf(iam.InvalidRequest, "The token is not valid, was used before or has expired: ask for a new one.")
+	return iam.Errorf(iam.InvalidRequest, "The link or code is not valid, has already been used, or has expired. Ask for a new one.")
 }
 
 // ResetPassword exchanges a ticket for a new password. Invariant: the ticket is good once; the account

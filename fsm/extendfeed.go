@@ -30,7 +30,7 @@ func (*ExtendFeed) event() Event { return Event{} }
 // Validate implements Command.
 func (c *ExtendFeed) Validate() error {
 	if hasCode := c.CodeIssuedAt > 0 && c.CodeSeconds > 0; hasCode != c.Administrator.IsZero() {
-		return iam.Errorf(iam.InternalError, "Extending a feed needs either an extension code or an administrator.")
+		return iam.Errorf(iam.InternalError, "A request to extend a feed must specify either an extension code or an administrator.")
 	}
 	return nil
 }
@@ -43,7 +43,7 @@ func (c *ExtendFeed) apply(tx *store.Tx, m Meta) (any, error) {
 	case !center.Joined():
 		err = NotJoined()
 	case center.Intake.Applying:
-		err = iam.Errorf(iam.Conflict, "The feed can't be extended now, because a new feed with a new expiry time is being applied. See keystone site status.")
+		err = iam.Errorf(iam.Conflict, "The feed can't be extended now, because this site is importing a new feed, which has its own expiry time. To check, run: keystone site status")
 	case center.Applied.Retired:
 		err = iam.Errorf(iam.Conflict, "The center has retired this site, so its feed can't be extended.")
 	case c.Administrator.IsZero():
@@ -92,11 +92,11 @@ func (c *ExtendFeed) extendInEmergency(tx *store.Tx, m Meta, head iam.FeedHead, 
 	until, request := term.ValidUntil.Add(head.Allowance.Emergency()), term.Extensions
 	switch {
 	case head.Allowance.Emergency() == 0:
-		return iam.Errorf(iam.Conflict, "This site's feed does not allow an emergency extension. To allow one, set --emergency-extension at the center and import a new feed.")
+		return iam.Errorf(iam.Conflict, "This site's feed (its copy of the center's data) does not allow an emergency extension. To allow the extension, set --emergency-extension at the center and import a new feed.")
 	case request.Emergency:
 		return iam.Errorf(iam.Conflict, "The emergency extension has already been used for this feed, and it can be used only once. Import a new feed.")
 	case !term.Expired(m.At):
-		return iam.Errorf(iam.Conflict, "The feed is valid until %s. An emergency extension is possible only after the feed has expired.", feedDate(term.ValidUntil))
+		return iam.Errorf(iam.Conflict, "The feed is still valid until %s. An emergency extension is possible only after the feed has expired.", feedDate(term.ValidUntil))
 	case until <= m.At:
 		return errExtensionTooShort(until, m.At)
 	case !countsInEmergency(tx, m, c.Administrator, *term):

@@ -222,7 +222,7 @@ func (c *BeginFeed) apply(tx *store.Tx, m Meta) (any, error) {
 	case err != nil:
 		return nil, err
 	case c.Join && !hasAdmin(tx, iam.ID{}):
-		return nil, iam.Errorf(iam.Conflict, "A site needs a local administrator, who can still sign in after the site's feed has expired. Run keystone admin create first.")
+		return nil, iam.Errorf(iam.Conflict, "This cluster needs its own administrator before it can become a site. That administrator can sign in even after the data from the center (the feed) has expired. Run keystone admin create first.")
 	case c.SharesPasskeys != settings.SharesPasskeysWith(c.Head.PasskeyDomain, tx.HasPasskeys()):
 		return nil, iam.Errorf(iam.PreconditionFailed, "The passkey domain of this site changed in the meantime. Nothing was changed: try again.")
 	}

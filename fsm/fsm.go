@@ -101,7 +101,7 @@ func (f *FSM) ApplyBatch(entries []*raft.Log) []any {
 			}
 			if entry.Index <= tx.Meta.Index {
 				// raft delivers again what it delivered before a crash. The entry took effect then.
-				responses[i] = Response{Refusal: iam.Unavailable(time.Second, "The change was applied before this node restarted; ask again.")}
+				responses[i] = Response{Refusal: iam.Unavailable(time.Second, "This node applied the change and then restarted, so it can't return the result. Send the request again.")}
 				continue
 			}
 			response, err := f.applyEntry(tx, entry)
@@ -133,7 +133,7 @@ func (f *FSM) ApplyBatch(entries []*raft.Log) []any {
 // although the state has passed its index. Terms never decrease along a log.
 func CheckSameHistory(state store.Meta, entry *raft.Log) error {
 	if (entry.Index < state.Index && entry.Term > state.Term) || (entry.Index == state.Index && entry.Term != state.Term) {
-		return fmt.Errorf("the state is %w (it was built from entries up to %d of term %d, but the log has entry %d of term %d)",
+		return fmt.Errorf("the stored data is %w (the data was built from Raft log entries up to entry %d of term %d, but the log has entry %d of term %d)",
 			store.ErrDamaged, state.Index, state.Term, entry.Index, entry.Term)
 	}
 	return nil

@@ -92,7 +92,7 @@ func checkGroup(tx *store.Tx, old, g iam.Group) error {
 		return err
 	}
 	if other, taken := tx.GroupByName(g.Name); taken && other.ID != g.ID {
-		return iam.Errorf(iam.Conflict, "A group with this name already exists (upper and lower case are the same).")
+		return iam.Errorf(iam.Conflict, "A group with this name already exists (names are not case-sensitive).")
 	}
 	if other, taken := tx.GroupOfProvider(g.Provider, g.ExternalID); taken && other.ID != g.ID {
 		return iam.Errorf(iam.Conflict, "Another group of the same identity provider already has this external_id.")

@@ -108,7 +108,7 @@ func (s sieve) refuses(key ImportedKey, err error) bool {
 
 func checkKey(key ImportedKey) error {
 	if key.Kind < iam.ImportScope || key.Kind > iam.ImportGroup {
-		return iam.Invalid("kind", "must be scope, role, group, user, client or session")
+		return iam.Invalid("kind", "must be \"scope\", \"role\", \"group\", \"user\", \"client\" or \"session\"")
 	}
 	if key.ID.IsZero() {
 		return iam.Invalid("id", "must be a UUID")

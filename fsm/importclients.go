@@ -384,7 +384,7 @@ func (b *importing) dropLeakedSecrets(old iam.Client, c *iam.Client) {
 	if secret := currentSecret(*c); bytes.Equal(secret, currentSecret(old)) || !b.tx.IsLeakedSecret(secret) {
 		return
 	}
-	b.note("client_secret_hash", "the secret was not imported, because it was in use before the client was locked down and may have leaked")
+	b.note("client_secret_hash", "the secret was not imported, because it may have leaked. The client had this secret before the client was locked down")
 	if c.SecretDigest, c.SecretHash = old.SecretDigest, old.SecretHash; currentSecret(old) == nil {
 		c.SecretDigest, c.SecretHash = nil, iam.UnusableHash // which the next secret of the source replaces
 	}

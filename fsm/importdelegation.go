@@ -37,10 +37,10 @@ func (b *importing) makeRoomForScope(s iam.Scope) bool {
 		removeHelpDeskScope(b.tx, b.m)
 		clear(b.roles)
 		delete(b.scopes, s.Name)
-		b.note("name", "this scope replaces Keystone's built-in help desk scope, which had the same name. This cluster now has no help desk")
+		b.note("name", "this scope replaces Keystone's built-in help desk scope, which had the same name. As a result, this cluster's help desk feature is no longer available")
 	}
 	if _, inUse := b.tx.Scope(iam.HelpDeskScopeID); inUse && b.m.Version >= iam.DelegationSince && isNamesakeOfHelpDeskScope(s) {
-		b.refuse(iam.ImportScope, s.ID, "name", "Keystone's built-in help desk scope has the same name and is in use. Rename your scope in the system that you import from")
+		b.refuse(iam.ImportScope, s.ID, "name", "this name belongs to Keystone's built-in help desk scope, which is in use. Rename your scope in the source system")
 		return false
 	}
 	return true

@@ -69,7 +69,7 @@ func (b *importing) remove(key ImportedKey) (reason string) {
 		reason = b.removeRole(key.ID)
 	case iam.ImportGroup:
 		if removeGroup(b.tx, b.m, key.ID) != nil {
-			return "the group is still in use: a client or a site refers to the group, the group contains other groups, or the last administrator has the role admin through the group"
+			return "the group is still in use. Check whether a client or a site refers to the group, and whether the group contains other groups. Also check whether the last administrator depends on the group for the role \"admin\""
 		}
 	case iam.ImportUser:
 		u, _ := b.tx.User(key.ID)
@@ -133,7 +133,7 @@ func (b *importing) removeRole(id iam.ID) (reason string) {
 	switch {
 	case fixed(b.tx, r.Name):
 		return b.m.wording("it is a role that Keystone needs",
-			"the roles admin, user and service, and the default role for new users, can't be deleted")
+			"the roles \"admin\", \"user\" and \"service\", and the default role for new users, can't be deleted")
 	case checkRoleUnused(b.tx, id) != nil:
 		return "the role is still in use by a group, a client or a site"
 	case b.m.later && len(holders) > 0:

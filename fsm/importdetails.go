@@ -141,7 +141,7 @@ func secretless(c iam.Client) bool {
 
 func checkUserDetails(u iam.User) error {
 	if len(u.PreviousHashes) > iam.MaxPreviousHashes || slices.ContainsFunc(u.PreviousHashes, func(hash string) bool { return len(hash) > iam.MaxHashLength }) {
-		return iam.Invalid("previous_hashes", "must be at most %d certificates, of at most %d bytes each", iam.MaxPreviousHashes, iam.MaxHashLength)
+		return iam.Invalid("previous_hashes", "must list at most %d password hashes, of at most %d bytes each", iam.MaxPreviousHashes, iam.MaxHashLength)
 	}
 	return checkMoments(moment{"confirmed_apart", u.ConfirmedApart})
 }
@@ -149,7 +149,7 @@ func checkUserDetails(u iam.User) error {
 func checkClientDetails(c iam.Client) error {
 	switch {
 	case c.Registrant != "" && c.Registrant != iam.RegisteredItself && c.Registrant != iam.RegisteredByDocument:
-		return iam.Invalid("registrant", "must be registration or document")
+		return iam.Invalid("registrant", "must be \"registration\" or \"document\"")
 	case len(c.ManageDigest) != 0 && len(c.ManageDigest) != sha256.Size:
 		return iam.Invalid("registration_token_digest", "must be a SHA-256 digest")
 	case len(c.PreviousHash) > iam.MaxHashLength:

@@ -13,12 +13,12 @@ const fieldFactors = "second_factors"
 
 func checkImportedFactors(r ImportedUser) error {
 	if len(r.Apps)+len(r.Factors) > iam.MaxFactors {
-		return iam.Invalid(fieldFactors, "must have at most %d entries, counting the authenticator apps", iam.MaxFactors)
+		return iam.Invalid(fieldFactors, "must have at most %d entries. The user's authenticator apps count toward this limit", iam.MaxFactors)
 	}
 	for i, f := range r.Factors {
 		added := AddFactor{Factor: f, Code: make([]byte, sha256.Size)} // the source has checked the code
 		if !r.TellsFactors || f.User != r.User.ID || f.Kind == iam.FactorTOTP || min(f.CreatedAt, f.LastUsed) < 0 || added.Validate() != nil {
-			return iam.Invalid(fieldFactors, "must each have a UUID, a kind (passkey, recovery_codes, email or sms) and the fields that this kind requires")
+			return iam.Invalid(fieldFactors, "must each have a UUID, a kind (\"passkey\", \"recovery_codes\", \"email\" or \"sms\") and the fields that this kind requires")
 		}
 		if slices.ContainsFunc(r.Factors[:i], func(other iam.Factor) bool { return excludes(f, other) }) {
 			return iam.Invalid(fieldFactors, "must each have a different id. A user can have several passkeys, but only one factor of each other kind")

@@ -10,8 +10,8 @@ import (
 // get past it.
 
 const (
-	fedHere    = "this row comes from the center of this site, so you must change the row at the center"
-	heldByFeed = "data from the center of this site still refers to this row"
+	fedHere    = "this row comes from the center (your main cluster), so you must change the row there"
+	heldByFeed = "this row is still used by data that comes from the center (your main cluster)"
 )
 
 // refusesFed leaves the row at hand out if the one that it would change is fed.

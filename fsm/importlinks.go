@@ -15,7 +15,7 @@ func checkImportedLinks(r ImportedUser) error {
 	}
 	for _, l := range r.Links {
 		if l.User != r.User.ID || l.Check() != nil || !r.TellsLinks {
-			return iam.Invalid(fieldLinks, "must each have a provider, a subject and an account of at most 255 characters")
+			return iam.Invalid(fieldLinks, "must each have a provider and a subject. The field \"account\" can have at most 255 characters")
 		}
 	}
 	return nil
@@ -66,7 +66,7 @@ func (b *importing) links(row ImportedUser, rec *iam.Imported) (changed bool) {
 		case taken:
 			b.note(fieldLinks, "the account at "+p.Name+" is already linked to another user in Keystone")
 		case has:
-			b.note(fieldLinks, "the user is already linked to another account at "+p.Name+", and the existing link is kept")
+			b.note(fieldLinks, "the user is already linked to another account at "+p.Name+", so Keystone keeps that link and does not import the new link")
 		default:
 			putLink(b.tx, b.m, l)
 			changed = true

@@ -28,11 +28,11 @@ func checkImportedMemberships(r ImportedUser) error {
 		case (t.Role == "") == (t.Group == ""):
 			return iam.Invalid("memberships", "must each name either a role or a group")
 		case t.Source > iam.SourceProvider:
-			return iam.Invalid("memberships", "must each have one of these sources: administrator, scim, import or provider")
+			return iam.Invalid("memberships", "must each have one of these sources: \"administrator\", \"scim\", \"import\" or \"provider\"")
 		case (t.Source == iam.SourceProvider) != (t.Provider != ""):
-			return iam.Invalid("memberships", "must name a provider if the source is provider, and must not name a provider for any other source")
+			return iam.Invalid("memberships", "must specify a provider if the source is \"provider\". For any other source, leave the provider out")
 		case !t.Until.IsDate():
-			return iam.Invalid("memberships", "must end in the years 1970 to 9998")
+			return iam.Invalid("memberships", "must have an end time between the years 1970 and 9998")
 		}
 	}
 	return nil
@@ -71,7 +71,7 @@ func (b *importing) takeMemberships(u *iam.User, old iam.User, row ImportedUser,
 			continue
 		}
 		if _, exists := b.tx.Provider(t.Provider); !t.Provider.IsZero() && !exists {
-			b.note("memberships", "a membership comes from an identity provider that does not exist in Keystone, so the membership gives no access")
+			b.note("memberships", "one of the user's memberships grants no access, because its identity provider does not exist in Keystone")
 		}
 		*u = u.WithTerms(t)
 	}

@@ -40,7 +40,7 @@ func (b *importing) takePosix(owner posixOwner, theirs iam.PosixChoice, outcome 
 
 func checkFormerPosix(f iam.FormerPosix) error {
 	if len(f.Names) > iam.MaxFormerPosix || slices.Contains(f.Names, iam.ID{}) {
-		return iam.Invalid("name_digests", "must be at most %d digests, each written like a UUID", iam.MaxFormerPosix)
+		return iam.Invalid("name_digests", "must list at most %d digests, each in the format of a UUID", iam.MaxFormerPosix)
 	}
 	if len(f.Numbers) > iam.MaxFormerPosix || slices.Contains(f.Numbers, 0) {
 		return iam.Invalid("numbers", "must list at most %d UIDs or GIDs, and must not include 0", iam.MaxFormerPosix)
@@ -56,7 +56,7 @@ func (b *importing) formerPosix(theirs iam.FormerPosix) {
 	}
 	p, usable := owner.row(tx)
 	if !usable {
-		b.refuse(iam.ImportFormerPosix, theirs.Owner, "is_group", "does not match Keystone's data: use true if this id belongs to a group, and false if it belongs to a user")
+		b.refuse(iam.ImportFormerPosix, theirs.Owner, "is_group", "does not match Keystone's data: set the field to true for a group's id, and to false for a user's id")
 		return
 	}
 	names := reserveFormer(b, "name_digests", owner, &p.FormerNames, theirs.Names, tx.PosixDigestHolder)
@@ -84,10 +84,10 @@ func reserveFormer[T comparable](b *importing, field string, owner posixOwner, f
 		}
 	}
 	if taken {
-		b.note(field, "some former POSIX names or numbers were not reserved, because another "+owner.kind()+" in Keystone has or had them. Check file ownership and access rules on your Linux hosts")
+		b.note(field, "some former POSIX names or numbers were not reserved, because another "+owner.kind()+" in Keystone uses them or used them in the past. Check file ownership and access rules on your Linux hosts")
 	}
 	if full {
-		b.note(field, "some former POSIX names or numbers were left out, because the "+owner.kind()+" already has the maximum number of them")
+		b.note(field, "some former POSIX names or numbers were left out, because the "+owner.kind()+" has reached the limit for former names or numbers")
 	}
 	return added
 }

@@ -34,7 +34,7 @@ func (c *RedeemLegacy) event() Event { return Event{"session.redeemed", c.Sessio
 // Validate implements Command.
 func (c *RedeemLegacy) Validate() error {
 	if c.ID.IsZero() || c.TokenHash == "" {
-		return iam.Errorf(iam.InternalError, "The request does not say which imported refresh token was presented.")
+		return iam.Errorf(iam.InternalError, "The request to exchange an imported refresh token does not specify the token.")
 	}
 	return validateSession(c.Session)
 }
@@ -98,10 +98,10 @@ func (c *EndLegacy) event() Event { return Event{"session.ended", c.User.String(
 // Validate implements Command.
 func (c *EndLegacy) Validate() error {
 	if c.User.IsZero() {
-		return iam.Errorf(iam.InternalError, "The request does not name the user whose sessions are to be ended.")
+		return iam.Errorf(iam.InternalError, "The request to end a user's sessions does not specify the user.")
 	}
 	if len(c.Jti) > 255 {
-		return iam.Errorf(iam.InvalidToken, "The token has no usable id.")
+		return iam.Errorf(iam.InvalidToken, "The token's id (jti) is missing or too long.")
 	}
 	return nil
 }

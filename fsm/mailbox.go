@@ -35,7 +35,7 @@ func claimMailbox(tx *store.Tx, m Meta, u *iam.User, claim access.MailboxClaim) 
 func confirmWithoutHolder(tx *store.Tx, m Meta, u *iam.User) (removed bool, err error) {
 	claim := access.ClaimMailbox(momentOf(tx, m), *u)
 	if claim == access.ProvesNothing {
-		return false, iam.Invalid("current_password", "is required to confirm the email address of this account, unless you are signed in to the account")
+		return false, iam.Invalid("current_password", "is required to confirm this account's email address. Send the password, or sign in to the account first")
 	}
 	claimMailbox(tx, m, u, claim)
 	if claim == access.KeepsCredentials {

@@ -31,7 +31,7 @@ func membershipFields(u iam.User, source iam.MembershipSource) uint64 {
 func checkMemberships(u iam.User) error {
 	for i, t := range u.Memberships {
 		if !t.Until.IsDate() {
-			return iam.Invalid("memberships", "must end in the years 1970 to 9998")
+			return iam.Invalid("memberships", "must have an end time between the years 1970 and 9998")
 		}
 		if i > 0 && slices.Compare(u.Memberships[i-1].ID[:], t.ID[:]) >= 0 {
 			return iam.Errorf(iam.InternalError, "The memberships of a user must be sorted by id.")

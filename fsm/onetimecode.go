@@ -51,7 +51,7 @@ func (c *IssueOneTimeCode) apply(tx *store.Tx, m Meta) (any, error) {
 	case usable != access.Admitted:
 		return nil, iam.Errorf(iam.Conflict, "This person can't sign in, so they can't use a code. %s", usable.Reason(nil))
 	case !access.HasSecondFactor(&tx.Reader, u.ID):
-		return nil, iam.Errorf(iam.Conflict, "A one-time code is used instead of a second factor, but this person has no second factor in this cluster.")
+		return nil, iam.Errorf(iam.Conflict, "This person has no second factor in this cluster. A one-time code can only be used in place of an existing second factor.")
 	case iam.Unusable(u.PasswordHash) && len(tx.LinksOf(u.ID)) == 0:
 		return nil, iam.Errorf(iam.Conflict, "A one-time code works only together with a password, but this person signs in only with a passkey. Create a reset link first.")
 	case tx.HasTicket(c.Digest):

@@ -184,15 +184,15 @@ func checkPosixChoice(tx *store.Tx, owner posixOwner, choice iam.PosixChoice) er
 	}
 	old, usable := owner.row(tx)
 	if !usable {
-		return iam.Errorf(iam.Conflict, "A user and a group have the same id, and only one of them can have a POSIX name.")
+		return iam.Errorf(iam.Conflict, "A user and a group have the same id, so they can't both have a POSIX name (a name on Linux hosts).")
 	}
 	p, field := withPosixChoice(old, choice), iam.PosixNumberField(owner.isGroup)
 	taken := func(field, what string, isCurrent bool) error {
-		text := "belonged to another " + owner.kind() + " in the past. It is never used again, because files or access rules on Linux hosts may still refer to it"
+		text := "belonged to another " + owner.kind() + " in the past. Keystone never reassigns such a value, because files or access rules on Linux hosts may still refer to the value"
 		if isCurrent {
 			text = "belongs to another " + owner.kind()
 		}
-		refusal := iam.Errorf(iam.Conflict, "This %s %s. Choose another one.", what, text)
+		refusal := iam.Errorf(iam.Conflict, "This %s %s. Choose a different value.", what, text)
 		refusal.Fields = []iam.FieldError{{Field: field, Message: text}}
 		return refusal
 	}
@@ -205,13 +205,13 @@ func checkPosixChoice(tx *store.Tx, owner posixOwner, choice iam.PosixChoice) er
 	isNew, isOfSites := p.Number != old.Number, p.Number >= iam.FirstSitePosixNumber
 	switch {
 	case isNew && tx.IsSite() && p.Number >= iam.PosixSharedGroupNumber && !isOfSites:
-		return iam.Invalid(field, "must not be from %d to %d at a site, because the center assigns these numbers", iam.PosixSharedGroupNumber, iam.FirstSitePosixNumber-1)
+		return iam.Invalid(field, "must be outside the range %d to %d, because that range is reserved for the center (your main cluster)", iam.PosixSharedGroupNumber, iam.FirstSitePosixNumber-1)
 	case isNew && tx.SiteCount() > 0 && isOfSites:
-		return iam.Invalid(field, "must be below %d at a center, because sites assign the higher numbers", iam.FirstSitePosixNumber)
+		return iam.Invalid(field, "must be below %d, because the higher numbers are reserved for this cluster's sites", iam.FirstSitePosixNumber)
 	case choice.Name != "" && len(p.FormerNames) > iam.MaxPosixChanges:
-		return iam.Invalid("posix_name", "must be one of this %s's former names, because the limit of %d name changes has been reached", owner.kind(), iam.MaxPosixChanges)
+		return iam.Invalid("posix_name", "must be a name that this %s has had before, because the limit of %d name changes has been reached", owner.kind(), iam.MaxPosixChanges)
 	case len(p.FormerNumbers) > iam.MaxPosixChanges:
-		return iam.Invalid(field, "must be one of this %s's former UIDs or GIDs, because the limit of %d number changes has been reached", owner.kind(), iam.MaxPosixChanges)
+		return iam.Invalid(field, "must be a UID or GID that this %s has had before, because the limit of %d number changes has been reached", owner.kind(), iam.MaxPosixChanges)
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func (c *PutProvider) event() Event { return Event{"provider.saved", c.Provider.
 // Validate implements Command.
 func (c *PutProvider) Validate() error {
 	if c.Provider.ID.IsZero() || len(c.Provider.Secret) > 16<<10 {
-		return iam.Errorf(iam.InternalError, "A provider needs an id and a secret of at most 16 KiB.")
+		return iam.Errorf(iam.InternalError, "A provider needs an id, and its secret must not be larger than 16 KiB.")
 	}
 	return c.Provider.Check()
 }

@@ -24,7 +24,7 @@ func (*UseProxySession) event() Event { return Event{} }
 // Validate implements Command.
 func (c *UseProxySession) Validate() error {
 	if c.Session.IsZero() || c.ExpiresAt <= 0 {
-		return iam.Errorf(iam.InternalError, "Extending a session needs the session's id and its new expiry time.")
+		return iam.Errorf(iam.InternalError, "A request to extend a session must specify the session's id and the new expiry time.")
 	}
 	return nil
 }

@@ -30,7 +30,7 @@ func (c *RevokeToken) event() Event { return Event{"token.revoked", c.Jti} }
 // Validate implements Command.
 func (c *RevokeToken) Validate() error {
 	if c.Jti == "" || len(c.Jti) > 255 {
-		return iam.Errorf(iam.InvalidToken, "The token has no usable id.")
+		return iam.Errorf(iam.InvalidToken, "The token's id (jti) is missing or too long.")
 	}
 	return nil
 }
@@ -70,7 +70,7 @@ func (c *RevokeIssued) event() Event {
 // Validate implements Command.
 func (c *RevokeIssued) Validate() error {
 	if c.User.IsZero() == (c.Client == "") || len(c.Client) > 255 {
-		return iam.Errorf(iam.InternalError, "Either a user or a client must be named.")
+		return iam.Errorf(iam.InternalError, "A request to revoke tokens must specify either a user or a client.")
 	}
 	return nil
 }

@@ -63,7 +63,7 @@ func (c *PutRole) apply(tx *store.Tx, m Meta) (any, error) {
 	old, exists := tx.Role(r.ID)
 	if m.Version >= 2 && !displaces && !(exists && iam.Fold(r.Name) == iam.Fold(old.Name)) {
 		if _, alike := tx.RoleAlike(r.Name); alike {
-			return nil, iam.Errorf(iam.Conflict, "A role with this name already exists (upper and lower case are the same).")
+			return nil, iam.Errorf(iam.Conflict, "A role with this name already exists (names are not case-sensitive).")
 		}
 	}
 	if err := checkScopes(tx, r.Scopes); err != nil {
@@ -73,7 +73,7 @@ func (c *PutRole) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, err
 	}
 	if exists && r.Name != old.Name && fixed(tx, old.Name) {
-		return nil, iam.Errorf(iam.Conflict, "You can't rename the roles admin, user and service, or the default role for new users.")
+		return nil, iam.Errorf(iam.Conflict, "You can't rename the roles \"admin\", \"user\" and \"service\", or the default role for new users.")
 	}
 	if err := keepsAdministration(tx, m, old, r); err != nil {
 		return nil, err
@@ -151,9 +151,9 @@ func (c *DeleteRole) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	switch {
 	case fixed(tx, r.Name):
-		return nil, iam.Errorf(iam.Conflict, "The roles admin, user and service, and the default role for new users, cannot be deleted.")
+		return nil, iam.Errorf(iam.Conflict, "The roles \"admin\", \"user\" and \"service\", and the default role for new users, cannot be deleted.")
 	case r.IsPermanent():
-		return nil, iam.Errorf(iam.Conflict, "The role %s is built in and can't be deleted. You can still create your own role with this name, if nobody has the built-in role and it is unchanged.", r.Name)
+		return nil, iam.Errorf(iam.Conflict, "The role %s is built in and can't be deleted. If the built-in role is unassigned and unchanged, you can still create your own role with this name.", r.Name)
 	case len(tx.UsersWithRole(r.ID, 1)) > 0:
 		return nil, iam.Errorf(iam.Conflict, "The role is still in use. Remove the role from all users first.")
 	}
@@ -207,11 +207,11 @@ func (c *PutScope) apply(tx *store.Tx, m Meta) (any, error) {
 	old, exists := tx.Scope(s.ID)
 	if m.Version >= 2 && !exists {
 		if _, alike := tx.ScopeAlike(s.Name); alike {
-			return nil, iam.Errorf(iam.Conflict, "A scope with this name already exists (upper and lower case are the same).")
+			return nil, iam.Errorf(iam.Conflict, "A scope with this name already exists (names are not case-sensitive).")
 		}
 	}
 	if m.Version >= 3 && !exists && iam.IsIdentity(s.Name) {
-		return nil, iam.Invalid("name", "must not be a standard OpenID Connect scope, because every application may request those scopes")
+		return nil, iam.Invalid("name", "must not be the name of a standard OpenID Connect scope. Those names are reserved, because every application may request the standard scopes")
 	}
 	if err := unchanged(c.IfVersion, old.Version); err != nil {
 		return nil, err

@@ -285,13 +285,13 @@ func (c *EndSessions) event() Event {
 // Validate implements Command.
 func (c *EndSessions) Validate() error {
 	if c.User.IsZero() && (c.Session.IsZero() || len(c.Family) == 0) {
-		return iam.Errorf(iam.InternalError, "The request does not name the user whose sessions are to be ended.")
+		return iam.Errorf(iam.InternalError, "The request to end a user's sessions does not specify the user.")
 	}
 	if len(c.Family) != 0 && len(c.Family) != sha256.Size {
 		return iam.Errorf(iam.InternalError, "The digest of a refresh token chain must be 32 bytes long.")
 	}
 	if len(c.Jti) > 255 {
-		return iam.Errorf(iam.InvalidToken, "The token has no usable id.")
+		return iam.Errorf(iam.InvalidToken, "The token's id (jti) is missing or too long.")
 	}
 	return nil
 }

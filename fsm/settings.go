@@ -28,7 +28,7 @@ func (c *ChangeSettings) event() Event { return Event{"settings.changed", c.Name
 // Validate implements Command.
 func (c *ChangeSettings) Validate() error {
 	if len(c.Names) > 255 {
-		return iam.Errorf(iam.InternalError, "The list of the changed settings' names is longer than 255 bytes.")
+		return iam.Errorf(iam.InternalError, "The names of the changed settings are longer than 255 bytes in total.")
 	}
 	return c.Settings.CheckAll()
 }
@@ -42,7 +42,7 @@ func (c *ChangeSettings) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Invalid("DEFAULT_USER_ROLE", "must be the name of a role that exists")
 	}
 	if next := c.Settings.PasskeyDomain(); next != is.PasskeyDomain() && tx.HasPasskeys() {
-		return nil, iam.Errorf(iam.Conflict, "The passkeys of this cluster belong to %s, and none of them would work at another domain. Keep the current domain by setting "+
+		return nil, iam.Errorf(iam.Conflict, "This change would move passkeys to another domain, but the existing passkeys work only at %s. Keep the current domain by setting "+
 			"KEYSTONE_PASSKEY_DOMAIN, or remove all passkeys first. To list the users who have a passkey, run keystone settings set "+
 			"--dry-run.", is.PasskeyDomain())
 	}

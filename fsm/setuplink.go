@@ -38,7 +38,7 @@ func (c *IssueSetupLink) Validate() error {
 		return iam.Errorf(iam.InternalError, "A link needs a user and a digest.")
 	}
 	if len(c.CodeDigest) > 0 && (len(c.CodeDigest) != sha256.Size || equal(c.CodeDigest, c.Digest) || c.Mailed) {
-		return iam.Errorf(iam.InternalError, "The short code of a setup link needs its own digest. A link that is sent by email must not have a short code.")
+		return iam.Errorf(iam.InternalError, "The setup link's short code is not valid. The code and the link must have different SHA-256 digests. An emailed link must not have a short code.")
 	}
 	return checkLinkLifetime(c.Seconds)
 }
@@ -128,7 +128,7 @@ func (c *RedeemSetupLink) Validate() error {
 	case c.Password == nil && c.Passkey != nil && c.Passkey.Kind == iam.FactorPasskey && c.Passkey.User == c.User:
 		return (&AddFactor{Factor: *c.Passkey}).Validate()
 	}
-	return iam.Errorf(iam.InternalError, "Using a setup link needs either a new password or a new passkey for the link's user.")
+	return iam.Errorf(iam.InternalError, "A request to use a setup link must contain either a new password or a new passkey for the link's user.")
 }
 
 func (c *RedeemSetupLink) apply(tx *store.Tx, m Meta) (any, error) {

@@ -71,7 +71,7 @@ func CheckSitePlace(r *store.Reader, s iam.Site, isNew bool) error {
 	case old.Retired():
 		return iam.Errorf(iam.Conflict, "This enrollment request contains the keys of a retired site. Those keys may have leaked. Set the site up again with an empty data folder.")
 	case exists && isNew:
-		return iam.Errorf(iam.Conflict, "This request was already used to add the site %s. To create another feed for that site, run: keystone site feed %[1]s", old.Name)
+		return iam.Errorf(iam.Conflict, "This enrollment request was already used to add the site %s. To create another feed for that site, run: keystone site feed %[1]s", old.Name)
 	case taken && !other.Retired() && other.ID != s.ID:
 		return iam.Errorf(iam.Conflict, "A site with this name already exists: retire that site first, or choose another name.")
 	}
@@ -148,7 +148,7 @@ func (c *PutFeedSource) Validate() error {
 func (c *PutFeedSource) apply(tx *store.Tx, m Meta) (any, error) {
 	old, _ := tx.FeedSource()
 	if old.Version != c.Source.Version {
-		return nil, iam.Errorf(iam.PreconditionFailed, "Somebody else changed the feed key in the meantime: try again.")
+		return nil, iam.Errorf(iam.PreconditionFailed, "Somebody else changed the key that signs feeds in the meantime. Try again.")
 	}
 	s := c.Source
 	s.Restores, s.Version = old.Restores, m.Index

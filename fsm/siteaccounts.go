@@ -67,9 +67,9 @@ func (c *DisableSiteAccount) checkAccount(s iam.Site, status iam.SiteStatus) err
 	case reported.First[i].Fed:
 		return iam.Errorf(iam.Conflict, "This account is not a local account of the site. Disable the account here at the center, with: keystone user disable")
 	case reported.IsLastFullAdministrator(c.Account, status.DisabledAccounts):
-		return iam.Errorf(iam.Conflict, "This is the last local administrator of %s. Ask the site to create another administrator and to send a report. Then try again.", s.Name)
+		return iam.Errorf(iam.Conflict, "This account is the last local administrator of the site %s. Ask the site's staff to create another administrator and to send a new report to the center. Then try again.", s.Name)
 	case len(status.DisabledAccounts) >= iam.MaxDisabledLocalAccounts:
-		return iam.Errorf(iam.Conflict, "The center has already disabled %d local accounts of the site %s, which is the limit. To make room, run keystone site release-account for accounts that the site has deleted.", iam.MaxDisabledLocalAccounts, s.Name)
+		return iam.Errorf(iam.Conflict, "The center has already disabled %d local accounts of the site %s, which is the limit. To make room, find disabled accounts that the site has since deleted, and release each with: keystone site release-account", iam.MaxDisabledLocalAccounts, s.Name)
 	}
 	return nil
 }
@@ -162,14 +162,14 @@ func checkFedUser(before *store.Reader, m Meta, old, u iam.User) error {
 		}
 		switch gives := access.Resolve(before, holder); {
 		case slices.ContainsFunc(gives.Scopes(), before.RulesKeystone):
-			return iam.Errorf(iam.Conflict, "This account comes from the center, so only the center can make it an administrator of Keystone. At the center, use keystone site update --admin-group.")
+			return iam.Errorf(iam.Conflict, "This account comes from the center, so only the center can give the account administrative rights. At the center, run: keystone site update --admin-group")
 		case t.Until == 0 && len(g.ManagedBy) == 0:
-			return iam.Errorf(iam.Conflict, "This account comes from the center, so change its memberships at the center. This site can add only temporary memberships, and memberships in groups that have managers.")
+			return iam.Errorf(iam.Conflict, "This account comes from the center, so change its memberships at the center. At this site, you can add a membership only if it is temporary or its group has managers.")
 		}
 	}
 	return nil
 }
 
 func errFedAccount() error {
-	return iam.Errorf(iam.Conflict, "This account comes from the center: change it there. To keep the person out of this site, block them.")
+	return iam.Errorf(iam.Conflict, "This account comes from the center (your main cluster). Change the account there. To keep the person out of this site, block them.")
 }

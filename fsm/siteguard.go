@@ -93,7 +93,7 @@ func refuseIfFed(fed bool, what string) error {
 }
 
 func errSharedKeyAtSite() error {
-	return iam.Errorf(iam.Conflict, "A site cannot sign with HS256, because anybody who stole the site's machines would get the shared signing key: set JWT_ALGORITHM to ES256.")
+	return iam.Errorf(iam.Conflict, "A site cannot sign tokens with HS256, because a stolen machine would reveal the shared signing key. Set JWT_ALGORITHM to ES256.")
 }
 
 func sameRow[R any](a, b R) bool { return bytes.Equal(store.Encode(&a), store.Encode(&b)) }

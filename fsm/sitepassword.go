@@ -34,7 +34,7 @@ func (*NoteDirectoryAnswer) event() Event { return Event{} }
 // Validate implements Command.
 func (c *NoteDirectoryAnswer) Validate() error {
 	if len(c.Stamp.Value) > iam.MaxPasswordStamp || (c.Hash != "" && !isKeptHash(c.Hash)) {
-		return iam.Errorf(iam.InternalError, "The result of a directory's password check is not valid: its password stamp is too long, or its hash is not an Argon2id hash.")
+		return iam.Errorf(iam.InternalError, "Keystone can't store the result of the directory's password check. Either the directory attribute that marks password changes is too long, or the password hash is not Argon2id.")
 	}
 	return c.Link.Check()
 }
@@ -159,7 +159,7 @@ func CheckPasswordForSites(r *store.Reader, u iam.User) error {
 	case !access.SendsPasswordToSites(r, u):
 		return iam.Errorf(iam.Conflict, "You don't need a password for sites, because your account is not copied to any site that uses passwords.")
 	case !access.ChoosesPasswordForSites(r, u):
-		return iam.Errorf(iam.Conflict, "You can choose a password for sites only if you sign in through OpenID Connect or SAML and have no Keystone password.")
+		return iam.Errorf(iam.Conflict, "You can't choose a password for sites. Such a password is only for people who have no Keystone password and sign in through OpenID Connect or SAML.")
 	}
 	return nil
 }

@@ -83,7 +83,7 @@ func (c *DeleteSiteProfile) apply(tx *store.Tx, _ Meta) (any, error) {
 		return nil, err
 	}
 	if following := tx.SitesOfProfile(p.ID, 1); len(following) > 0 {
-		return nil, iam.Errorf(iam.Conflict, "The site %s has this profile: first give that site another profile, or retire the site.", following[0].Name)
+		return nil, iam.Errorf(iam.Conflict, "The site %s uses this profile. First assign another profile to that site, or retire the site.", following[0].Name)
 	}
 	tx.DeleteSiteProfile(p.ID)
 	return nil, nil

@@ -56,7 +56,7 @@ func (c *RecordFeed) apply(tx *store.Tx, _ Meta) (any, error) {
 		return nil, err
 	}
 	if s.Version != c.IfVersion {
-		return nil, iam.Unavailable(time.Second, "The site was changed while its feed was being created: try again.")
+		return nil, iam.Unavailable(time.Second, "The site was changed while Keystone was creating the site's feed. Try again.")
 	}
 	var rows, hashes [256][]iam.ID
 	for _, id := range c.Rows.List() {
@@ -91,7 +91,7 @@ func CheckFed(r *store.Reader, s iam.Site) error {
 	case s.Retired():
 		return retiredSite()
 	case source.Pauses(s):
-		return iam.Errorf(iam.Conflict, "The feeds of this site are paused, because the center was restored from a backup. At the center, repeat all revocations that were made after that backup. Then run: keystone site resume %s", s.Name)
+		return iam.Errorf(iam.Conflict, "The center has stopped creating updates (feeds) for this site, because the center was restored from a backup. At the center, repeat all revocations that were made after that backup. Then run: keystone site resume %s", s.Name)
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ func checkNotLooser(before *store.Reader, next iam.Settings) error {
 	loosened := old.Security().StricterThan(next.Security())
 	for _, name := range least.StricterThan(next.Security()).Names() {
 		if _, byThisChange := loosened[name]; byThisChange {
-			return iam.Errorf(iam.Conflict, "%s comes from the center. This site can only make the setting stricter. To loosen it, change it at the center.", name)
+			return iam.Errorf(iam.Conflict, "%s comes from the center. At this site, you can only make the setting stricter. To make the setting less strict, change it at the center.", name)
 		}
 	}
 	return nil

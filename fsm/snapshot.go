@@ -244,7 +244,7 @@ func receivedPath(source io.ReadCloser) (string, error) {
 		case raft.ReadCloserWrapper:
 			source = s.WrappedReadCloser()
 		default:
-			return "", errors.New("the snapshot did not come through this node's snapshot store")
+			return "", errors.New("the snapshot cannot be used, because it is not a file from this node's snapshot store")
 		}
 	}
 }

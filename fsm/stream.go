@@ -32,7 +32,7 @@ func (c *PutStream) needsVersion() uint64 { return withField(c.Stream.IsSyslog()
 // Validate implements Command.
 func (c *PutStream) Validate() error {
 	if c.Stream.ID.IsZero() || len(c.Stream.Secret) > 4<<10 || len(c.Stream.OldSecret) > 4<<10 {
-		return iam.Errorf(iam.InternalError, "A stream needs an id and secrets of at most 4 KiB.")
+		return iam.Errorf(iam.InternalError, "A stream needs an id, and its secrets must not be larger than 4 KiB each.")
 	}
 	return c.Stream.Check()
 }
@@ -131,7 +131,7 @@ func (c *MoveStream) apply(tx *store.Tx, _ Meta) (any, error) {
 		return nil, noStream()
 	}
 	if s.Replayed != c.Replayed {
-		return nil, iam.Errorf(iam.PreconditionFailed, "The stream's delivery position was reset in the meantime.")
+		return nil, iam.Errorf(iam.PreconditionFailed, "The stream's progress was not saved, because somebody has just told the stream to resend its events.")
 	}
 	_, last := tx.AuditRange()
 	s.Cursor, s.Failing, s.Status = min(max(s.Cursor, c.Cursor), last), c.Failing, c.Status

@@ -170,7 +170,7 @@ func (c *Activate) needsVersion() uint64 { return max(2, c.Version) }
 // Validate implements Command.
 func (c *Activate) Validate() error {
 	if c.Version < 2 || c.Version > Version() {
-		return iam.Errorf(iam.InternalError, "Command version %d cannot be activated: this node knows versions up to %d.", c.Version, Version())
+		return iam.Errorf(iam.InternalError, "The cluster can't switch to command version %d (the rules for applying changes). This node can switch only to versions 2 to %d.", c.Version, Version())
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func (c *WithdrawKey) event() Event { return Event{"key.withdrawn", c.ID} }
 // Validate implements Command.
 func (c *WithdrawKey) Validate() error {
 	if c.ID == "" || len(c.ID) > 128 {
-		return iam.Errorf(iam.InternalError, "The request needs the id of the key to withdraw, with at most 128 bytes.")
+		return iam.Errorf(iam.InternalError, "The id of the key to withdraw is missing or longer than 128 bytes.")
 	}
 	return (&AddKey{Key: c.Next}).Validate()
 }
@@ -37,7 +37,7 @@ func (c *WithdrawKey) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Errorf(iam.NotFound, "There is no such key.")
 	}
 	if _, exists := tx.Key(c.Next.ID); exists || !follows(c.Next, k) {
-		return nil, iam.Errorf(iam.Conflict, "The new signing key cannot replace the withdrawn key: the new key already exists, or the two keys are of different kinds.")
+		return nil, iam.Errorf(iam.Conflict, "The new signing key cannot replace the withdrawn key. Either the new key's id is already in use, or the two keys are of different kinds.")
 	}
 	others := slices.DeleteFunc(tx.Keys(), func(other iam.Key) bool { return other.ID == k.ID || !follows(k, other) })
 	slices.SortFunc(others, func(a, b iam.Key) int { return int(min(max(a.SignFrom-b.SignFrom, -1), 1)) })

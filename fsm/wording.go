@@ -8,6 +8,7 @@ import "github.com/keystone-auth/keystone/internal/iam"
 // firstWordings has the message of release 0.1.0 for each refusal that has another message today. When you reword a
 // refusal, change or add its row here.
 var firstWordings = []struct{ today, first string }{
+	{"A request to revoke tokens must specify either a user or a client.", "Either a user or a client must be named."},
 	{"A role with this name already exists.", "A role of this name exists."},
 	{"A scope can't be renamed: create a new scope instead.", "A scope keeps its name: make a new one instead."},
 	{"A scope with this name already exists.", "A scope of this name exists."},
@@ -15,10 +16,12 @@ var firstWordings = []struct{ today, first string }{
 		"Another node changed the stored certificate data in the meantime: read the data again.",
 		"It was changed by somebody else meanwhile: read it again.",
 	},
+	{"Another node or task already holds this lock.", "Somebody else holds the lock."},
 	{
 		"Somebody else changed this item in the meantime. Read the item again, then repeat your change.",
 		"It was changed by somebody else meanwhile: read it again.",
 	},
+	{"The checkpoint does not match any entry of this audit log.", "The checkpoint is not about an entry of this audit log."},
 	{"The client_id is already taken.", "The client_id is taken."},
 	{"The cluster is already initialized.", "The cluster is initialized."},
 	{
@@ -28,16 +31,21 @@ var firstWordings = []struct{ today, first string }{
 	{"The e-mail address is already confirmed.", "The e-mail address is verified."},
 	{"The e-mail address is already taken.", "The e-mail address is taken."},
 	{
+		"The link or code is not valid, has already been used, or has expired. Ask for a new one.",
+		"The token is not valid, was used before or has expired: ask for a new one.",
+	},
+	{
 		"The old audit entries were not removed, because the audit log has changed in the meantime.",
 		"The audit log begins or ends elsewhere by now.",
 	},
 	{"The password was changed in the meantime: try again.", "The password was changed meanwhile: try again."},
 	{"The role is still in use. Remove the role from all users first.", "The role is in use."},
 	{
-		"The roles admin, user and service, and the default role for new users, cannot be deleted.",
+		"The roles \"admin\", \"user\" and \"service\", and the default role for new users, cannot be deleted.",
 		"The roles admin, user and service, and the one that new users get, cannot be deleted.",
 	},
 	{"The scope is still in use. Remove the scope from all roles and clients first.", "The scope is in use."},
+	{"The token's id (jti) is missing or too long.", "The token has no usable id."},
 	{"The user's e-mail address was changed in the meantime.", "The user has another e-mail address meanwhile."},
 	{"The username is already taken.", "The username is taken."},
 	{
@@ -49,7 +57,7 @@ var firstWordings = []struct{ today, first string }{
 		"The role admin keeps the scopes of Keystone's own administration.",
 	},
 	{
-		"You can't rename the roles admin, user and service, or the default role for new users.",
+		"You can't rename the roles \"admin\", \"user\" and \"service\", or the default role for new users.",
 		"The roles admin, user and service, and the one that new users get, keep their names.",
 	},
 }

@@ -22,12 +22,12 @@ func (a *API) accessRoutes() []engine.Route {
 			Method: "DELETE", Path: "/browsers/{id}", Handle: engine.Handle(a.endBrowser), Permission: iam.ScopeWriteProfile, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Sessions", Summary: "Sign out of a browser", ID: "endBrowser", Success: "The browser is signed out of Keystone and of its applications.", InPath: "The `id` of the browser.",
-				Text: "Applications with `offline_access` keep their access.",
+				Text: "Applications that were granted the scope `offline_access` keep their access.",
 			},
 		},
 		{
 			Method: "GET", Path: "/grants", Handle: engine.Handle(a.grants), Permission: iam.ScopeReadProfile,
-			Doc: engine.Doc{Tag: "Account", Summary: "List the applications with access", ID: "grants", Success: "The applications that have access."},
+			Doc: engine.Doc{Tag: "Account", Summary: "List the applications that have access to your account", ID: "grants", Success: "The applications that have access."},
 		},
 		{
 			Method: "DELETE", Path: "/grants/{client_id}", Handle: engine.Handle(a.endGrant), Permission: iam.ScopeWriteProfile, Revokes: true,

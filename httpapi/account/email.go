@@ -34,15 +34,15 @@ func (a *API) emailRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Confirm an email address", ID: "confirmEmailVerification", Success: "The email address is confirmed.",
 				Text: "The token in the link works only once. Also send `current_password` or the user's access token, " +
-					"because somebody else could have entered the address. Without either of these, a changed address stays unverified. " +
-					"A self-registered account then loses its password, sessions and other credentials, and Keystone emails a reset link.",
+					"because somebody else could have entered the address. If you send neither, a changed address stays unverified. " +
+					"If you send neither for a self-registered account, Keystone removes the account's password, sessions and other credentials, and emails a reset link.",
 			},
 		},
 	}
 }
 
 func (a *API) requestReset(_ context.Context, x *engine.Exchange, r api.EmailRequest) (api.Message, error) {
-	const done = "If an account has this e-mail address, a message with further steps is on its way to it"
+	const done = "If an account has this e-mail address, Keystone will send further instructions to the address"
 	return api.Message{Message: done}, a.Accounts.RequestReset(x.Origin(), r.Email)
 }
 
@@ -53,7 +53,7 @@ func (a *API) confirmReset(ctx context.Context, x *engine.Exchange, r api.Confir
 }
 
 func (a *API) requestVerification(_ context.Context, x *engine.Exchange, r api.EmailRequest) (api.Message, error) {
-	const done = "If an account has this e-mail address and it is not verified yet, a message is on its way to it"
+	const done = "If this e-mail address belongs to an account and is not verified yet, Keystone will send a message to the address"
 	return api.Message{Message: done}, a.Accounts.RequestVerification(x.Origin(), r.Email)
 }
 
@@ -62,7 +62,7 @@ func (a *API) confirmEmail(ctx context.Context, x *engine.Exchange, r api.Confir
 	x.Reflects(done.Index)
 	switch {
 	case done.Unverified:
-		return api.Message{Message: "E-mail address changed, but not verified: that needs current_password or the user's access token"}, err
+		return api.Message{Message: "E-mail address changed, but not verified. To verify an address, the request must include current_password or the user's access token"}, err
 	case done.PasswordRemoved:
 		return api.Message{Message: "E-mail address verified successfully. A link to choose a password is on its way"}, err
 	}

@@ -12,7 +12,7 @@ import (
 
 const freshLogin = "The user must have signed in within the last ten minutes, with their second factor if they have one. " +
 	"The access token must come from a trusted client or from the password grant. " +
-	"In the second case, the token must have all of the user's scopes."
+	"A token from the password grant must have all of the user's scopes."
 
 func (a *API) factorRoutes() []engine.Route {
 	return []engine.Route{

@@ -21,8 +21,8 @@ func (a *API) passkeyRoutes() []engine.Route {
 			Method: "POST", Path: "/factors/passkeys/options", Handle: engine.Handle(a.passkeyOptions), Permission: iam.ScopeWriteProfile,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Start adding a passkey", ID: "passkeyOptions", Success: "The options for creating the passkey in the browser.",
-				Text: "Web pages at the passkey domain (`KEYSTONE_PASSKEY_DOMAIN`) or its subdomains can use these options. Apps and " +
-					"websites can use them too, if a client lists them in `android_apps`, `apple_apps` or `passkey_origins`. The options " +
+				Text: "Web pages at the passkey domain (`KEYSTONE_PASSKEY_DOMAIN`) or its subdomains can use these options. " +
+					"So can the apps and websites that a client lists in `android_apps`, `apple_apps` or `passkey_origins`. The options " +
 					"are valid for 30 minutes. " + freshLogin,
 				Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},
 			},
@@ -53,7 +53,7 @@ func (a *API) addPasskey(ctx context.Context, x *engine.Exchange, r api.NewPassk
 	added, err := a.Accounts.AddPasskey(ctx, a.owner(x), accounts.NewPasskey{Name: r.Name, JSON: string(credential), Bound: passkeysBound})
 	if iam.CodeOf(err) == iam.InvalidGrant { // which would say that the access token is not good
 		err = iam.Invalid("credential", "must be a new passkey, created with options that Keystone issued in the last 30 minutes. "+
-			"The passkey must come from the passkey domain, or from an app or website that a client lists in android_apps or passkey_origins")
+			"The passkey must be created at the passkey domain, or in an allowed app or website. To allow an app or website, list it in a client's android_apps or passkey_origins")
 	}
 	x.Reflects(added.Index)
 	return api.FactorAdded{Factor: render.Factor(added.Factor), RecoveryCodes: added.Codes}, err

@@ -48,7 +48,7 @@ func (a *API) analytics(_ context.Context, x *engine.Exchange, _ engine.Nothing)
 	}
 	step, ok := steps[out.Step]
 	if !ok {
-		return out, iam.Invalid("step", "must be hour or day")
+		return out, iam.Invalid("step", "must be \"hour\" or \"day\"")
 	}
 	from, err := queryTime(x, "from")
 	if err != nil {
@@ -68,7 +68,7 @@ func (a *API) analytics(_ context.Context, x *engine.Exchange, _ engine.Nothing)
 	from = from.Truncate(step.span)
 	n := int(last.Sub(from)/step.span) + 1
 	if from < 0 || from > last || n > maxPoints {
-		return out, iam.Invalid("from", "must be before the end of the period, and the period must have at most %d intervals (hours or days)", maxPoints)
+		return out, iam.Invalid("from", "must be before the end of the period. The period can cover at most %d intervals (hours or days)", maxPoints)
 	}
 	out.Points = make([]api.ActivityPoint, n)
 	for i := range out.Points {

@@ -24,7 +24,7 @@ func (a *API) apiKeyRoutes() []engine.Route {
 			Method: "POST", Path: "/users/{id}/api-keys", Handle: engine.Handle(a.createUserAPIKey), Action: access.CreateUserKey, Body: engine.BodyJSON, Created: true,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Create an API key for a user", ID: "createUserAPIKey", Success: created, InPath: "The user's id.", Fails: conflict,
-				Text: "Needs the same permissions as setting the user's password. Create your own keys on your account page. People who need a second factor must create their keys themselves.",
+				Text: "You need the same permissions as for setting the user's password. To create a key for yourself, use your account page. If a person is required to use a second factor, only that person can create their keys.",
 			},
 		},
 		{
@@ -39,7 +39,7 @@ func (a *API) apiKeyRoutes() []engine.Route {
 			Method: "POST", Path: "/clients/{id}/api-keys", Handle: engine.Handle(a.createClientAPIKey), Action: access.CreateClientKey, Body: engine.BodyJSON, Created: true,
 			Doc: engine.Doc{
 				Tag: "Clients", Summary: "Create an API key for a service", ID: "createClientAPIKey", Success: created, InPath: "The `client_id`.", Fails: conflict,
-				Text: "Needs the same permissions as rotating the client's secret.",
+				Text: "You need the same permissions as for replacing the client's secret.",
 			},
 		},
 		{

@@ -29,7 +29,7 @@ func (a *API) exportApps(x *engine.Exchange) error {
 		return err
 	}
 	if !x.Operator {
-		return iam.Errorf(iam.Forbidden, "Only the operator can export the secrets of authenticator apps: run keystone export on the machine of a node.")
+		return iam.Errorf(iam.Forbidden, "Only the operator can export the secrets of authenticator apps. Run keystone export on a machine that runs a Keystone node.")
 	}
 	if err := a.recordBackup(x, "factor.secrets_read"); err != nil {
 		return err

@@ -114,7 +114,7 @@ func (a *API) auditQuery(x *engine.Exchange) (q audit.Query, err error) {
 		q.Types = strings.Split(types, ",")
 	}
 	if len(q.Types) > maxTypes {
-		return q, iam.Invalid("type", "must be at most %d types", maxTypes)
+		return q, iam.Invalid("type", "must list at most %d event types", maxTypes)
 	}
 	if q.Result != "" && q.Result != iam.AuditSuccess && q.Result != iam.AuditRefused {
 		return q, iam.Invalid("result", "must be %s or %s", iam.AuditSuccess, iam.AuditRefused)

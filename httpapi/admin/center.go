@@ -37,7 +37,7 @@ func (a *API) centerRoutes() []engine.Route {
 				Tag: tag, Summary: "Import a feed file", ID: "importFeed", Success: "The feed is applied.", Fails: []iam.Code{iam.Conflict, iam.PreconditionFailed},
 				Text: "The file is refused if it is damaged, truncated, outdated, expired or meant for another site. " +
 					"The file is also refused if its date is more than an hour ahead of this site's clock. A refused file changes nothing. " +
-					"To join a center, you need all administrative rights. Joining turns registration off.",
+					"To join a center with this call, you need all administrative rights. When the cluster joins a center, Keystone turns off user registration.",
 			},
 		},
 		{

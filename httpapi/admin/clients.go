@@ -20,7 +20,7 @@ func (a *API) clientRoutes() []engine.Route {
 			Method: "POST", Path: "/clients", Handle: engine.Handle(a.createClient), Action: access.CreateClient, Body: engine.BodyJSON, Created: true, Idempotent: true,
 			Doc: engine.Doc{
 				Tag: "Clients", Summary: "Create a client", ID: "createClient", Success: "The new client, with its secret.", Versioned: true, Answers: clientWithSecret,
-				Text: "The secret is shown only once. You can give the client one of Keystone's own scopes only if you have that scope yourself.", Fails: []iam.Code{iam.Forbidden},
+				Text: "The secret is shown only once. To give the client a scope of Keystone's own API, you must have that scope yourself.", Fails: []iam.Code{iam.Forbidden},
 			},
 		},
 		{
@@ -54,7 +54,7 @@ func (a *API) clientRoutes() []engine.Route {
 			Method: "POST", Path: "/clients/{id}/lock-down", Handle: engine.Handle(a.lockDownClient), Action: access.LockDownClient, Revokes: true, Idempotent: true,
 			Doc: engine.Doc{
 				Tag: "Clients", Summary: "Lock down a client", ID: "lockDownClient", Success: "The client is disabled, and all of its tokens are revoked on all nodes.", InPath: inPathClient,
-				Text: "Use this if somebody else may have the client's secret. Repeating the call has no further effect.", Fails: []iam.Code{iam.Forbidden},
+				Text: "Use this if the client's secret may have been stolen. Repeating the call has no further effect.", Fails: []iam.Code{iam.Forbidden},
 			},
 		},
 		{

@@ -24,7 +24,7 @@ func (a *API) clusterRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Revoke all tokens and sessions", ID: "raiseEpoch", Success: "All existing tokens, sessions and emailed links " +
 					"are revoked on all nodes, including the token in the request. " +
-					"The response describes the new epoch: the period that begins with this revocation.",
+					"The response describes the new epoch, which is the period that begins with this revocation.",
 				Text: "Use this if you suspect a theft but don't know which tokens or keys were stolen. " +
 					"Keystone replaces the signing keys immediately, but does not replace the shared secret of HS256.",
 			},
@@ -63,7 +63,7 @@ func (a *API) clusterRoutes() []engine.Route {
 			Method: "POST", Path: "/cluster/finish-upgrade", Handle: engine.Handle(a.finishUpgrade), Permission: iam.ScopeAdminCluster,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Finish an upgrade", ID: "finishUpgrade", Success: "The upgrade is finished: the cluster uses " +
-					"the newest command version.", Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
+					"the newest command version (its rules for applying changes).", Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
 				Text: "Use this if you delayed the last step of an upgrade with `KEYSTONE_HOLD_COMMAND_VERSION`. The cluster switches to the newest command " +
 					"version (its rules for applying changes). After the switch, " +
 					"the previous release cannot open the data. The request is refused unless every node answers and runs the new release.",

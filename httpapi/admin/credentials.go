@@ -15,11 +15,11 @@ import (
 // maxMadeListed bounds the credentials that one answer lists as made for others.
 const maxMadeListed = 1000
 
-const suspendedKeysWarning = "This list also includes keys that were revoked after the backup was made, and keys whose revocation was lost in a recovery. " +
+const suspendedKeysWarning = "This list can include revoked keys. A restore brings back keys that were revoked after the backup was made. A recovery can also lose revocations. " +
 	"If you resume a revoked key, the key works again. Resume only keys that you know are still needed."
 
 func (a *API) credentialRoutes() []engine.Route {
-	const listed, fullAdmin = "The credentials of this user or client, and the credentials that it has created for others. No secret is shown.", "You need all of Keystone's admin scopes."
+	const listed, fullAdmin = "The credentials that this user or client has, or has created for others. No secret is shown.", "You need all of Keystone's admin scopes."
 	forbidden := []iam.Code{iam.Forbidden}
 	return []engine.Route{
 		{
@@ -41,7 +41,7 @@ func (a *API) credentialRoutes() []engine.Route {
 			Method: "POST", Path: "/api-keys/suspended/resume", Handle: engine.Handle(a.resumeAPIKeys), Action: access.SettleSuspendedKeys, Body: engine.BodyJSON,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Resume suspended API keys", ID: "resumeAPIKeys", Success: "The keys that were resumed and now work again.", Fails: forbidden,
-				Text: "Review the suspended keys first, because they include keys that were revoked after the backup was made. " + fullAdmin,
+				Text: "Review the suspended keys first, because some of them may have been revoked after the restored backup was made. " + fullAdmin,
 			},
 		},
 		{

@@ -22,7 +22,7 @@ func (a *API) devicePasswordRoutes() []engine.Route {
 			Method: "POST", Path: "/users/{id}/device-passwords", Handle: engine.Handle(a.createDevicePassword), Action: access.CreateUserKey, Body: engine.BodyJSON, Created: true,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Create a device password for a user", ID: "createDevicePassword", Success: "The password, which is shown only once.", InPath: "The user's id.",
-				Text:  "Needs the same permissions as creating an API key for the user. People who need a second factor must create their device passwords themselves, on their account page.",
+				Text:  "You need the same permissions as for creating an API key for the user. If a person is required to use a second factor, only that person can create their device passwords, on their account page.",
 				Fails: []iam.Code{iam.Conflict},
 			},
 		},

@@ -35,10 +35,10 @@ var auditFilters = []engine.Parameter{
 		"`system`.", Schema: engine.Object{{"type", "string"}}},
 	{Name: "target", Text: "Only events about this target: an ID, a `client_id`, or the name of a user, group, role or scope.", Schema: engine.Object{{"type", "string"}}},
 	{Name: "result", Text: "Only events with this result.", Schema: engine.Object{{"type", "string"}, {"enum", []string{iam.AuditSuccess, iam.AuditRefused}}}},
-	{Name: "client_id", Text: "Only sign-ins, sessions and refusals at this application.", Schema: engine.Object{{"type", "string"}}},
+	{Name: "client_id", Text: "Only events about sign-ins, sessions and refused access for this application.", Schema: engine.Object{{"type", "string"}}},
 	{Name: "request_id", Text: "Only events with this request ID, such as an ID that an error page " +
 		"shows.", Schema: engine.Object{{"type", "string"}}},
-	{Name: "view", Text: "`brief` shows one event for each sign-in, and no refreshes. `sign_ins` shows only sign-ins and why they failed. Default: all events.", Schema: engine.Object{{"type", "string"}, {"enum", []string{"brief", "sign_ins"}}}},
+	{Name: "view", Text: "`brief` shows one event for each sign-in, and leaves out token refreshes. `sign_ins` shows only sign-ins, with the reason for each failure. Default: all events.", Schema: engine.Object{{"type", "string"}, {"enum", []string{"brief", "sign_ins"}}}},
 }
 
 var auditAfter = engine.Parameter{Name: "after", Text: "Only events after this sequence number.", Schema: engine.Object{{"type", "integer"}, {"minimum", 0}}}

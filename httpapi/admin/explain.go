@@ -25,8 +25,8 @@ func (a *API) explainRoutes() []engine.Route {
 			Method: "GET", Path: "/clients/{id}/access", Handle: engine.Handle(a.accessReport), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
 				Tag: "Clients", Summary: "List who can use a client", ID: "accessReport", Success: "One page of people.", InPath: inPathClient,
-				Text: "At a site, the list leaves out blocked people. The list is based on the last update (feed) from the center, even if " +
-					"that feed has expired. At a center, the last page also lists the people who got their access from a site's own administrators.",
+				Text: "A site is a cluster that gets its users from a main cluster (the center). At a site, the list leaves out blocked people, and uses the center's " +
+					"last update (feed) even if that update has expired. At a center, the last page also lists the people who got their access from a site's own administrators.",
 				Query: partQuery, Fails: []iam.Code{iam.ValidationError},
 			},
 		},

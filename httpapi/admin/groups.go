@@ -34,7 +34,7 @@ func (a *API) groupRoutes() []engine.Route {
 			Doc: engine.Doc{Tag: "Groups", Summary: "List groups", ID: "listGroups", Success: "One page of groups.", Sorts: []string{"name", "created_at"}, Rising: true, Query: []engine.Parameter{
 				{Name: "role", Text: "Only groups that have this role directly.", Schema: isText},
 				{Name: "parent", Text: "Only groups that are nested directly in this group.", Schema: isText},
-				{Name: "provider", Text: "Only groups whose members this identity provider manages.", Schema: isText},
+				{Name: "provider", Text: "Only groups whose members are managed by this identity provider.", Schema: isText},
 			}},
 		},
 		{
@@ -209,7 +209,7 @@ func (a *API) groupMembers(ctx context.Context, x *engine.Exchange, _ engine.Not
 
 func (a *API) changeGroupMembers(ctx context.Context, x *engine.Exchange, r api.MembersRequest) (out api.MembersChanged, err error) {
 	if len(r.Add)+len(r.Remove) > api.MaxMemberChanges {
-		return out, iam.Invalid("add", "must list at most %d people, including the people in the field \"remove\"", api.MaxMemberChanges)
+		return out, iam.Invalid("add", "must list fewer people. The fields \"add\" and \"remove\" can list at most %d people in total", api.MaxMemberChanges)
 	}
 	g, err := a.groupOfMembers(ctx, x)
 	if err != nil {

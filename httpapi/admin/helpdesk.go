@@ -15,7 +15,7 @@ func (a *API) helpDeskRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/users/{id}/one-time-code", Handle: engine.Handle(a.createOneTimeCode), Action: access.CreateOneTimeCode, Body: engine.BodyJSON, Created: true,
 			Doc: engine.Doc{
-				Tag: "Users", Summary: "Create a one-time code that replaces a second factor", ID: "createOneTimeCode", Success: "The code, which is shown only once.", InPath: "The user's id.",
+				Tag: "Users", Summary: "Create a one-time code to use instead of a second factor", ID: "createOneTimeCode", Success: "The code, which is shown only once.", InPath: "The user's id.",
 				Text: "Use this for a person who does not have their second factor with them. The person enters the code after the " +
 					"password. The code works for one sign-in and replaces any earlier code. The person keeps their existing second factors.",
 				Fails: []iam.Code{iam.Conflict, iam.Forbidden},

@@ -20,8 +20,8 @@ func (a *API) importRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Import", Summary: "Import a batch of rows", ID: "importBatch", Success: "The result for each row. The rows and the " +
 					"import's position (cursor) are saved together, on a majority of the nodes.",
-				Text: "The field `after` must contain the import's current position (cursor). Otherwise the response is 409 and contains the cursor. If a field has not " +
-					"changed in the source since the last import, the field keeps the value that it has in Keystone. A batch can have at " +
+				Text: "The field `after` must contain the import's current position (cursor). Otherwise the response is 409 and contains the cursor. Keystone overwrites " +
+					"a field only if the field has changed in the source since the last import. A batch can have at " +
 					"most 2000 rows, and " +
 					"at most 256 KiB in Keystone's internal encoding. A batch of up to 250 KiB of JSON is always small enough. Needs all " +
 					"administrative scopes. Only superusers and the operator can import superusers. A dry run checks this batch only, so it does " +
@@ -49,7 +49,7 @@ func (a *API) importRoutes() []engine.Route {
 					"once.", InPath: "The name of the import.",
 				Text: "Invites each active person who has never signed in. People are skipped if they have a password, a passkey, a " +
 					"connected account or an unused link. " +
-					"Repeat the request with `after` until the response has no `next`. Needs all administrative scopes.",
+					"If the response has the field `next`, repeat the request with that value in `after`. Needs all administrative scopes.",
 				Fails: []iam.Code{iam.NotFound, iam.Conflict, iam.Forbidden},
 			},
 		},
@@ -81,7 +81,7 @@ func (a *API) importStateRoutes() []engine.Route {
 		{
 			Method: "DELETE", Path: "/imports/{id}", Handle: engine.Handle(a.forgetImport), Permission: iam.ScopeAdminImport,
 			Doc: engine.Doc{
-				Tag: "Import", Summary: "Reset an import", ID: "forgetImport", Success: "The import starts from the beginning. Rows that " +
+				Tag: "Import", Summary: "Reset an import", ID: "forgetImport", Success: "The import's next run will start from the beginning. Rows that " +
 					"were already imported stay in Keystone. If you import them again, Keystone compares the new rows with the existing " +
 					"ones.", InPath: "The name of the import.", Fails: []iam.Code{iam.NotFound, iam.ValidationError},
 			},
@@ -125,7 +125,7 @@ func describeImport(i iam.Import) api.ImportState {
 func (a *API) importedRows(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.ImportedRows, error) {
 	kind := iam.ImportKind(max(0, slices.Index(iam.ImportKinds[:], x.Query("kind"))))
 	if kind == 0 {
-		return api.ImportedRows{}, iam.Invalid("kind", "must be scope, role, group, user, client or session")
+		return api.ImportedRows{}, iam.Invalid("kind", "must be \"scope\", \"role\", \"group\", \"user\", \"client\" or \"session\"")
 	}
 	var after iam.ID
 	if text := x.Query("after"); text != "" {

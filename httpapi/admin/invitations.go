@@ -31,8 +31,8 @@ func (a *API) invitationRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Groups", Summary: "Invite people to groups", ID: "createGroupInvitation", Success: "The invitation. Its link and its code are shown only once.",
 				Text: "Anybody who has the link or the code can join the groups, with a new account or an existing one. " +
-					"The invitation stops working if you later lose the permission that you needed to create it. An invitation can't " +
-					"include a group whose members have administrative or support rights.",
+					"The invitation stops working if you later lose the permission that you needed to create it. You can't invite " +
+					"people to a group that grants administrative or support rights.",
 				Fails: []iam.Code{iam.Forbidden, iam.Conflict},
 			},
 		},
@@ -51,7 +51,7 @@ func (a *API) visibleGroups(r *store.Reader, x *engine.Exchange) (func(iam.ID) b
 	actor, key := a.actor(r, x), x.Query("group")
 	wanted, exists := resource.GroupByKey(r, key)
 	if key != "" && (!exists || !access.MayListMembers(actor, wanted)) {
-		return nil, iam.Invalid("group", "must be an existing group whose members you have permission to list")
+		return nil, iam.Invalid("group", "must be an existing group, and you must have permission to list its members")
 	}
 	return func(id iam.ID) bool {
 		g, _ := r.Group(id)

@@ -29,7 +29,7 @@ func (a *API) ldapSettings(ctx context.Context, x *engine.Exchange, nothing engi
 		return api.LDAPSettings{}, err
 	}
 	if client.Protocol != iam.ProtocolLDAP {
-		return api.LDAPSettings{}, iam.Errorf(iam.NotFound, "This client has no LDAP settings, because its protocol is not ldap.")
+		return api.LDAPSettings{}, iam.Errorf(iam.NotFound, "This client has no LDAP settings, because its protocol is not \"ldap\".")
 	}
 	listeners, err := a.listeners(ctx, x, nothing)
 	return ldapsettings.For(client.ClientID, listeners), err

@@ -14,8 +14,8 @@ func (a *API) loadTestRoutes() []engine.Route {
 		Doc: engine.Doc{
 			Tag: "Cluster", Summary: "Exempt a load test from the rate limits", ID: "startLoadTest", Success: "The pass.", InPath: inPathClient,
 			Text: "The command `keystone bench --exempt` uses this endpoint. The `client_id` must begin with `bench-`. " +
-				"The response contains a pass: a value that exempts your requests from the rate limits when you send it with them. " +
-				"Another user or client can also use the pass, if its name begins with that `client_id` and a hyphen. " +
+				"The response contains a pass. Send the pass in the header `Keystone-Load-Test` to exempt a request from the rate limits. " +
+				"Other users and clients can also use the pass if their names begin with that `client_id` and a hyphen. " +
 				"Limits on password guessing, registration and messages still apply. The pass ends early if the client is deleted or disabled. The request is recorded in the audit log.",
 			Fails:  []iam.Code{iam.Forbidden},
 			Bodies: []engine.Sample{{Name: "hour", Summary: "For an hour", Value: api.LoadTestRequest{Seconds: 3600}}},

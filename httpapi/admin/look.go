@@ -17,7 +17,7 @@ func (a *API) lookRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/clients/{id}/look", Handle: engine.Handle(a.clientLook), Permission: iam.ScopeReadClients,
 			Doc: engine.Doc{
-				Tag: "Clients", Summary: "Get the look of Keystone's pages for an application", ID: "clientLook", Success: "The logo and the color, or empty values if the application has none.", InPath: inPathClient, Fails: []iam.Code{iam.NotFound},
+				Tag: "Clients", Summary: "Get an application's logo and color for Keystone's pages", ID: "clientLook", Success: "The logo and the color, or empty values if the application has none.", InPath: inPathClient, Fails: []iam.Code{iam.NotFound},
 			},
 		},
 		{
@@ -27,7 +27,7 @@ func (a *API) lookRoutes() []engine.Route {
 		{
 			Method: "PUT", Path: "/clients/{id}/look", Handle: engine.Handle(a.setClientLook), Action: access.SetClientLook, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: "Clients", Summary: "Change the look of Keystone's pages for an application", ID: "setClientLook", Success: "The new logo and color of the application.", InPath: inPathClient,
+				Tag: "Clients", Summary: "Change an application's logo and color for Keystone's pages", ID: "setClientLook", Success: "The new logo and color of the application.", InPath: inPathClient,
 			},
 		},
 		{

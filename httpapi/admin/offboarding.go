@@ -26,8 +26,8 @@ func (a *API) offboardingRoutes() []engine.Route {
 			Method: "GET", Path: "/groups/{id}/applications", Handle: engine.Handle(a.groupApplications), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
 				Tag: "Groups", Summary: "List the applications that a group can use", ID: "groupApplications", Success: "The applications.", InPath: inPathGroup,
-				Text: "The list includes applications that are open to everybody. It also includes applications that allow one of the " +
-					"group's roles or parent groups.",
+				Text: "The list includes applications that are open to everybody. It also includes applications that are open to one of the " +
+					"group's roles, or to one of its parent groups.",
 			},
 		},
 		{

@@ -56,7 +56,7 @@ func (a *API) proxyConfig(ctx context.Context, x *engine.Exchange, _ engine.Noth
 	}
 	if len(o.Nodes) == 0 {
 		if !x.Caller.Grants(iam.ScopeReadCluster) {
-			return out, iam.Invalid("node", "is needed, because you don't have the permission %s to look up the addresses of the nodes", iam.ScopeReadCluster)
+			return out, iam.Invalid("node", "must list the addresses of the nodes. Keystone can look them up for you only if you have the permission %s", iam.ScopeReadCluster)
 		}
 		if o.Nodes, err = announcedAddresses(a.Cluster.Status(ctx)); err != nil {
 			return out, err

@@ -73,7 +73,7 @@ func (a *API) rotateSAML(ctx context.Context, x *engine.Exchange, r api.RotateSA
 		from = iam.TimeOf(r.SignFrom)
 	}
 	if from > x.Now.Add(longestNotice) {
-		return api.SAMLProvider{}, iam.Invalid("sign_from", "must be within a year")
+		return api.SAMLProvider{}, iam.Invalid("sign_from", "must be at most one year from now")
 	}
 	if err := a.SignIn.SAML.Rotate(ctx, x.Origin(), max(from, x.Now)); err != nil {
 		return api.SAMLProvider{}, err

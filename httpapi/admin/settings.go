@@ -25,7 +25,7 @@ func (a *API) settingRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Preview a change of settings", ID: "previewSettings", Success: "The effects that the change would have. Nothing is changed.",
 				Text: "If you change the public URL, the issuer or the passkey domain, the preview lists everything that is affected. " +
-					"The preview names users only if you have `read:users`, and clients only if you have `read:clients`.",
+					"To see the names of users in the preview, you need `read:users`. To see the names of clients, you need `read:clients`.",
 				Fails:  []iam.Code{iam.ValidationError},
 				Bodies: []engine.Sample{{Name: "move", Summary: "A new address", Value: engine.Object{{"settings", engine.Object{{"KEYSTONE_PUBLIC_URL", "https://login.example.com"}}}}}},
 			},
@@ -34,7 +34,7 @@ func (a *API) settingRoutes() []engine.Route {
 			Method: "PATCH", Path: "/settings", Handle: engine.Handle(a.changeSettings), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Change settings of the cluster", ID: "changeSettings", Success: "The updated settings. They apply to all nodes at once.",
-				Text:   "Settings have the same names as the environment variables. Settings that you leave out do not change, and null restores the default. Values in a node's own configuration are used only when a new cluster is created.",
+				Text:   "Settings have the same names as the environment variables. Settings that you leave out do not change, and null restores the default. Keystone reads these settings from a node's own configuration only when it creates a new cluster.",
 				Fails:  []iam.Code{iam.Conflict, iam.ValidationError},
 				Bodies: []engine.Sample{{Name: "shorter", Summary: "Shorten the lifetime of tokens, and restore the default login limit", Value: engine.Object{{"settings", engine.Object{{"ACCESS_TOKEN_EXPIRE_MINUTES", "10"}, {"RATE_LIMIT_LOGIN", nil}}}}}},
 			},

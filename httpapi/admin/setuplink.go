@@ -17,12 +17,12 @@ func (a *API) setupLinkRoutes() []engine.Route {
 			Method: "POST", Path: "/users/{id}/setup-link", Handle: engine.Handle(a.createSetupLink), Action: access.CreateSetupLink, Body: engine.BodyJSON, Created: true,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Create an invitation or a reset link", ID: "createSetupLink", Success: "The link, which is shown only once.", InPath: "The user's id.", Fails: []iam.Code{iam.Conflict},
-				Text: "With the link, the person chooses a password or a passkey. The link works only once, and the account does not " +
+				Text: "The person opens the link to choose a password or a passkey. The link works only once, and the account does not " +
 					"change until the link is used. The link replaces any " +
-					"earlier link. Creating a link needs the same permissions as setting the user's password. If the account has a " +
+					"earlier link. You need the same permissions as for setting the user's password. If the account has a " +
 					"second factor, the person must still use that factor. With `send_email`, the request waits up to three seconds for " +
-					"the mail server: check `delivery` in the " +
-					"response.",
+					"the mail server. The field `delivery` in the response shows " +
+					"the result.",
 			},
 		},
 		{
@@ -33,7 +33,7 @@ func (a *API) setupLinkRoutes() []engine.Route {
 			Method: "GET", Path: "/unsent-emails", Handle: engine.Handle(a.unsentEmails), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "List users whose email has not been sent", ID: "listUnsentEmails", Success: "The emails that have not reached the mail server.",
-				Text: "Lists emails with a link or a code that would still work. An email that has failed is not tried again: create a new link.",
+				Text: "The list includes an email only if its link or code is still valid. Keystone does not resend a failed email, so create a new link instead.",
 			},
 		},
 	}

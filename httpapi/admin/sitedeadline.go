@@ -18,21 +18,21 @@ func (a *API) extensionRoutes() []engine.Route {
 			Method: "POST", Path: "/sites/{id}/extension-code", Handle: engine.Handle(a.createExtensionCode), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Created: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Create an extension code", ID: "createExtensionCode", InPath: siteRef, Fails: conflict,
-				Success: "The extension code, and the revocations that the site has not confirmed yet.",
+				Success: "The extension code. The response also lists the revocations that the site has not confirmed yet.",
 				Text: "The code works only once. It delays the expiry of the site's current feed (its copy of the center's users and " +
 					"applications). This call also needs `read:users`.",
 			},
 		},
 		{
 			Method: "POST", Path: "/center/extension", Handle: engine.Handle(a.extendFeed), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true, AfterDeadline: true,
-			Doc: engine.Doc{Tag: "Center", Summary: "Extend the feed with a code", ID: "extendFeed", Success: "The status, with the new deadline.", Fails: conflict},
+			Doc: engine.Doc{Tag: "Center", Summary: "Use a code to delay the expiry of this site's data (feed)", ID: "extendFeed", Success: "The status, with the new deadline.", Fails: conflict},
 		},
 		{
 			Method: "POST", Path: "/center/emergency-extension", Handle: engine.Handle(a.extendFeedInEmergency), Permission: iam.ScopeAdminCluster, Revokes: true, AfterDeadline: true,
 			Doc: engine.Doc{
 				Tag: "Center", Summary: "Request or confirm an emergency extension", ID: "extendFeedInEmergency", Fails: conflict,
 				Success: "The site's status. After the second administrator has confirmed the extension, the status shows the new deadline.",
-				Text: "This works only after the feed has expired. Two people with the role `admin` must each call this endpoint, " +
+				Text: "This call works only after the site's feed (its copy of the center's data) has expired. Two people with the role `admin` must each call this endpoint, " +
 					"within one hour of each other.",
 			},
 		},
@@ -51,14 +51,14 @@ func (a *API) siteAccountRoutes() []engine.Route {
 			Method: "POST", Path: "/sites/{id}/accounts/disable", Handle: engine.Handle(a.disableSiteAccount), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Disable a local account of a site", ID: "disableSiteAccount", Success: "The accounts.", InPath: siteRef, Fails: fails,
-				Text: "The site disables the account when it imports its next feed, unless the account is the site's last local administrator. This call needs all administrative rights.",
+				Text: "The site disables the account after importing its next update (feed) from the center. The site never disables its last local administrator. This call needs all administrative rights.",
 			},
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/accounts/release", Handle: engine.Handle(a.releaseSiteAccount), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Let a site enable a local account again", ID: "releaseSiteAccount", Success: "The accounts.", InPath: siteRef, Fails: fails,
-				Text: "The account stays disabled until an administrator of the site enables it. This call needs all administrative rights.",
+				Text: "This call does not enable the account. The account stays disabled until an administrator of the site enables it. This call needs all administrative rights.",
 			},
 		},
 	}

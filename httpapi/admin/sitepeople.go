@@ -33,18 +33,18 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 			Method: "DELETE", Path: "/users/{id}/site-credentials", Handle: engine.Handle(a.endSiteCredentials), Action: access.RemoveFactors, Revokes: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Revoke a user's credentials at all sites", ID: "endSiteCredentials", Success: "Each site revokes the credentials when it gets its next feed.", InPath: person, Fails: conflict,
-				Text: "Revokes the password that the user has chosen for sites. Also revokes the passwords, second factors, sessions, API keys, device passwords and links that were created at sites. Nothing changes at the center.",
+				Text: "Revokes the password that the user has chosen for sites. Also revokes the user's credentials that were created at sites: passwords, second factors, sessions, API keys, device passwords and links. Nothing changes at the center.",
 			},
 		},
 		{
 			Method: "GET", Path: "/site-review", Handle: engine.Handle(a.siteReview), Permission: iam.ScopeReadUsers,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "List the people that sites blocked " +
-				"after the center was restored from a backup", ID: "siteReview", Success: "The blocked people, according to each site's latest report."},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "List the people who are blocked at " +
+				"sites because of a restore of the center", ID: "siteReview", Success: "The blocked people, according to each site's latest report."},
 		},
 		{
 			Method: "POST", Path: "/site-review/lift", Handle: engine.Handle(a.endSiteReview), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "Lift the blocks that sites set after a restore", ID: "endSiteReview", Success: "The list of blocked people. Each site lifts the blocks when it imports its next feed.", Fails: conflict,
+				Tag: sitesTag, Summary: "Unblock people who are blocked at sites because of a restore of the center", ID: "endSiteReview", Success: "The people who are blocked at sites. Each site lifts the requested blocks when it imports its next update (feed) from the center.", Fails: conflict,
 				Text: "This does not lift blocks that were set by a site's own administrators. " + allRights,
 			},
 		},
@@ -54,7 +54,7 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/last-feed", Handle: engine.Handle(a.createLastFeed), Permission: iam.ScopeAdminCluster, Timeout: feedTimeout,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Create the last feed, which removes the center's data from a retired site", ID: "createLastFeed", Success: "The feed, which has no users and no applications.", InPath: siteRef, Fails: conflict},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Create a final update (feed) that removes the center's data from a retired site", ID: "createLastFeed", Success: "The feed, which has no users and no applications.", InPath: siteRef, Fails: conflict},
 		},
 	}
 }

@@ -71,7 +71,7 @@ func siteFilter(r *store.Reader, x *engine.Exchange) (func(iam.Site) bool, error
 	case name != "" && !exists:
 		return nil, iam.UnknownName("profile", "a site profile that", name, 0)
 	case reason != "" && reason != anyAttention && !slices.Contains(site.AttentionReasons, reason):
-		return nil, iam.Invalid("attention", "must be any, or one of %s", strings.Join(site.AttentionReasons, ", "))
+		return nil, iam.Invalid("attention", "must be \"any\" or one of these reasons: %s", strings.Join(site.AttentionReasons, ", "))
 	}
 	fleet := site.NewFleet(r, x.Now)
 	return func(s iam.Site) bool {

@@ -67,7 +67,7 @@ func (a *API) siteRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/resume", Handle: engine.Handle(a.resumeSite), Permission: iam.ScopeAdminCluster, Revokes: true,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Resume a site after a restore", ID: "resumeSite", Success: "The site. The center creates feeds for this site again.", Text: allRights, InPath: siteRef, Versioned: true, Fails: conflict},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Resume a site's updates after the center was restored from a backup", ID: "resumeSite", Success: "The site. The center resumes creating updates (feeds) for this site.", Text: allRights, InPath: siteRef, Versioned: true, Fails: conflict},
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/retire", Handle: engine.Handle(a.retireSite), Permission: iam.ScopeAdminCluster, Revokes: true,
@@ -84,7 +84,7 @@ func (a *API) siteRoutes() []engine.Route {
 			Method: "POST", Path: "/sites/{id}/exposed/reset", Handle: engine.Handle(a.resetExposed), Action: access.SetPassword, Body: engine.BodyJSON, Revokes: true, Timeout: feedTimeout,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Reset the passwords that were sent to a retired site", ID: "resetExposed", Success: "Up to 100 people, with a reset link for each person whose password was reset.", InPath: siteRef, Fails: conflict,
-				Text: "The sessions of these people end too. To reset the next passwords, repeat the call with `next_cursor`. You need the same permissions as for setting each person's password.",
+				Text: "Keystone also ends the sessions of each person whose password is reset. To continue with more people, repeat the call with the response's `next_cursor`. You need the same permissions as for setting each person's password.",
 			},
 		},
 		{
@@ -188,7 +188,9 @@ func (a *API) rotateFeedKey(ctx context.Context, x *engine.Exchange, _ engine.No
 	return a.Center.RotateKey(ctx, x.Caller.Permissions(), x.Origin())
 }
 
-func errCursor() error { return iam.Invalid("cursor", "must be the next_cursor of the previous page") }
+func errCursor() error {
+	return iam.Invalid("cursor", "must be the value of the field \"next_cursor\" in the previous response")
+}
 
 func (a *API) siteEvents(_ context.Context, x *engine.Exchange, _ engine.Nothing) (out api.SiteEvents, err error) {
 	from, err := strconv.ParseUint(x.Query("cursor"), 10, 63)

@@ -59,7 +59,7 @@ func userQuery(x *engine.Exchange, q *engine.List) (accounts.UserQuery, error) {
 	}
 	if q.After != nil {
 		if len(q.After.Value) <= 4 {
-			return find, iam.Invalid("cursor", "must be the next_cursor of the previous page")
+			return find, iam.Invalid("cursor", "must be the value of the field \"next_cursor\" in the previous response")
 		}
 		q.Number = int(binary.BigEndian.Uint32([]byte(q.After.Value)))
 		find.After = []byte(q.After.Value[4:])

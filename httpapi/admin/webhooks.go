@@ -32,7 +32,7 @@ func (a *API) webhookRoutes() []engine.Route {
 			Method: "POST", Path: "/webhooks", Handle: engine.Handle(a.createWebhook), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Created: true,
 			Doc: engine.Doc{
 				Tag: tag, Summary: "Add a webhook", ID: "createWebhook", Success: "The new webhook with its secret.", Versioned: true, Fails: []iam.Code{iam.Conflict},
-				Text: "The webhook gets all new events as `WebhookMessage`. Requests are signed as described in the Standard Webhooks specification. The token needs the scope `read:audit` too.",
+				Text: "Keystone sends each new event to the webhook as a `WebhookMessage`. Requests are signed as described in the Standard Webhooks specification. To add a webhook, your access token also needs the scope `read:audit`.",
 			},
 		},
 		{
@@ -150,7 +150,7 @@ func (a *API) testWebhook(ctx context.Context, x *engine.Exchange, _ engine.Noth
 
 func (a *API) replayWebhook(ctx context.Context, x *engine.Exchange, r api.WebhookReplay) (api.Webhook, error) {
 	if (r.After == nil) == r.From.IsZero() {
-		return api.Webhook{}, iam.Invalid("after", "must be set unless you set the field \"from\". Do not set both fields")
+		return api.Webhook{}, iam.Invalid("after", "or \"from\" is required. Set exactly one of these two fields")
 	}
 	after := a.Audit.Last()
 	if r.After != nil {

@@ -73,13 +73,13 @@ func (x *Exchange) consistency() (lease.Consistency, error) {
 	}
 	c, ok := parseConsistency(string(text))
 	if !ok {
-		return c, iam.Errorf(iam.InvalidRequest, "The Keystone-Consistency header must be strict, local, or \"bounded; ms=N\", where N is a whole number up to 3600000.")
+		return c, iam.Errorf(iam.InvalidRequest, "The Keystone-Consistency header must be \"strict\", \"local\" or \"bounded; ms=N\", where N is a whole number up to 3600000.")
 	}
 	if c.Level != lease.Strict && (!x.Route.AllowStale || isBearer(x.HTTP.Request.Header.Peek(fasthttp.HeaderAuthorization))) {
 		return c, iam.Errorf(iam.InvalidRequest, "This request needs strict consistency. "+
-			"The other levels work only for introspection and permission checks, and only with client credentials. "+
-			"They never work for a check of your own permissions. "+
-			"Leave out the Keystone-Consistency header, or set it to strict.")
+			"Leave out the Keystone-Consistency header, or set it to \"strict\". "+
+			"The other levels work only for introspection and for checks of somebody else's permissions. "+
+			"Those levels also require client credentials.")
 	}
 	return c, nil
 }

@@ -23,7 +23,7 @@ var wrongHost = Route{Path: "wrong host", BeforeReady: true, LogDebug: true}
 // header that is malformed is always refused: proxies and caches disagree about which server it names.
 func (s *Server) checkHost(h fasthttp.RequestHandler) fasthttp.RequestHandler {
 	malformed := s.refuseHost("The Host header is not a valid host name or address, with or without a port.")
-	unknown := s.refuseHost("This server does not answer for the host in the Host header.")
+	unknown := s.refuseHost("The host name in the Host header is not allowed. An administrator can add the name to the setting ALLOWED_HOSTS.")
 	return func(ctx *fasthttp.RequestCtx) {
 		switch {
 		case !hostStated(ctx):

@@ -63,7 +63,7 @@ func (x *Exchange) List(fields ...string) (List, error) {
 	if cursor := x.Query("cursor"); cursor != "" {
 		after, ok := parseCursor(cursor, q.Field)
 		if !ok {
-			return q, iam.Invalid("cursor", "must be the next_cursor of the previous page")
+			return q, iam.Invalid("cursor", "must be the value of the field \"next_cursor\" in the previous response")
 		}
 		q.After = &after
 	}

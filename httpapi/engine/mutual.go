@@ -40,7 +40,7 @@ func (x *Exchange) checkCertificate(thumbprint string) error {
 	shown := x.certificates()
 	switch {
 	case len(shown) == 0:
-		return iam.Errorf(iam.InvalidToken, "The access token is bound to a certificate: send the request with that certificate to the address in mtls_endpoint_aliases.")
+		return iam.Errorf(iam.InvalidToken, "The access token is bound to a certificate, but the request has no client certificate. Present the certificate, and use the address that the server's metadata lists in mtls_endpoint_aliases.")
 	case token.CertThumbprint(shown[0]) != thumbprint:
 		return iam.Errorf(iam.InvalidToken, "The access token is bound to a different certificate than the one that the client presented.")
 	}

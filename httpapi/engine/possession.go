@@ -55,7 +55,7 @@ func (x *Exchange) checkKey(scheme, token []byte, thumbprint string) error {
 	}
 	possession, err := x.Possession()
 	if err == nil && possession.Proof == "" {
-		err = iam.Errorf(iam.InvalidToken, "The DPoP header is missing: send a proof in it.")
+		err = iam.Errorf(iam.InvalidToken, "The DPoP header is missing. Send a DPoP proof in that header.")
 	}
 	proven := ""
 	if err == nil {

@@ -41,7 +41,7 @@ func sendProfile(x *Exchange) (err error) {
 	case "goroutine":
 		err = pprof.Lookup(kind).WriteTo(&profile, 0)
 	default:
-		err = iam.Invalid("kind", "must be cpu, heap or goroutine")
+		err = iam.Invalid("kind", "must be \"cpu\", \"heap\" or \"goroutine\"")
 	}
 	if err != nil {
 		return err

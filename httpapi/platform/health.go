@@ -67,8 +67,8 @@ func (a *API) health(x *engine.Exchange) error {
 	case a.Hasher != nil && a.Hasher.Trouble() != nil:
 		refusal = iam.Unavailable(time.Second, "This node cannot check passwords, because its processes for hashing passwords are failing.")
 	case !fresh && !unleased:
-		refusal = iam.Unavailable(time.Second, "This node has no current lease from the leader (permission to answer from its own data), "+
-			"so the node may have missed token revocations. Ask another node.")
+		refusal = iam.Unavailable(time.Second, "This node may have missed token revocations. It has no current lease (the leader's "+
+			"permission to answer from the node's own data). Ask another node.")
 	default:
 		x.Encode(health)
 		return nil

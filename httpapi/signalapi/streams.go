@@ -208,7 +208,7 @@ func (a *API) status(ctx context.Context, c call) (any, error) {
 func (a *API) setStatus(ctx context.Context, c call) (any, error) {
 	state, known := map[string]iam.StreamState{"enabled": iam.StreamOn, "paused": iam.StreamPaused, "disabled": iam.StreamOff}[c.body.Status]
 	if !known {
-		return nil, iam.Invalid("status", "must be enabled, paused or disabled")
+		return nil, iam.Invalid("status", "must be \"enabled\", \"paused\" or \"disabled\"")
 	}
 	if _, err := a.own(ctx, c); err != nil {
 		return nil, err
@@ -280,7 +280,7 @@ func (a *API) find(s subject) (id iam.ID, known bool, err error) {
 		id, err := iam.ParseID(s.Sub)
 		return id, err == nil && s.Issuer == a.View.Settings().Provider(), nil
 	}
-	return id, false, iam.Invalid("subject", "must have the format email or iss_sub")
+	return id, false, iam.Invalid("subject", "must have the format \"email\" or \"iss_sub\"")
 }
 
 func (a *API) verify(ctx context.Context, c call) (any, error) {

@@ -34,9 +34,9 @@ func (a *API) cacheLeaseRoutes() []engine.Route {
 			Tag: "Authentication", Summary: "Get or renew a lease for caching introspection results", ID: "cacheLease", Success: "The renewed lease (permission to cache), and the revocation notices that you have not yet acknowledged with `ack`.",
 			Text: "Keystone's SDKs use this endpoint to keep a cache of introspection results up to date. The client needs the option " +
 				"`cache_lease`, and authenticates with HTTP Basic or its own service token. Send the field `caller` to open a stream, and " +
-				"then poll the stream continuously. The node answers each poll when it has revocation notices, or when the lease must be " +
-				"renewed. To get answers that can be cached, call batch introspection with the header `Keystone-Cache-Stream`. The manual's " +
-				"design page on caller leases has the rules that a caller must follow.",
+				"then poll the stream continuously. The node answers a poll as soon as there are revocation notices, or when the lease (your permission to cache) must " +
+				"be renewed. To get answers that can be cached, call batch introspection with the header `Keystone-Cache-Stream`. For the rules " +
+				"that your cache must follow, see the design page \"Caller leases\" in the manual.",
 			Request: reflect.TypeFor[api.CacheLeaseRequest](), Response: reflect.TypeFor[api.CacheLease](),
 			Bodies:  []engine.Sample{{Name: "open", Summary: "Open a stream", Value: engine.Object{{"caller", "web-1:4711"}}}},
 			Answers: []engine.Sample{{Name: "renewed", Summary: "One notice", Value: engine.Object{{"stream", "N4XW2ZLQ7BHKD5RT"}, {"index", 18}, {"lease_ms", 812}, {"tags", []string{"q1Zr8mXw0aLk"}}}}},
@@ -51,7 +51,7 @@ func (a *API) cacheLease(x *engine.Exchange) error {
 	}
 	client := a.cachingClient(x)
 	if client == nil || a.Callers == nil {
-		return iam.Errorf(iam.Forbidden, "Only a client with the option cache_lease can get a cache lease. Send that client's credentials or its service token.")
+		return iam.Errorf(iam.Forbidden, "Only a client with the option cache_lease can get a lease (permission to cache introspection results). Send that client's credentials or its service token.")
 	}
 	var r api.CacheLeaseRequest
 	if err := x.Decode(&r, nil); err != nil {
@@ -92,7 +92,7 @@ func (a *API) serveCacheLease(x *engine.Exchange, client *iam.Client, r api.Cach
 	case refusal != nil:
 		return out, refusal
 	case !callerName.MatchString(r.Caller):
-		return out, iam.Invalid("caller", "must be the name of the calling process: 1 to 100 letters, digits and . _ : -")
+		return out, iam.Invalid("caller", "must be the name of the calling process. Use 1 to 100 letters, digits, dots, underscores, colons or hyphens")
 	}
 	if err := a.State.RequireLease(x.Context()); err != nil { // so that the caller turns to a node that can grant leases
 		return out, err

@@ -17,7 +17,7 @@ var (
 		{"jti", engine.SampleID},
 		{"session_id", engine.SampleID},
 	}}
-	serviceAnswer = engine.Sample{Name: "service", Summary: "For a service, without a refresh token", Value: engine.Object{
+	serviceAnswer = engine.Sample{Name: "service", Summary: "A service token, which comes without a refresh token", Value: engine.Object{
 		{"access_token", "eyJhbGciOiJFUzI1NiIsInR5cCI6ImF0K2p3dCIsImtpZCI6Ii4uLiJ9.eyJpc3MiOiIuLi4ifQ.c2ln"},
 		{"token_type", "Bearer"},
 		{"expires_in", 900},

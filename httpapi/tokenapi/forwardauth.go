@@ -19,7 +19,7 @@ func (a *API) verifyRoutes() []engine.Route {
 		{
 			Method: "GET", Path: engine.VerifyPath, Handle: engine.Handle(a.verify).Unless(a.verifyBrowser), Short: a.verifyShort, Auth: engine.Bearer, AnyAudience: true, Limit: engine.LimitRefused, NoStore: true, LogDebug: true,
 			Doc: engine.Doc{
-				Tag: "Authentication", Summary: "Authorize a request for a proxy", Success: "The request is allowed. The headers name the user.",
+				Tag: "Authentication", Summary: "Authorize a request for a proxy", Success: "The request is allowed. The response headers identify the user.",
 				Text: "Use this endpoint with `auth_request` in nginx, `forward_auth` in Caddy, `ForwardAuth` in Traefik or `ext_authz` " +
 					"in Envoy. The proxy forwards the Authorization header of each request. Keystone returns the result in the body, and " +
 					"also in the headers `X-Auth-Subject`, `X-Auth-Type`, `X-Auth-Client-Id`, " +
@@ -34,15 +34,15 @@ func (a *API) verifyRoutes() []engine.Route {
 					"endpoint, with any method.",
 				Query: []engine.Parameter{
 					{Name: "scope", Text: "Scopes that the token needs, separated by spaces. `admin:x` implies `read:x` and `write:x`.", Schema: engine.Object{{"type", "string"}}},
-					{Name: "audience", Text: "Required audience of the token. Without this parameter, tokens of third-party applications are refused.", Schema: engine.Object{{"type", "string"}}},
+					{Name: "audience", Text: "The audience that the token must have. If you leave this parameter out, Keystone refuses tokens that were issued to third-party applications.", Schema: engine.Object{{"type", "string"}}},
 					{Name: "application", Text: "The `client_id` of the application behind the proxy. " +
 						"You can also send this value in the header `X-Required-Application`. " +
 						"Keystone applies that application's access rules, second-factor requirement and claims, even if the token was issued to another client. " +
 						"The default is the required audience, if that audience is a `client_id`. Otherwise the default is the token's own client.", Schema: engine.Object{{"type", "string"}}},
 					{Name: "mode", Text: "Set this only if the proxy overwrites `X-Forwarded-Host` and `X-Forwarded-Uri`. You need this " +
-						"parameter for `open_paths`, and for sharing one sign-in between several hosts. Use `forward` if the proxy passes " +
-						"refusals and redirects on to the browser. Use `check` if the proxy understands only " +
-						"allow and deny. Use `explain` if the proxy sends a second request after a denial, and passes that response on " +
+						"parameter for `open_paths`, and for sharing one sign-in between several hosts. Use `forward` if the proxy relays " +
+						"Keystone's responses to the browser, including refusals and redirects. Use `check` if the proxy understands only two answers, " +
+						"\"allow\" and \"deny\". Use `explain` if the proxy sends a second request after a denial, and relays the second response " +
 						"to the browser. `keystone proxy config` sets " +
 						"this parameter.", Schema: engine.Object{{"type", "string"}}},
 				},
@@ -66,8 +66,8 @@ func (a *API) verify(_ context.Context, x *engine.Exchange, _ engine.Nothing) (a
 	}
 	if client, known := a.View.Client(claims.ClientID); wanted == "" && known && client.ThirdParty {
 		// Else every application that people sign in to could open the operator's own, in their name or as itself.
-		return api.Verified{}, iam.Errorf(iam.InvalidToken, "The access token was issued to a third-party application: to accept the "+
-			"token, name its audience in the request.")
+		return api.Verified{}, iam.Errorf(iam.InvalidToken, "The access token was issued to a third-party application. "+
+			"To accept such a token, send the token's audience in the audience parameter.")
 	}
 	for _, wanted := range requiredScopes(x) {
 		if !iam.Grants(claims.Scope, wanted) {

@@ -71,7 +71,7 @@ func proxyMode(x *engine.Exchange) (hosted.ProxyMode, error) {
 			return mode, nil
 		}
 	}
-	return "", iam.Errorf(iam.InvalidRequest, "The parameter mode must be forward, check or explain.")
+	return "", iam.Errorf(iam.InvalidRequest, "The parameter \"mode\" must be \"forward\", \"check\" or \"explain\".")
 }
 
 // overridesPath tells whether the website might serve another path than the one that Keystone has checked.

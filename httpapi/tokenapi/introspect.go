@@ -30,8 +30,8 @@ func (a *API) introspectionRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Introspect many tokens", Success: "The claims of each token, in the order of the request.",
 				Text: "Accepts 1 to 100 tokens, and counts as one request for rate limits. The client authenticates with HTTP Basic " +
-					"or a bearer token. If the bearer token belongs to a user, it needs `admin:tokens`. With the header `Keystone-Cache-Stream`, the response also " +
-					"says how the results may be cached. For that, the client needs permission to cache (a cache lease).",
+					"or a bearer token. If the bearer token belongs to a user, that token needs `admin:tokens`. With the header `Keystone-Cache-Stream`, the response also " +
+					"says how the results may be cached. To use that header, the client needs permission to cache (a cache lease).",
 				Request: reflect.TypeFor[api.IntrospectBatchRequest](), Response: reflect.TypeFor[api.IntrospectBatchResponse](),
 				Bodies:  []engine.Sample{{Name: "tokens", Summary: "Two tokens", Value: engine.Object{{"tokens", []string{"eyJhbGciOiJFUzI1NiJ9.e30.c2ln", "eyJhbGciOiJFUzI1NiJ9.e30.b2xk"}}}}},
 				Answers: []engine.Sample{{Name: "answer", Summary: "One is active", Value: engine.Object{{"results", []engine.Object{{{"active", true}, {"sub", "billing"}}, {{"active", false}}}}}}},
@@ -42,7 +42,7 @@ func (a *API) introspectionRoutes() []engine.Route {
 			Method: "POST", Path: "/oauth2/introspect", Handle: engine.Raw(a.introspect), Short: a.introspectFormShort, Auth: engine.ClientOrBearer, AnyAudience: true, Limit: engine.LimitByClient, Body: engine.BodyForm, NoStore: true, Standard: true, LogDebug: true, AllowStale: true,
 			Doc: engine.Doc{
 				Tag: "OAuth 2.0", Summary: "Introspect a token (RFC 7662)", ID: "oauthIntrospect", Success: "The claims of the token, or only `active: false`.",
-				Text:    clientCredentials + " A person's token must hold `admin:tokens`. With `Accept: application/token-introspection+jwt` the answer is a signed JWT (RFC 9701).",
+				Text:    clientCredentials + " If the caller authenticates with a user's token, that token needs `admin:tokens`. With `Accept: application/token-introspection+jwt`, the response is a signed JWT (RFC 9701).",
 				Request: reflect.TypeFor[api.IntrospectRequest](), Response: reflect.TypeFor[api.Introspection](),
 				Also:   contentSigned,
 				Bodies: aboutToken, Answers: introspectionAnswers,

@@ -18,7 +18,7 @@ func (a *API) revocationRoutes() []engine.Route {
 		Method: "GET", Path: engine.BasePath + "/auth/revocations", Handle: engine.Raw(a.revocations), Limit: engine.LimitPage, LogDebug: true, AnyOrigin: true,
 		Doc: engine.Doc{
 			Tag: "Authentication", Summary: "Get the revocation list", Success: "A signed JWT with all current revocations.",
-			Text: "For services that verify tokens offline. The Go package `client/verify` and the JavaScript module `/ui/verify.mjs` use it. " +
+			Text: "This list is for services that verify tokens offline. The Go package `client/verify` and the JavaScript module `/ui/verify.mjs` use the list. " +
 				"To get only the new revocations, set `since` to the `until` of an earlier response. If that earlier response is too " +
 				"old, you get the whole list, and the field `since` in the response is 0.",
 			Media: contentRevocations, Schema: engine.Object{{"type", "string"}},

@@ -73,8 +73,8 @@ func (a *API) tokenRoutes() []engine.Route {
 			Method: "POST", Path: engine.BasePath + "/auth/logout", Handle: engine.Handle(a.logout), Auth: engine.Bearer, AnyAudience: true, Limit: engine.LimitAPI, Body: engine.BodyOAuth, NoStore: true, Idempotent: true, Revokes: true, AfterDeadline: true,
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Log out", Success: "The session has ended, and its tokens are revoked.",
-				Text: "Ends the session of the token, or all sessions of its user. To end all sessions, the token must have the scope " +
-					"`write:profile`, and its audience must be Keystone.",
+				Text: "Ends the session that the access token belongs to. With `all_sessions`, the call ends all sessions of the user. In that case, the token needs " +
+					"the scope `write:profile`, and must have Keystone as its audience.",
 				Fails:  []iam.Code{iam.InsufficientScope},
 				Bodies: []engine.Sample{{Name: "one", Summary: "This session", Value: engine.Object{}}, {Name: "all", Summary: "All sessions", Value: engine.Object{{"all_sessions", true}}}},
 			},
@@ -220,7 +220,7 @@ func (a *API) revoke(ctx context.Context, x *engine.Exchange, r api.RevokeReques
 }
 
 func errNoTokenParameter() error {
-	return iam.Errorf(iam.InvalidRequest, "The parameter token is missing.")
+	return iam.Errorf(iam.InvalidRequest, "The token parameter is missing.")
 }
 
 func (a *API) logout(ctx context.Context, x *engine.Exchange, r api.LogoutRequest) (api.LogoutResponse, error) {
