@@ -87,7 +87,7 @@ func (l *stateLender) begin(from caller, request loanRequest) error {
 		return errors.New("that node is already sending its state to another node")
 	}
 	if applied := l.fsm.Applied(); applied < request.AtLeast {
-		return fmt.Errorf("that node has applied the log only up to entry %d, but entry %d is needed", applied, request.AtLeast)
+		return fmt.Errorf("the other node has applied log entries up to %d, but this node needs entries up to %d", applied, request.AtLeast)
 	}
 	l.dropCopy()
 	meta, copied, err := l.snapshots.OpenLive()
@@ -130,7 +130,7 @@ func (n *Node) awaitState(ctx context.Context) error {
 		case ledSince.IsZero():
 			ledSince = time.Now()
 		case time.Since(ledSince) > 2*n.config.Timings.LeaderLease: // a leader without a majority has stepped down by now
-			return rejoinError{fmt.Errorf("the state file was %w, and the log no longer has the entries to rebuild it", store.ErrDamaged)}
+			return rejoinError{fmt.Errorf("the state file was %w, and the log no longer has the entries that are needed to rebuild that file", store.ErrDamaged)}
 		}
 		if !waitFor(ctx, jitter(n.config.Timings.Retry)) {
 			return ctx.Err()
@@ -187,7 +187,7 @@ func (n *Node) borrowState(ctx context.Context, peer target) error {
 		return err
 	}
 	if err := n.log.checkLeadsTo(store.Meta{Index: part.Index, Term: part.Term}); err != nil {
-		return errors.New("that node's state does not match this node's log")
+		return errors.New("the data from the other node does not match this node's log")
 	}
 	sink, err := n.config.Snapshots.Create(raft.SnapshotVersionMax, part.Index, part.Term, raft.DecodeConfiguration(part.Configuration), part.ConfigurationIndex, nil)
 	if err != nil {

@@ -54,7 +54,7 @@ func (c *Callers) Publish(after uint64, n lease.Notice) {
 func (c *Callers) Open(who lease.Caller) (stream string, index uint64, err error) {
 	if err := c.marker.set(c.config.AtMost(c.config.Length)); err != nil {
 		c.leases.logger.Error("cannot grant cache leases", "error", err)
-		return "", 0, iam.Unavailable(10*time.Second, "This node cannot write to its data folder, so it grants no cache leases. Ask another node.")
+		return "", 0, iam.Unavailable(10*time.Second, "This node cannot write to its data folder, so it cannot let services cache introspection answers (no cache leases). Ask another node.")
 	}
 	stream = rand.Text()
 	index, err = c.record.Open(c.now(), stream, who)
@@ -125,9 +125,9 @@ func callerRefusal(err error) error {
 		refusal.RetryAfter = 10 * time.Second
 		return refusal
 	case errors.Is(err, lease.ErrUnknownStream):
-		return iam.Errorf(iam.Conflict, "This node does not know this cache lease stream. Empty the cache and open a new stream. All requests of a stream must reach the same node.")
+		return iam.Errorf(iam.Conflict, "This node does not know the stream of revocation notices (cache lease stream) in your request. Empty your cache and open a new stream. Send all requests of a stream to the same node.")
 	case errors.Is(err, lease.ErrUnsentNotice):
-		return iam.Invalid("ack", "must be the log index from an earlier response on this stream")
+		return iam.Invalid("ack", "must be a log index that you received in an earlier response on this stream")
 	}
 	return err
 }
@@ -192,7 +192,7 @@ func (n *Node) suspendCacheLease(clientID string) error {
 		client, _ = r.ClientByClientID(clientID)
 		return nil
 	}); err != nil {
-		return fmt.Errorf("the client cannot be read: %w", err)
+		return fmt.Errorf("the stored client record cannot be read: %w", err)
 	}
 	n.config.Logger.Warn("suspending the cache lease of a client, because its callers delay revocations", "client_id", clientID, "for", iam.CacheLeaseSuspension)
 	_, err := n.Propose(n.ctx, fsm.Origin{Actor: iam.ActorSystem}, &fsm.SuspendCacheLease{ID: client.ID})

@@ -97,7 +97,7 @@ func (c *clockCheck) behind() error {
 
 func errBehindState(by time.Duration) error {
 	return fmt.Errorf("the clock of this machine is %s behind the timestamp of the last change in the cluster: correct the clock, preferably with NTP. "+
-		"If the clock is already correct, wait until that time has passed. Alternatively, stop the node and run keystone cluster recover", by.Round(time.Second))
+		"If the clock is already correct, either wait until the clock has passed that timestamp, or stop the node and run keystone cluster recover", by.Round(time.Second))
 }
 
 // checkJump returns an error if the machine's clock, which shows day, has jumped too far ahead to be believed. Agreement

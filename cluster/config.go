@@ -172,11 +172,11 @@ func (c *Config) checkInitial() error {
 		case !nameForm.MatchString(p.Name):
 			return fmt.Errorf("the list in --initial contains the invalid node name %q", p.Name)
 		case err != nil:
-			return fmt.Errorf("the list in --initial gives node %s the address %q, which does not have the form host:port", p.Name, p.Address)
+			return fmt.Errorf("in --initial, node %s has the address %q, which is not in the form host:port", p.Name, p.Address)
 		case names[p.Name]:
 			return fmt.Errorf("the list in --initial contains the name %s twice: every node needs its own name", p.Name)
 		case addresses[p.Address]:
-			return fmt.Errorf("the list in --initial gives the address %s to two nodes", p.Address)
+			return fmt.Errorf("two nodes in --initial have the same address, %s", p.Address)
 		}
 		names[p.Name], addresses[p.Address] = true, true
 	}

@@ -245,7 +245,7 @@ func (f *bootstrapper) fault(a found) error {
 	i := a.intro
 	switch {
 	case i.NodeID == f.nodeID && a.peer.Name != "":
-		return fmt.Errorf("the address %s of node %s leads to this node, which is called %s. Either two nodes have the same name, or the list in --initial is wrong", a.peer.Address, a.peer.Name, f.config.Name)
+		return fmt.Errorf("the address %s should belong to node %s, but leads back to this node (%s). Either two nodes have the same name, or the list in --initial is wrong", a.peer.Address, a.peer.Name, f.config.Name)
 	case i.NodeID == f.nodeID:
 		return fmt.Errorf("the address %s in --join leads to this node itself: give the address of another node", a.peer.Address)
 	case i.Name == f.config.Name:
@@ -264,7 +264,7 @@ func (s *self) compareLists(name string, list []Peer) error {
 	if bytes.Equal(own, other) {
 		return nil
 	}
-	return fmt.Errorf("the initial lists differ. This node has the list %s (hash %.4x). Node %s has the list %s (hash %.4x). Give all nodes the same list in --initial",
+	return fmt.Errorf("the nodes were started with different lists in --initial. This node has the list %s (hash %.4x). Node %s has the list %s (hash %.4x). Give all nodes the same list in --initial",
 		listText(s.config.Initial), own, name, listText(list), other)
 }
 

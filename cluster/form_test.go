@@ -76,7 +76,7 @@ func TestInitialListsThatDiffer(t *testing.T) {
 	a := start(t, member(initial[0], initial))
 	b := start(t, member(initial[1], other))
 	for _, n := range []*node{a, b} {
-		if got := faultOf(t, n); !strings.Contains(got, "the initial lists differ") || !strings.Contains(got, "d="+initial[2].Address) {
+		if got := faultOf(t, n); !strings.Contains(got, "were started with different lists in --initial") || !strings.Contains(got, "d="+initial[2].Address) {
 			t.Errorf("%s says %q", n.conf.Name, got)
 		}
 	}
@@ -210,8 +210,8 @@ func TestRefusedConfigurations(t *testing.T) {
 		"no cluster secret":          {Name: "a"},
 		"does not contain that name": {Name: "a", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}}},
 		"the name b twice":           {Name: "b", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}, {Name: "b", Address: "h:2"}}},
-		"to two nodes":               {Name: "b", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}, {Name: "c", Address: "h:1"}}},
-		"--initial gives node b":     {Name: "b", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h"}}},
+		"have the same address":      {Name: "b", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}, {Name: "c", Address: "h:1"}}},
+		"in --initial, node b has":   {Name: "b", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h"}}},
 		"to join is not host:port":   {Name: "b", Secret: clusterSecret, Join: []string{"h"}},
 		"that list votes":            {Name: "b", Secret: clusterSecret, NonVoter: true, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}}},
 		"on all addresses":           {Name: "b", Secret: clusterSecret, Bind: ":0"},

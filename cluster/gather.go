@@ -110,8 +110,8 @@ func (g *Gathered) checkOneHistory(s Sources) error {
 	ends := g.ends()
 	for _, end := range ends {
 		if end.index > g.LastIndex+restoreJump {
-			return fmt.Errorf("%s is from before a restore, and using it would lose the later changes in %s. Nothing was changed. "+
-				"Use only the backup that was restored, or backups and data folders from after the restore", chosen, end.name)
+			return fmt.Errorf("%s dates from before the cluster was restored. Using that data would lose the later changes in %s. Nothing was changed. "+
+				"Use either the backup from which the cluster was restored, or backups and data folders from after the restore", chosen, end.name)
 		}
 	}
 	var ownEnd uint64
@@ -121,7 +121,7 @@ func (g *Gathered) checkOneHistory(s Sources) error {
 		}
 	}
 	if jump, restored := g.Meta.LastJump(); restored && ownEnd > jump.KeptIndex && ownEnd < jump.NextIndex {
-		return fmt.Errorf("%s is from a cluster that was restored without this node. Using that data would lose this node's changes, so nothing was changed. "+
+		return fmt.Errorf("%s comes from a restored cluster, and this node did not take part in that restore. Using that data would lose this node's changes, so the recovery changed nothing. "+
 			"Leave that data out, or run the recovery on a node of the restored cluster", g.Used[0])
 	}
 	return nil

@@ -81,8 +81,8 @@ func (p location) nextHealing(peers []string) (*healing, error) {
 		next.Attempts += p.Healing.Attempts
 	}
 	if next.Attempts > maxDamagedCopies {
-		return nil, fmt.Errorf("this node fetched new data from the other nodes, but %d copies in a row were damaged too. Save the data folder elsewhere, and replace the disk. "+
-			"Then start the node on an empty data folder with --join. If no majority of the nodes is left, run keystone cluster recover on the saved folder instead", maxDamagedCopies)
+		return nil, fmt.Errorf("this node tried to replace its damaged data with copies from the other nodes, but %d copies in a row were damaged too. Save the data folder elsewhere, and replace the disk. "+
+			"Then start the node on an empty data folder with --join. If the cluster has lost its majority, run keystone cluster recover on the saved folder instead", maxDamagedCopies)
 	}
 	return next, nil
 }

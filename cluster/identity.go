@@ -29,10 +29,10 @@ const (
 
 // Why a node at the other end is not the one that was wanted.
 var (
-	errForeignSecret = errors.New("it has a different cluster secret than this node: give both nodes the same secret")
-	errOtherCluster  = errors.New("it belongs to another cluster")
+	errForeignSecret = errors.New("that node has a different cluster secret than this node: give both nodes the same secret")
+	errOtherCluster  = errors.New("that node belongs to another cluster")
 	errOtherNode     = errors.New("a different node answers at that address")
-	errNoMember      = errors.New("it is not a member of the cluster")
+	errNoMember      = errors.New("that node is not a member of the cluster")
 )
 
 // otherClusterError says which cluster answered instead of ours, and whether it was recovered from ours.
@@ -195,14 +195,14 @@ func (id *identity) identify(state tls.ConnectionState) (caller, error) {
 		return caller{}, errForeignSecret
 	}
 	if err != nil {
-		return caller{}, fmt.Errorf("its certificate is not valid (%w): compare the clocks of both nodes", err)
+		return caller{}, fmt.Errorf("that node's certificate is not valid (%w): compare the clocks of both nodes", err)
 	}
 	if leaf.IsCA || len(leaf.URIs) != 1 || leaf.URIs[0].Scheme != "keystone" {
-		return caller{}, errors.New("its certificate names no node")
+		return caller{}, errors.New("that node's certificate contains no node ID")
 	}
 	nodeID, found := strings.CutPrefix(leaf.URIs[0].Path, "/node/")
 	if !found || nodeID == "" {
-		return caller{}, errors.New("its certificate names no node")
+		return caller{}, errors.New("that node's certificate contains no node ID")
 	}
 	return caller{clusterID: leaf.URIs[0].Host, nodeID: nodeID, replaces: leaf.URIs[0].Query().Get("replaces")}, nil
 }

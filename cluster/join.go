@@ -46,7 +46,7 @@ func (f *bootstrapper) join(ctx context.Context) error {
 		case errors.As(err, &refusal) && refusal.Code != iam.TemporarilyUnavailable:
 			return errors.New(refusal.Message)
 		case healing && errors.As(err, &other) && other.replaces:
-			return rejoinError{fmt.Errorf("the data of this node was %w, and its cluster has been recovered and now has the id %s", store.ErrDamaged, other.theirs)}
+			return rejoinError{fmt.Errorf("this node's data was %w. In the meantime, the cluster has been recovered and now has the id %s", store.ErrDamaged, other.theirs)}
 		case errors.Is(err, errOtherCluster) && !healing: // another healing node may still be waiting for the old cluster
 			return err
 		case err != nil && !f.said.before("join"):
@@ -138,7 +138,7 @@ func (a *admission) admit(ctx context.Context, from caller, request joinRequest)
 		return joinReply{Leader: leader.address}, nil
 	}
 	if from.nodeID != request.NodeID {
-		return joinReply{}, iam.Errorf(iam.Forbidden, "A node can only ask to join under its own name.")
+		return joinReply{}, iam.Errorf(iam.Forbidden, "The node in the join request is not the node that sent the request. A node must join under its own name.")
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()

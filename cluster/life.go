@@ -82,7 +82,7 @@ func (n *Node) isLeftBehind(err error) bool {
 
 // errReplaced begins the sentence for a node that was left behind when its cluster was recovered. With its data it would
 // be a second cluster with another history.
-var errReplaced = errors.New("this node was left out when its cluster was recovered")
+var errReplaced = errors.New("the cluster was recovered without this node")
 
 // stranger makes a sentence of err if it says that somebody else's node answered.
 func (n *Node) stranger(address string, err error) error {
@@ -95,7 +95,7 @@ func (n *Node) stranger(address string, err error) error {
 		return nil
 	}
 	if other.replaces {
-		return fmt.Errorf("%w. The recovered cluster has the id %s and answers at %s: move the data folder %s aside, then start this node on an empty folder with --join %s", errReplaced, other.theirs, address, n.config.DataDir, address)
+		return fmt.Errorf("%w. The recovered cluster has the id %s and answers at %s. Move the data folder %s aside, then start this node on an empty folder with --join %s", errReplaced, other.theirs, address, n.config.DataDir, address)
 	}
 	return fmt.Errorf("the data in %s belongs to cluster %s, but the node at %s belongs to cluster %s, so nothing was changed. Check the data folder and the addresses of the other nodes",
 		n.config.DataDir, n.self.identity.cluster(), address, other.theirs)

@@ -46,7 +46,7 @@ func (v *votes) set(key, value []byte) error {
 	case string(key) == string(currentTerm) && len(value) == 8:
 		v.Term = decodeNumber(value)
 	default:
-		return errors.New("its term or vote is not valid")
+		return errors.New("the stored Raft term or vote is not valid")
 	}
 	return nil
 }
@@ -78,18 +78,18 @@ func (m logMark) checkAgainst(written logMark) error {
 	candidateFixed := now.VoteTerm == before.VoteTerm && !written.Voting && before.Candidate != 0
 	switch {
 	case m.Transaction < written.Transaction:
-		return errors.New("its last writes are lost")
+		return errors.New("the latest writes to the log are lost")
 	case m.Last < written.Last && (same || !written.Truncating):
-		return fmt.Errorf("it ends with entry %d, but it previously had entries up to %d", m.Last, written.Last)
+		return fmt.Errorf("the log ends with entry %d, but previously had entries up to %d", m.Last, written.Last)
 	case same && (m.Last != written.Last || m.Count != written.Count):
-		return fmt.Errorf("it has %d entries, but had %d", m.Count, written.Count)
+		return fmt.Errorf("the log has %d entries, but previously had %d", m.Count, written.Count)
 	case same && now != before, now.Term < before.Term, now.VoteTerm < before.VoteTerm, candidateFixed && now.Candidate != before.Candidate:
 		return errVoteChanged
 	}
 	return nil
 }
 
-var errVoteChanged = errors.New("its term or vote has changed")
+var errVoteChanged = errors.New("the stored Raft term or vote has changed")
 
 func markPath(logPath string) string {
 	return strings.TrimSuffix(logPath, filepath.Ext(logPath)) + ".check"

@@ -46,7 +46,7 @@ func (l *raftLog) open() (err error) {
 	info, err := os.Stat(l.path)
 	switch isEmpty := errors.Is(err, fs.ErrNotExist) || (err == nil && info.Size() == 0); {
 	case isEmpty && l.readOnly:
-		return boltfile.Damaged(l.path, errors.New("it is missing or empty"))
+		return boltfile.Damaged(l.path, errors.New("the file is missing or empty"))
 	case !isEmpty:
 		if unprotected, err = l.verify(); err != nil {
 			return err
@@ -104,7 +104,7 @@ func (l *raftLog) verify() (unprotected spans, err error) {
 
 func (l *raftLog) load(tx *boltfile.Tx) (unprotected spans, err error) {
 	if names := tx.Buckets(); len(names) > 0 && !slices.Equal(names, []string{votesBucket, entriesBucket}) {
-		return nil, errors.New("it does not have the structure of a Raft log file")
+		return nil, errors.New("the file does not have the structure of a Raft log file")
 	}
 	l.mark.Transaction = tx.ID()
 	c := tx.Bucket(votesBucket).Cursor()

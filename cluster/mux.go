@@ -124,7 +124,7 @@ func (m *mux) handshake(raw net.Conn) (*peerConn, error) {
 	conn := &peerConn{mux: m}
 	conn.Conn = tls.Server(raw, m.identity.config(protocols, func(state tls.ConnectionState) (err error) {
 		if m.queues[state.NegotiatedProtocol] == nil {
-			return errors.New("it does not speak the protocol of the cluster port")
+			return errors.New("the other side does not speak the protocol of the cluster port")
 		}
 		if conn.caller, err = m.identity.identify(state); err != nil {
 			return err

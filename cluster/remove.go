@@ -64,7 +64,7 @@ func (a *admission) remove(ctx context.Context, _ caller, request removeRequest)
 		return removeReply{}, err
 	}
 	if len(a.members.servers()) == 1 {
-		return removeReply{}, iam.Errorf(iam.Conflict, "This is the only node of the cluster.")
+		return removeReply{}, iam.Errorf(iam.Conflict, "This is the only node of the cluster, so it cannot be removed.")
 	}
 	if err := a.spare(ctx, s); err != nil {
 		return removeReply{}, err

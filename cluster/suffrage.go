@@ -95,7 +95,7 @@ func (a *admission) demote(ctx context.Context, s raft.Server) error {
 		return a.tell(ctx, s, false)
 	}
 	if a.voters() == 1 {
-		return iam.Errorf(iam.Conflict, "This is the only node that votes.")
+		return iam.Errorf(iam.Conflict, "This is the only node that votes, so it cannot be demoted.")
 	}
 	if err := a.spare(ctx, s); err != nil {
 		return err

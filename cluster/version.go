@@ -120,7 +120,7 @@ func (g *versionGate) pass(ctx context.Context, e entry) error {
 			"Every node must support command version %d (the rules for applying changes), but %s. Upgrade those nodes, or remove them if they are gone.", e.needs, strings.Join(behind, ", "))
 	case len(holding) > 0:
 		return iam.Errorf(iam.Conflict, "This change needs command version %d (the newer rules for applying changes). "+
-			"That version is held back by KEYSTONE_HOLD_COMMAND_VERSION on %s. Run keystone upgrade finish first. "+
+			"The setting KEYSTONE_HOLD_COMMAND_VERSION on %s keeps the cluster on the older rules. Run keystone upgrade finish first. "+
 			"After you have finished the upgrade, you can't go back to the previous release.", e.needs, strings.Join(holding, ", "))
 	}
 	g.opened.Store(&opening{e.needs, term})
@@ -139,7 +139,7 @@ func (g *versionGate) heard(id raft.ServerID, knows, holds uint64) {
 func (g *versionGate) understands(newcomer joinRequest) error {
 	name := nameOf(newcomer.NodeID)
 	if used, knows := g.inUse(), max(1, newcomer.Commands); knows < used {
-		return iam.Errorf(iam.Conflict, "The cluster uses command version %d, but node %s supports only version %d: start that node with the same release as the other nodes, %s.", used, name, knows, g.program)
+		return iam.Errorf(iam.Conflict, "The cluster uses command version %d (the rules for applying changes), but node %s supports only version %d. Start that node with the same release as the other nodes, %s.", used, name, knows, g.program)
 	}
 	if reads := max(1, newcomer.Format); reads < store.Format {
 		return iam.Errorf(iam.Conflict, "The cluster keeps its state in format %d, but node %s can read only formats up to %d: start that node with the same release as the other nodes, %s.", store.Format, name, reads, g.program)

@@ -84,7 +84,7 @@ func TestMixedVersions(t *testing.T) {
 	}
 
 	old := startOf(t, cluster.Config{Name: "d", Bind: freeAddress(t), Join: []string{initial[0].Address}, Secret: clusterSecret}, 1)
-	if got := faultOf(t, old); !strings.Contains(got, "node d supports only version 1: start that node with the same release as the other nodes") {
+	if got := faultOf(t, old); !strings.Contains(got, "node d supports only version 1. Start that node with the same release as the other nodes") {
 		t.Errorf("a node that cannot apply the log gave up with %q", got)
 	}
 	nodes[2].stop()
@@ -145,7 +145,7 @@ func TestHeldVersion(t *testing.T) {
 		_, err := nodes[1].Propose(t.Context(), fsm.Origin{Actor: actor}, &fsm.Activate{Version: 2})
 		return err
 	}
-	const held = "held back by KEYSTONE_HOLD_COMMAND_VERSION on c"
+	const held = "KEYSTONE_HOLD_COMMAND_VERSION on c keeps the cluster on the older rules"
 	eventually(t, "the leader has heard of the hold", func() bool {
 		err := activate(iam.ActorSystem)
 		return err != nil && strings.Contains(err.Error(), held)

@@ -135,7 +135,7 @@ func TestPrivateKeyJWT(t *testing.T) {
 		{"a revocation", postForm("/oauth2/revoke", "token=x&"+key.assertion("service")), 200, nil, nil},
 		{"an assertion beside a token", postForm("/oauth2/introspect", "token=x&"+key.assertion("service")).as(s.service.AccessToken), 400, []string{`"invalid_request"`}, nil},
 		{"a new secret", call{method: "POST", path: v1 + "/admin/clients/service/rotate-secret", bearer: s.admin.AccessToken, json: `{}`}, 409, []string{"private_key_jwt"}, nil},
-		{"a private key", patch("/admin/clients/service", `{"jwks":{"keys":[{"kty":"EC","crv":"P-256","x":"a","y":"b","d":"c"}]}}`).as(s.admin.AccessToken), 422, []string{`"jwks"`, "public keys only"}, nil},
+		{"a private key", patch("/admin/clients/service", `{"jwks":{"keys":[{"kty":"EC","crv":"P-256","x":"a","y":"b","d":"c"}]}}`).as(s.admin.AccessToken), 422, []string{`"jwks"`, "only public keys"}, nil},
 		{"no keys", patch("/admin/clients/service", `{"jwks":{"keys":[]}}`).as(s.admin.AccessToken), 422, []string{`"jwks"`}, nil},
 		{"keys that are plain text on their way", patch("/admin/clients/service", `{"jwks":null,"jwks_uri":"http://service.example/jwks"}`).as(s.admin.AccessToken), 422, []string{`"jwks_uri"`}, nil},
 		{"new keys", patch("/admin/clients/service", `{"jwks":`+other.keys()+`}`).as(s.admin.AccessToken), 200, []string{`"jwks":{"keys":`}, nil},
@@ -154,13 +154,13 @@ func TestAssertionForTheEndpoint(t *testing.T) {
 	}
 	const endpoint = "http://keystone.test/oauth2/token"
 	s.run([]scenario{
-		{"by default", grant("service", endpoint), 401, []string{"aud must be the issuer"}, nil},
+		{"by default", grant("service", endpoint), 401, []string{"aud claim must be Keystone's issuer"}, nil},
 		{"allow it", changeSetting(`"KEYSTONE_ASSERTION_AUDIENCE":"endpoint"`).as(s.admin.AccessToken), 200, nil, nil},
 		{"the endpoint", grant("service", endpoint), 200, nil, nil},
 		{"the issuer", grant("service", "http://keystone.test"), 200, nil, nil},
 		{"both", grant("service", []string{endpoint, "http://keystone.test"}), 401, nil, nil},
 		{"another endpoint", grant("service", "http://keystone.test/oauth2/revoke"), 401, nil, nil},
-		{"a client that is held to FAPI 2", grant("strict", endpoint), 401, []string{"aud must be the issuer"}, nil},
+		{"a client that is held to FAPI 2", grant("strict", endpoint), 401, []string{"aud claim must be Keystone's issuer"}, nil},
 	})
 }
 

@@ -80,7 +80,7 @@ func (s *Source) gatesOf(ctx context.Context, conn *pgx.Conn, t *table) (gates [
 	for _, name := range slices.Sorted(maps.Keys(said)) {
 		a, ok := t.relation.find(name)
 		if !ok {
-			return nil, nil, fmt.Errorf("there is no column %s in the table %s, although the mapping's access section names that column", name, t.relation.name)
+			return nil, nil, fmt.Errorf("there is no column %s in the table %s, but that column is listed under \"access\" in the mapping", name, t.relation.name)
 		}
 		g := gate{a, said[name]}
 		if g.means.Rule != accessIgnored {
@@ -148,8 +148,8 @@ func doubt(t *table, columns []string) error {
 	for i, c := range columns {
 		lines[i] = yamlText(c) + ": …"
 	}
-	return fmt.Errorf("%s of the table %s may block users at the source, but the import cannot tell which values block a user. Add a rule to the mapping file, under "+
-		"tables: %s: access: {%s}. A rule is one of %s, or a list of the values that allow a user to sign in. To get a mapping file to start from, run "+
+	return fmt.Errorf("the source might use %s of the table %s to block users, but the import cannot tell which values block a user. Add a rule to the mapping file, under "+
+		"tables: %s: access: {%s}. A rule is one of %s, or a list of the values that allow a user to sign in. To generate a mapping file that you can edit, run "+
 		"keystone import mapping",
 		strings.Join(columns, ", "), t.relation.name, t.tableSpec.name, strings.Join(lines, ", "), strings.Join(accessRules, ", "))
 }

@@ -229,7 +229,7 @@ func queried(ctx context.Context, conn *pgx.Conn, name, query string) (*relation
 	fields := slices.Clone(rows.FieldDescriptions())
 	rows.Close()
 	if err := rows.Err(); err != nil {
-		return nil, fmt.Errorf("the query that the mapping has for %s: %w", name, err)
+		return nil, fmt.Errorf("the mapping's query for %s failed: %w", name, err)
 	}
 	for _, f := range fields {
 		a := attribute{name: f.Name, nullable: true, readable: true}
@@ -331,7 +331,7 @@ func (s *Source) tableOf(shape *tableSpec, found *relation) (*table, error) {
 			t.columns = append(t.columns, name)
 			continue
 		case name != f.name && name != "":
-			return nil, fmt.Errorf("there is no column %s in the table %s, although the mapping names that column for %s.%s", name, found.name, shape.name, f.name)
+			return nil, fmt.Errorf("there is no column %s in the table %s, but the mapping uses that column for %s.%s", name, found.name, shape.name, f.name)
 		}
 		if f.essential && shape.optional && !ok {
 			return nil, nil
@@ -347,10 +347,10 @@ func (s *Source) tableOf(shape *tableSpec, found *relation) (*table, error) {
 		if len(t.columns) == 0 {
 			what = "the table " + found.name
 		}
-		return nil, fmt.Errorf("the user %s may not read %s: run %s as the table's owner, or connect as another user", s.user, what, grant)
+		return nil, fmt.Errorf("the user %s is not allowed to read %s. Connect as another user, or run this statement as the table's owner: %s", s.user, what, grant)
 	}
 	if shape == usersShape && slices.Contains(t.missing, "username") && slices.Contains(t.missing, "email") {
-		return nil, fmt.Errorf("there is neither a column username nor a column email in the table %s. People need a username or an email address to sign in. "+
+		return nil, fmt.Errorf("the table %s has no column called \"username\" or \"email\". People need a username or an email address to sign in. "+
 			"Put the column's real name in a mapping file (see keystone import mapping)", found.name)
 	}
 	if err := s.keysOf(t); err != nil {
@@ -397,11 +397,11 @@ func (s *Source) Plan(sessions bool) (all []PlannedTable) {
 		case t == nil && s.mapping.table(shape) == "":
 			p.Note = "left out by the mapping"
 		case t == nil && s.guesses[shape.name] != nil:
-			p.Note = "left out, but the database seems to have such data: see keystone import mapping"
+			p.Note = "left out, but the database seems to have this data under another name: run keystone import mapping"
 		case t == nil:
 			p.Note = "not in the database, and not needed"
 		case shape == tokensShape && !sessions:
-			p.Source, p.Note = t.relation.where(), "left out: add --sessions to import them"
+			p.Source, p.Note = t.relation.where(), "left out: add --sessions to import this table"
 		default:
 			p.Source, p.Rows, p.Used, p.Missing = t.relation.where(), s.counts[shape], t.columns, t.missing
 			used := map[string]bool{}

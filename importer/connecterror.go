@@ -19,7 +19,7 @@ func connectAdvice(err error) string {
 	if lookup := new(net.DNSError); errors.As(err, &lookup) {
 		return "does not answer, because its host name cannot be resolved: check the name in the URL"
 	}
-	return "does not answer: check that it is running, and that the URL names the right host and port"
+	return "does not answer: check that the database is running, and that the URL has the right host and port"
 }
 
 // tlsAdvice is connectAdvice for a server that answers, but not with the TLS that the URL asks for; "" for other errors.

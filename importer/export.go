@@ -253,8 +253,8 @@ func (e *exporter) known(ctx context.Context) (index uint64, err error) {
 	case err == nil && owner != cluster:
 		return 0, &refusal{"this database holds a copy of another cluster, so nothing was changed. Use another database, or replace that copy with --overwrite"}
 	case err == nil && uint64(at) > now.index:
-		return 0, &refusal{fmt.Sprintf("this database holds a later state of the cluster than this export, so nothing was changed. "+
-			"The database is at log entry %d, and this export is at log entry %d. To replace the later state anyway, add --overwrite", at, now.index)}
+		return 0, &refusal{fmt.Sprintf("this database already has newer data from the cluster than this export has, so nothing was changed. "+
+			"The database is at log entry %d, and this export is at log entry %d. To replace the newer data anyway, add --overwrite", at, now.index)}
 	case err != nil:
 		for _, t := range documented {
 			if !e.empty[t] {

@@ -15,7 +15,7 @@ var appsTable = &target{
 }
 
 // errRead ends the answer of a node when PostgreSQL takes no more rows.
-var errRead = errors.New("the rows are no longer being read")
+var errRead = errors.New("the database has stopped accepting rows")
 
 // writeApps writes the authenticator apps of users, with their secrets in plain text, if the export is asked to.
 func (e *exporter) writeApps(ctx context.Context) error {

@@ -81,7 +81,7 @@ func TestFollowerEnds(t *testing.T) {
 		mustExport(t, url, s.snapshot(), ExportOptions{})
 		exec(t, url, "UPDATE keystone_export SET log_index = log_index + 100")
 	}
-	if err := f.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "a later state") {
+	if err := f.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "newer data") {
 		t.Errorf("got %v", err)
 	}
 	f.URL = strings.Replace(url, "/test_", "/missing_", 1)

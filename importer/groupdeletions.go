@@ -125,7 +125,7 @@ func (s *sender) deleteGoneGroups(ctx context.Context, source *Source) error {
 		return err
 	}
 	if len(gone) > usualDeletions(imported) {
-		s.o.Say(fmt.Sprintf("Warning: the source no longer has %d of the %d imported groups, which looks like a mistake. "+
+		s.o.Say(fmt.Sprintf("Warning: %d of the %d imported groups are gone from the source. Losing so many groups looks like a mistake. "+
 			"Keystone has not deleted these groups. To delete them, run keystone sync --until-idle --most-deleted %[1]d.", len(gone), imported))
 		return nil
 	}

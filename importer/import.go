@@ -260,7 +260,7 @@ func (s *sender) steadily(ctx context.Context, use func(context.Context, *client
 			s.o.Say("The cluster does not answer. Retrying.")
 		}
 		if time.Since(since) > s.waits {
-			return fmt.Errorf("the cluster does not answer; run the command again when it is available: %w", err)
+			return fmt.Errorf("the cluster does not answer (%w). Run the command again when the cluster is available", err)
 		}
 		s.node = (s.node + 1) % len(s.o.Nodes)
 		select {

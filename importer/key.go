@@ -65,7 +65,7 @@ func (s *Source) reference(t *table, field string) error {
 			name = own
 		}
 		if !t.relation.has(name) {
-			return fmt.Errorf("the table %s has no column %s, which is needed to link its rows to %s. In a mapping file, replace the table with a view that has the column. "+
+			return fmt.Errorf("the table %s has no column %s. The import needs that column to link the table's rows to %s. In a mapping file, replace the table with a view that has the column. "+
 				"To leave the table out instead, set table: \"\"",
 				t.relation.name, name, to.relation.name)
 		}

@@ -68,7 +68,7 @@ func init() {
 		},
 		// Sessions that are over stay until the cluster drops them: a row must not become another one while nothing is
 		// written, or the difference between two states would not show it.
-		{export: groupOf(sessionKind, sessionsTable, besideSessions), unverified: "Keystone's own sessions are valid in one cluster only"},
+		{export: groupOf(sessionKind, sessionsTable, besideSessions), unverified: "a Keystone session is valid only in the cluster that created it"},
 		{
 			shape: tokensShape, unverified: "the cluster deletes an imported refresh token when the token is first used",
 			export:  groupOf(legacyKind, refreshTable),

@@ -55,7 +55,7 @@ func (m Mapping) check() error {
 	for _, name := range slices.Sorted(maps.Keys(m.Tables)) {
 		s := specOf(name)
 		if m.Tables[name].Query != "" && m.Tables[name].Table != nil {
-			return fmt.Errorf("has both a table and a query for %s: remove one of them", name)
+			return fmt.Errorf("has both a table and a query for %s: remove either the table or the query", name)
 		}
 		if s == nil {
 			return fmt.Errorf("lists the table %q, which Keystone does not know or does not import. To see the valid names, run keystone import mapping", name)

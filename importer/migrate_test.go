@@ -70,7 +70,7 @@ func TestMigrateUpDownStatus(t *testing.T) {
 	expect("1 documented schema true, 2 beside it true")
 
 	exec(t, url, "INSERT INTO keystone_settings VALUES ('issuer', 'x')")
-	if _, err := MigrateDown(t.Context(), url, false); err == nil || !strings.Contains(err.Error(), "holds rows in the table keystone_settings") {
+	if _, err := MigrateDown(t.Context(), url, false); err == nil || !strings.Contains(err.Error(), "has rows in the table keystone_settings") {
 		t.Fatal(err)
 	}
 	expect("1 documented schema true, 2 beside it true")
@@ -80,7 +80,7 @@ func TestMigrateUpDownStatus(t *testing.T) {
 	expect("1 documented schema true, 2 beside it false")
 
 	exec(t, url, "INSERT INTO roles (id, name) VALUES (gen_random_uuid(), 'r')")
-	if _, err := MigrateDown(t.Context(), url, false); err == nil || !strings.Contains(err.Error(), "holds rows in the table roles") {
+	if _, err := MigrateDown(t.Context(), url, false); err == nil || !strings.Contains(err.Error(), "has rows in the table roles") {
 		t.Fatal(err)
 	}
 	exec(t, url, "DELETE FROM roles")
@@ -124,7 +124,7 @@ func TestMigrateRefusesForeignTables(t *testing.T) {
 	for change, want := range map[string]string{
 		"ALTER TABLE users DROP COLUMN bio":                                                          "the table users of this database has no column bio",
 		"ALTER TABLE roles ALTER COLUMN description TYPE integer USING 0":                            "the column roles.description of this database has the type int4, but needs varchar",
-		"ALTER TABLE users ADD COLUMN tenant integer NOT NULL":                                       "the table users of this database has the column tenant, which is required, but Keystone has no value for it",
+		"ALTER TABLE users ADD COLUMN tenant integer NOT NULL":                                       "the table users of this database has the required column tenant, which Keystone cannot fill",
 		"DROP TABLE user_sessions; CREATE VIEW user_sessions AS SELECT 1 AS id":                      "user_sessions exists in this database, but is a view",
 		"DROP TABLE user_roles; CREATE TABLE user_roles (user_id uuid NOT NULL, role text NOT NULL)": "the table user_roles of this database has no column role_id",
 	} {

@@ -43,7 +43,7 @@ func (y *syncer) publish(ctx context.Context, conn *pgx.Conn) (changed bool, err
 	if refused := new(pgconn.PgError); errors.As(err, &refused) {
 		switch refused.Code {
 		case "42501", "25006": // no right; read-only transactions
-			return false, &unfit{fmt.Sprintf("the user %s may not publish the tables (%s): ask the owner of the tables to run %s", y.source.user, refused.Message, sql)}
+			return false, &unfit{fmt.Sprintf("the user %s is not allowed to publish the tables (%s): ask the owner of the tables to run %s", y.source.user, refused.Message, sql)}
 		case "42710": // a table is in it already, with a filter
 			return false, incomplete
 		}
@@ -86,7 +86,7 @@ func (y *syncer) withdraw(ctx context.Context, slotToo bool) {
 		var exists bool
 		err = conn.QueryRow(ctx, "SELECT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = $1 AND database = current_database())", y.o.Slot).Scan(&exists)
 		if exists && !slotToo {
-			y.o.Say("The source still keeps its write-ahead log for the replication slot " + y.o.Slot + ". To remove the slot, run keystone sync --drop.")
+			y.o.Say("The replication slot " + y.o.Slot + " still exists, so the source keeps write-ahead log files for that slot. To remove the slot, run keystone sync --drop.")
 		} else if exists {
 			y.o.Say("Dropping the replication slot " + y.o.Slot + ", which is no longer used.")
 			_, err = y.source.dropSlot(ctx, y.o.Slot)

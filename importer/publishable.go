@@ -71,7 +71,7 @@ func (s *Source) checkPublishable(ctx context.Context, conn *pgx.Conn, sessions 
 
 // obstacle says why the table must not be published by somebody who needs the column id of each change, or "".
 func (r replicaIdentity) obstacle(id string) string {
-	const harm = ". Publishing the table would therefore make its updates and deletes fail at the source"
+	const harm = ". If the table were published, updates and deletes on it would fail at the source"
 	generated := slices.IndexFunc(r.Generated, func(column string) bool {
 		return slices.Contains(r.Columns, column) || r.Partitioned && slices.Contains(r.PrimaryKey, column)
 	})
@@ -79,18 +79,18 @@ func (r replicaIdentity) obstacle(id string) string {
 	case !r.Logged:
 		return "is unlogged or foreign, so its changes are not in PostgreSQL's write-ahead log"
 	case r.Inherits:
-		return "inherits from an imported table, and logical replication does not report its changes as changes of the imported table"
+		return "inherits from an imported table. Logical replication does not report changes in a child table as changes in the parent table"
 	case r.Partitioned && !slices.Contains(r.PrimaryKey, id): // new partitions inherit the key, but not REPLICA IDENTITY
-		return fmt.Sprintf("is partitioned, so it needs a primary key that includes %s and is not deferrable. "+
-			"Without such a key, publishing the table would make updates and deletes in new partitions fail at the source", id)
+		return fmt.Sprintf("is partitioned, so it needs a non-deferrable primary key that includes %s. "+
+			"If the table were published without such a key, updates and deletes in new partitions would fail at the source", id)
 	case len(r.Columns) == 0:
-		return "has no primary key, has a deferrable primary key, or has a REPLICA IDENTITY without an index" + harm + ". Give the table a plain primary key, or set REPLICA IDENTITY FULL"
+		return "has no usable key: the primary key is missing or deferrable, or the REPLICA IDENTITY has no index" + harm + ". Give the table a plain primary key, or set REPLICA IDENTITY FULL"
 	case generated >= 0 && r.Version >= 18_00_00:
 		return "has the generated column " + r.Generated[generated] + " in its replica identity" + harm
 	case slices.Contains(r.Generated, id):
 		return "has the generated column " + id + ", and logical replication does not send generated columns"
 	case !slices.Contains(r.Columns, id):
-		return fmt.Sprintf("has a key that does not include %s. When a row is deleted, logical replication therefore does not report that column. Set REPLICA IDENTITY FULL on the table", id)
+		return fmt.Sprintf("has a key that does not include the column %s, so logical replication does not report that column for deleted rows. Set REPLICA IDENTITY FULL on the table", id)
 	}
 	return ""
 }

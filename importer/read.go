@@ -217,7 +217,7 @@ func (b *batch) add(r *row, size int, twins map[string]string) {
 		_, named := r.table.tableSpec.linked()
 		b.notes = append(b.notes, api.ImportNote{
 			Kind: b.kind, ID: r.name(), Outcome: api.ImportKept, Field: named.name,
-			Reason: fmt.Sprintf("%d of its %s do not exist in the source, and are left out", r.unknown, named.name),
+			Reason: fmt.Sprintf("%d of the assigned %s do not exist in the source, and are left out", r.unknown, named.name),
 		})
 	}
 }
@@ -345,7 +345,7 @@ func (r *reader) link(ctx context.Context, conn *pgx.Conn, t *table, page []*row
 		for _, one := range page {
 			id, _ := one.value("id")
 			if _, ok := one.value("name"); ok && own[id] == "" && !one.gone {
-				one.refuse("name", "would be the same as another name after unsupported characters are removed")
+				one.refuse("name", "contains unsupported characters, and removing them would produce a name that is already used")
 			}
 		}
 	}
@@ -477,7 +477,7 @@ func (r *reader) connect(ctx context.Context) error {
 	}
 	if _, err = conn.Exec(ctx, beginSnapshot); pooled(err) {
 		r.loose = true
-		r.say("The connection pooler in front of the database allows no transactions. If the database changes during the import, some of those changes may be missed. Run the command again afterwards.")
+		r.say("The connection pooler in front of the database does not allow transactions. The import may therefore miss changes that are made while it runs. To pick up those changes, run the command again afterward.")
 		r.disconnect(ctx)
 		return r.connect(ctx)
 	}

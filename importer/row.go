@@ -115,7 +115,7 @@ const appAdmin = importfile.AppAdmin
 // nameOf is what a role or scope is called here, and why that is not its name at the source.
 func (t *table) nameOf(text string) (name, reason string) {
 	if t.tableSpec == rolesShape && t.elsewhere && text == iam.RoleAdmin {
-		return appAdmin, "would give administrative rights in Keystone, and was changed to " + appAdmin + ". To keep the original name and grant those rights, add administrators: true to the mapping"
+		return appAdmin, "was changed to " + appAdmin + ", because the original name would give administrative rights in Keystone. To keep that name and grant those rights, add \"administrators: true\" to the mapping"
 	}
 	return importfile.TidyName(text, t.tableSpec.kind, t.tableSpec.nameForm())
 }
@@ -124,7 +124,7 @@ func (t *table) nameOf(text string) (name, reason string) {
 func (r *row) superuser() bool {
 	is := r.flag("is_superuser", false)
 	if is && r.table.elsewhere {
-		r.keep("is_superuser", "was left out, because it would give all rights over Keystone. To grant those rights, add administrators: true to the mapping")
+		r.keep("is_superuser", "was left out, because it would give the user all rights in Keystone. To grant those rights, add \"administrators: true\" to the mapping")
 		return false
 	}
 	return is
@@ -357,7 +357,7 @@ func (r *row) logins(u *api.ImportUser) {
 func (r *row) unshadow(u *api.ImportUser, id iam.ID) {
 	key, _ := r.value("id")
 	for _, name := range r.table.shadowed[key] {
-		const reason = "belongs to another user who is active, so the import gave this disabled user a different value"
+		const reason = "is also used by an active user, so the import changed the value for this disabled user"
 		if name == "username" {
 			u.Username = iam.OtherUsername(u.Username, id)
 			r.keep(name, reason)

@@ -50,7 +50,7 @@ func (s slotState) endangered(most int64) string {
 	case s.retained > most:
 		return fmt.Sprintf("the source keeps %s of write-ahead log for the replication slot, but --max-slot-bytes allows only %s", bytesOf(s.retained), bytesOf(most))
 	case s.status == "lost" || s.status == "unreserved":
-		return "the source is dropping the slot, because its log has grown beyond max_slot_wal_keep_size"
+		return "the source is dropping the slot, because the write-ahead log for the slot has grown beyond max_slot_wal_keep_size"
 	case s.safe != nil && *s.safe < leastSafe:
 		return fmt.Sprintf("the source's write-ahead log can grow by only %s before it reaches max_slot_wal_keep_size", bytesOf(max(*s.safe, 0)))
 	}
@@ -104,7 +104,7 @@ func (s *Source) fit(ctx context.Context, conn *pgx.Conn, sessions bool) (system
 	}
 	for _, t := range s.followed(sessions) {
 		if t.timed != "" {
-			return "", &unfit{fmt.Sprintf("the column %s.%s blocks or unblocks users at a set time, and logical replication does not report when that time comes", t.relation.name, t.timed)}
+			return "", &unfit{fmt.Sprintf("the column %s.%s contains a time at which a user is blocked or unblocked. Logical replication sends no event when that time is reached", t.relation.name, t.timed)}
 		}
 		if len(t.keys) > 0 {
 			return "", &unfit{"the key of " + t.relation.name + " has several columns"}
@@ -115,7 +115,7 @@ func (s *Source) fit(ctx context.Context, conn *pgx.Conn, sessions bool) (system
 	}
 	stream, err := s.replicate(ctx)
 	if pooled(err) {
-		return "", &unfit{"a connection pooler in front of the source accepts no replication connections: connect directly to the server to use logical replication"}
+		return "", &unfit{"the connection pooler in front of the source does not accept replication connections. To use logical replication, connect directly to the database server"}
 	}
 	if err != nil {
 		var refused *pgconn.PgError
@@ -144,7 +144,7 @@ func createSlot(ctx context.Context, conn *pgx.Conn, name string) (err error) {
 	if errors.As(err, &refused) {
 		switch refused.Code {
 		case "42501":
-			return &unfit{"the user may not make a replication slot (" + refused.Message + "): " + replicationAdvice(conn.Config().User)}
+			return &unfit{"the database user is not allowed to create a replication slot (" + refused.Message + "): " + replicationAdvice(conn.Config().User)}
 		case "53400":
 			return &unfit{"all replication slots of the source are in use: raise max_replication_slots, or drop a slot"}
 		}

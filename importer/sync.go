@@ -184,7 +184,7 @@ func (s *Source) Sync(ctx context.Context, o SyncOptions) error {
 	if err == nil {
 		err = y.run(ctx)
 		for err != nil && s.planAgain(ctx, o.Name) {
-			y.o.Say("An export has created or dropped a table at the source.")
+			y.o.Say("A Keystone export has created or dropped a table in the source database.")
 			y.kept, y.retry = syncPlace{}, map[rowKey]bool{} // all of the source is read again
 			err = y.run(ctx)
 		}
@@ -230,7 +230,7 @@ func (y *syncer) run(ctx context.Context) error {
 		why = cannot.why
 	}
 	y.withdraw(ctx, y.o.Method != SyncPolling)
-	y.o.Say("Following by updated_at: Keystone checks that column for changes every " + y.o.Every.String() + ". Logical replication is not used, because " + why + ". " +
+	y.o.Say("Following the source by polling: Keystone checks the column updated_at for changes every " + y.o.Every.String() + ". Logical replication is not used, because " + why + ". " +
 		"To find deleted rows and changed assignments, Keystone compares all data every " + y.o.FullEvery.String() + ".")
 	return y.poll(ctx)
 }
@@ -292,11 +292,11 @@ func (y *syncer) slot(ctx context.Context, conn *pgx.Conn, republished bool) (fr
 	switch {
 	case fresh != "":
 	case y.kept.phase == copying && same && y.kept.lsn == is.confirmed:
-		return "an earlier copy is being continued", nil
+		return "the sync is resuming an unfinished copy", nil
 	case y.kept.phase != following || !same:
 		fresh = "the cluster has not received changes from this slot before"
 	case is.confirmed > y.kept.lsn:
-		fresh = "another program has read from the slot"
+		fresh = "another program has read changes from the replication slot"
 	default:
 		return "", nil
 	}
@@ -362,7 +362,7 @@ type slotError struct{ why string }
 
 // Error implements error.
 func (e *slotError) Error() string {
-	return "the sync has stopped and dropped its slot, so that the write-ahead log does not fill the disk of the source. The cause: " + e.why + ". " +
+	return "the sync has stopped. It dropped its replication slot to keep the write-ahead log from filling the source's disk. The cause: " + e.why + ". " +
 		"Make sure that the cluster can keep up with the changes at the source. Then run keystone import and keystone sync again"
 }
 

@@ -301,7 +301,7 @@ func TestSyncGuardsTheDisk(t *testing.T) {
 	small := o
 	small.MaxSlotBytes, small.UntilIdle = 4<<20, false
 	err = open(t, database).Sync(t.Context(), small)
-	if err == nil || !strings.Contains(err.Error(), "dropped its slot") || !strings.Contains(err.Error(), "--max-slot-bytes allows only 4.0 MiB") {
+	if err == nil || !strings.Contains(err.Error(), "dropped its replication slot") || !strings.Contains(err.Error(), "--max-slot-bytes allows only 4.0 MiB") {
 		t.Fatalf("the sync ended with %v", err)
 	}
 	if n := number(t, database, "SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'keystone_old'"); n != 0 {
@@ -345,7 +345,7 @@ func TestSyncMistakes(t *testing.T) {
 	}
 	for _, method := range []string{importer.SyncLogical, importer.SyncPolling} {
 		o.Method = method
-		if err := source.Sync(t.Context(), o); err == nil || !strings.Contains(err.Error(), "300 of 300 rows that came from users no longer exist there") {
+		if err := source.Sync(t.Context(), o); err == nil || !strings.Contains(err.Error(), "300 of the 300 rows imported from users are gone from the source") {
 			t.Errorf("%s: with an empty table the sync ended with %v", method, err)
 		}
 	}
@@ -376,7 +376,7 @@ func TestSyncPolls(t *testing.T) {
 	poor := strings.Replace(database, "user=keystone", "user=poor", 1)
 	caughtUp(t, poor, o)
 	same(t, database, c)
-	if text := strings.Join(said, " "); !strings.Contains(text, "Following by updated_at") || !strings.Contains(text, "ALTER ROLE \"poor\" REPLICATION") {
+	if text := strings.Join(said, " "); !strings.Contains(text, "Following the source by polling") || !strings.Contains(text, "ALTER ROLE \"poor\" REPLICATION") {
 		t.Errorf("it says %s", text)
 	}
 	o.Method = importer.SyncLogical

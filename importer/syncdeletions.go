@@ -14,7 +14,7 @@ type MassDeletionError struct {
 
 // Error implements error.
 func (e *MassDeletionError) Error() string {
-	return fmt.Sprintf("%d of %d rows that came from %s no longer exist there, which looks like a mistake, so nothing was deleted. "+
+	return fmt.Sprintf("%d of the %d rows imported from %s are gone from the source. Losing so many rows looks like a mistake, so Keystone deleted nothing. "+
 		"Check that this is the right database. If the deletion was intended, allow it with --most-deleted %[1]d",
 		e.Gone, e.Imported, e.Table)
 }

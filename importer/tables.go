@@ -179,7 +179,7 @@ func (t *target) fits(found []present) error {
 	}
 	for _, p := range found {
 		if p.mustBeGiven && !slices.Contains(t.names(), p.name) {
-			return fmt.Errorf("the table %s of this database has the column %s, which is required, but Keystone has no value for it: give the column a default", t.name, p.name)
+			return fmt.Errorf("the table %s of this database has the required column %s, which Keystone cannot fill. Give the column a default value", t.name, p.name)
 		}
 	}
 	return nil

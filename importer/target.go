@@ -85,7 +85,7 @@ func refusalOf(e *pgconn.PgError, user string) error {
 	case "3D000":
 		return errors.New("does not exist: create it, or correct the name in the URL")
 	case "42501":
-		return fmt.Errorf("does not let the user %s do this (%s): grant the missing privilege, or connect as another user", user, e.Message)
+		return fmt.Errorf("refused a statement from the user %s (%s): grant the missing privilege, or connect as another user", user, e.Message)
 	case "25006":
 		return errors.New("is read-only: connect to the primary instead of a standby")
 	case "53100":
@@ -97,9 +97,9 @@ func refusalOf(e *pgconn.PgError, user string) error {
 	case "57P01", "57P02", "57P03":
 		return errors.New("is being shut down or started, so nothing was written. Try again when the database answers")
 	case "KS001":
-		return fmt.Errorf("holds rows in the table %s, which this command would delete. Nothing was changed. To delete the rows, add --drop-rows", e.Message)
+		return fmt.Errorf("has rows in the table %s. This command would delete those rows, so it changed nothing. To delete the rows, add --drop-rows", e.Message)
 	case "23505", "23514", "23502", "23503":
-		return fmt.Errorf("has a constraint (%s of the table %s) that one of the exported rows violates, so nothing was written. Drop the constraint, or change the data in Keystone", e.ConstraintName, e.TableName)
+		return fmt.Errorf("rejected an exported row because of the constraint %s on the table %s. Nothing was written. Drop the constraint, or change the data in Keystone", e.ConstraintName, e.TableName)
 	case "22001":
 		return errors.New("has a column that is too short for one of the exported values, so nothing was written. Use an empty database, or a database with the documented schema")
 	}
@@ -126,7 +126,7 @@ func writable(ctx context.Context, conn *pgx.Conn) error {
 	case readOnly:
 		return fmt.Errorf("%s is read-only: connect to the primary instead of a standby", where)
 	case schema == "":
-		return fmt.Errorf("%s has no schema on the search path of the user %s: create one, or set search_path", where, conn.Config().User)
+		return fmt.Errorf("%s has no schema on the search path of the user %s: create a schema, or set search_path", where, conn.Config().User)
 	case !migrated && !allowed:
 		return fmt.Errorf("%s does not let the user %s create tables in the schema %s: grant the user CREATE on the schema, or connect as another user", where, conn.Config().User, schema)
 	}

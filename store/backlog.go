@@ -185,7 +185,7 @@ func loadBacklog(file *boltfile.Tx) (*backlog, error) {
 	for key, chunk := c.First(); key != nil; key, chunk = c.Next() {
 		name, records, _ := bytes.Cut(chunk, []byte{0})
 		if len(key) != 8 || b.runs != nil && binary.BigEndian.Uint64(key) != b.end {
-			return nil, errors.New("a part of its backlog is missing")
+			return nil, errors.New("some of the pending index changes are missing")
 		}
 		if b.runs == nil {
 			b.first = binary.BigEndian.Uint64(key)
@@ -206,7 +206,7 @@ func loadBacklog(file *boltfile.Tx) (*backlog, error) {
 			err = errors.New("there is no such index")
 		}
 		if err != nil {
-			return nil, fmt.Errorf("its backlog of %q cannot be read: %w", r.bucket, err)
+			return nil, fmt.Errorf("the pending changes to the index %q cannot be read: %w", r.bucket, err)
 		}
 		b.runs[i] = sorted
 	}

@@ -149,7 +149,7 @@ func (r *Reader) checkIndex(ix indexInfo, want indexSum, meta Meta) error {
 		got.add(entry, key)
 	}
 	if got != want {
-		return fmt.Errorf("%s: it has %d entries, but the rows need %d", ix.bucket, got.entries, want.entries)
+		return fmt.Errorf("the index %s does not match the rows: it has %d entries, and should have %d", ix.bucket, got.entries, want.entries)
 	}
 	return nil
 }

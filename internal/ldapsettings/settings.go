@@ -68,7 +68,7 @@ func (v values) gitea() api.LDAPApplication {
 
 func (v values) grafana() api.LDAPApplication {
 	q := strconv.Quote
-	return application("grafana", "Put these into [[servers]] in ldap.toml, and turn on [auth.ldap]. Save the authority's certificate at the path given in root_ca_cert. "+
+	return application("grafana", "Put these values into [[servers]] in ldap.toml, and turn on [auth.ldap]. Save the authority's certificate at the path given in root_ca_cert. "+
 		"Map groups to roles with [[servers.group_mappings]].",
 		"host", q(v.host), "port", v.port, "use_ssl", "true", "start_tls", v.byScheme("false", "true"), "root_ca_cert", q("/etc/grafana/keystone-ca.pem"),
 		"bind_dn", q(v.BindDN), "bind_password", q(api.LDAPSecretPlaceholder),
@@ -77,8 +77,8 @@ func (v values) grafana() api.LDAPApplication {
 }
 
 func (v values) jellyfin() api.LDAPApplication {
-	return application("jellyfin", "Enter these in the settings of the plugin LDAP Authentication. Save the authority's certificate at the path given in the field LDAP Root CA Path. "+
-		"Leave Allow Password Change off, because the plugin doesn't send the old password.",
+	return application("jellyfin", "Enter these values in the settings of the plugin \"LDAP Authentication\". Save the authority's certificate at the path given in the field \"LDAP Root CA Path\". "+
+		"Leave \"Allow Password Change\" off, because the plugin doesn't send the old password.",
 		"LDAP Server", v.host, "LDAP Port", v.port, "Secure LDAP", v.byScheme("on", "off"), "StartTLS", v.byScheme("off", "on"),
 		"LDAP Root CA Path", "/etc/jellyfin/keystone-ca.pem",
 		"LDAP Bind User", v.BindDN, "LDAP Bind User Password", api.LDAPSecretPlaceholder,
@@ -90,7 +90,7 @@ func (v values) jellyfin() api.LDAPApplication {
 func (v values) nextcloud() api.LDAPApplication {
 	return application("nextcloud", "Run occ app:enable user_ldap and occ ldap:create-empty-config, which prints an ID such as s01. Then set each value with occ "+
 		"ldap:set-config s01 NAME 'VALUE'. Add the authority's certificate to the operating system's trust store. Nextcloud checks "+
-		"the same password again every few minutes, so you can't require an authenticator code with the password (the mode with-code).",
+		"the same password again every few minutes, so you can't use the mode \"with-code\", which requires an authenticator code with the password.",
 		"ldapHost", v.scheme+"://"+net.JoinHostPort(v.host, v.port), "ldapPort", v.port, "ldapTLS", v.byScheme("0", "1"),
 		"ldapAgentName", v.BindDN, "ldapAgentPassword", api.LDAPSecretPlaceholder,
 		"ldapBase", v.BaseDN, "ldapBaseUsers", v.PeopleDN, "ldapBaseGroups", v.GroupsDN,

@@ -32,7 +32,7 @@ type Directory struct {
 
 var (
 	// errCredentials is the same for every cause. The audit log has the true one.
-	errCredentials = &ldapserver.Error{Code: ldapserver.InvalidCredentials, Message: "The name or password is wrong, or the account may not use this application."}
+	errCredentials = &ldapserver.Error{Code: ldapserver.InvalidCredentials, Message: "The name or password is wrong, or the account is not allowed to use this application."}
 	errUnavailable = &ldapserver.Error{Code: ldapserver.Unavailable, Message: "This Keystone node can't answer now. Try again, or ask another node."}
 )
 

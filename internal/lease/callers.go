@@ -22,9 +22,9 @@ const (
 
 // The refusals of Callers.
 var (
-	ErrTooManyCallers = errors.New("this node has too many callers")
-	ErrUnknownStream  = errors.New("this node does not know the cache lease stream")
-	ErrUnsentNotice   = errors.New("the caller acknowledges a notice that was not sent to it")
+	ErrTooManyCallers = errors.New("too many services cache introspection answers from this node")
+	ErrUnknownStream  = errors.New("this node does not know that stream of revocation notices (cache lease stream)")
+	ErrUnsentNotice   = errors.New("the service acknowledged a revocation notice that this node never sent to it")
 )
 
 // Caller is a process that caches introspection answers.

@@ -27,7 +27,7 @@ var templates embed.FS
 var hostFiles = []struct{ path, mode, template, purpose string }{
 	{"/etc/sssd/sssd.conf", "0600", "sssd.conf", "Users, groups, passwords and SSH keys come from Keystone."},
 	{"/etc/ssh/sshd_config.d/10-keystone.conf", "0644", "sshd.conf", "sshd asks the script below about keys and certificates."},
-	{"/usr/libexec/keystone-host/authorized-keys", "0755", "authorized-keys.sh", "Accepts keys and certificates, except for local accounts."},
+	{"/usr/libexec/keystone-host/authorized-keys", "0755", "authorized-keys.sh", "Accepts SSH keys and certificates from Keystone, but never for the host's local accounts."},
 	{"/usr/share/pam-configs/keystone-host", "0644", "pam-config", "Protects local accounts, and creates home folders (Debian and Ubuntu)."},
 	{"/etc/sudoers.d/keystone", "0440", "sudoers", "The members of the client's sudo group may use sudo."},
 	{"/etc/keystone-host/ca.pem", "0644", "@CA_CERTIFICATE@", "The certificate authority of the LDAP servers."},

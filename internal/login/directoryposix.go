@@ -28,7 +28,7 @@ func (s *Service) takePosix(ctx context.Context, o fsm.Origin, p iam.Provider, o
 			err = res.Decode(&here)
 		}
 		if err == nil && theirs.Number != 0 && here.Number != theirs.Number {
-			err = iam.Errorf(iam.Conflict, "The number %d is in use, was used before, or is reserved.", theirs.Number)
+			err = iam.Errorf(iam.Conflict, "The uidNumber or gidNumber %d is in use, was used before, or is reserved.", theirs.Number)
 		}
 	}
 	if err != nil {

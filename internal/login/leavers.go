@@ -211,7 +211,7 @@ func (s *Service) followDirectory(ctx context.Context, o fsm.Origin, user iam.Us
 		if continued {
 			return nil
 		}
-		return iam.Unavailable(time.Second, "Your account cannot be checked now. Try again in a moment.").Because(iam.CauseDirectoryUnreachable)
+		return iam.Unavailable(time.Second, "Keystone can't check your account with your organization's directory right now. Try again in a moment.").Because(iam.CauseDirectoryUnreachable)
 	}
 	s.slowDirectories.Delete(owner.Provider.ID)
 	admitted, err := s.applyStanding(ctx, owner, standings[owner.Link.Subject], meta.Index)

@@ -17,7 +17,7 @@ func (s *Service) ConfirmPassword(ctx context.Context, o fsm.Origin, id iam.ID, 
 	}
 	if directory := s.PasswordAt(user); directory != "" {
 		refusal := iam.Invalid("current_password", "cannot be checked here, because your password is managed by %s. "+
-			"You can change your password only there. To make any other change here, sign in again first", directory)
+			"To change your password, use that directory. To change anything else, first sign in to Keystone again", directory)
 		refusal.Code = iam.InvalidRequest
 		return user, refusal
 	}

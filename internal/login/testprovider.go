@@ -19,7 +19,7 @@ var readsDirectory = iam.Need{Scope: iam.ScopeAdminUsers, Why: "shows the direct
 func (s *Service) TestProvider(ctx context.Context, by iam.Permissions, p iam.Provider, callback, name string) (*federation.Report, error) {
 	if name = strings.TrimSpace(name); name != "" {
 		if p.Kind != iam.ProviderLDAP {
-			return nil, iam.Invalid("user", "can only be looked up in an LDAP directory")
+			return nil, iam.Invalid("user", "can be tested only if the provider is an LDAP directory")
 		}
 		if err := cmp.Or(readsDirectory.Check(by, "Testing a user"), iam.CheckText("user", name, 255)); err != nil {
 			return nil, err

@@ -212,7 +212,7 @@ func (p *Passkeys) RegisterFirst(ctx context.Context, user iam.ID, name string, 
 func (p *Passkeys) RegisterSole(ctx context.Context, user iam.ID, name string, answer []byte, bound string) (iam.Factor, fsm.Proof, error) {
 	f, proof, err := p.RegisterFirst(ctx, user, name, answer, bound)
 	if err == nil && !proof.Verified {
-		err = refused(ErrPasskeyInvalid, errors.New("the passkey did not verify its user with a PIN or biometrics, so the passkey can't be used without a password"))
+		err = refused(ErrPasskeyInvalid, errors.New("the passkey did not ask for a PIN or biometrics, so it can't replace a password"))
 	}
 	return f, proof, err
 }

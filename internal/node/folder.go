@@ -87,7 +87,7 @@ func foreign(e fs.DirEntry) bool {
 func Lock(path string) (*os.File, error) {
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("it cannot be locked (%w). Run this command as the user that owns the folder, or choose another folder", err)
+		return nil, fmt.Errorf("the folder cannot be locked (%w). Run this command as the user that owns the folder, or choose another folder", err)
 	}
 	free, err := lockFile(file)
 	if err == nil && !free {
@@ -103,7 +103,7 @@ func Lock(path string) (*os.File, error) {
 	}
 	if err != nil {
 		file.Close()
-		return nil, fmt.Errorf("it cannot be locked (%w). Run this command as the user that owns the folder, or choose another folder", err)
+		return nil, fmt.Errorf("the folder cannot be locked (%w). Run this command as the user that owns the folder, or choose another folder", err)
 	}
 	return file, nil
 }
@@ -117,7 +117,7 @@ func (f *folder) closeToOthers() {
 	}
 	err = os.Chmod(f.path, 0o700) //nolint:gosec // a folder needs the right to enter it
 	if err != nil && info.Mode().Perm()&0o007 != 0 {
-		f.warnings = append(f.warnings, fmt.Sprintf("the data folder belongs to another user and has the mode %04o, so every user of this machine may enter it. The files in it are private, but you should run chmod o-rwx on the folder", info.Mode().Perm()))
+		f.warnings = append(f.warnings, fmt.Sprintf("the data folder belongs to another user. Its mode is %04o, so every user of this machine can enter the folder. The files in the folder are private, but you should run chmod o-rwx on the folder", info.Mode().Perm()))
 	}
 }
 

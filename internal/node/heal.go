@@ -78,7 +78,7 @@ func startHealing(ctx context.Context, c Config, damage error) (*Node, error) {
 		return nil, fmt.Errorf("%w, and %w", damage, err)
 	}
 	if kept != "" {
-		c.Logger.Error("this node found damaged data, set it aside, and "+remedyText[remedy]+": check its disk", "error", damage, "kept", kept)
+		c.Logger.Error("this node found damaged data and set it aside. "+remedyText[remedy]+". Check this node's disk", "error", damage, "kept", kept)
 	}
 	n, err := startOnce(ctx, c)
 	if IsDamage(err) && kept != "" { // the number of attempts is bounded
@@ -88,9 +88,9 @@ func startHealing(ctx context.Context, c Config, damage error) (*Node, error) {
 }
 
 var remedyText = map[cluster.Remedy]string{
-	cluster.Rejoin:       "copies the data from the other nodes as soon as they have a leader",
-	cluster.RebuildState: "rebuilds its state from its log, with the help of another node if the log is too short",
-	cluster.NewLog:       "continues from its state file, which holds every change",
+	cluster.Rejoin:       "The node will copy the data from the other nodes as soon as those nodes have a leader",
+	cluster.RebuildState: "The node will rebuild the data from its log. If the log lacks entries, another node will help",
+	cluster.NewLog:       "The node will continue with its state file, which contains every change",
 }
 
 // recoveryAdvice tells the operator of a lone node how to get back as much data as possible.
@@ -108,7 +108,7 @@ func recoveryAdvice(c Config) string {
 		return fmt.Sprintf("the log entries %s are missing. Check the disk. Then, to combine your latest backup with the remaining log entries, run %s --with %s%s",
 			found.MissingText(), recoverCommand, file, note)
 	}
-	return fmt.Sprintf("check the disk, then restore your latest backup into an empty data folder with keystone restore %s%s. To restore in the same place, first move %s aside",
+	return fmt.Sprintf("check the disk, then restore your latest backup into an empty data folder with keystone restore %s%s. To reuse the current folder path, first move %s aside",
 		file, note, c.DataDir)
 }
 

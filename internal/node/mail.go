@@ -53,7 +53,7 @@ func (c clusterMailServer) Send(ctx context.Context, m mail.Message) error {
 	settings := c.settings()
 	server := settings.Mail
 	if server.Host == "" {
-		return errors.New("the mail server was removed from the settings")
+		return errors.New("the email cannot be sent, because the settings no longer have a mail server")
 	}
 	password, err := c.keys.MailPassword(ctx, server)
 	if err != nil {

@@ -60,7 +60,7 @@ var samples = []sample{
 		}
 		return 0
 	}},
-	{"keystone_lease_held", "1 if this node has a lease, so that it can answer without asking the leader.", func(f figures) float64 {
+	{"keystone_lease_held", "1 if this node has a lease, which is its permission to answer without asking the leader.", func(f figures) float64 {
 		if f.cluster.HasLease {
 			return 1
 		}

@@ -48,7 +48,7 @@ func (c Config) mayBegin() error {
 	}
 	for _, file := range pendingFiles(c.DataDir) {
 		if _, err := os.Stat(file); err == nil {
-			return fmt.Errorf("a restore into the data folder %s has not succeeded, so this node would start an empty cluster there. "+
+			return fmt.Errorf("a restore into the data folder %s was started but has not succeeded. Starting this node now would create an empty cluster. "+
 				"Restore the backup again. If you do want an empty cluster, remove the file %s instead", c.DataDir, file)
 		}
 	}

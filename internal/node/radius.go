@@ -88,7 +88,7 @@ func (n *Node) disconnectHere(ctx context.Context, r disconnectRequest) (left []
 		left = append(left, api.UnconfirmedDevice{ClientID: u.ClientID, Address: u.Device.String(), Station: u.Station, Reason: u.Reason})
 	}
 	if more := len(all) - len(left); more > 0 {
-		left = append(left, api.UnconfirmedDevice{Reason: fmt.Sprintf("The node %s has more connections whose disconnect is not confirmed (%d more).", n.config.Name, more)})
+		left = append(left, api.UnconfirmedDevice{Reason: fmt.Sprintf("This list is incomplete. Connections on node %s that are also not confirmed as disconnected: %d.", n.config.Name, more)})
 	}
 	return left, nil
 }
@@ -103,7 +103,7 @@ func (n *Node) disconnectDevices(ctx context.Context, user iam.ID, clientID stri
 	defer cancel()
 	left, silent := askAllNodes(ctx, n, disconnectPath, disconnectRequest{user, clientID, index}, n.disconnectHere)
 	if silent > 0 {
-		left = append(left, api.UnconfirmedDevice{Reason: fmt.Sprintf("Nodes that could not be asked to disconnect their devices: %d.", silent)})
+		left = append(left, api.UnconfirmedDevice{Reason: fmt.Sprintf("Keystone could not ask %d of the nodes to disconnect their devices.", silent)})
 	}
 	return left
 }
@@ -163,7 +163,7 @@ var (
 	radiusDroppedDesc       = prometheus.NewDesc("keystone_radius_dropped_total", "RADIUS packets that got no answer, by reason.", []string{"reason"}, nil)
 	radiusDisconnectsDesc   = prometheus.NewDesc("keystone_radius_disconnects_total", "Disconnect-Requests, by whether the device confirmed them.", []string{"result"}, nil)
 	radiusConversationsDesc = prometheus.NewDesc("keystone_radius_conversations", "Sign-ins by EAP that are under way.", nil, nil)
-	radiusSessionsDesc      = prometheus.NewDesc("keystone_radius_sessions", "RADIUS sessions that this node tracks, so that it can end them with a Disconnect-Request.", nil, nil)
+	radiusSessionsDesc      = prometheus.NewDesc("keystone_radius_sessions", "RADIUS sessions that this node remembers and can end with a Disconnect-Request.", nil, nil)
 )
 
 // radiusCollector is the prometheus.Collector of the RADIUS server.

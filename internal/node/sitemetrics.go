@@ -55,7 +55,7 @@ var siteGauges = []siteGauge{
 		func(f siteFigures) float64 { return float64(f.nextDeadline.Unix()) }),
 }
 
-var sitesDesc = prometheus.NewDesc("keystone_sites", "At a center: number of sites by state: new, valid, ending (past half of the feed's lifetime), expired, paused or retired.", []string{"state"}, nil)
+var sitesDesc = prometheus.NewDesc("keystone_sites", "At a center (the main cluster), the number of sites in each state: new, valid, ending (past half of the feed's lifetime), expired, paused or retired.", []string{"state"}, nil)
 
 func oneIf(yes bool) float64 {
 	if yes {

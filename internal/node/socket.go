@@ -72,7 +72,7 @@ func listenPrivately(folder string) (net.Listener, error) {
 	l.(*net.UnixListener).SetUnlinkOnClose(false) // its name may be gone by then; close removes the file
 	if err := os.Chmod(path, 0o600); err != nil {
 		if info, statErr := os.Stat(path); statErr != nil || info.Mode().Perm()&0o022 != 0 { // who may write to it is the operator
-			return nil, errors.Join(fmt.Errorf("it cannot be made private: %w", err), l.Close(), os.Remove(path))
+			return nil, errors.Join(fmt.Errorf("the socket cannot be made private: %w", err), l.Close(), os.Remove(path))
 		}
 	}
 	return l, nil

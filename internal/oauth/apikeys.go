@@ -27,7 +27,7 @@ type KeyRequest struct {
 // CreateAPIKey returns a new key and its secret, which nobody can see again.
 func (s *Service) CreateAPIKey(ctx context.Context, o fsm.Origin, r KeyRequest) (k iam.APIKey, plain string, err error) {
 	if r.Service && r.Application != "" {
-		return k, "", iam.Invalid("application", "is only for API keys that belong to people")
+		return k, "", iam.Invalid("application", "can't be set for a service's API key")
 	}
 	plain = secret.NewAPIKey()
 	digest := secret.DigestOf(plain)

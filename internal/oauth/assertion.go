@@ -54,15 +54,15 @@ func (s *Service) asserts(ctx context.Context, c *iam.Client, text string) (bool
 	wrong := ""
 	switch {
 	case !s.isFor(a, c):
-		wrong = "its aud must be the issuer"
+		wrong = "its aud claim must be Keystone's issuer"
 	case a.NotBefore > ahead || a.IssuedAt > ahead:
-		wrong = "its iat or nbf is in the future"
+		wrong = "its iat or nbf claim is in the future"
 	case endOf(a) <= now:
-		wrong = "it has expired, has no exp, or was signed more than 10 minutes ago"
+		wrong = "it has expired, has no exp claim, or was signed more than 10 minutes ago"
 	case endOf(a) > ahead+maxAssertion.Seconds():
-		wrong = "it has no iat, so its exp must be at most 10 minutes in the future"
+		wrong = "without an iat claim, the exp claim must be at most 10 minutes in the future"
 	case a.ID == "" || len(a.ID) > 1024:
-		wrong = "its jti is missing or too long"
+		wrong = "its jti claim is missing or too long"
 	}
 	if wrong != "" {
 		return false, iam.Errorf(iam.InvalidClient, "The client_assertion is not valid: %s.", wrong)
@@ -119,6 +119,6 @@ func (s *Service) signedBy(ctx context.Context, c *iam.Client, a token.Assertion
 	}
 	return published.verify(s.Now, keySource{
 		name: c.KeysURI, fetch: func() ([]byte, error) { return web.Get(ctx, c.KeysURI) }, parse: token.ParseKeys,
-		refusal: iam.Errorf(iam.InvalidClient, "The keys of the client could not be read from its jwks_uri: an administrator can find the reason in the log."),
+		refusal: iam.Errorf(iam.InvalidClient, "Keystone could not read the client's keys from the client's jwks_uri. An administrator can find the reason in Keystone's log."),
 	}, a.SignedBy)
 }

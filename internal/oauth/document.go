@@ -123,9 +123,9 @@ func fromDocument(uri string, m iam.ClientMetadata, rules iam.RegistrationRules)
 	}
 	switch {
 	case m.ClientID != uri:
-		err = iam.Invalid("client_id", "must be the URL of the document")
+		err = iam.Invalid("client_id", "must equal the URL of the metadata document")
 	case strings.HasPrefix(m.AuthMethod, "client_secret"):
-		err = iam.Invalid("token_endpoint_auth_method", "must be none or private_key_jwt")
+		err = iam.Invalid("token_endpoint_auth_method", "must be \"none\" or \"private_key_jwt\"")
 	default:
 		c, err = m.Client(uri, iam.RegisteredByDocument, rules)
 	}

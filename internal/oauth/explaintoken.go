@@ -98,7 +98,7 @@ func (s *Service) verdictOnFlaw(flaw token.Flaw, claims map[string]any) tokenVer
 	expires, _ := claims["exp"].(float64)
 	settings := s.View.Settings()
 	if epoch, _ := claims["epoch"].(float64); flaw == token.UnknownKey && settings.IsOwnAudience(issuer) && epoch < float64(s.View.Epoch().Number) {
-		return tokenVerdict{string(view.StageEpoch), "The token's claims show that it is outdated. After it was issued, an administrator or a restore revoked all tokens and replaced the signing keys.", remedyReplace}
+		return tokenVerdict{string(view.StageEpoch), "An administrator or a restore from a backup revoked all tokens and replaced the signing keys. This token's claims show that it was issued before that revocation.", remedyReplace}
 	}
 	words := map[token.Flaw][2]string{
 		token.Malformed:      {"This is neither a JWT nor an API key.", "Check that you copied the whole token. A JWT has three parts with dots between them, and is at most 8 KiB long."},
@@ -111,7 +111,7 @@ func (s *Service) verdictOnFlaw(flaw token.Flaw, claims map[string]any) tokenVer
 		token.RetiredKey:     {"The key that signed the token is no longer in use.", remedyReplace},
 		token.WrongSignature: {"The signature doesn't match. The token was changed or cut short, or another server made it.", "Copy the token again, or get a new one."},
 		token.WrongIssuer: {
-			fmt.Sprintf("The token names the issuer %.100q, but this cluster's issuer is now %q.", issuer, cmp.Or(settings.Provider(), settings.Issuer)), remedyReplace,
+			fmt.Sprintf("The token's issuer is %.100q, but this cluster's issuer is now %q.", issuer, cmp.Or(settings.Provider(), settings.Issuer)), remedyReplace,
 		},
 		token.NotYetValid: {"The token's issue time is in the future, according to this node's clock.", "Compare the clocks of the nodes with: keystone doctor"},
 		token.Expired:     {"The token has expired. Its exp is " + dateOf(int64(expires)) + ", and it is now " + dateOf(s.Now().Unix()) + ".", remedyReplace},
@@ -133,7 +133,7 @@ func verdictOnAPIKey(m access.Moment, raw string) tokenVerdict {
 	case access.APIKeyEnded(m, k):
 		return tokenVerdict{string(view.StageToken), "The API key was revoked, because its owner lost access or an access rule became stricter.", createKey}
 	case access.APIKeySuspended(m.State, k):
-		return tokenVerdict{"api_key_suspended", "A restore or a recovery has suspended the API key.", "Review it with: keystone api-key suspended"}
+		return tokenVerdict{"api_key_suspended", "The API key was suspended when the cluster was restored or recovered.", "Review the suspended keys with: keystone api-key suspended"}
 	}
 	claims := &token.Claims{Type: token.TypeAccess, Subject: k.Owner.String(), ClientID: k.ClientID}
 	if k.Service {
@@ -162,11 +162,11 @@ func verdictOnIssuingClient(m access.Moment, c *token.Claims) tokenVerdict {
 		return tokenVerdict{string(access.ClientDisabled), "The client " + c.ClientID + ", to which the token was issued, is disabled or locked down.", "Enable the client, then get a new token."}
 	case client.Fed && access.AdmitByFeed(term, m.Now) != access.Admitted:
 		decision := access.AdmitByFeed(term, m.Now)
-		return tokenVerdict{string(decision), decision.Reason(&client), "Import a newer feed at this site."}
+		return tokenVerdict{string(decision), decision.Reason(&client), "Import a newer feed (the copy of the main cluster's data) at this site."}
 	}
 	return tokenVerdict{
-		string(view.StageClient), "The tokens of the client " + c.ClientID + ", or of an earlier client in a token exchange, were revoked. " +
-			"That happens when a client loses a scope, an audience or a grant type, or is disabled.", remedyReplace,
+		string(view.StageClient), "Keystone revoked the tokens of the client " + c.ClientID + ", or of a client from which this token came by token exchange. " +
+			"Keystone does this when a client is disabled, or loses a scope, an audience or a grant type.", remedyReplace,
 	}
 }
 
@@ -211,16 +211,16 @@ func verdictOnAudience(c *token.Claims, reader *iam.Client) tokenVerdict {
 		remedy = fmt.Sprintf("Add %s to the audiences of the client %s, and get a new token.", wanted, c.ClientID)
 	}
 	return tokenVerdict{
-		string(view.StageAudience), fmt.Sprintf("The token is for %s, but the client %s accepts only tokens for %s.",
+		string(view.StageAudience), fmt.Sprintf("The token's audience is %s, but the client %s requires the audience %s.",
 			strings.Join(c.Audience, " and "), reader.ClientID, strings.Join(accepted, " or ")), remedy,
 	}
 }
 
 func verdictOnRules(m access.Moment, c *token.Claims, reader *iam.Client) tokenVerdict {
-	limited := "The client " + reader.ClientID + " is limited to certain roles or groups, or requires a second factor, so it accepts no "
+	limited := "The client " + reader.ClientID + " is limited to certain roles or groups, or requires a second factor. It therefore accepts no "
 	switch {
 	case c.Type == token.TypeService:
-		return tokenVerdict{"service_not_allowed", limited + "tokens of other services.", "Introspect with a client that has no access rules."}
+		return tokenVerdict{"service_not_allowed", limited + "tokens of other services.", "Introspect the token with a client that requires no role, group or second factor."}
 	case c.APIKey && c.ClientID != "":
 		return tokenVerdict{"other_application", limited + "API key that was created for " + c.ClientID + ".", "Create an API key for " + reader.ClientID + "."}
 	}

@@ -216,7 +216,7 @@ func (s *Service) fillForExchange(m access.Moment, a authorization, c *token.Cla
 		return err
 	}
 	if decision := s.admitDelegated(m.State, subject.User, a.client, source); decision != access.Admitted {
-		return iam.Errorf(iam.InvalidRequest, "The user of the subject_token may not use this client.").Because(iam.Cause(decision))
+		return iam.Errorf(iam.InvalidRequest, "The subject_token belongs to a user who is not allowed to use this client.").Because(iam.Cause(decision))
 	}
 	had := access.Rights{Scope: source.Scope, Audience: source.Audience, Seconds: source.ExpiresAt - c.IssuedAt}
 	rights, err := access.GrantExchange(m, subject, a.client, had, source.Binding == iam.Binding{} || source.Binding == a.bound, a.ask)

@@ -127,7 +127,7 @@ func (s *Service) addKey(ctx context.Context, origin fsm.Origin, key iam.Key, al
 	}
 	stored, known, err := state.Get(s.State, func(r *store.Reader) (iam.Key, bool) { return r.Key(key.ID) })
 	if err == nil && !known {
-		err = iam.Errorf(iam.Conflict, "Another key rotation ran at the same time, and has already replaced the new key.")
+		err = iam.Errorf(iam.Conflict, "Another key rotation ran at the same time, and has already replaced the key from your rotation.")
 	}
 	return stored, res.Index, err
 }
@@ -141,7 +141,7 @@ func (s *Service) WithdrawKey(ctx context.Context, origin fsm.Origin, id string)
 	case !known:
 		return 0, iam.Errorf(iam.NotFound, "There is no such key.")
 	case key.Algorithm == "HS256":
-		return 0, iam.Errorf(iam.Conflict, "This HS256 key can't be withdrawn on its own, because other services share it. "+
+		return 0, iam.Errorf(iam.Conflict, "This HS256 key can't be withdrawn individually, because other services share it. "+
 			"Set a new JWT_SECRET_KEY on every node, and then replace all keys with keystone key rotate --immediately.")
 	}
 	now := s.Now()

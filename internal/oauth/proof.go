@@ -34,20 +34,20 @@ func (s *Service) CheckPossession(p Possession, accessToken string) (thumbprint 
 	}
 	proof, ok := token.ParseProof(p.Proof)
 	if !ok {
-		return "", badProof("it must be a JWT of the type dpop+jwt, signed with %s by the key in its header", strings.Join(token.ForeignAlgorithms, ", "))
+		return "", badProof("it must be a JWT of the type dpop+jwt, signed by the key in its header with one of the algorithms %s", strings.Join(token.ForeignAlgorithms, ", "))
 	}
 	now := s.Now()
 	age := float64(now)/1e6 - proof.IssuedAt // in seconds
 	sum := sha256.Sum256([]byte(accessToken))
 	switch {
 	case proof.ID == "" || len(proof.ID) > 1024:
-		return "", badProof("its jti is missing or too long")
+		return "", badProof("its jti claim is missing or too long")
 	case proof.Method != p.Method || !s.isAt(proof.URL, p.Path):
-		return "", badProof("its htm or htu does not match this request")
+		return "", badProof("its htm or htu claim does not match the method or URL of this request")
 	case age < -aheadOfTime.Seconds() || age > proofAge.Seconds():
-		return "", badProof("its iat is too far from the time of the server")
+		return "", badProof("its iat claim is too far from the server's current time")
 	case accessToken != "" && proof.TokenHash != base64.RawURLEncoding.EncodeToString(sum[:]):
-		return "", badProof("its ath does not match the access token")
+		return "", badProof("its ath claim does not match the access token")
 	}
 	first, err := s.Login.Limiter.Once(onceKey("dpop", proof.KeyThumbprint, proof.ID), iam.Time(proof.IssuedAt*1e6), now.Add(proofAge+2*aheadOfTime))
 	if err == nil && !first {

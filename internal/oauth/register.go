@@ -89,7 +89,7 @@ func (s *Service) Registered(ctx context.Context, clientID, manageToken string) 
 func (s *Service) UpdateRegistration(ctx context.Context, origin fsm.Origin, old *iam.Client, m iam.ClientMetadata) (iam.Client, uint64, error) {
 	next, err := m.Client(old.ClientID, old.Registrant, s.View.Settings().ClientRules)
 	if err == nil && next.AuthMethod() != old.AuthMethod() {
-		err = iam.Invalid("token_endpoint_auth_method", "cannot be changed: register again")
+		err = iam.Invalid("token_endpoint_auth_method", "cannot be changed: register a new client instead")
 	}
 	if err != nil {
 		return next, 0, metadataRefusal(err)

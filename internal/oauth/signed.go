@@ -52,13 +52,13 @@ func (s *Service) RequestObject(ctx context.Context, c *iam.Client, text string)
 	case !signed:
 		return nil, wrong("it is not signed with any of the client's keys")
 	case a.Issuer != c.ClientID || claims["client_id"] != nil && claims["client_id"] != c.ClientID:
-		return nil, wrong("its claims iss and client_id must both be the ID of this client")
+		return nil, wrong("its iss and client_id claims must both be the ID of this client")
 	case issuer == "" || !slices.Contains(a.Audience, issuer):
-		return nil, wrong("its aud must include the issuer")
+		return nil, wrong("its aud claim must include Keystone's issuer")
 	case a.ExpiresAt <= now || a.NotBefore > now+aheadOfTime.Seconds():
 		return nil, wrong("it has expired, or is not valid yet")
 	case a.NotBefore < now-maxObject.Seconds() || a.ExpiresAt > a.NotBefore+maxObject.Seconds():
-		return nil, wrong("it needs nbf and exp, and they must be at most an hour apart")
+		return nil, wrong("it must have nbf and exp claims that are at most an hour apart")
 	case claims["request"] != nil || claims["request_uri"] != nil:
 		return nil, wrong("it must not contain another request")
 	}

@@ -53,7 +53,7 @@ func (s *Service) settleSuspendedKeys(ctx context.Context, o fsm.Origin, by iam.
 
 func (s *Service) chooseSuspendedKeys(ctx context.Context, choice KeyChoice) (chosen []iam.ID, err error) {
 	if choice.All == (len(choice.IDs) > 0) {
-		return nil, iam.Invalid("ids", "must name at least one key, or be left out if the field \"all\" is true")
+		return nil, iam.Invalid("ids", "must list at least one key. To choose all keys, leave this field out and set \"all\" to true")
 	}
 	if err := s.State.CatchUp(ctx); err != nil {
 		return nil, err

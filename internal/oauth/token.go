@@ -141,7 +141,7 @@ func checkClientLimits(client *iam.Client, grant string, from netip.Addr) error 
 	case !client.AllowsAddress(from):
 		return errClientAddress()
 	case !client.AllowsGrant(grant):
-		return iam.Errorf(iam.UnauthorizedClient, "The client may not use this grant type: add the grant type to the client's grant_types.")
+		return iam.Errorf(iam.UnauthorizedClient, "The client is not allowed to use this grant type. To allow it, add it to the client's grant_types.")
 	}
 	return nil
 }

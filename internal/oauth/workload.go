@@ -42,13 +42,13 @@ func (s *Service) provesWorkload(ctx context.Context, c *iam.Client, text string
 	case provider == "":
 		return refuse(iam.CauseWorkloadAudience, "Keystone has no public URL to use as the token's audience. Set KEYSTONE_PUBLIC_URL.")
 	case len(a.Audience) == 0 || slices.ContainsFunc(a.Audience, isOther):
-		return refuse(iam.CauseWorkloadAudience, "its only audience must be %s.", provider)
+		return refuse(iam.CauseWorkloadAudience, "its audience must be %s and nothing else.", provider)
 	case a.ExpiresAt <= float64(now):
-		return refuse(iam.CauseWorkloadTime, "it has expired or has no exp. The workload must read a fresh token from its token file.")
+		return refuse(iam.CauseWorkloadTime, "it has expired or has no exp claim. The workload must read a fresh token from its token file.")
 	case a.NotBefore > ahead || a.IssuedAt > ahead:
-		return refuse(iam.CauseWorkloadTime, "its iat or nbf is in the future. Compare the clocks of the platform and of Keystone.")
+		return refuse(iam.CauseWorkloadTime, "its iat or nbf claim is in the future. Compare the clocks of the platform and of Keystone.")
 	case a.Subject != w.Subject:
-		return refuse(iam.CauseWorkloadSubject, "its sub is not the subject that this client trusts.")
+		return refuse(iam.CauseWorkloadSubject, "its sub claim is not the subject that this client trusts.")
 	}
 	if claim := w.UnmetCondition(a.ComparableClaims()); claim != "" {
 		return refuse(iam.CauseWorkloadClaim, "its claim %s doesn't have the value that this client requires.", claim)
@@ -94,7 +94,7 @@ func (s *Service) fetchPlatformKeys(ctx context.Context, c *iam.Client) ([]byte,
 	case json.Unmarshal(text, &found) != nil:
 		return nil, errors.New("the issuer's discovery document is not JSON")
 	case found.Issuer != w.Issuer:
-		return nil, fmt.Errorf("the discovery document names another issuer: %.200q", found.Issuer)
+		return nil, fmt.Errorf("the discovery document is for another issuer: %.200q", found.Issuer)
 	case !strings.HasPrefix(found.KeysURI, "https://"):
 		return nil, errors.New("the discovery document has no jwks_uri that begins with https://")
 	}

@@ -151,9 +151,9 @@ func requestTunnel(conn net.Conn, user *url.Userinfo, address string) error {
 	case err != nil:
 		return errors.New("it does not respond like a proxy")
 	case answer.StatusCode == http.StatusProxyAuthRequired, answer.StatusCode == http.StatusUnauthorized: // tinyproxy says the second
-		return errors.New("it requires a valid username and password: check them in HTTPS_PROXY")
+		return errors.New("it requires a valid username and password. Check the credentials in HTTPS_PROXY")
 	case answer.StatusCode/100 != 2:
-		return fmt.Errorf("it answered with status %d: allow the destination there, or add it to NO_PROXY", answer.StatusCode)
+		return fmt.Errorf("it answered with status %d. Allow the destination in the proxy, or add the destination to NO_PROXY", answer.StatusCode)
 	}
 	return nil
 }

@@ -95,8 +95,8 @@ func TestThroughProxy(t *testing.T) {
 	}{
 		{"p%2F1", "https://example.com/a", "tunneled", 1},
 		{"p%2F1", "http://example.com/a", "forwarded http://example.com/a", 1},
-		{"p%2F1", "https://other.example/a", "status 403: allow the destination there", 1},
-		{"hunter2", "https://example.com/a", "check them in HTTPS_PROXY", 1},
+		{"p%2F1", "https://other.example/a", "status 403. Allow the destination in the proxy", 1},
+		{"hunter2", "https://example.com/a", "Check the credentials in HTTPS_PROXY", 1},
 		{"hunter2", "http://example.com/a", "check them in HTTP_PROXY", 1},
 		{"p%2F1", "https://sneaky.example/a", "on this machine", 0},
 		{"p%2F1", "http://sneaky.example/a", "on this machine", 0},

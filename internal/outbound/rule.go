@@ -38,7 +38,7 @@ func ParseRule(text string) (Rule, error) {
 		return r, nil
 	}
 	if !hostForm.MatchString(r.host) {
-		return Rule{}, errors.New("it is neither a host name nor an IP address nor a network")
+		return Rule{}, errors.New("it is not a host name, an IP address or a network")
 	}
 	return r, nil
 }

@@ -148,7 +148,7 @@ func (p *plan) readNodes(nodes []string) error {
 		}
 	}
 	if len(p.Nodes) == 0 {
-		return iam.Invalid("node", "is needed: the addresses of the nodes are not known")
+		return iam.Invalid("node", "is needed, because Keystone does not know the addresses of the nodes")
 	}
 	return nil
 }
@@ -219,7 +219,7 @@ func (p *plan) readUpstreams(entries []string) error {
 			return iam.Invalid("upstream", "must be an address without a path, such as %s or app.example.com=%s", defaultUpstream, defaultUpstream)
 		}
 		if !slices.ContainsFunc(p.Sites, func(s *site) bool { return slices.Contains(s.names(), name) }) {
-			return iam.Invalid("upstream", "must refer to a website of one of the clients. Identify the website by its client_id, its host, or its host and path")
+			return iam.Invalid("upstream", "does not match any client's website. Identify the website by client_id, by host, or by host and path")
 		}
 		byName[name] = upstream
 	}

@@ -21,14 +21,14 @@ var FileNames = map[string]string{"nginx": "nginx.conf", "caddy": "Caddyfile", "
 func Write(o api.ProxyOptions, publicURL string, clients []iam.Client) (api.ProxyConfig, error) {
 	name, known := FileNames[o.Proxy]
 	if !known {
-		return api.ProxyConfig{}, iam.Invalid("proxy", "must be nginx, caddy, traefik or envoy")
+		return api.ProxyConfig{}, iam.Invalid("proxy", "must be \"nginx\", \"caddy\", \"traefik\" or \"envoy\"")
 	}
 	p, err := newPlan(o, publicURL, clients)
 	if err != nil {
 		return api.ProxyConfig{}, err
 	}
 	if o.Proxy == "envoy" && (p.NodesTLS() || slices.ContainsFunc(p.Sites, func(s *site) bool { return s.Upstream.TLS() })) {
-		return api.ProxyConfig{}, iam.Invalid("proxy", "must be nginx, caddy or traefik if nodes or websites are reached over TLS")
+		return api.ProxyConfig{}, iam.Invalid("proxy", "must be \"nginx\", \"caddy\" or \"traefik\" if the proxy connects to nodes or websites over TLS")
 	}
 	w := newWriter(p)
 	map[string]func(){"nginx": w.nginx, "caddy": w.caddy, "traefik": w.traefik, "envoy": w.envoy}[o.Proxy]()

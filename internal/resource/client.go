@@ -73,7 +73,7 @@ func (s *Service) checkIdentity(old, next iam.Client, spec api.ClientSpec) error
 	case spec.ClientID != "" && next.ClientID != spec.ClientID:
 		return iam.Invalid("client_id", "must be left out, or match the entityID in the SAML metadata")
 	case iam.Fold(next.ClientID) == iam.Fold(s.View.Issuer()):
-		return iam.Invalid("client_id", "must not be the same as the issuer, because Keystone uses the issuer as the client_id for sign-ins without a client")
+		return iam.Invalid("client_id", "must not be the same as the issuer, because Keystone reserves that client_id for sign-ins that involve no client")
 	}
 	return next.CheckNewID()
 }
@@ -205,10 +205,10 @@ func (s *Service) RotateSecret(ctx context.Context, e Edit, clientID, own string
 	var text string
 	res, err := s.editClient(ctx, e, clientID, access.RotateSecret, func(old iam.Client) (fsm.Command, error) {
 		if old.Workload != nil {
-			return nil, iam.Errorf(iam.Conflict, "The client has a workload identity, so it uses no secret. To give it a secret, remove the workload first.")
+			return nil, iam.Errorf(iam.Conflict, "The client has a workload identity, so it uses no secret. To give the client a secret, first remove the workload identity.")
 		}
 		if method := old.AuthMethod(); method != iam.AuthBasic && method != iam.AuthNone {
-			return nil, iam.Errorf(iam.Conflict, "The client authenticates by %s and has no secret: change its keys or certificates instead.", method)
+			return nil, iam.Errorf(iam.Conflict, "The client has no secret, because its authentication method is %s. Change the client's keys or certificates instead.", method)
 		}
 		text = cmp.Or(own, secret.NewForProtocol(old.Protocol))
 		return s.rotationTo(ctx, old, text, grace)

@@ -71,7 +71,7 @@ func (s *Service) groupsOf(texts []string) (groups []iam.DirectoryGroup, err err
 			name, dn, _ := strings.Cut(text, "=")
 			role, known := RoleByKey(in, strings.TrimSpace(name))
 			if !known || !strings.Contains(dn, "=") {
-				return iam.Invalid("group_roles", "must each have the form ROLE=GROUP_DN with an existing role, such as editor=cn=editors,dc=example,dc=org")
+				return iam.Invalid("group_roles", "must each have the form ROLE=GROUP_DN, such as editor=cn=editors,dc=example,dc=org. The role must exist")
 			}
 			groups = append(groups, iam.DirectoryGroup{DN: strings.TrimSpace(dn), Role: role.ID})
 		}

@@ -58,7 +58,7 @@ func (s *Service) planRole(ctx context.Context, by iam.Permissions, old iam.Role
 	return p, cmp.Or(err, by.MayGive(iam.Without(scopes.names, scopes.was)), cmd.Validate())
 }
 
-var shadowsGroup = iam.Need{Scope: iam.ScopeAdminRoles, Why: "changes the name that applications get for the group"}
+var shadowsGroup = iam.Need{Scope: iam.ScopeAdminRoles, Why: "changes the group name that applications receive"}
 
 func (s *Service) groupNamed(name string) (iam.Group, bool) {
 	g, exists, _ := state.Get(s.State, func(r *store.Reader) (iam.Group, bool) { return r.GroupByName(name) }) // fails only when the node stops
@@ -69,9 +69,9 @@ func (s *Service) groupNamed(name string) (iam.Group, bool) {
 func permitForHolders(by iam.Permissions, old, next iam.Role, scopes scopeList) error {
 	switch {
 	case next.Name != old.Name && !by.Grants(iam.ScopeAdminUsers):
-		return iam.Errorf(iam.Forbidden, "Renaming a role affects everybody who has it, so it needs both %s and %s.", iam.ScopeAdminRoles, iam.ScopeAdminUsers)
+		return iam.Errorf(iam.Forbidden, "Renaming a role affects everybody with that role, so you need both %s and %s.", iam.ScopeAdminRoles, iam.ScopeAdminUsers)
 	case old.Protected && !next.Protected && !by.Grants(iam.ScopeAdminUsers):
-		return iam.Errorf(iam.Forbidden, "If the role %s is no longer protected, the help desk can reset the sign-in of everybody with that role. This change therefore needs both %s and %s.", old.Name, iam.ScopeAdminRoles, iam.ScopeAdminUsers)
+		return iam.Errorf(iam.Forbidden, "Removing the protection from the role %s would let the help desk reset the sign-in of everybody with that role. This change therefore needs both %s and %s.", old.Name, iam.ScopeAdminRoles, iam.ScopeAdminUsers)
 	case slices.ContainsFunc(iam.Without(scopes.names, scopes.was), iam.Administers) && !by.Grants(iam.ScopeAdminRoles):
 		return iam.Errorf(iam.InsufficientScope, "Adding administrative scopes to a role needs %s.", iam.ScopeAdminRoles)
 	case next.Name != old.Name || old.SecondFactor && !next.SecondFactor || next.DirectoryName != old.DirectoryName || next.ExternalID != old.ExternalID:

@@ -65,7 +65,7 @@ func (s *Service) mergeWorkload(ctx context.Context, c *iam.Client, spec api.Pat
 	source := c.Workload.KeySource()
 	if spec.Value.BearerToken == nil {
 		if len(old.WorkloadBearer) > 0 && source != "" && source != old.Workload.KeySource() {
-			return "", iam.Invalid(field, "must be sent again if you change issuer, jwks_uri or ca; send an empty value to remove it")
+			return "", iam.Invalid(field, "must be sent again if you change \"issuer\", \"jwks_uri\" or \"ca\". To remove the bearer token, send an empty value")
 		}
 		if source != "" {
 			c.WorkloadBearer = old.WorkloadBearer

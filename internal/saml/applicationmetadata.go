@@ -29,7 +29,7 @@ func ReadMetadata(document []byte) (a Application, err error) {
 		return a, refusal("This is not the metadata of an application: it has no EntityDescriptor with an SPSSODescriptor for SAML 2.0.")
 	}
 	if a.ACS, a.SAML.Indexes = consumers(role); len(a.ACS) == 0 {
-		return a, refusal("The metadata names no AssertionConsumerService with the binding HTTP-POST.")
+		return a, refusal("The metadata has no AssertionConsumerService with the binding HTTP-POST.")
 	}
 	a.ValidUntil = validUntil(role)
 	a.SAML.LogoutURI, a.SAML.LogoutResponseURI, a.SAML.LogoutByForm = service(role, "SingleLogoutService")

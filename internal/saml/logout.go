@@ -51,7 +51,7 @@ func (v Service) ReadLogout(m *Message, p Provider, now iam.Time) (r LogoutReque
 		return r, refusal("The identity provider sent a logout request that is meant for another address: its Destination is not Keystone's single logout service.")
 	}
 	if r, err = m.LogoutRequest(now); err == nil && r.Subject.NameID == "" {
-		err = refusal("The logout request of the identity provider has no NameID, or an encrypted one, which is not supported.")
+		err = refusal("The NameID in the identity provider's logout request is missing or encrypted. Keystone needs an unencrypted NameID.")
 	}
 	return r, err
 }

@@ -31,7 +31,7 @@ func ReadProvider(text []byte) (p Provider, err error) {
 	case p.EntityID == "":
 		err = refusal("The metadata does not name the identity provider: the entityID is missing.")
 	case p.SignOn == "":
-		err = refusal("The metadata names no SingleSignOnService with the binding HTTP-Redirect or HTTP-POST.")
+		err = refusal("The metadata has no SingleSignOnService with the binding HTTP-Redirect or HTTP-POST.")
 	case len(p.Certificates) == 0:
 		err = refusal("The metadata has no certificate for signatures.")
 	}

@@ -14,8 +14,8 @@ func (s *Service) Config() map[string]any {
 		"bulk":   object{"supported": false, "maxOperations": 0, "maxPayloadSize": 0},
 		"filter": object{"supported": true, "maxResults": MaxPage}, "changePassword": off, "sort": off, "etag": object{"supported": true},
 		"authenticationSchemes": []object{
-			{"type": "oauthbearertoken", "name": "OAuth Bearer Token", "description": "An access token that holds the scope " + iam.ScopeAdminUsers + ".", "primary": true},
-			{"type": "httpbasic", "name": "HTTP Basic", "description": "The client_id and the secret of a client that holds this scope."},
+			{"type": "oauthbearertoken", "name": "OAuth Bearer Token", "description": "An access token that has the scope " + iam.ScopeAdminUsers + ".", "primary": true},
+			{"type": "httpbasic", "name": "HTTP Basic", "description": "The client_id and the secret of a client that has the scope " + iam.ScopeAdminUsers + "."},
 		},
 		"meta": object{"resourceType": "ServiceProviderConfig", "location": s.Login.Settings().URL + Path + "/ServiceProviderConfig"},
 	}

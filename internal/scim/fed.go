@@ -11,7 +11,7 @@ import (
 // take for a duplicate, and only after other members of the same request were changed. So it is refused here first.
 
 func errFed(what string, id iam.ID) error {
-	return refuse(mutability, "The %s %s comes from the center of this site: change it there.", what, id)
+	return refuse(mutability, "The %s %s is read-only at this site, because it comes from the center (the main cluster). Make the change at the center.", what, id)
 }
 
 func (s *Service) checkLocalUser(id iam.ID) error {

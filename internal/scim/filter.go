@@ -74,7 +74,7 @@ func (t *resourceType) check(of []attribute, expr filter.Expression, terms *int)
 			return nil
 		}
 		if !known || !a.multi {
-			return refuse(invalidFilter, "The filter names an attribute that does not exist.")
+			return refuse(invalidFilter, "The filter refers to an attribute that does not exist.")
 		}
 		return t.check(a.sub, e.ValueFilter, terms)
 	case *filter.AttributeExpression:
@@ -83,7 +83,7 @@ func (t *resourceType) check(of []attribute, expr filter.Expression, terms *int)
 			return nil
 		}
 		if !ok && !(a.name != "" && e.Operator == filter.PR) { // whether there is a complex value can be asked
-			return refuse(invalidFilter, "The filter names an attribute that does not exist.")
+			return refuse(invalidFilter, "The filter refers to an attribute that does not exist.")
 		}
 		if e.CompareValue == nil {
 			return nil

@@ -303,10 +303,10 @@ func (m *membership) apply(c change) error {
 	case err != nil:
 		return err
 	case c.part != "" || c.which != nil && c.op != "remove":
-		return refuse(invalidPath, "Members can be added and removed, but not changed.")
+		return refuse(invalidPath, "You can add or remove a group's members, but you can't edit a member entry.")
 	case c.which != nil:
 		if ids = membersIn(&test{of: c.attr.sub, expr: c.which}); !onlyIDs(c.which) {
-			return refuse(invalidPath, "A path can only select members by their value: members[value eq \"…\"].")
+			return refuse(invalidPath, "A path must select members by the attribute \"value\", as in members[value eq \"…\"].")
 		}
 	case c.op == "replace", c.op == "remove" && c.value == nil:
 		return m.replace(ids)
@@ -387,7 +387,7 @@ func (s *Service) DeleteGroup(ctx context.Context, c Caller, ref string) (uint64
 	}
 	seeded := []string{iam.RoleAdmin, iam.RoleUser, iam.RoleService, s.Login.Settings().DefaultRole}
 	if !e.provisioned || e.role != nil && slices.Contains(seeded, e.role.Name) {
-		return 0, iam.Errorf(iam.Forbidden, "This group was not created by a directory, so a directory cannot delete it.")
+		return 0, iam.Errorf(iam.Forbidden, "This group was not created through SCIM, so it cannot be deleted through SCIM.")
 	}
 	m := membership{store: s.State.Store, of: e}
 	if err := m.replace(nil); err != nil {

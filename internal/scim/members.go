@@ -53,7 +53,7 @@ func (s *Service) sortMembers(ctx context.Context, e entry, add, remove []iam.ID
 		join, leave = membersOf(r, add), membersOf(r, remove)
 		for _, id := range join.people {
 			if _, exists := r.User(id); !exists {
-				return refuse(invalidValue, "A member is neither a user nor a group. A role cannot be a member.")
+				return refuse(invalidValue, "One of the members in the request is neither a user nor a group. Roles cannot be members.")
 			}
 		}
 		if e.role != nil && len(join.groups) > 0 {

@@ -38,7 +38,7 @@ func readPatch(body []byte) ([]operation, error) {
 		op := &patch.Operations[i]
 		op.Op = strings.ToLower(op.Op)
 		if !slices.Contains([]string{"add", "replace", "remove"}, op.Op) {
-			return nil, refuse(invalidSyntax, "The op of an operation must be add, replace or remove.")
+			return nil, refuse(invalidSyntax, "The field \"op\" of each operation must be \"add\", \"replace\" or \"remove\".")
 		}
 		if op.Op == "remove" && op.Path == "" {
 			return nil, refuse("noTarget", "An operation that removes something needs a path.")
@@ -108,7 +108,7 @@ func (t *resourceType) steps(op operation) (object, error) {
 	for path := range steps {
 		name := strings.ToLower(t.local(path))
 		if seen[name] {
-			return nil, refuse(invalidSyntax, "An operation names the same attribute twice.")
+			return nil, refuse(invalidSyntax, "An operation contains the same attribute twice.")
 		}
 		seen[name] = true
 	}
@@ -246,7 +246,7 @@ func (c change) applyToSome(o object, list []object, value any) error {
 	if c.part == "" {
 		sent := value.([]object)
 		if len(sent) != 1 {
-			return refuse(invalidValue, "The path selects individual entries of the list %s, so the operation's value must be one object.", c.attr.name)
+			return refuse(invalidValue, "The path selects individual entries of the list %s, so the operation's value must be a single object.", c.attr.name)
 		}
 		value = sent[0]
 	}

@@ -238,7 +238,7 @@ func (s *Service) changeUser(ctx context.Context, c Caller, ref string, change f
 			return Resource{}, errFed("account", id)
 		}
 		if !isVouched(was) {
-			return Resource{}, iam.Errorf(iam.Conflict, "The email address of this account is not verified, so the account may belong to somebody else. Check who owns the account. Then either delete it, or run keystone user update with --verified.")
+			return Resource{}, iam.Errorf(iam.Conflict, "The email address of this account is not verified, so the account may belong to somebody else. Check who owns the account. Then either delete the account, or run keystone user update with --verified.")
 		}
 		now, err := s.userResource(was, 0)
 		if err != nil {

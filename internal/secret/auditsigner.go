@@ -64,5 +64,5 @@ func (n *AuditSigner) Check(c iam.AuditCheckpoint) error {
 		}
 		return errors.New("its signature is not valid")
 	}
-	return fmt.Errorf("it is signed with the key %x, which does not belong to this cluster secret. If the secret was rotated, set KEYSTONE_SECRET_PREVIOUS to the earlier secret", c.Key)
+	return fmt.Errorf("it is signed with the key %x, which was not derived from the current cluster secret. If the secret was rotated, set KEYSTONE_SECRET_PREVIOUS to the earlier secret", c.Key)
 }

@@ -191,7 +191,7 @@ func (h *helper) derive(hash string, bytes int, password string) ([]byte, error)
 		return nil, err
 	}
 	if len(done.Sum) != bytes {
-		return nil, errors.New("it answered with a hash of another length")
+		return nil, errors.New("the returned hash has the wrong length")
 	}
 	return done.Sum, nil
 }

@@ -41,8 +41,8 @@ func clientSettings() []Setting {
 			"comma-separated scope names, such as notes:read,notes:write", func(r *iam.RegistrationRules) *string { return &r.Scopes }),
 		{
 			Name: "KEYSTONE_ASSERTION_AUDIENCE", Default: "issuer",
-			Doc: "audience (aud) that client assertions (private_key_jwt) must have: issuer = Keystone accepts only its issuer; " +
-				"endpoint = Keystone also accepts the URL of the token endpoint, which older libraries send. Clients that are required to use PAR or DPoP must always send the issuer",
+			Doc: "audience (aud) that client assertions (private_key_jwt) must have. With \"issuer\", Keystone accepts only its issuer. " +
+				"With \"endpoint\", Keystone also accepts the URL of the token endpoint, which older libraries send. Clients that are required to use PAR or DPoP must always send the issuer",
 			Want: "issuer or endpoint",
 			set: func(s *iam.Settings, v string) error {
 				s.EndpointAssertions = v == "endpoint"
@@ -57,8 +57,8 @@ func clientSettings() []Setting {
 		},
 		{
 			Name: "KEYSTONE_OAUTH_ISSUER", Default: "public_url",
-			Doc: "which value is used as the OAuth issuer: public_url or jwt_issuer. This issuer appears in /.well-known/oauth-authorization-server. " +
-				"It also appears in the tokens that /oauth2/token issues for the client_credentials and password grants. In clusters that were upgraded from 0.1.0, the value is jwt_issuer. OpenID Connect always uses the public URL",
+			Doc: "source of the OAuth issuer: \"public_url\" or \"jwt_issuer\". This issuer appears in /.well-known/oauth-authorization-server. " +
+				"It also appears in the tokens that /oauth2/token issues for the client_credentials and password grants. In clusters that were upgraded from 0.1.0, this setting is \"jwt_issuer\". OpenID Connect always uses the public URL",
 			Want: "public_url or jwt_issuer",
 			set: func(s *iam.Settings, v string) error {
 				s.KeepIssuer = v == "jwt_issuer"

@@ -78,7 +78,7 @@ func Change(was iam.Settings, values map[string]*string) (now iam.Settings, chan
 		_, twice := byName[row.Name]
 		switch {
 		case !known:
-			refusal.Fields = append(refusal.Fields, iam.FieldError{Field: name, Message: "is not a setting that the nodes of a cluster share"})
+			refusal.Fields = append(refusal.Fields, iam.FieldError{Field: name, Message: "is not a cluster-wide setting"})
 		case twice:
 			refusal.Fields = append(refusal.Fields, iam.FieldError{Field: name, Message: "is there twice"})
 		default:

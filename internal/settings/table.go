@@ -18,13 +18,13 @@ import (
 var table = append([]Setting{
 	{
 		Name: "KEYSTONE_PUBLIC_URL", Doc: "URL at which browsers and services reach the cluster. If JWT_ISSUER is not set, this URL is also the issuer of the tokens",
-		Want: "a URL such as https://auth.example.com or https://example.com/auth, whose path does not begin with one of Keystone's own paths, such as /api or /login",
+		Want: "a URL such as https://auth.example.com or https://example.com/auth (the path must not begin with one of Keystone's own paths, such as /api or /login)",
 		set:  publicURL,
 		get:  func(s *iam.Settings) string { return s.URL },
 	},
 	internalURLs(),
 	{
-		Name: issuerName, Doc: "issuer (iss) of the tokens. If a client has no audiences configured, this value is also the audience of its tokens (default: KEYSTONE_PUBLIC_URL, or " + PlainIssuer + ")",
+		Name: issuerName, Doc: "issuer (iss) of the tokens. For a client with no configured audiences, the issuer is also the tokens' audience (default: KEYSTONE_PUBLIC_URL, or " + PlainIssuer + ")",
 		Want: "1 to 255 characters without spaces and line breaks, such as https://auth.example.com or keystone-auth",
 		set:  issuer,
 		get:  func(s *iam.Settings) string { return s.Issuer },

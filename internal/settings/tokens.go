@@ -14,7 +14,7 @@ import (
 func tokenFormat() Setting {
 	return Setting{
 		Name: "KEYSTONE_TOKEN_FORMAT", Default: iam.FormatAccessToken,
-		Doc:  "type in the header of access tokens: at+jwt (RFC 9068), or jwt for libraries that reject at+jwt, such as Spring Security. Each client can override this setting",
+		Doc:  "type in the header of access tokens: \"at+jwt\" (RFC 9068) or \"jwt\". Use \"jwt\" for libraries that reject \"at+jwt\", such as Spring Security. Each client can override this setting",
 		Want: "one of " + strings.Join(iam.TokenFormats, ", "),
 		set: func(s *iam.Settings, v string) error {
 			s.TokenFormat = v

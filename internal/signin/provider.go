@@ -74,7 +74,7 @@ func (s *Service) Leave(ctx context.Context, p iam.Provider, a Away, visit strin
 	a.Provider, a.Trip = p.ID, s.Federation.NewTrip(fresh)
 	state = s.Web.Seal(awayPurpose, store.Encode(a), []byte(visit), s.Now())
 	if p.Kind == iam.ProviderSAML && len(state) > maxKept {
-		return to, "", errors.New("the request of the application is too long for a login by SAML")
+		return to, "", errors.New("the application's request is too long for a sign-in through a SAML provider")
 	}
 	to, err = s.Federation.Depart(ctx, p, a.Trip, s.Callback(p), state)
 	return to, state, err

@@ -225,9 +225,9 @@ func (r *Request) readResponse(client *iam.Client, p url.Values) error {
 	case p.Get("request_uri") != "":
 		return iam.Errorf(requestURINotSupported, "The parameter request_uri is not supported: send the parameters directly.")
 	case p.Get("response_type") == "":
-		return invalid("The parameter response_type is missing: it must be code.")
+		return invalid("The parameter response_type is missing: it must be \"code\".")
 	case p.Get("response_type") != "code":
-		return iam.Errorf(iam.UnsupportedResponseType, "The response_type must be code.")
+		return iam.Errorf(iam.UnsupportedResponseType, "The response_type must be \"code\".")
 	case mode != "" && !slices.Contains(ResponseModes, mode):
 		return invalid("The response_mode must be one of " + strings.Join(ResponseModes, ", ") + ".")
 	case !client.AllowsGrant(iam.GrantAuthorizationCode):

@@ -173,7 +173,7 @@ func (s *Service) samlClient(ctx context.Context, m *saml.Message) (*iam.Client,
 	signature, err := m.Verify(client.SAML.Certificates)
 	switch {
 	case client.SAML.SignedRequests && signature == saml.Weak:
-		err = invalid("The application signs its SAML requests with SHA-1, which is not secure. Set it to RSA-SHA256: in node-saml and passport-saml that is signatureAlgorithm: \"sha256\".")
+		err = invalid("The application signs its SAML requests with SHA-1, which is not secure. Set the application to RSA-SHA256. In node-saml and passport-saml, use signatureAlgorithm: \"sha256\".")
 	case client.SAML.SignedRequests && err == nil && signature != saml.Signed:
 		err = invalid("The SAML request is not signed, but this application is required to sign its requests.")
 	case signature == saml.Signed: // anybody can write the Destination of others

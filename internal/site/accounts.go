@@ -212,7 +212,7 @@ func AccessAtSites(r *store.Reader, c *iam.Client) (users []api.SiteAccessUser) 
 
 // DisableAccount has a site's feeds disable one of its local accounts, named by id or username. With lift they stop doing so.
 func (c *Center) DisableAccount(ctx context.Context, by iam.Permissions, o fsm.Origin, siteRef, account string, lift bool) error {
-	if err := iam.OpensAccounts.Check(by, "Disabling a site's local account, or letting the site enable it again,"); err != nil {
+	if err := iam.OpensAccounts.Check(by, "Disabling a site's local account (or letting the site enable the account again)"); err != nil {
 		return err
 	}
 	cmd := &fsm.DisableSiteAccount{Lift: lift}

@@ -91,7 +91,7 @@ func (f *Fleet) disabledClients(s iam.Site) map[string]string {
 		if _, problem := c.AtSite(s); problem != "" {
 			reasons[c.ClientID] = problem
 		} else if text := restrictionOf(clientRow(*c)); text != "" && f.isOlder(s) {
-			reasons[c.ClientID] = "it has " + text + ", which the site's release cannot enforce"
+			reasons[c.ClientID] = "it has " + text + ", which the site's Keystone version cannot enforce"
 		}
 	}
 	return reasons
@@ -118,8 +118,8 @@ func (f *Fleet) warnings(s iam.Site) []string {
 	}
 	if f.isOlder(s) {
 		all = append(all, "The site has not reported that it runs release 0.4.0 or later. "+
-			"Until the site is upgraded, it gets the password rules from the center, but keeps its other security settings. "+
-			"The site also gets no administrators from the center and accepts no extension codes. It ignores memberships that end before the user's account expires.")
+			"Until the site is upgraded, it gets the password rules from the center, but keeps its own values for all other security settings. "+
+			"The site also gets no administrators from the center and accepts no extension codes. The site ignores any membership that ends before the user's account expires.")
 	}
 	disabled := f.disabledClients(s)
 	for _, name := range slices.Sorted(maps.Keys(disabled)) {

@@ -151,7 +151,7 @@ func (c *Center) RotateKey(ctx context.Context, by iam.Permissions, o fsm.Origin
 	}
 	source, exists, err := c.feedSource(ctx)
 	if err == nil && !exists {
-		err = iam.Errorf(iam.Conflict, "This cluster has no sites, so it has no key for signing feeds.")
+		err = iam.Errorf(iam.Conflict, "This cluster has no sites, so it has no key for signing feeds (the data that is sent to sites).")
 	}
 	if err == nil {
 		source, err = c.replaceFeedKey(ctx, o, source)

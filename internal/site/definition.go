@@ -107,7 +107,7 @@ func bindSelection(r *store.Reader, s *iam.SiteSelection, spec api.SiteSpec) err
 	*s = withoutDeleted(r, *s)
 	for _, id := range s.Clients {
 		if c, _ := r.Client(id); c.Registrant != "" {
-			return iam.Invalid("clients", "must be created by an administrator. A site trusts each client's configuration, and a self-registered client can change its own configuration")
+			return iam.Invalid("clients", "must not include self-registered clients. Such clients can change their own configuration, and the site would trust that configuration")
 		}
 	}
 	return nil
@@ -144,7 +144,7 @@ func parseSecurity(r *store.Reader, texts map[string]string) (iam.SecuritySettin
 	for _, name := range slices.Sorted(maps.Keys(texts)) {
 		row, _ := settings.Find(name)
 		if _, travels := travelling[row.Name]; !travels {
-			return nil, iam.Invalid("settings", "must name only the security settings that are sent to sites: %s", strings.Join(travelling.Names(), ", "))
+			return nil, iam.Invalid("settings", "can contain only these security settings, which are sent to sites: %s", strings.Join(travelling.Names(), ", "))
 		}
 		if row.Set(&center, typed.Line(texts[name])) != nil {
 			return nil, iam.Invalid("settings", "must give %s %s", row.Name, row.Want)
@@ -152,7 +152,7 @@ func parseSecurity(r *store.Reader, texts map[string]string) (iam.SecuritySettin
 		values[row.Name] = center.Security()[row.Name]
 	}
 	if center.Passwords.MinLength > center.Passwords.MaxLength {
-		return nil, iam.Invalid("settings", "must not have a PASSWORD_MIN_LENGTH above the center's PASSWORD_MAX_LENGTH")
+		return nil, iam.Invalid("settings", "must not set PASSWORD_MIN_LENGTH higher than the PASSWORD_MAX_LENGTH of the center (this cluster)")
 	}
 	return values, nil
 }

@@ -60,18 +60,18 @@ func (l lossFinder) of(old, s iam.Site) (texts []string) {
 	}
 	removed := nameSelection(l.before.r, selectionWithout(old.Definition().SiteSelection, withoutDeleted(l.after.r, s.Definition().SiteSelection)))
 	for _, name := range removed.Groups {
-		say(true, "The group %s no longer selects people", name)
+		say(true, "People are no longer sent to the site for being in the group %s", name)
 	}
 	for _, name := range removed.Roles {
-		say(true, "The role %s no longer selects people", name)
+		say(true, "People are no longer sent to the site for having the role %s", name)
 	}
 	for _, name := range removed.AdminGroups {
 		say(true, "The members of %s are no longer administrators", name)
 	}
-	say(old.AllRoles && !s.AllRoles, "People keep only the roles and groups that the site's selection or its applications use")
+	say(old.AllRoles && !s.AllRoles, "At the site, people lose all roles and groups except those used by the site's selection or by the site's applications")
 	say(s.NoPasswords && !old.NoPasswords, "Passwords from the center stop working")
 	say(s.MaxAgeSeconds < old.MaxAgeSeconds, "Feeds expire sooner")
-	say(s.MaxExtensionSeconds < old.MaxExtensionSeconds, "Extension codes can extend a feed for a shorter time than before")
+	say(s.MaxExtensionSeconds < old.MaxExtensionSeconds, "The maximum time that an extension code can add to a feed is shortened")
 	say(s.EmergencyExtensionSeconds < old.EmergencyExtensionSeconds, "The emergency extension is shortened or turned off")
 	stricter := requiredSecurity(l.after.r, s.Definition()).StricterThan(requiredSecurity(l.before.r, old.Definition()))
 	for _, name := range stricter.Names() {
@@ -101,7 +101,7 @@ func (l lossFinder) keysEndingAtCenter(old, s iam.Site) (texts []string) {
 		digests := token.CredentialDigests(&is)
 		sameKeys := wasSelected && slices.EqualFunc(digests, token.CredentialDigests(&was), bytes.Equal)
 		if len(digests) > 0 && !sameKeys && !slices.ContainsFunc(digests, l.after.r.IsLeakedSecret) {
-			texts = append(texts, fmt.Sprintf("The keys, certificates or workload identity of %s permanently stop working at the center, because they are sent to a site", is.ClientID))
+			texts = append(texts, fmt.Sprintf("This change sends the keys, certificates or workload identity of %s to a site. These credentials then permanently stop working at the center", is.ClientID))
 		}
 	}
 	return texts
@@ -113,7 +113,7 @@ func (l lossFinder) ofClients(old, s iam.Site) (texts []string) {
 		switch was, is := l.client(id); {
 		case was.ID.IsZero():
 		case is.ID.IsZero() || !slices.Contains(s.Clients, id):
-			texts = append(texts, fmt.Sprintf("The application %s is removed, together with its secret at the site", was.ClientID))
+			texts = append(texts, fmt.Sprintf("The application %s is removed from the site, together with the secret that it has there", was.ClientID))
 		case was.Version != is.Version || !sameVariables:
 			if text := l.ofClient(old, s, was, is); text != "" {
 				texts = append(texts, fmt.Sprintf("The application %s %s", was.ClientID, text))

@@ -77,7 +77,7 @@ func parseExtensionCode(text string, key []byte) (extensionCode, error) {
 		return extensionCode{}, iam.Invalid("code", "must be six groups of four characters (letters and digits)")
 	}
 	if !hmac.Equal(raw, signCode(key, raw[:codeSignedBytes])) {
-		return extensionCode{}, iam.Invalid("code", "is mistyped or is for another site: read the code back to the person at the center")
+		return extensionCode{}, iam.Invalid("code", "is mistyped or is for another site. Read the code back to the person who gave it to you")
 	}
 	fields := binary.BigEndian.Uint64(raw)
 	return extensionCode{issuedAt: iam.Time(fields>>16) * 1000, hours: uint16(fields)}, nil
@@ -98,7 +98,7 @@ func allowanceOf(s iam.Site, center keyPair) (a iam.FeedAllowance, err error) {
 // NewExtensionCode makes a code that moves a site's deadline by so many seconds, or with 0 by its maximum.
 func (c *Center) NewExtensionCode(ctx context.Context, by iam.Permissions, o fsm.Origin, ref string, seconds int64) (out api.ExtensionCode, err error) {
 	if !by.Grants(iam.ScopeReadUsers) {
-		return out, iam.Errorf(iam.InsufficientScope, "Creating an extension code also needs the scope %s, because the response lists the people whom the site must block.", iam.ScopeReadUsers)
+		return out, iam.Errorf(iam.InsufficientScope, "To create an extension code, you also need the scope %s. The response lists the people whom the site must block.", iam.ScopeReadUsers)
 	}
 	var site iam.Site
 	var source iam.FeedSource
@@ -133,12 +133,12 @@ func (c *Center) NewExtensionCode(ctx context.Context, by iam.Permissions, o fsm
 func checkExtension(r *store.Reader, s iam.Site, seconds int64) error {
 	switch {
 	case r.SiteFormat(s) < iam.FleetFormat:
-		return iam.Errorf(iam.Conflict, "The site %s runs Keystone 0.3.0, which accepts no extension codes. Send the site a new feed. If the site has been upgraded, first import a new report from the site.", s.Name)
+		return iam.Errorf(iam.Conflict, "The site %s runs Keystone 0.3.0, which does not accept extension codes. Send the site a new feed instead. If the site already runs a newer version, import a new report from the site and try again.", s.Name)
 	case s.MaxExtensionSeconds == 0:
 		return iam.Errorf(iam.Conflict, "The site %s allows no extension codes. If you allow them, the change takes effect when the site gets its next feed. "+
 			"To allow them, run: keystone site update %[1]s --max-extension 14d", s.Name)
 	case r.SiteStatus(s.ID).Deadline == 0:
-		return iam.Errorf(iam.Conflict, "The site %s has no feed (its copy of the center's data) yet, so there is nothing to extend.", s.Name)
+		return iam.Errorf(iam.Conflict, "No feed (a copy of this cluster's data) has been made for the site %s yet, so there is nothing to extend.", s.Name)
 	case seconds < 3600 || seconds > s.MaxExtensionSeconds:
 		return iam.Invalid("duration", "must be between one hour and the site's maximum extension of %d hours", s.MaxExtensionSeconds/3600)
 	}

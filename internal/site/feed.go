@@ -47,7 +47,7 @@ func openFeed(data []byte, site iam.ID, identity age.Identity) (f openedFeed, er
 	case outer.kind != frameFeed:
 		return f, errDamaged()
 	case outer.site != site:
-		return f, refuseFile("The feed is for another site.")
+		return f, refuseFile("This feed was made for another site. Import the feed that was made for this site.")
 	}
 	plain, err := decryptWith(identity, outer.content)
 	if err != nil {

@@ -31,8 +31,8 @@ type sealedKeys struct {
 const keysLabel = "site keys"
 
 // errKeysLost says that the keys were sealed under a cluster secret that is gone.
-var errKeysLost = iam.Errorf(iam.Conflict, "The keys that this cluster uses for feeds and reports are lost, because the cluster was restored with a different cluster "+
-	"secret. At a site, run keystone site request and enroll again. At a center, run keystone site rotate-key, and have each site "+
+var errKeysLost = iam.Errorf(iam.Conflict, "This cluster has lost its keys for feeds and reports, because it was restored with a different cluster "+
+	"secret. If this cluster is a site, run keystone site request and enroll again. If it is the center, run keystone site rotate-key, and have each site "+
 	"join again.")
 
 func newKeyPair() (keyPair, error) {

@@ -125,7 +125,7 @@ func siteToChange(r *store.Reader, ref, text string) (iam.Site, error) {
 // checkAddress refuses the center's own address, under which the site could pass for it.
 func checkAddress(r *store.Reader, s iam.Site) error {
 	if settings, _ := r.Settings(); (iam.Settings{URL: s.URL}).Origin() == settings.Origin() {
-		return iam.Invalid("url", "must not be the address of the center: give the site its own KEYSTONE_PUBLIC_URL, and make the request again")
+		return iam.Invalid("url", "must not be the address of the center: give the site its own KEYSTONE_PUBLIC_URL, then run keystone site request at the site again")
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ func previewOf(r *store.Reader, old, site iam.Site) (api.SitePreview, error) {
 		p.Losses = append(p.Losses, newLossFinder(r, r).of(old, site)...)
 	} else {
 		for _, text := range newLossFinder(r, r).keysEndingAtCenter(old, site) {
-			p.Warnings = append(p.Warnings, text+". If the application also signs in at the center, create a second client with different keys, and select that client for sites.")
+			p.Warnings = append(p.Warnings, text+". If the application must also authenticate at the center, create a second client with different keys. Send only the second client to sites.")
 		}
 	}
 	for _, names := range []*[]string{

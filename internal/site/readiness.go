@@ -85,7 +85,7 @@ func (e readiness) whyNoPassword(u iam.User) string {
 
 // advice says for each reason what an administrator can do about it.
 var advice = map[string]string{
-	api.NotReadyAdministrator:        "This person has administrative rights in Keystone, so the account is not sent to any site. Give them a second account without these rights.",
+	api.NotReadyAdministrator:        "This person has administrative rights in Keystone, so the account is not sent to any site. Give this person a second account without these rights.",
 	api.NotReadyDisabled:             "The account is disabled.",
 	api.NotReadyLocked:               "The account is locked until an administrator unlocks it.",
 	api.NotReadyLeftDirectory:        "The LDAP directory no longer lets this person sign in.",
@@ -93,10 +93,10 @@ var advice = map[string]string{
 	api.NotReadyUnconfirmed:          "This person has not confirmed their email address.",
 	api.NotReadyExpired:              "The account has expired, or the person no longer has the role or group that the site selects.",
 	api.NotReadyBlocked:              "The site has blocked this person.",
-	api.NotReadyNeedsDirectorySignIn: "This person must sign in at the center once with their current directory password.",
+	api.NotReadyNeedsDirectorySignIn: "This person must sign in at the center one time, using their current directory password.",
 	api.NotReadyPasswordNotCached: "Keystone does not cache passwords from this person's LDAP directory, so the site cannot check the password. " +
 		"Turn on cache_passwords for the provider, or create a reset link at the site.",
-	api.NotReadyNeedsChosenPassword: "This person must choose a password for sites on their account page at the center.",
+	api.NotReadyNeedsChosenPassword: "This person must open their account page at the center, and choose a password to use at sites.",
 	api.NotReadyWeakHash:            "The imported password hash is too weak to send to a site. This person must sign in at the center one time, so that Keystone can store a stronger hash.",
 	api.NotReadyNoPassword:          "This person has no password or passkey that works at the site. Create a reset link at the site.",
 	api.NotReadyNeedsSetupCode:      "This person needs a second factor at the site. At the site, create a setup code, with which the person can set up that factor.",

@@ -64,13 +64,13 @@ func (f openedFeed) isFrom(center iam.Center) bool {
 func mayTake(by iam.Permissions, feed openedFeed, center iam.Center, named string) error {
 	switch {
 	case named != "" && !leadsFrom(feed.Keys, func(key []byte) bool { return SameFingerprint(fingerprint(key), named) }):
-		return refuseFile("The feed is not signed by the key with the fingerprint that you gave. Check the fingerprint with the center's administrator. If the fingerprint is correct, do not trust the file.")
+		return refuseFile("The fingerprint that you gave does not match the key that signed this feed. Check the fingerprint with the center's administrator. If the fingerprint is correct, do not trust the file.")
 	case feed.isFrom(center):
 		return nil
 	case named != "":
 		return iam.OpensAccounts.Check(by, "Joining a center")
 	case !center.Joined():
-		return refuseFile("This cluster has not joined a center yet: run keystone site join with this file.")
+		return refuseFile("This site has not joined a center (its main cluster) yet: run keystone site join with this file.")
 	}
 	return errForeignKey()
 }
@@ -83,7 +83,7 @@ func errForeignKey() error {
 // missingError says which chunks a feed still needs.
 type missingError struct{ chunks chunkList }
 
-func (missingError) Error() string { return "chunks of the feed are missing" }
+func (missingError) Error() string { return "parts of the feed are missing" }
 
 // takeFeed verifies all that a feed changes, then stores that, and then applies it.
 func (f *Follower) takeFeed(ctx context.Context, o fsm.Origin, a *arrival, dryRun bool) (d difference, repeated bool, err error) {
@@ -149,7 +149,7 @@ func (a *arrival) compare(r *store.Reader, now iam.Time) (d difference, repeated
 	putAgain := b.SharesPasskeys != term.SharesPasskeys
 	if len(a.List) == 0 {
 		if putAgain || !bytes.Equal(a.head.List, center.Applied.List) {
-			return d, false, errors.New("the feed has no list of its chunks")
+			return d, false, errors.New("the feed is incomplete: the list of its parts is missing")
 		}
 		return d, false, nil
 	}

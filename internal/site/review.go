@@ -41,9 +41,9 @@ func Review(r *store.Reader) api.SiteReview {
 // EndReview has every site lift the blocks that it set for the review of these people, or of everybody.
 func (c *Center) EndReview(ctx context.Context, by iam.Permissions, o fsm.Origin, r api.EndSiteReviewRequest) error {
 	if r.Everybody == (len(r.Users) > 0) {
-		return iam.Invalid("users", "must list at least one user, or be left out if the field \"everybody\" is true")
+		return iam.Invalid("users", "must list at least one user. To choose all users, leave this field out and set \"everybody\" to true")
 	}
-	if err := cmp.Or(iam.OpensAccounts.Check(by, "Unblocking people whom a site has blocked pending a review"), c.needsNewCommands()); err != nil {
+	if err := cmp.Or(iam.OpensAccounts.Check(by, "Unblocking people who await review at a site"), c.needsNewCommands()); err != nil {
 		return err
 	}
 	cmd := new(fsm.EndSiteReview)

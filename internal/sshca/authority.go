@@ -138,7 +138,7 @@ func (s *Service) CheckInUse(ctx context.Context) error {
 		return struct{}{}, exists || s.OAuth.View.HasLinuxClient()
 	})
 	if err == nil && !inUse {
-		return iam.Errorf(iam.NotFound, "This cluster has no SSH authority, because it has no Linux hosts. Add them with keystone client create NAME --linux.")
+		return iam.Errorf(iam.NotFound, "This cluster has no SSH authority, because it has no Linux hosts. To add Linux hosts, run keystone client create NAME --linux.")
 	}
 	return err
 }

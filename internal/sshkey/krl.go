@@ -98,7 +98,7 @@ func CheckRevocationList(file []byte, authority ssh.PublicKey) error {
 		rest = section.Next
 	}
 	if !namesAuthority {
-		return errors.New("it belongs to another SSH authority")
+		return errors.New("the revocation list belongs to another SSH authority")
 	}
 	return nil
 }

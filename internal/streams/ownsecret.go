@@ -15,7 +15,7 @@ func ParseSecret(text string) ([]byte, error) {
 	encoded, prefixed := strings.CutPrefix(text, "whsec_")
 	key, err := base64.StdEncoding.DecodeString(encoded)
 	if !prefixed || err != nil || len(key) < 24 || len(key) > 64 {
-		return nil, iam.Invalid("secret", "must be whsec_ and 24 to 64 random bytes in Base64: keystone secret generate webhook makes one")
+		return nil, iam.Invalid("secret", "must be whsec_ followed by 24 to 64 random bytes in Base64. To create such a secret, run keystone secret generate webhook")
 	}
 	return key, nil
 }

@@ -138,7 +138,7 @@ func (s *Service) push(ctx context.Context, stream iam.Stream, out parcel) error
 		}
 		text, err := secret.OpenUnder(key, secretLabel(stream.ID), stream.Secret)
 		if err != nil {
-			return errors.New("its authorization header cannot be read, because this cluster was restored under another cluster secret. The receiver must set up its stream again")
+			return errors.New("the stream's authorization header cannot be decrypted, because this cluster was restored with a different cluster secret. The receiver must set up its stream again")
 		}
 		header.Set("Authorization", string(text))
 	}

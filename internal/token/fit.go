@@ -36,7 +36,7 @@ func (s *KeySet) Fit(c *Claims, now iam.Time) error {
 	}
 	room := maxPayload - size
 	if room < 0 {
-		return iam.Errorf(iam.InvalidTarget, "The audiences of this client do not fit into a token: give it fewer or shorter ones.")
+		return iam.Errorf(iam.InvalidTarget, "The audiences of this client do not fit into a token. Give the client fewer or shorter audiences.")
 	}
 	each := 1
 	if k.compatible() {

@@ -70,7 +70,7 @@ func readKeySet(text []byte) ([]foreignJWK, error) {
 	}
 	for _, k := range set.Keys {
 		if k.D != "" || k.K != "" {
-			return nil, iam.Invalid("jwks", "must hold public keys only. Treat the private key that you sent as compromised, and create a new one")
+			return nil, iam.Invalid("jwks", "must contain only public keys. You sent a private key: treat it as compromised, and create a new key pair")
 		}
 	}
 	return set.Keys, nil

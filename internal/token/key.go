@@ -93,7 +93,7 @@ func NewKey(algorithm string, signFrom, now iam.Time, seal func(plaintext, aad [
 // that verify hold the same bytes, so such a key cannot be made here, only brought.
 func ImportHS256(shared []byte, signFrom, now iam.Time, seal func(plaintext, aad []byte) []byte) (iam.Key, error) {
 	if len(shared) < minSharedBytes {
-		return iam.Key{}, iam.Invalid("secret", "for HS256 must have at least %d bytes", minSharedBytes)
+		return iam.Key{}, iam.Invalid("secret", "must have at least %d bytes for HS256", minSharedBytes)
 	}
 	id := sharedID(shared)
 	return iam.Key{
@@ -142,7 +142,7 @@ func generate(algorithm string) (crypto.Signer, error) {
 	case hs256:
 		return nil, iam.Invalid("algorithm", "must not be HS256. Keystone cannot generate an HS256 key, because that key is a secret shared with other services")
 	}
-	return nil, iam.Invalid("algorithm", "is not one that Keystone knows")
+	return nil, iam.Invalid("algorithm", "is not a signature algorithm that Keystone supports")
 }
 
 // openKey turns a row into a key that can be used. The public half comes from the private one: the
@@ -150,7 +150,7 @@ func generate(algorithm string) (crypto.Signer, error) {
 func openKey(row iam.Key, open func(sealed, aad []byte) ([]byte, error)) (*key, error) {
 	method, known := methods[row.Algorithm]
 	if !known {
-		return nil, fmt.Errorf("signing key %s has an algorithm that this version does not know", row.ID)
+		return nil, fmt.Errorf("signing key %s has an algorithm that this version of Keystone does not support", row.ID)
 	}
 	plaintext, err := open(row.Sealed, sealedFor(row.ID, row.Algorithm))
 	if err != nil {

@@ -30,7 +30,7 @@ func (k Keys) WorkloadBearer(ctx context.Context, c *iam.Client) (secret.Text, e
 	}
 	token, err := secret.OpenUnder(key, workloadLabel(c.Workload), c.WorkloadBearer)
 	if err != nil {
-		return secret.Text{}, errors.New("its bearer token was stored for a different address, or encrypted with a different cluster secret: enter the bearer token again")
+		return secret.Text{}, errors.New("the workload's bearer token was stored for a different address, or encrypted with a different cluster secret: enter the bearer token again")
 	}
 	return secret.NewText(string(token)), nil
 }

@@ -44,7 +44,7 @@ func TestEnrollment(t *testing.T) {
 	f.add(s)
 	file := f.feed(s)
 	refused(t, second(s.take(file.Content)), "keystone site join")
-	refused(t, second(s.admin().ImportFeed(ctx, api.FeedRequest{Content: file.Content, Fingerprint: s.status().Fingerprint})), "not signed by the key with the fingerprint that you gave")
+	refused(t, second(s.admin().ImportFeed(ctx, api.FeedRequest{Content: file.Content, Fingerprint: s.status().Fingerprint})), "fingerprint that you gave does not match the key that signed")
 	typed := strings.ToUpper(strings.ReplaceAll(file.Fingerprint, "-", " "))
 	must(s.admin().ImportFeed(ctx, api.FeedRequest{Content: file.Content, Fingerprint: typed, Offline: true}))(t)
 
@@ -101,7 +101,7 @@ func TestWrongFilesChangeNothing(t *testing.T) {
 	report := must(s.admin().SiteReport(t.Context()))(t).Content
 	refused(t, second(f.admin().ImportSiteReport(t.Context(), good)), "is a feed")
 	refused(t, second(stranger.admin().ImportSiteReport(t.Context(), report)), "for another center")
-	refused(t, second(other.admin().ImportSiteReport(t.Context(), report)), "not the center")
+	refused(t, second(other.admin().ImportSiteReport(t.Context(), report)), "not enrolled with this cluster")
 	f.carryBack(s)
 	refused(t, second(f.admin().ImportSiteReport(t.Context(), report)), "older")
 

@@ -95,7 +95,7 @@ func TestRecover(t *testing.T) {
 		n.Start()
 	}
 	for _, n := range lost {
-		given.wait(t, n.Name, "this node was left out when its cluster was recovered")
+		given.wait(t, n.Name, "the cluster was recovered without this node")
 		n.Stop()
 	}
 	for _, n := range lost {

@@ -139,9 +139,9 @@ func TestTokensOfKubernetes(t *testing.T) {
 			}
 		}
 		for want, token := range map[string]string{
-			"its sub":           kube.token("other", publicURL),
-			"its only audience": kube.token("billing", "https://vault.example"),
-			"only audience":     kube.token("billing"),
+			"its sub":              kube.token("other", publicURL),
+			"its audience must be": kube.token("billing", "https://vault.example"),
+			"and nothing else":     kube.token("billing"),
 		} {
 			if answer := k.asWorkload(name, token); answer.Error != "invalid_client" || !strings.Contains(answer.Description, want) {
 				t.Errorf("%s: %+v, want a refusal that says %q", name, answer, want)

@@ -101,7 +101,7 @@ const steps = {
 		const fingerprint = atSite.getByRole("textbox", { name: "Fingerprint of the center" });
 		await fingerprint.fill(siteFingerprint);
 		await atSite.getByLabel("This site has no link").check();
-		await refused(atSite, "not signed by the key with the fingerprint that you gave", () => button(atSite, "Join").click());
+		await refused(atSite, "fingerprint that you gave does not match the key that signed", () => button(atSite, "Join").click());
 		await look("join", atSite);
 		await fingerprint.fill(centerFingerprint);
 		await button(atSite, "Join").click();
