@@ -27,7 +27,8 @@ export PATH := $(PATH):$(CURDIR)/bin/tools/bin
 GO_TEST   := go test -vet=off -tags $(TAGS)
 RACE_TEST := CGO_ENABLED=1 $(GO_TEST) -race
 # The packages that wait most go first, beside the others.
-SUITE      = -p $(PACKAGES) -timeout 70m ./internal/test/testcluster ./internal/test/crash ./...
+SUITE      = -p $(PACKAGES) -timeout 70m ./internal/test/testcluster ./internal/test/crash ./cmd/keystone ./cluster ./importer \
+	./internal/test/history ./internal/test/sites ./internal/test/corruption ./internal/test/proxies ./internal/test/hosts ./...
 
 .DEFAULT_GOAL := help
 .PHONY: help run build package image bundle release manifests check test test-race test-sockets check-types check-artifacts check-deploy check-login check-sdks interop bench bench-callers bench-ldap bench-radius bench-release bench-import bench-table lint fmt pages check-pages console check-console screenshots docs docs-site fuzz torture openapi-lint clean need-go need-cc need-postgres need-slapd need-node need-browser need-tools api-types

@@ -52,12 +52,13 @@ type layer struct {
 // layerPart is the changes of one bucket.
 type layerPart struct {
 	bucket string
-	*btree.BTreeG[entry]
+	tree[entry]
 	packed []*run // older than the tree, the newest first; see pack
 }
 
-func newTree() *btree.BTreeG[entry] {
-	return btree.NewBTreeGOptions(before, btree.Options{NoLocks: true, Degree: 8}) // each transaction copies the nodes that it changes
+func newTree() tree[entry] {
+	// The nodes are small, because each transaction copies those that it changes.
+	return libraryTree[entry]{btree.NewBTreeGOptions(before, btree.Options{NoLocks: true, Degree: 8})}
 }
 
 func newLayer() *layer { return new(layer) }
@@ -74,7 +75,7 @@ func (l *layer) copy() *layer {
 	c := *l
 	c.parts = slices.Clone(l.parts)
 	for i := range c.parts {
-		c.parts[i].BTreeG = c.parts[i].Copy()
+		c.parts[i].tree = c.parts[i].clone()
 	}
 	return &c
 }
@@ -110,7 +111,7 @@ func (l *layer) get(bucket string, key []byte) (value []byte, found bool) {
 func (l *layer) set(bucket string, key, value []byte) {
 	part := l.part(bucket)
 	if part == nil {
-		l.parts = append(l.parts, layerPart{bucket: bucket, BTreeG: newTree()})
+		l.parts = append(l.parts, layerPart{bucket: bucket, tree: newTree()})
 		part = &l.parts[len(l.parts)-1]
 	}
 	e := entryAt(key)
@@ -164,6 +165,10 @@ func writeEntry(b boltfile.BucketWriter, key, value []byte) error {
 
 // layerCursor walks over one bucket of a layer.
 type layerCursor struct{ iter btree.IterG[entry] }
+
+func newLayerCursor(part *layerPart) source {
+	return &layerCursor{part.tree.(libraryTree[entry]).Iter()}
+}
 
 func (c *layerCursor) item(ok bool) (key, value []byte) {
 	if !ok {

@@ -110,7 +110,7 @@ func (b bucket) cursor() *cursor {
 	c := &cursor{heads: make([]head, 0, len(b.layers)+1)}
 	for _, l := range b.layers {
 		if part := l.part(b.name); part != nil {
-			c.heads = append(c.heads, head{source: &layerCursor{part.Iter()}})
+			c.heads = append(c.heads, head{source: newLayerCursor(part)})
 			for _, r := range part.packed {
 				c.heads = append(c.heads, head{source: &runCursor{run: r}})
 			}

@@ -26,12 +26,12 @@ const (
 // userIndex holds what filters look at of all users in memory, about 90 bytes each. The first search builds it.
 type userIndex struct {
 	mu       sync.Mutex
-	building *building                   // nil: nobody builds it
-	blocks   []*userBlock                // in the order of ids; nil: there is no index yet
-	changed  *btree.BTreeG[searchedUser] // since the blocks were read; nil: there is no index, and nobody builds one
-	most     int                         // users that may have changed
-	tooMany  int                         // so many users took too much memory; 0: they never did
-	used     time.Time                   // by the last search
+	building *building          // nil: nobody builds it
+	blocks   []*userBlock       // in the order of ids; nil: there is no index yet
+	changed  tree[searchedUser] // since the blocks were read; nil: there is no index, and nobody builds one
+	most     int                // users that may have changed
+	tooMany  int                // so many users took too much memory; 0: they never did
+	used     time.Time          // by the last search
 }
 
 // building is an index that is not ready yet.
@@ -208,7 +208,7 @@ func (b *userBlock) user(id iam.ID) searchedUser {
 func compareIDs(a, b iam.ID) int { return bytes.Compare(a[:], b[:]) }
 
 // open returns the index as it is now, and builds it if there is none. It returns no blocks if they would take too much memory.
-func (x *userIndex) open(ctx context.Context, s *Store) ([]*userBlock, *btree.BTreeG[searchedUser], error) {
+func (x *userIndex) open(ctx context.Context, s *Store) ([]*userBlock, tree[searchedUser], error) {
 	if blocks, changed := x.now(); blocks != nil {
 		return blocks, changed, nil
 	}
@@ -240,18 +240,18 @@ func (x *userIndex) begin(s *Store) *building {
 	return x.building
 }
 
-func (x *userIndex) now() ([]*userBlock, *btree.BTreeG[searchedUser]) {
+func (x *userIndex) now() ([]*userBlock, tree[searchedUser]) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.blocks == nil {
 		return nil, nil
 	}
 	x.used = time.Now()
-	return x.blocks, x.changed.Copy()
+	return x.blocks, x.changed.clone()
 }
 
 func (x *userIndex) build(s *Store) error {
-	changed := btree.NewBTreeG(func(a, b searchedUser) bool { return compareIDs(a.id, b.id) < 0 })
+	changed := libraryTree[searchedUser]{btree.NewBTreeG(func(a, b searchedUser) bool { return compareIDs(a.id, b.id) < 0 })}
 	x.mu.Lock()
 	x.changed = changed // before the first user is read, so that no change is missed
 	tooMany := x.tooMany

@@ -23,12 +23,24 @@ const (
 // push out their own window too and begin anew. When the memory is full, callers who have no window
 // share one with others by a seeded hash: they may be refused too early, never admitted too often.
 type Limiter struct {
-	own     *otter.Cache[key, *Window]
+	own     windowCache
 	callers int
 	seed    maphash.Seed
 
 	mu     sync.Mutex
 	shared map[sharedKey]*Window // made when the memory was first full; at most sharedWindows for each limit
+}
+
+// windowCache is an otter.Cache. It is an interface so that importing packages don't compile the cache again; see docs/design/build.md.
+type windowCache interface {
+	EstimatedSize() int
+	CleanUp()
+	StopAllGoroutines() bool
+}
+
+// changeWindow calls the cache directly. Through the interface, every request would allocate its function.
+func changeWindow(cache windowCache, k key, change func(w *Window, found bool) (*Window, otter.ComputeOp)) {
+	cache.(*otter.Cache[key, *Window]).Compute(k, change)
 }
 
 type key struct{ limit, caller string }
@@ -64,9 +76,9 @@ func (l *Limiter) Admit(caller string, limit Limit, now iam.Time) Decision {
 		return Decision{Allowed: true}
 	}
 	var d Decision
-	full := l.own.EstimatedSize() >= l.callers // must not be asked for under the lock that Compute holds
+	full := l.own.EstimatedSize() >= l.callers // must not be asked for under the lock that changeWindow holds
 	k := key{limit: limit.Name, caller: caller}
-	l.own.Compute(k, func(w *Window, found bool) (*Window, otter.ComputeOp) {
+	changeWindow(l.own, k, func(w *Window, found bool) (*Window, otter.ComputeOp) {
 		if !found {
 			var taken bool
 			if d, taken = l.admitShared(k, limit, now, full); taken {
@@ -90,7 +102,7 @@ func (l *Limiter) Look(caller string, limit Limit, now iam.Time) Decision {
 	}
 	var d Decision
 	k := key{limit: limit.Name, caller: caller}
-	l.own.Compute(k, func(w *Window, found bool) (*Window, otter.ComputeOp) {
+	changeWindow(l.own, k, func(w *Window, found bool) (*Window, otter.ComputeOp) {
 		if !found {
 			d = l.lookShared(k, limit, now)
 			return nil, otter.CancelOp
@@ -117,7 +129,7 @@ func (l *Limiter) lookShared(k key, limit Limit, now iam.Time) Decision {
 // Refund lets the request with which the caller was admitted at that time not count. One that was
 // counted in a shared window stays counted.
 func (l *Limiter) Refund(caller string, limit Limit, at iam.Time) {
-	l.own.Compute(key{limit: limit.Name, caller: caller}, func(w *Window, found bool) (*Window, otter.ComputeOp) {
+	changeWindow(l.own, key{limit: limit.Name, caller: caller}, func(w *Window, found bool) (*Window, otter.ComputeOp) {
 		if found {
 			w.Refund(at)
 		}

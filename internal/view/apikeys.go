@@ -6,8 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/puzpuzpuz/xsync/v4"
-
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/secret"
@@ -32,9 +30,9 @@ type knownKey struct {
 	noted  atomic.Int64 // the last use that the cluster was told
 }
 
-type knownKeys = xsync.Map[secret.Digest, *knownKey]
+type knownKeys = concurrentMap[secret.Digest, *knownKey]
 
-func newKnownKeys() *knownKeys { return xsync.NewMap[secret.Digest, *knownKey]() }
+func newKnownKeys() knownKeys { return newConcurrentMap[secret.Digest, *knownKey]() }
 
 // recallKey returns an API key that this node knows to be good now, and notes that it was used. It returns nil for all others.
 func (v *View) recallKey(raw []byte, now iam.Time) *knownKey {

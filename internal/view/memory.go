@@ -6,8 +6,6 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/puzpuzpuz/xsync/v4"
-
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/token"
 	"github.com/keystone-auth/keystone/store"
@@ -22,7 +20,7 @@ type memory struct {
 	feed       *atomic.Pointer[iam.FeedTerm] // of a site
 	rows       map[string]iam.Key            // every key row, from which keys is made
 	keys       *token.KeySet
-	clients    *xsync.Map[string, *iam.Client]
+	clients    concurrentMap[string, *iam.Client]
 	registered *atomic.Int64 // clients that introduced themselves
 
 	// verified are the tokens that were found good under these keys and settings. Others come with others of
@@ -30,17 +28,17 @@ type memory struct {
 	verified *verified
 	recent   *verified    // the tokens of a kind that are asked about most
 	seen     *token.IDSet // the jtis of people's tokens that were presented
-	apiKeys  *knownKeys
+	apiKeys  knownKeys
 	rights   *rights
 
-	admissions *admissions // by the rules of applications that introspect the tokens of others
+	admissions admissions // by the rules of applications that introspect the tokens of others
 
 	tokens    *revokedIDs
 	sessions  *revokedIDs
-	users     *xsync.Map[string, int64] // subject → Unix second up to which its tokens are dead that name no session …
-	ended     *xsync.Map[string, int64] // … and those that do, where its sessions were too many to be ended one by one
-	byClients *xsync.Map[string, cut]   // client_id → which of its tokens are dead
-	anyEnded  *atomic.Bool              // ended has had a row
+	users     concurrentMap[string, int64] // subject → Unix second up to which its tokens are dead that name no session …
+	ended     concurrentMap[string, int64] // … and those that do, where its sessions were too many to be ended one by one
+	byClients concurrentMap[string, cut]   // client_id → which of its tokens are dead
+	anyEnded  *atomic.Bool                 // ended has had a row
 }
 
 // cut separates the tokens of a client that are dead from those that may be alive.
@@ -73,9 +71,9 @@ func newMemory(s *store.Store) *memory {
 	return &memory{
 		rights: newRights(s), feed: new(atomic.Pointer[iam.FeedTerm]),
 		rows: map[string]iam.Key{}, keys: new(token.KeySet),
-		clients: xsync.NewMap[string, *iam.Client](), registered: new(atomic.Int64),
+		clients: newConcurrentMap[string, *iam.Client](), registered: new(atomic.Int64),
 		tokens: new(revokedIDs), sessions: new(revokedIDs),
-		users: xsync.NewMap[string, int64](), ended: xsync.NewMap[string, int64](), anyEnded: new(atomic.Bool), byClients: xsync.NewMap[string, cut](),
+		users: newConcurrentMap[string, int64](), ended: newConcurrentMap[string, int64](), anyEnded: new(atomic.Bool), byClients: newConcurrentMap[string, cut](),
 	}
 }
 
@@ -153,7 +151,7 @@ func (m *memory) revoke(r iam.Revocation, deleted bool) {
 	}
 }
 
-func put[K comparable, V any](m *xsync.Map[K, V], key K, value V, deleted bool) {
+func put[K comparable, V any](m concurrentMap[K, V], key K, value V, deleted bool) {
 	if deleted {
 		m.Delete(key)
 	} else {

@@ -1,8 +1,6 @@
 package view
 
 import (
-	"github.com/puzpuzpuz/xsync/v4"
-
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/token"
@@ -29,9 +27,9 @@ type admission struct {
 	until    iam.Time // when a membership of the person ends; 0 = never
 }
 
-type admissions = xsync.Map[visit, admission]
+type admissions = concurrentMap[visit, admission]
 
-func newAdmissions() *admissions { return xsync.NewMap[visit, admission]() }
+func newAdmissions() admissions { return newConcurrentMap[visit, admission]() }
 
 // tells decides whether an introspection tells a client, which may be nil, about a token that is alive. Unless mayWait, it does not read the
 // state, and decided is false where it would have to.

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/puzpuzpuz/xsync/v4"
-
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/access/claims"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -24,7 +22,7 @@ type rights struct {
 	general atomic.Uint64 // counts the changes of roles, groups, scopes, providers and clients
 	people  [slots]atomic.Uint32
 	seen    [slots]uint64 // the latest change of a user; of whoever commits alone
-	roles   *xsync.Map[iam.ID, role]
+	roles   concurrentMap[iam.ID, role]
 	origins atomic.Pointer[webOrigins]
 }
 
@@ -35,7 +33,7 @@ type role struct {
 }
 
 func newRights(s *store.Store) *rights {
-	return &rights{store: s, roles: xsync.NewMap[iam.ID, role]()}
+	return &rights{store: s, roles: newConcurrentMap[iam.ID, role]()}
 }
 
 // slotOf is the counter of a user. The end of an id is random in every version of UUIDs that is in use.

@@ -4,8 +4,6 @@ import (
 	"context"
 	"sync/atomic"
 
-	"github.com/puzpuzpuz/xsync/v4"
-
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/token"
 	"github.com/keystone-auth/keystone/store"
@@ -51,7 +49,7 @@ type Config struct {
 type View struct {
 	Config
 	memory  atomic.Pointer[memory]
-	keyUses *xsync.Map[iam.ID, iam.Time] // of API keys, which the cluster has not been told
+	keyUses concurrentMap[iam.ID, iam.Time] // of API keys, which the cluster has not been told
 }
 
 // New returns the view of what is in the store.
@@ -62,7 +60,7 @@ func New(c Config, s *store.Store) (*View, error) {
 	if c.Bytes == 0 {
 		c.Bytes = DefaultBytes
 	}
-	v := &View{Config: c, keyUses: xsync.NewMap[iam.ID, iam.Time]()}
+	v := &View{Config: c, keyUses: newConcurrentMap[iam.ID, iam.Time]()}
 	m, err := load(s, c)
 	if err != nil {
 		return nil, err

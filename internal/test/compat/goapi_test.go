@@ -5,6 +5,7 @@ import (
 	"go/token"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -25,7 +26,7 @@ func TestGoAPI(t *testing.T) {
 	all := release.All()
 	previous := all[len(all)-1]
 	var breaks []string
-	for _, change := range apidiff.ModuleChanges(loadGoAPI(t, previous.Source(t)), loadGoAPI(t, release.Root(t))).Changes {
+	for _, change := range apidiff.ModuleChanges(loadGoAPI(t, previous.Source(t), release.Unoptimized), loadGoAPI(t, release.Root(t))).Changes {
 		if !change.Compatible {
 			breaks = append(breaks, "go "+strings.ReplaceAll(change.Message, module+"/", ""))
 		}
@@ -34,7 +35,7 @@ func TestGoAPI(t *testing.T) {
 }
 
 // loadGoAPI returns the types of all packages that other modules can import.
-func loadGoAPI(t *testing.T, source string) *apidiff.Module {
+func loadGoAPI(t *testing.T, source string, flags ...string) *apidiff.Module {
 	var paths []string
 	for path := range strings.FieldsSeq(release.Go(t, source, "list", "-f", `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`, "./...")) {
 		if !strings.Contains(path+"/", "/internal/") && !strings.Contains(path, "/node_modules/") {
@@ -42,7 +43,7 @@ func loadGoAPI(t *testing.T, source string) *apidiff.Module {
 		}
 	}
 	compiled := map[string]string{}
-	for line := range strings.Lines(release.Go(t, source, "list", append([]string{"-export", "-f", "{{.ImportPath}} {{.Export}}"}, paths...)...)) {
+	for line := range strings.Lines(release.Go(t, source, "list", slices.Concat(flags, []string{"-export", "-f", "{{.ImportPath}} {{.Export}}"}, paths)...)) {
 		path, file, _ := strings.Cut(strings.TrimSpace(line), " ")
 		compiled[path] = file
 	}

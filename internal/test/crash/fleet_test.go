@@ -55,7 +55,7 @@ var (
 
 func build(name, cgo string, flags ...string) (path string, err error) {
 	path = filepath.Join(built, name)
-	cmd := exec.Command("go", slices.Concat([]string{"build", "-tags", "hashicorpmetrics", "-o", path}, flags, []string{"github.com/keystone-auth/keystone/cmd/keystone"})...)
+	cmd := exec.Command("go", slices.Concat([]string{"build", "-tags", "hashicorpmetrics", "-ldflags=-s -w", "-o", path}, flags, []string{"github.com/keystone-auth/keystone/cmd/keystone"})...)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED="+cgo)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("the program cannot be built: %w\n%s", err, out)

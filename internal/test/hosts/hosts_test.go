@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 		os.Exit(1)
 	}
 	program = filepath.Join(dir, "keystone")
-	args := []string{"build", "-tags", "hashicorpmetrics", "-o", program, "github.com/keystone-auth/keystone/cmd/keystone"}
+	args := []string{"build", "-tags", "hashicorpmetrics", "-ldflags=-s -w", "-o", program, "github.com/keystone-auth/keystone/cmd/keystone"}
 	if raced() { // as the rest of the run, whose packages are compiled already
 		args = slices.Insert(args, 1, "-race")
 	}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -66,14 +67,20 @@ func (r Release) Program(t testing.TB) string {
 	if folder := os.Getenv("RELEASE_PROGRAMS"); folder != "" {
 		return filepath.Join(folder, "keystone-"+r.Commit[:7])
 	}
-	return Build(t, r.Source(t))
+	if _, measured := t.(*testing.B); measured {
+		return Build(t, r.Source(t))
+	}
+	return Build(t, r.Source(t), Unoptimized)
 }
 
+// Unoptimized is a flag that shortens the build of a release. The libraries stay optimized, because they are compiled already.
+const Unoptimized = "-gcflags=github.com/keystone-auth/keystone/...=-N -l -dwarf=false"
+
 // Build builds the program from a source folder, with the flags of `make build` so that both share the build cache.
-func Build(t testing.TB, source string) string {
+func Build(t testing.TB, source string, flags ...string) string {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "keystone")
-	Go(t, source, "build", "-ldflags=-s -w", "-o", program, "./cmd/keystone")
+	Go(t, source, "build", slices.Concat(flags, []string{"-ldflags=-s -w", "-o", program, "./cmd/keystone"})...)
 	return program
 }
 
