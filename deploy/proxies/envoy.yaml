@@ -9,7 +9,8 @@
 # Otherwise all visitors share one rate limit.
 # Make sure that only this proxy can reach the websites, because they trust its identity headers.
 #
-# Websites take only bearer tokens and API keys here. Browsers can't sign in, and open paths stay closed.
+# Behind Envoy, websites accept only bearer tokens and API keys, so browsers can't sign in.
+# Even the paths that you have opened to everybody need a token or key.
 static_resources:
   listeners:
     - name: port443

@@ -2,7 +2,7 @@
 #   keystone client create app --redirect-uri https://app.example.com/.keystone/callback --allowed-role staff --claim mail=email
 #   keystone proxy config traefik --client app --upstream 127.0.0.1:3001
 #
-# Traefik 3: give this file to the file provider.
+# Traefik 3: load this file with Traefik's file provider.
 # Written by "keystone proxy config". Run it again when hosts, claims or nodes change.
 #
 # On the nodes, add the address of this proxy to KEYSTONE_TRUSTED_PROXIES.

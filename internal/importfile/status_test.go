@@ -213,7 +213,7 @@ func TestOtherFormatsKeepOut(t *testing.T) {
 		{"users:\n  ada:\n    disabled: yes\n", disabled},
 		{"users:\n  ada:\n    suspended: true\n", asks},
 		{"ada:!$6$salt$hash\nbob:$1$\n", disabled + " note=password_hash\nuser bob note=password_hash"},
-		{"dn: cn=Ada\nobjectClass: inetOrgPerson\ncn: Ada\nmail: ada@example.com\n", "refused in 1, username: has neither a uid nor a password"},
+		{"dn: cn=Ada\nobjectClass: inetOrgPerson\ncn: Ada\nmail: ada@example.com\n", "refused in 1, username: is missing. The entry has neither a uid nor a password"},
 		{"dn: cn=Ada\nobjectClass: person\nobjectClass: contact\nmail: ada@example.com\n", notPerson},
 		{"sAMAccountName,objectClass\nada,user\npc,top;person;user;computer\nsales,group\n", enabled},
 	} {

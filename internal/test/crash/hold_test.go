@@ -56,7 +56,7 @@ func holdUpgrade(t *testing.T, all []*process, old, next string) {
 		for i, p := range all {
 			replace(p, program)
 			if program == next && i < len(all)-1 {
-				all[0].prints(next, "all nodes run the newer Keystone. Every node must support", "upgrade", "finish", "--yes")
+				all[0].prints(next, "all nodes run the newer Keystone", "upgrade", "finish", "--yes")
 			}
 		}
 		if program == next {

@@ -83,7 +83,7 @@ func TestRulesOfProfiles(t *testing.T) {
 	refused(t, second(admin.UpdateSite(ctx, "ship7", api.SiteSpec{MaxAge: api.To[int64](3600)})), "is set by the site's profile ships")
 	refused(t, second(admin.UpdateSite(ctx, "ship7", api.SiteSpec{MaxExtension: api.To[int64](0)})), "is set by the site's profile ships")
 	refused(t, second(admin.UpdateSite(ctx, "ship7", api.SiteSpec{Profile: api.To("boats")})), "does not exist")
-	refused(t, second(admin.UpdateSite(ctx, "ship7", api.SiteSpec{Variables: api.To(map[string]string{"domain": "a/b"})})), "must give domain a value")
+	refused(t, second(admin.UpdateSite(ctx, "ship7", api.SiteSpec{Variables: api.To(map[string]string{"domain": "a/b"})})), "has an invalid value for domain")
 	refused(t, second(admin.CreateSiteProfile(ctx, api.SiteProfileSpec{Name: api.To("Ships")})), "with this name already exists")
 	refused(t, second(admin.UpdateSiteProfile(ctx, "ships", api.SiteProfileSpec{Groups: list()})), "drop_people")
 	refused(t, second(admin.UpdateSiteProfile(ctx, "ships", api.SiteProfileSpec{Settings: api.To(map[string]string{"JWT_ISSUER": "x"})})), "security settings, which are sent to sites")
