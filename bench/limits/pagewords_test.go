@@ -24,6 +24,8 @@ const (
 	ratesDetail    = "%s requests per second (baseline: %s)"
 	costsDetail    = ratesDetail + "; %s µs of processor time per request (baseline: %s)"
 	responseDetail = costsDetail + "; %s bytes per response"
+	batchDetail    = "%s requests per second, with 100 tokens each (baseline: %s requests with one token each); %s µs of processor time per request (baseline: %s)"
+	roundsNote     = ". The two rates may come from different rounds, so their ratio can differ from the row's median"
 	timesDetail    = "%s ms (baseline: %s)"
 	p99Detail      = "p99 latency of %s ms (baseline: %s)"
 	peakDetail     = "%s MB at the peak (baseline: %s)"
@@ -40,11 +42,11 @@ var wordsOfRows = map[string]pageWords{
 
 	"introspect":            {"introspection rate with 10,000 tokens; the client uses Basic authentication", bareHandler, responseDetail},
 	"introspect-bearer":     {"introspection rate with 10,000 tokens; the client authenticates with a bearer token", bareHandler, responseDetail},
-	"forward-auth":          {"rate of a proxy's token checks at `/auth/verify`, with 10,000 tokens", bareHandler, responseDetail},
+	"forward-auth":          {"rate of a proxy's token checks at `/auth/verify`, relative to the baseline; the checks use 10,000 different tokens", bareHandler, responseDetail + roundsNote},
 	"introspect-tls":        {"introspection rate over TLS; the client uses Basic authentication", bareHandler, responseDetail},
 	"introspect-bearer-tls": {"introspection rate over TLS; the client authenticates with a bearer token", bareHandler, responseDetail},
 	"forward-auth-tls":      {"rate of a proxy's token checks at `/auth/verify`, over TLS", bareHandler, responseDetail},
-	"introspect-batch":      {"tokens introspected per second, with 100 tokens in each request", "one token in each request", costsDetail},
+	"introspect-batch":      {"tokens introspected per second, with 100 tokens in each request", "one token in each request", batchDetail},
 
 	"introspect-million":       {"introspection rate of three nodes with 1,000,000 different tokens", repeatedTokens, costsDetail},
 	"forward-auth-million":     {"rate of token checks at `/auth/verify` on three nodes, with 1,000,000 different tokens", repeatedTokens, costsDetail},
@@ -66,7 +68,8 @@ var wordsOfRows = map[string]pageWords{
 	},
 	"authorize": {
 		"rate of authorization requests from signed-out browsers, calculated for a node that has two processors to itself", "",
-		"%s requests per second while the node shares the processors with the load generator; the requests write nothing to the Raft log",
+		"the measured rate is %s requests per second. The row's median is higher, because it excludes the processor time that the load generator used. " +
+			"The requests write nothing to the Raft log",
 	},
 	"code":       {"processor time to exchange an authorization code, with an RS256 ID token", "a token refresh in the same session", timesDetail},
 	"code-es256": {"processor time to exchange an authorization code, with an ES256 ID token", "a token refresh in the same session", timesDetail},

@@ -59,7 +59,7 @@ func siteRows() []measurement {
 		most(siteChange, "traffic on the link when one user changes", "kB", 100, large),
 		most(siteDisable, "time until a site refuses a user who was disabled at the center", "s", 5, large),
 		ratio(siteCenter, "introspection at a center with 1,000 idle sites", "without sites", 0.9, &siteTrial{measure: measureBusyCenter}),
-		most(siteProfile, "time until the center confirms a change to a profile (shared settings) of 1,000 connected sites", "s", 2, &siteTrial{measure: measureProfileChange}),
+		most(siteProfile, "time until the center confirms a change to the settings that 1,000 connected sites share (a profile)", "s", 2, &siteTrial{measure: measureProfileChange}),
 	}
 }
 
