@@ -129,7 +129,7 @@ func (p *proposer) pause(ctx context.Context) bool {
 
 func undecided(unknown bool) error {
 	if unknown {
-		refusal := iam.Unavailable(time.Second, "The change could not be confirmed in time and may have been made.")
+		refusal := iam.Unavailable(time.Second, "The change could not be confirmed in time, but it may still have been made.")
 		refusal.Uncertain = true
 		return refusal
 	}

@@ -20,7 +20,7 @@ func (x *Exchange) uncertain() string {
 	case method != fasthttp.MethodPost || x.Route.Revokes:
 		return "The change could not be confirmed in time. Send the same request again in a moment: it is safe to repeat."
 	}
-	return "The change could not be confirmed in time and may have been made. Check whether it was made before you send the request again."
+	return "The change could not be confirmed in time, but it may still have been made. Check whether it was made before you send the request again."
 }
 
 // RequestTimeout is how long a request may take unless its route says otherwise.
