@@ -39,6 +39,7 @@ func New(t *testing.T, count int) *Set {
 		t.Skip("only root may make network namespaces")
 	}
 	need.Program(t, "ip")
+	need.ChangingNetwork(t)
 	s.reserve()
 	if err := s.IP("netns", "add", s.Name(0)); err != nil {
 		t.Skipf("network namespaces cannot be made here: %v", err)

@@ -31,6 +31,7 @@ const patience = 20 * time.Second
 func NewChromium(t testing.TB, args ...string) *Chromium {
 	t.Helper()
 	driver := need.Program(t, "chromedriver")
+	need.SteadyNetwork(t)
 	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -1,0 +1,33 @@
+package need
+
+import (
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+)
+
+// SteadyNetwork keeps tests in all processes from changing this machine's network interfaces until the test ends. Chromium aborts
+// its requests with ERR_NETWORK_CHANGED whenever an address appears or disappears, even requests to the loopback address.
+func SteadyNetwork(t testing.TB) {
+	t.Helper()
+	lockNetwork(t, syscall.LOCK_SH)
+}
+
+// ChangingNetwork waits until no test needs a SteadyNetwork. The caller may then add and remove interfaces until its test ends.
+func ChangingNetwork(t testing.TB) {
+	t.Helper()
+	lockNetwork(t, syscall.LOCK_EX)
+}
+
+func lockNetwork(t testing.TB, how int) {
+	t.Helper()
+	file, err := os.OpenFile(filepath.Join(os.TempDir(), "keystone-test-network.lock"), os.O_RDONLY|os.O_CREATE, 0o644)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = file.Close() })
+	if err := syscall.Flock(int(file.Fd()), how); err != nil {
+		t.Fatal(err)
+	}
+}
