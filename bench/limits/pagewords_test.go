@@ -68,7 +68,7 @@ var wordsOfRows = map[string]pageWords{
 	},
 	"authorize": {
 		"rate of authorization requests from signed-out browsers, calculated for a node that has two processors to itself", "",
-		"the measured rate is %s requests per second. The row's median is higher, because it excludes the processor time that the load generator used. " +
+		"the measured rate is %s requests per second. During that measurement, the node shared its processors with the load generator. " +
 			"The requests write nothing to the Raft log",
 	},
 	"code":       {"processor time to exchange an authorization code, with an RS256 ID token", "a token refresh in the same session", timesDetail},

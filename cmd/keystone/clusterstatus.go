@@ -146,7 +146,7 @@ func tellCallers(cmd *cobra.Command, nodes []api.Node) {
 			fmt.Fprintf(cmd.OutOrStdout(), "The service %s (client %s, address %s) caches token checks, and made the node %s wait during revocations. Number of revocations that the service confirmed late: %d.",
 				slow.Caller, slow.ClientID, slow.Address, n.Name, slow.Late)
 			if slow.Paused {
-				fmt.Fprint(cmd.OutOrStdout(), " As a result, the service must stop caching token checks for one minute.")
+				fmt.Fprint(cmd.OutOrStdout(), " For the next minute, the node gives this service no cache lease, so the service introspects every token.")
 			}
 			fmt.Fprintln(cmd.OutOrStdout())
 		}

@@ -71,7 +71,7 @@ var clientEffects = []struct {
 	}},
 	{"anybody can reach the paths in open_paths without signing in", func(old, next *iam.Client) bool { return len(iam.Without(next.OpenPaths, old.OpenPaths)) > 0 }},
 	{"turning second_factor off would let people sign in with only a password", func(old, next *iam.Client) bool { return old.SecondFactor && !next.SecondFactor }},
-	{"the claims field controls people's permissions in the application", func(old, next *iam.Client) bool {
+	{"the field \"claims\" decides what people may do in the application", func(old, next *iam.Client) bool {
 		return len(old.Claims)+len(next.Claims) > 0 && !reflect.DeepEqual(old.Claims, next.Claims)
 	}},
 	{"the fields keycloak_tokens, service_roles and role_names control the permissions of users and of this client in applications", func(old, next *iam.Client) bool {

@@ -140,7 +140,7 @@ func sealedLosses(r *store.Reader, c store.Census) []Loss {
 		{"provider_secret", "secrets of identity providers", providers, Lost, "Enter each secret again; keystone provider list shows the providers."},
 		{"workload_bearer_token", "bearer tokens for fetching the keys of workload issuers", bearerTokens, Lost, "Enter each token again with keystone client update --workload-bearer-token-file."},
 		{"radius_secret", "shared secrets of RADIUS clients", sharedSecrets, Lost, "Set each secret again with keystone apply. Or create a new secret with keystone client rotate-secret, and enter it on the devices."},
-		{"wifi_password", "device passwords for Wi-Fi with PEAP", c.WiFiPasswords, Lost, "Users must create new device passwords. If you resume the old passwords, they work with PAP and EAP-TTLS, but not with PEAP."},
+		{"wifi_password", "device passwords for Wi-Fi with PEAP", c.WiFiPasswords, Lost, "These passwords are suspended. If you resume them, they work with PAP and EAP-TTLS. For PEAP, users must create new device passwords."},
 		{"webhook_key", "webhook signing keys", webhooks, Lost, "Run keystone webhook rotate-key for each webhook, and give its receiver the new key."},
 		{"signal_authorization", "authorization headers for shared signals", receivers, Lost, "Each receiver of shared signals must set the authorization header in its stream configuration again."},
 		{"saml_key", "SAML signing keys", len(r.SAMLKeys()), Lost, "Run keystone saml rotate, and give each SAML application the new certificate."},

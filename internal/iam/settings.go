@@ -247,7 +247,7 @@ func (s Settings) CheckAll() error {
 	case s.SecondFactorFrom < 0:
 		return Invalid("second_factor_from", "must be a time after 1970")
 	case p.PassphraseLength != 0 && (p.PassphraseLength < MinPassphraseLength || p.PassphraseLength > 1024):
-		return Invalid("passphrase_length", "must be 0, or %d to 1024 characters", MinPassphraseLength)
+		return Invalid("passphrase_length", "must be a length from %d to 1024, or 0 to turn passphrases off", MinPassphraseLength)
 	case s.DeviceDays < 0 || s.DeviceDays > MaxDeviceDays:
 		return Invalid("known_devices", "can be remembered for 0 to %d days", MaxDeviceDays)
 	case l.Attempts < 0 || l.Attempts > 1000 || l.Minutes < 1 || l.Minutes > 525_600:

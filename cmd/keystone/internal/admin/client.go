@@ -178,7 +178,7 @@ func clientFlags(f *pflag.FlagSet) {
 	associationFlags(f)
 	workloadFlags(f)
 	radiusFlags(f)
-	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. \"device\": only device passwords. \"default\": device passwords, and also the account password, unless the user has or needs a second factor. \"alone\": device passwords, and the account password of every user. \"with-code\": only the account password together with a code from an authenticator app")
+	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. \"device\": only device passwords. \"default\": device passwords, and also the account password, unless the user has or needs a second factor. \"alone\": device passwords, and also the account password without a code, even if the user has a second factor. \"with-code\": only the account password together with a code from an authenticator app")
 	f.String("sudo-group", "", `for Linux hosts: the group whose members may use sudo; pass "" to allow nobody`)
 }
 

@@ -147,7 +147,7 @@ func TestConfigFileSecrets(t *testing.T) {
 	}
 	// A secret that is empty would count as none, and whoever set it believes in its protection.
 	for _, path := range []string{empty, large} {
-		if _, err := load(t, "", "KEYSTONE_METRICS_TOKEN_FILE="+path); err == nil || !strings.HasPrefix(err.Error(), "KEYSTONE_METRICS_TOKEN_FILE names a file that cannot be read: it is ") {
+		if _, err := load(t, "", "KEYSTONE_METRICS_TOKEN_FILE="+path); err == nil || !strings.HasPrefix(err.Error(), "KEYSTONE_METRICS_TOKEN_FILE names a file that cannot be read: the file is ") {
 			t.Errorf("%s: %v", path, err)
 		}
 	}
