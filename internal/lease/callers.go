@@ -85,6 +85,7 @@ type stream struct {
 	granted     uint64 // the index that came with the latest lease
 	until       Stamp  // the end of the latest lease
 	earlier     Stamp  // the end of all leases before it
+	usable      Stamp  // when the caller stops using the latest lease, which is before until because of the margin
 	answered    Stamp
 	delivered   Stamp // when the oldest notice was sent that is not acknowledged
 	late        bool  // the acknowledgment that is due was counted as late
@@ -208,6 +209,7 @@ func (c *Callers) Deliver(now Stamp, p Poll, due bool, own func() (Stamp, bool))
 	if grants {
 		d.Lasts = c.config.AtLeast(p.Received.Until(until))
 		s.earlier, s.until, s.granted = max(s.earlier, s.until), until, c.head
+		s.usable = p.Received.Plus(d.Lasts)
 	}
 	if s.sent == s.acked {
 		s.delivered = now
@@ -319,15 +321,15 @@ func (c *Callers) Holds(now Stamp, id string) bool {
 const longestHold = 750 * time.Millisecond
 
 // Hold returns how long a poll waits for notices before it is answered with a new lease. An idle caller costs one request per hold, so
-// the poll waits until only a quarter of a lease's length is left for the answer to arrive, and for at least that quarter.
+// the poll waits until the caller has only a sixth of a lease's length left for the answer to arrive, but for at least a quarter.
 func (c *Callers) Hold(now Stamp, id string) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	quarter, left := c.config.Length/4, time.Duration(0)
+	var left time.Duration
 	if s := c.streams[id]; s != nil {
-		left = now.Until(s.until)
+		left = now.Until(s.usable)
 	}
-	return min(max(left-quarter, quarter), longestHold)
+	return min(max(left-c.config.Length/6, c.config.Length/4), longestHold)
 }
 
 // Sweep removes idle streams and old notices. It returns the clients whose option is to be suspended.

@@ -202,10 +202,10 @@ func TestCallersThatDie(t *testing.T) {
 func TestHoldOfAPoll(t *testing.T) {
 	for _, c := range []struct{ length, sinceGrant, want time.Duration }{
 		{time.Second, 0, 750 * time.Millisecond},
-		{time.Second, 200 * time.Millisecond, 550 * time.Millisecond},
+		{time.Second, 200 * time.Millisecond, 586 * time.Millisecond},
 		{time.Second, 900 * time.Millisecond, 250 * time.Millisecond},
 		{time.Second, 5 * time.Second, 250 * time.Millisecond},
-		{lease.Shortest, 0, 75 * time.Millisecond},
+		{lease.Shortest, 0, 79 * time.Millisecond},
 		{lease.Longest, 0, 750 * time.Millisecond},
 	} {
 		d := newDesk(t)
@@ -214,8 +214,31 @@ func TestHoldOfAPoll(t *testing.T) {
 		if _, _, err := d.Deliver(d.now, p, true, func() (lease.Stamp, bool) { return d.now.Plus(c.length), true }); err != nil {
 			t.Fatal(err)
 		}
-		if got := d.Hold(d.now.Plus(c.sinceGrant), "s"); got != c.want {
+		if got := d.Hold(d.now.Plus(c.sinceGrant), "s").Round(time.Millisecond); got != c.want {
 			t.Errorf("%v after a lease of %v was granted, a poll is held for %v, want %v", c.sinceGrant, c.length, got, c.want)
+		}
+	}
+}
+
+// TestIdleCallerKeepsItsLease: a caller counts each lease from when it sent the poll, so a large margin must shorten the hold.
+func TestIdleCallerKeepsItsLease(t *testing.T) {
+	for _, margin := range []float64{0, 0.05, 0.2, 0.5} {
+		d := newDesk(t)
+		d.Callers = lease.NewCallers(lease.Config{Length: time.Second, Margin: margin})
+		ack, answered, usable := d.open("s", "web"), d.now, d.now
+		for round := range 10 {
+			p := lease.Poll{Stream: "s", Client: "shop", Ack: ack, Received: answered}
+			if round > 0 {
+				answered = answered.Plus(d.Hold(answered, "s"))
+				if left := answered.Until(usable); left < 150*time.Millisecond {
+					t.Errorf("with a margin of %g, answer %d is sent when the caller's lease has %v left", margin, round, left)
+				}
+			}
+			got, _, err := d.Deliver(answered, p, true, func() (lease.Stamp, bool) { return answered.Plus(time.Second), true })
+			if err != nil {
+				t.Fatal(err)
+			}
+			usable = p.Received.Plus(got.Lasts)
 		}
 	}
 }
