@@ -271,7 +271,7 @@ func TestPushedRequests(t *testing.T) {
 		{"without credentials", postForm("/oauth2/par", parameters()), 401, []string{`"invalid_client"`}, nil},
 		{"as another client", postForm("/oauth2/par", parameters()).with("other", other.ClientSecret), 400, []string{`"invalid_request"`}, nil},
 		{"an address that is not registered", push(parameters("redirect_uri", "https://evil.example/")), 400, []string{`"invalid_request"`}, nil},
-		{"another response type", push(parameters("response_type", "token")), 400, []string{`"unsupported_response_type"`}, nil},
+		{"another response type", push(parameters("response_type", "token")), 400, []string{`"unsupported_response_type"`, "must be 'code'"}, nil},
 		{"a request_uri", push(parameters("request_uri", "urn:x")), 400, []string{`"invalid_request"`}, nil},
 		{"two resources", push(parameters("resource", "a") + "&resource=b"), 400, []string{`"invalid_target"`}, nil},
 		{"a token in place of credentials", postForm("/oauth2/par", parameters()).as(s.user.AccessToken), 401, []string{`"invalid_client"`}, nil},

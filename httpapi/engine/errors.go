@@ -149,6 +149,9 @@ func (x *Exchange) Fail(err error) api.Problem {
 	if refusal.Uncertain {
 		message = x.uncertain()
 	}
+	if x.Route.Standard {
+		message = iam.OAuthDescription(message)
+	}
 	code := x.codeOf(refusal.Code)
 	x.code = code
 	x.HTTP.Response.ResetBody()

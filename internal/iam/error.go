@@ -3,6 +3,7 @@ package iam
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -145,3 +146,9 @@ func CodeOf(err error) Code {
 
 // ErrNoPublicURL is the refusal of everything that needs the public address of the cluster.
 var ErrNoPublicURL = Errorf(NotFound, "Nobody can sign in here yet, because the cluster does not know its public address. Set it on any node: keystone settings set KEYSTONE_PUBLIC_URL=https://auth.example.com")
+
+// OAuthDescription replaces the quotation marks and backslashes in a message, because RFC 6749 forbids both in error_description
+// (§4.1.2.1 and §5.2).
+func OAuthDescription(message string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(message, `"`, "'"), `\`, "/")
+}

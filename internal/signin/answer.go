@@ -75,7 +75,7 @@ func (s *Service) Refused(r Request, refusal *iam.Error) *Answer {
 	if word, other := applicationCodes[code]; other {
 		code = word
 	}
-	return s.answer(r, [2]string{"error", string(code)}, [2]string{"error_description", refusal.Message})
+	return s.answer(r, [2]string{"error", string(code)}, [2]string{"error_description", iam.OAuthDescription(refusal.Message)})
 }
 
 // Denied is the answer when the person does not allow what the application wants.
