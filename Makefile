@@ -85,7 +85,7 @@ check: ## Everything that CI runs, with the time of each stage; needs root on Li
 	done; printf '\nAll stages passed:\n%b' "$$times"
 
 # Without the race detector, the tests wait more and need less memory. So more packages run at once, and garbage is collected less often.
-test: PACKAGES = $(shell echo $$(($(PROCESSORS) + 3)))
+test: PACKAGES = $(shell echo $$(($(PROCESSORS) + 2)))
 test: export GOGC ?= 300
 test: need-go need-postgres need-slapd ## Run all Go tests
 	$(GO_TEST) $(SUITE)

@@ -397,11 +397,11 @@ func (s *Source) Plan(sessions bool) (all []PlannedTable) {
 		case t == nil && s.mapping.table(shape) == "":
 			p.Note = "left out by the mapping"
 		case t == nil && s.guesses[shape.name] != nil:
-			p.Note = "left out, but the database seems to have this data under another name: run keystone import mapping"
+			p.Note = "left out, but there seem to be some: see keystone import mapping"
 		case t == nil:
-			p.Note = "not in the database, and not needed"
+			p.Note = "not there, and not needed"
 		case shape == tokensShape && !sessions:
-			p.Source, p.Note = t.relation.where(), "left out: add --sessions to import this table"
+			p.Source, p.Note = t.relation.where(), "left out: --sessions brings them in"
 		default:
 			p.Source, p.Rows, p.Used, p.Missing = t.relation.where(), s.counts[shape], t.columns, t.missing
 			used := map[string]bool{}

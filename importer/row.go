@@ -148,7 +148,7 @@ func (r *row) flag(name string, otherwise bool) bool {
 	}
 	text, ok := r.value(name)
 	if !ok {
-		r.keep(name, "is null, so it is treated as false")
+		r.keep(name, "is null, and counts as false")
 		return false
 	}
 	switch strings.ToLower(strings.TrimSpace(text)) {
@@ -157,7 +157,7 @@ func (r *row) flag(name string, otherwise bool) bool {
 	case "f", "false", "0", "n", "no", "off", "":
 		return false
 	}
-	r.keep(name, "is neither true nor false, so it is treated as false")
+	r.keep(name, "is neither true nor false, and counts as false")
 	return false
 }
 

@@ -41,8 +41,8 @@ func clientSettings() []Setting {
 			"comma-separated scope names, such as notes:read,notes:write", func(r *iam.RegistrationRules) *string { return &r.Scopes }),
 		{
 			Name: "KEYSTONE_ASSERTION_AUDIENCE", Default: "issuer",
-			Doc: "audience (aud) that client assertions (private_key_jwt) must have. With \"issuer\", Keystone accepts only its issuer. " +
-				"With \"endpoint\", Keystone also accepts the URL of the token endpoint, which older libraries send. Clients that are required to use PAR or DPoP must always send the issuer",
+			Doc: "audience (aud) that client assertions (private_key_jwt) must have: issuer = only Keystone's issuer; " +
+				"endpoint = also the URL of the token endpoint, which older libraries send. Clients that are required to use PAR or DPoP must always send the issuer",
 			Want: "issuer or endpoint",
 			set: func(s *iam.Settings, v string) error {
 				s.EndpointAssertions = v == "endpoint"

@@ -22,7 +22,11 @@ func ChangingNetwork(t testing.TB) {
 
 func lockNetwork(t testing.TB, how int) {
 	t.Helper()
-	file, err := os.OpenFile(filepath.Join(os.TempDir(), "keystone-test-network.lock"), os.O_RDONLY|os.O_CREATE, 0o644)
+	path := filepath.Join(os.TempDir(), "keystone-test-network.lock")
+	file, err := os.Open(path) // with fs.protected_regular, O_CREAT is refused for another user's file in /tmp
+	if err != nil {
+		file, err = os.OpenFile(path, os.O_RDONLY|os.O_CREATE, 0o644)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -201,6 +201,7 @@ func TestDirectoryLeavers(t *testing.T) {
 		t.Error("a leaver still has access")
 	}
 
+	await(t, "the linked site keeps a leaver", func() bool { return !linked.user("filtered").IsActive && !linked.user("deleted").IsActive })
 	c.set("filtered", "employeeType", "staff") // only the periodic check can tell the linked site
 	await(t, "the linked site does not follow the directory", func() bool { return linked.user("filtered").IsActive && !linked.user("deleted").IsActive })
 	must(linked.signIn("filtered"))(t)
