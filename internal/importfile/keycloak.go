@@ -224,7 +224,7 @@ var keycloakLeftBehind = map[string]string{
 }
 
 // keycloakRules are settings of a realm that keep people out when they are false, and are not imported.
-var keycloakRules = map[string]string{
+var keycloakRules = map[string]string{ //nolint:gosec // names of settings, not passwords
 	"registrationAllowed":  "the realm's ban on registration. Anybody can register in Keystone. To prevent that, run: keystone settings set KEYSTONE_REGISTRATION=off",
 	"resetPasswordAllowed": "the realm's ban on password resets. If Keystone has a mail server, people can reset their password by email",
 }

@@ -25,7 +25,7 @@ func lockNetwork(t testing.TB, how int) {
 	path := filepath.Join(os.TempDir(), "keystone-test-network.lock")
 	file, err := os.Open(path) // with fs.protected_regular, O_CREAT is refused for another user's file in /tmp
 	if err != nil {
-		file, err = os.OpenFile(path, os.O_RDONLY|os.O_CREATE, 0o644)
+		file, err = os.OpenFile(path, os.O_RDONLY|os.O_CREATE, 0o644) //nolint:gosec // it is empty, and every user must be able to lock it
 	}
 	if err != nil {
 		t.Fatal(err)
