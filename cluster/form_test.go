@@ -90,7 +90,7 @@ func TestTwoFoundersWithOneName(t *testing.T) {
 	// The one that is wrong finds out by itself, for it meets itself under another name. Whether the others
 	// notice depends on who asks first: whoever gives up is gone at once, as a process is.
 	wrong := nodes[2]
-	if got := faultOf(t, wrong); !strings.Contains(got, "leads back to this node (b)") {
+	if got := faultOf(t, wrong); !strings.Contains(got, "called b") {
 		t.Errorf("the impostor says %q", got)
 	}
 	wrong.stop()
