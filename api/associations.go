@@ -3,7 +3,8 @@ package api
 // AndroidApp is an Android app that may use the passkeys of Keystone's domain.
 type AndroidApp struct {
 	PackageName string `json:"package_name"` // The application ID of the app, such as com.example.app.
-	// The SHA-256 fingerprints of the app's 1 to 10 signing certificates, as shown by keytool, apksigner or the Play Console.
+	// The SHA-256 fingerprints of the app's signing certificates, as shown by keytool, apksigner or the Play Console. The list must have 1
+	// to 10 entries.
 	Fingerprints []string `json:"sha256_cert_fingerprints"`
 }
 

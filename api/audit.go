@@ -4,17 +4,17 @@ import "time"
 
 // AuditEvent is one entry of the audit log. Its hash is the SHA-256 of these values, in this order: the line "keystone audit entry v1",
 // sequence, time (in microseconds since 1970), type, actor, target, result, reason, ip_address, user_agent, request_id, count,
-// previous_hash, and session_id if there is one. Numbers are encoded as 8 bytes, with the most significant byte first. Each text, the
-// previous hash (32 bytes) and the session ID (16 bytes) are preceded by their length, which is encoded like the other numbers. The hash
-// covers no other field.
+// previous_hash, and session_id if there is one. Numbers are encoded as 8 bytes, with the most significant byte first. Each string is
+// encoded as its length in bytes (an 8-byte number), followed by its bytes. previous_hash (32 bytes) and session_id (16 bytes) are encoded
+// in the same way, as raw bytes after their length. The hash covers no other field.
 type AuditEvent struct {
 	Sequence     uint64    `json:"sequence"`
 	Hash         string    `json:"hash"`          // The hash of this event, in hexadecimal.
 	PreviousHash string    `json:"previous_hash"` // The hash of the previous event. All zeroes for the first event.
 	Time         time.Time `json:"time"`          // When the event happened.
 	Type         string    `json:"type"`          // The type of the event, such as user.created.
-	// Who caused the event: a user ID, a client_id, "operator" or "system". If a client_id could be mistaken for a user ID, for "operator"
-	// or for "system", it gets the prefix "client:". Empty if the caller was not authenticated.
+	// Who caused the event: a user ID, a client_id, "operator" or "system". A client_id that looks like one of the other values gets the
+	// prefix "client:", as in "client:system". Empty if the caller was not authenticated.
 	Actor string `json:"actor"`
 	// The name of the user or client that caused the event. Absent if that user or client no longer exists.
 	ActorName string `json:"actor_name,omitzero"`

@@ -20,7 +20,7 @@ type CacheLeaseRequest struct {
 // has not acknowledged yet. The response may also renew the service's lease, which is its permission to use the cache.
 type CacheLease struct {
 	Stream string `json:"stream"`
-	// The sequence number of the last revocation notice. Each node numbers its own notices, so this is not a Raft log index.
+	// The sequence number of the last revocation notice. Each node numbers its notices separately.
 	Index uint64 `json:"index"`
 	// How long your service may answer from its cache, in milliseconds. The time starts when your service sent the request. Apply the
 	// revocation notices to the cache before you use it. 0 means that Keystone has not renewed the lease (the permission to use the cache).
@@ -32,8 +32,8 @@ type CacheLease struct {
 // CacheTerms are the rules for caching the results of a batch introspection.
 type CacheTerms struct {
 	Stream string `json:"stream"`
-	// The sequence number of the last revocation notice that these results reflect. If you have already received a later notice, do not
-	// cache the results.
+	// The sequence number of the last revocation notice that is taken into account in these results. If you have already received a later
+	// notice, do not cache the results.
 	Index   uint64       `json:"index"`
 	Entries []CacheEntry `json:"entries"` // One cache entry for each result.
 }

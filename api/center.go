@@ -16,14 +16,13 @@ const (
 
 // SiteStatus is the state of this site's feed (its copy of the center's data) and of its connection to the center.
 type SiteStatus struct {
-	// The state of the site's feed (its copy of the center's data): "none", "requested", "applying", "valid", "ending", "expired",
-	// "clock_behind" or "retired". The value "none" means that this cluster is not a site. "requested" means that the cluster has asked to
-	// join a center. "applying" means that the site is importing its first feed. "ending" means that half of the feed's lifetime has
-	// passed. "clock_behind" means that the feed's date is in the future, according to the site's clock.
+	// The state of the site's feed (its copy of the center's data). One of "none" (this cluster is not a site), "requested" (it has asked
+	// to join a center), "applying" (it is importing its first feed), "valid", "ending" (half of the feed's lifetime has passed),
+	// "expired", "clock_behind" (the site's clock is earlier than the feed's date) or "retired".
 	State       string `json:"state"`
 	Name        string `json:"name"`        // The name that the center has given this site.
 	Fingerprint string `json:"fingerprint"` // The fingerprint of this site's keys.
-	// The fingerprint of the center's key, with which feeds must be signed.
+	// The fingerprint of the key that the center uses to sign this site's feeds.
 	CenterFingerprint string `json:"center_fingerprint"`
 	CenterURL         string `json:"center_url"`
 	// The URL from which the site fetches feeds. Empty if feeds are imported as files.
@@ -44,7 +43,7 @@ type SiteStatus struct {
 	// The applications from the center that have no secret at this site yet.
 	ClientsWithoutSecret []string `json:"clients_without_secret"`
 	BlockCount           int      `json:"block_count"`
-	// The remaining options for delaying the expiry of the feed.
+	// Whether and for how long the site can extend its feed (its copy of the center's data) beyond the expiry time.
 	Extensions FeedExtensions `json:"extensions"`
 }
 
@@ -69,7 +68,8 @@ type FeedRequest struct {
 	Fingerprint string `json:"fingerprint,omitzero"`
 	// Whether the new site will import its feeds as files, without a network connection to the center.
 	Offline bool `json:"offline,omitzero"`
-	// Set to true to check the file without importing it. A dry run does not require that the file comes from this site's own center.
+	// Set to true to check the file without importing it. A dry run also accepts a file from another center. To check which center
+	// signed the file, send `fingerprint` too.
 	DryRun bool `json:"dry_run,omitzero"`
 }
 

@@ -11,8 +11,8 @@ type Claim struct {
 	// Where the claim's value comes from: "attributes.NAME", "id", "roles", "groups", "realm_roles", "client_roles.CLIENT", "direct_groups"
 	// or "direct_group_names". You can also use a standard claim, such as "email" or "preferred_username".
 	From string `json:"from,omitzero"`
-	// Rules that set the claim's value for people with a certain role or group. A matching rule overrides the field `from`. Keystone uses
-	// the first matching rule. If the claim's type is "list", Keystone uses all matching rules.
+	// Rules that set the claim's value for people with a certain role or group. A matching rule overrides the field `from`. If several
+	// rules match, a claim of type "list" gets all of their values, and any other claim gets the value of the first match.
 	When []ClaimCase `json:"when,omitzero"`
 	// The claim's default value. Keystone uses the default if the fields `from` and `when` supply no value. To give the claim a fixed
 	// value, leave out both of those fields.

@@ -53,7 +53,7 @@ type Client struct {
 	Audiences            []string `json:"audiences"`
 	AccessTokenLifetime  int64    `json:"access_token_lifetime"`
 	RefreshTokenLifetime int64    `json:"refresh_token_lifetime"`
-	// The `typ` header of the client's tokens. Empty means the cluster's setting.
+	// The `typ` header of the client's tokens: "at+jwt" or "jwt". If empty, the cluster's setting KEYSTONE_TOKEN_FORMAT applies.
 	TokenFormat    string `json:"token_format"`
 	TokenAlgorithm string `json:"token_algorithm"` // The signature algorithm of the client's tokens. Empty means the cluster's setting.
 	// The maximum number of requests per minute. 0 means no separate limit.
@@ -66,8 +66,8 @@ type Client struct {
 	LastUsed           *time.Time `json:"last_used"`
 	TotalRequests      int64      `json:"total_requests"`
 
-	// When the suspension of the option `cache_lease` ends. Keystone suspends the option if the services that use this client repeatedly
-	// delay revocations. Until this time, these services may not cache introspection results. Present only during a suspension.
+	// Until this time, services that use this client must not cache introspection results. Keystone has suspended the client's
+	// `cache_lease` option because these services repeatedly delayed revocations. Absent if the option is not suspended.
 	CacheLeaseSuspendedUntil *time.Time `json:"cache_lease_suspended_until,omitzero"`
 
 	RedirectURIs             []string `json:"redirect_uris"`

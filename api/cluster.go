@@ -24,16 +24,15 @@ type Cluster struct {
 	ClusterID string `json:"cluster_id"`
 	Leader    string `json:"leader"`
 	Term      uint64 `json:"term"`
-	// The command version that the cluster uses: the version of the rules by which all nodes apply changes. Nodes that support only an
-	// earlier version cannot join.
+	// The cluster's command version, which is the format of the changes that nodes replicate. Nodes that support only an earlier version
+	// cannot join.
 	Commands uint64 `json:"commands"`
 	Mixed    bool   `json:"mixed"` // Whether the reachable nodes run different versions of Keystone, as during an upgrade.
 	// Whether the setting KEYSTONE_HOLD_COMMAND_VERSION on a node stops the cluster from finishing an upgrade. Until the upgrade is
 	// finished, you can go back to the previous release.
 	Held  bool   `json:"held,omitempty"`
 	Nodes []Node `json:"nodes"`
-	// The current epoch. A new epoch begins each time Keystone revokes all tokens, for example during a restore. Absent if that has never
-	// happened.
+	// When and why Keystone last revoked all tokens, for example during a restore. Absent if that has never happened.
 	Epoch *Epoch `json:"epoch,omitzero"`
 	// Whether all data is encrypted with the answering node's current cluster secret. If so, older cluster secrets are no longer needed.
 	SecretSettled bool `json:"secret_settled"`
@@ -69,9 +68,9 @@ type TransferRequest struct {
 
 // FinishedUpgrade is the result of finishing an upgrade.
 type FinishedUpgrade struct {
-	// The command version that the cluster uses now: the version of the rules by which all nodes apply changes.
+	// The command version (the format of replicated changes) that the cluster uses now.
 	Commands uint64 `json:"commands"`
-	Changed  bool   `json:"changed"` // False if the cluster was already using this command version.
+	Changed  bool   `json:"changed"` // False if the cluster was already using the version in `commands`.
 }
 
 // Leadership is the node that currently leads the cluster.
@@ -88,13 +87,12 @@ type Node struct {
 	Role    string `json:"role"`
 	State   string `json:"state"` // The node's state: "alive", "dead" or "unknown".
 	Version string `json:"version"`
-	// The highest command version that the node supports. A command version is a version of the rules by which nodes apply changes. 0 if
-	// the node does not answer.
+	// The highest command version (the format of replicated changes) that the node supports. 0 if the node does not answer.
 	Commands uint64 `json:"commands"`
 	// The newest version of the data file format that the node can read. 0 if the node does not answer.
 	Format uint64 `json:"format"`
-	// The node's setting KEYSTONE_HOLD_COMMAND_VERSION. The cluster does not automatically activate a command version above this number. A
-	// command version is a version of the rules by which nodes apply changes.
+	// The node's setting KEYSTONE_HOLD_COMMAND_VERSION, which keeps it possible to roll back an upgrade. The cluster does not automatically
+	// switch to a command version (the format of replicated changes) above this number.
 	HoldCommands uint64 `json:"hold_commands,omitempty"`
 	AppliedIndex uint64 `json:"applied_index"`
 	Lag          uint64 `json:"lag"` // How many log entries the node is behind the leader.
@@ -121,7 +119,7 @@ type Node struct {
 	DamagedCopies []string `json:"damaged_copies,omitempty"`
 	// The addresses at which the node accepts LDAP connections.
 	LDAPURLs []string `json:"ldap_urls,omitempty"`
-	// The number of services that have this node's permission (a lease) to cache introspection results.
+	// The number of services that this node currently allows to cache introspection results.
 	Callers int `json:"callers,omitempty"`
 	// Up to 20 services that cache introspection results and have recently delayed revocations on this node.
 	SlowCallers []SlowCaller `json:"slow_callers,omitempty"`

@@ -2,9 +2,9 @@ package api
 
 import "time"
 
-// Configuration is the desired setup of a cluster. Each entry describes a whole resource, so Keystone resets every omitted field to its
-// default. A few omitted fields keep their values instead: secrets, `is_active`, `enabled`, and links to an external directory. If you
-// leave out a whole list, Keystone does not change resources of that kind.
+// Configuration is the desired setup of a cluster. Each entry describes a whole resource, so omitted fields are reset to their defaults.
+// The exceptions are secrets, `is_active`, `enabled` and links to an external directory, which keep their values. If you leave out a whole
+// list, Keystone does not change resources of that kind.
 type Configuration struct {
 	// The cluster's settings, by name. A setting that is left out stays as it is, and null restores the default.
 	Settings map[string]*string `json:"settings,omitzero"`
@@ -22,8 +22,8 @@ type Configuration struct {
 	Clients []ClientSpec `json:"clients,omitzero"`
 	// Site profiles, identified by their name.
 	SiteProfiles []SiteProfileSpec `json:"site_profiles,omitzero"`
-	// The sites, identified by their name. To add a site, include the field `request` in its entry. Leaving a site out of this list never
-	// retires the site, even with the option `prune`.
+	// The sites, identified by their name. To add a site, run `keystone site request` at that site and put the output in the field
+	// `request`. Leaving a site out of this list never retires the site, even with the option `prune`.
 	Sites []SiteSpec `json:"sites,omitzero"`
 	// The webhooks, identified by their url.
 	Webhooks []WebhookSpec `json:"webhooks,omitzero"`
@@ -101,7 +101,7 @@ type ChangedMember struct {
 	To string `json:"to,omitzero"`
 }
 
-// AccessLoss is a summary of the access that people would lose through a change. Only enabled accounts are counted.
+// AccessLoss is a summary of the access that people would lose if you made a change. Only enabled accounts are counted.
 type AccessLoss struct {
 	// How many people lose any kind of access: an application, a role, a scope, a group, an identity provider, a site, an API key or the
 	// ability to sign in.
@@ -112,11 +112,12 @@ type AccessLoss struct {
 	Rights int `json:"rights"`
 	// For each identity provider, by name, how many people can no longer sign in with that provider.
 	Providers map[string]int `json:"providers"`
-	// For each site, by name, how many people are removed from that site.
+	// For each site, by name, how many people lose their account there.
 	Sites map[string]int `json:"sites,omitempty"`
 	// For each site, by name, how many people keep their account there but lose roles, scopes or groups.
 	SiteRights map[string]int `json:"site_rights,omitempty"`
-	// The applications and other items that the change removes from sites. People are not listed here.
+	// What else the change takes away from sites, such as an application that is removed or passwords that stop working. Lost accounts are
+	// counted in `sites` instead.
 	SiteLosses []SiteLoss `json:"site_losses,omitzero"`
 	// How many people can no longer sign in at all.
 	SignIn int `json:"sign_in,omitzero"`
@@ -124,18 +125,16 @@ type AccessLoss struct {
 	APIKeys int `json:"api_keys,omitzero"`
 	// How many device passwords stop working.
 	DevicePasswords int `json:"device_passwords,omitzero"`
-	// How many people would have to set up a second factor. The total in the field `people` includes such a person only if they also lose
-	// access.
+	// How many people would have to set up a second factor. This alone does not count toward the total in `people`.
 	SecondFactor int `json:"second_factor,omitzero"`
-	// How many people are signed out of at least one browser or application. The total in the field `people` includes such a person only if
-	// they also lose access.
+	// How many people are signed out of at least one browser or application. This alone does not count toward the total in `people`.
 	SignedOut int `json:"signed_out,omitzero"`
 	// The usernames of up to 20 affected people. Included only if the caller may read users.
 	Usernames []string `json:"usernames,omitzero"`
 	// Whether the caller is among the affected people.
 	AffectsCaller bool `json:"affects_caller,omitzero"`
-	// For a preview of several resources, how many of the changes Keystone would refuse. The other numbers in the response leave out the
-	// refused changes.
+	// How many of the resources in `names` Keystone would refuse to change. Only in previews that send `names`. The other numbers assume
+	// that these resources stay unchanged.
 	Refused int `json:"refused,omitzero"`
 	// The access that people will lose when the grace period for setting up a second factor ends. Present only if the change sets or
 	// shortens that period.

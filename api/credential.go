@@ -30,7 +30,8 @@ type CredentialParty struct {
 	Name string `json:"name,omitzero"` // The username or the client_id. Absent if you lack permission to read users or clients.
 }
 
-// Credentials are the credentials of a user or client. A second list has the credentials that this user or client created for others.
+// Credentials are the credentials of a user or client. Credentials that this user or client created for others are listed separately, in
+// `made_for_others`.
 type Credentials struct {
 	Credentials []Credential `json:"credentials"`
 	// Up to 1,000 credentials that this user or client created for others. The list begins with the credentials that would keep working if
@@ -40,8 +41,8 @@ type Credentials struct {
 	Truncated bool `json:"truncated,omitzero"`
 }
 
-// MadeCredentials are the credentials that a locked-down user or client had created for others. If a credential's field `ends_with_maker`
-// is true, Keystone has revoked that credential. The other credentials still work, so review them.
+// MadeCredentials are the credentials that a user or client created for others before you locked it down. Keystone has revoked those for
+// which `ends_with_maker` is true. The rest still work, so review them.
 type MadeCredentials struct {
 	Credentials []Credential `json:"credentials"`        // Up to 1,000 credentials. The credentials that still work come first.
 	Truncated   bool         `json:"truncated,omitzero"` // Whether the list of credentials was cut off because it was too long.

@@ -31,8 +31,8 @@ type Finding struct {
 	Summary string `json:"summary"`
 	// How to solve the problem.
 	Remedy string `json:"remedy"`
-	// A command that helps to solve the problem. Replace the placeholders, which are written in capitals. The names of settings are also in
-	// capitals, but are not placeholders.
+	// A command that helps to solve the problem. Replace placeholders such as FILE or CLIENT_ID with your own values. Leave the names of
+	// settings, such as KEYSTONE_PUBLIC_URL, as they are.
 	Command string `json:"command,omitzero"`
 	// The names of up to 20 affected users, clients, nodes or webhooks. Included only if the caller may read these resources.
 	Subjects []string `json:"subjects,omitzero"`

@@ -25,10 +25,10 @@ type AccessExplanation struct {
 	HasSecondFactor bool     `json:"has_second_factor"`
 	Roles           []string `json:"roles"`  // All roles that the person has, including through groups.
 	Groups          []string `json:"groups"` // All groups that the person is in, including through nested groups.
-	Scopes          []string `json:"scopes"` // The scopes that Keystone assumed when it computed the field `claims`.
-	// The claims that the application gets, grouped by where they appear. For an OAuth application, the keys of this object are
-	// access_token, id_token and userinfo. For other applications, the key is saml or ldap. Introspection and proxy headers have the same
-	// claims as the access token. Empty if the person has no access.
+	Scopes          []string `json:"scopes"` // The scopes that the application would get. The field `claims` is based on them.
+	// The claims that the application gets, grouped by where they appear. The object's keys are `access_token`, `id_token` and `userinfo`
+	// for OAuth, `saml` for SAML, `ldap` for LDAP, and also `ssh` for Linux hosts. Introspection and proxy headers have the same claims as
+	// the access token. Empty if the person has no access.
 	Claims map[string]map[string]any `json:"claims"`
 }
 
@@ -36,8 +36,8 @@ type AccessExplanation struct {
 type AccessPath struct {
 	// The chain of groups, from the person's own group to the outermost parent. Empty if the person has the role directly.
 	Groups []string `json:"groups"`
-	// The role that gives access. The person gets this role from the last group in the list `groups`, or has it directly if that list is
-	// empty. Absent if the group itself gives access.
+	// The role that gives access. It comes from the last group in `groups`. If `groups` is empty, the person has the role directly. Absent
+	// if access comes from group membership alone.
 	Role string `json:"role,omitzero"`
 }
 
@@ -56,8 +56,8 @@ type AccessReport struct {
 	// Whether the application is limited to some roles and groups.
 	Restricted bool         `json:"restricted"`
 	Users      []AccessUser `json:"users"`
-	// The people who got their access from a site's own administrators. Such a person has either an account that was created at the site,
-	// or an account from the center (your main cluster). Only the last page has this list.
+	// The people who were given access by a site's own administrators. Their accounts may have been created at the site or copied from your
+	// main cluster. Only the last page has this list.
 	SiteUsers []SiteAccessUser `json:"site_users,omitzero"`
 	// The cursor for the next page, or null on the last page. A page can be short or empty even if more pages follow.
 	NextCursor *string `json:"next_cursor"`

@@ -57,11 +57,10 @@ type GroupSpec struct {
 	// request.
 	AllowRequests Patch[bool] `json:"allow_requests,omitzero"`
 	// The name of the group on Linux hosts. You can't use a value that another group has or ever had. To set this field, you need all
-	// administrative scopes.
+	// administrative scopes. Null leaves the name unchanged.
 	PosixName Patch[string] `json:"posix_name,omitzero"`
 	// The group's number (GID) on Linux hosts, from 1000 to 59999 or from 65536 to 2147352574. You can't use the current or former GID of
-	// another group. To set this field, you need all administrative scopes. Null leaves this field unchanged, and the same is true for the
-	// field `posix_name`.
+	// another group. To set this field, you need all administrative scopes. Null leaves the number unchanged.
 	GIDNumber Patch[*int64] `json:"gid_number,omitzero"`
 }
 
@@ -72,8 +71,8 @@ const MaxMemberChanges = 1000
 type MembersRequest struct {
 	Add    []string `json:"add,omitzero"`
 	Remove []string `json:"remove,omitzero"`
-	// When the memberships of the people in the list `add` end. This time also applies to people in that list who are already members. If
-	// this field is absent, the memberships do not end.
+	// When the added memberships expire. This applies to everyone listed in `add`, even if they are already members. If this field is
+	// absent, their memberships never expire.
 	Until *time.Time `json:"until,omitzero"`
 }
 
@@ -81,7 +80,7 @@ type MembersRequest struct {
 type MembersChanged struct {
 	Added   int `json:"added"`
 	Removed int `json:"removed"`
-	Updated int `json:"updated,omitzero"` // The number of members whose end time was set, changed or removed.
+	Updated int `json:"updated,omitzero"` // The number of memberships whose expiry time was set, changed or removed.
 }
 
 // GroupMember is a direct member of a group.
@@ -101,7 +100,8 @@ type GroupMembers struct {
 	NextCursor *string `json:"next_cursor"`
 }
 
-// ImportGroup is a group of another system. Its parents must exist, or come earlier in the same batch.
+// ImportGroup is a group to import from another system. Its parent groups must already exist in Keystone, or come earlier in the same
+// batch.
 type ImportGroup struct {
 	ID          string   `json:"id"`
 	Name        string   `json:"name"`
