@@ -52,7 +52,7 @@ type User struct {
 	LockedUntil *time.Time `json:"locked_until,omitzero"` // When the lock ends. Only set while the account is locked.
 	// The system that checks the user's password: "local" for Keystone, or "ldap:NAME" for an LDAP provider.
 	Owner string `json:"owner,omitempty"`
-	// A mark that stops SCIM and imports from enabling the account again. The value is "disabled" or "locked_down" if an administrator
+	// If this field is set, SCIM and imports can't enable the account again. The value is "disabled" or "locked_down" if an administrator
 	// disabled or locked down the account. The value is "help_desk" if the help desk disabled the account.
 	Hold string `json:"hold,omitempty"`
 
@@ -148,7 +148,7 @@ type Page struct {
 type SessionsEnded struct {
 	Message            string `json:"message"`
 	SessionsTerminated int    `json:"sessions_terminated"`
-	// The credentials that the user or client had created for others, if any. Only in the response to a lock-down.
+	// The credentials that the user or client had created for other users or clients, if any. Only in the response to a lock-down.
 	MadeForOthers *MadeCredentials `json:"made_for_others,omitzero"`
 	// The RADIUS devices to which the person may still be connected. Only in the response to locking down or blocking a user.
 	UnconfirmedDevices *[]UnconfirmedDevice `json:"unconfirmed_devices,omitempty"`

@@ -31,7 +31,7 @@ type Webhooks struct {
 
 // Receiver is a service that gets security events through the Shared Signals Framework. The service manages its own event stream.
 type Receiver struct {
-	// The client that the service uses.
+	// The client_id of the service that gets the events.
 	ClientID   string `json:"client_id"`
 	ClientName string `json:"client_name"`
 	// How the service gets events. With `push`, Keystone sends the events to the service's URL. With `poll`, the service fetches them.

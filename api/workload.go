@@ -3,7 +3,7 @@ package api
 // Workload is a pod or a CI job that authenticates as a client. It uses a token from its own platform instead of a client secret.
 type Workload struct {
 	Issuer  string `json:"issuer"`  // the `iss` claim of the platform's tokens
-	Subject string `json:"subject"` // The exact `sub` claim of the platform's tokens.
+	Subject string `json:"subject"` // The exact `sub` claim that the workload's token must have.
 	// Values that additional claims must have. A slash selects a nested field, as in `kubernetes.io/namespace`.
 	Claims map[string]string `json:"claims,omitzero"`
 	// The issuer's public keys, if Keystone can't fetch them over the network. Without `jwks` and `jwks_uri`, Keystone finds the keys through

@@ -23,7 +23,7 @@ func (c *Client) SignIn(ctx context.Context, username, password string) (cookies
 		all = append(all, cookie.Name+"="+cookie.Value)
 	}
 	if resp.StatusCode != http.StatusSeeOther || all == nil {
-		return "", fmt.Errorf("the login page answered %d without a cookie", resp.StatusCode)
+		return "", fmt.Errorf("the login page did not answer with a redirect and a cookie (status %d)", resp.StatusCode)
 	}
 	return strings.Join(all, "; "), nil
 }

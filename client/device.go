@@ -48,7 +48,7 @@ func pollDevice(ctx context.Context, d api.DeviceResponse, ask func() error) err
 func (c *Client) form(ctx context.Context, path string, form url.Values, out any) error {
 	_, text, err := c.submit(ctx, http.MethodPost, path, form) //nolint:bodyclose // submit has read and closed it
 	if err == nil && json.Unmarshal(text, out) != nil {
-		err = errors.New("the answer of " + path + " cannot be read")
+		err = errors.New("the response from " + path + " cannot be read")
 	}
 	return err
 }

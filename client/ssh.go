@@ -87,7 +87,7 @@ func (c *Client) SSHRevocationList(ctx context.Context) ([]byte, error) {
 func (c *Client) publicFile(ctx context.Context, path string) ([]byte, error) {
 	resp, file, err := c.submit(ctx, http.MethodGet, path, nil) //nolint:bodyclose // submit has read and closed it
 	if err == nil && resp.StatusCode != http.StatusOK {
-		return nil, errors.New("the answer of " + path + " has the status " + resp.Status)
+		return nil, errors.New("the request for " + path + " failed with status " + resp.Status)
 	}
 	return file, err
 }

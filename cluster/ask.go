@@ -21,7 +21,7 @@ func Offer[Request, Reply any](n *Node, path string, fn func(context.Context, Re
 func (n *Node) Ask(ctx context.Context, nodeID, path string, request, reply any) error {
 	m, ok := n.members.byID(nodeID)
 	if !ok {
-		return fmt.Errorf("the node %s is not a member of the cluster", nodeID)
+		return fmt.Errorf("the node %q is not a member of the cluster", nodeID)
 	}
 	return n.client.call(ctx, target{string(m.Address), nodeID}, "/room"+path, request, reply)
 }

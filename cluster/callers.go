@@ -54,7 +54,7 @@ func (c *Callers) Publish(after uint64, n lease.Notice) {
 func (c *Callers) Open(who lease.Caller) (stream string, index uint64, err error) {
 	if err := c.marker.set(c.config.AtMost(c.config.Length)); err != nil {
 		c.leases.logger.Error("cannot grant cache leases", "error", err)
-		return "", 0, iam.Unavailable(10*time.Second, "This node cannot write to its data folder, so it cannot let services cache introspection answers (no cache leases). Ask another node.")
+		return "", 0, iam.Unavailable(10*time.Second, "This node cannot write to its data folder, so it cannot let services cache introspection answers. Ask another node.")
 	}
 	stream = rand.Text()
 	index, err = c.record.Open(c.now(), stream, who)
@@ -119,13 +119,13 @@ func (c *Callers) ownLease() (lease.Stamp, bool) {
 func callerRefusal(err error) error {
 	switch {
 	case errors.Is(err, lease.ErrTooManyCallers):
-		refusal := iam.Errorf(iam.RateLimitExceeded, "Too many services have this node's permission (a cache lease) to cache introspection answers. "+
+		refusal := iam.Errorf(iam.RateLimitExceeded, "Too many services already cache introspection answers from this node. "+
 			"The limit is %d in total, and %d per client. Use another node, or introspect without a cache.",
 			lease.MaxCallers, lease.MaxCallersOfClient)
 		refusal.RetryAfter = 10 * time.Second
 		return refusal
 	case errors.Is(err, lease.ErrUnknownStream):
-		return iam.Errorf(iam.Conflict, "This node does not know the stream of revocation notices (cache lease stream) in your request. Empty your cache and open a new stream. Send all requests of a stream to the same node.")
+		return iam.Errorf(iam.Conflict, "This node does not know the stream ID in your request. Empty your cache and open a new stream. Send all requests of a stream to the same node.")
 	case errors.Is(err, lease.ErrUnsentNotice):
 		return iam.Invalid("ack", "must be a log index that you received in an earlier response on this stream")
 	}

@@ -149,7 +149,7 @@ func (c *Config) check() error {
 	}
 	for _, address := range c.Join {
 		if _, _, err := net.SplitHostPort(address); err != nil {
-			return fmt.Errorf("the address %q to join is not host:port", address)
+			return fmt.Errorf("the address %q in --join must have the form host:port", address)
 		}
 	}
 	if err := c.Timings.withDefaults().leases().Check(); err != nil {
@@ -172,16 +172,16 @@ func (c *Config) checkInitial() error {
 		case !nameForm.MatchString(p.Name):
 			return fmt.Errorf("the list in --initial contains the invalid node name %q", p.Name)
 		case err != nil:
-			return fmt.Errorf("in --initial, node %s has the address %q, which is not in the form host:port", p.Name, p.Address)
+			return fmt.Errorf("in --initial, node %q has the address %q, which is not in the form host:port", p.Name, p.Address)
 		case names[p.Name]:
-			return fmt.Errorf("the list in --initial contains the name %s twice: every node needs its own name", p.Name)
+			return fmt.Errorf("the list in --initial contains the name %q twice: every node needs its own name", p.Name)
 		case addresses[p.Address]:
 			return fmt.Errorf("two nodes in --initial have the same address, %s", p.Address)
 		}
 		names[p.Name], addresses[p.Address] = true, true
 	}
 	if !names[c.Name] {
-		return fmt.Errorf("this node is called %s, but the list in --initial (%s) does not contain that name", c.Name, listText(c.Initial))
+		return fmt.Errorf("this node is called %q, but the list in --initial (%s) does not contain that name", c.Name, listText(c.Initial))
 	}
 	return nil
 }
@@ -226,7 +226,7 @@ func (c Config) withDefaults() Config {
 func (c *Config) advertised(listening net.Addr) (string, error) {
 	if c.Advertise != "" {
 		if _, _, err := net.SplitHostPort(c.Advertise); err != nil {
-			return "", fmt.Errorf("the address %q to advertise is not host:port", c.Advertise)
+			return "", fmt.Errorf("the address %q in --advertise must have the form host:port", c.Advertise)
 		}
 		return c.Advertise, nil
 	}

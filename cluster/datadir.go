@@ -16,7 +16,7 @@ import (
 const placeFormat = 1
 
 // orRecover ends the advice to join anew, which would lose the only copy of a single node.
-const orRecover = ". To join again, this node needs most of the other nodes to be running. Otherwise, run keystone cluster recover"
+const orRecover = ". Joining works only if most of the other nodes are running. If they can't be started, run keystone cluster recover"
 
 // location is cluster.json: who the owner of this data folder is, in which cluster.
 type location struct {
@@ -80,7 +80,7 @@ func openDataDir(path, name string) (*dataDir, error) {
 	case d.location.Format < 1 || d.location.NodeID == "" || nameOf(d.location.NodeID) != d.location.Name:
 		return nil, fmt.Errorf("%s is not complete: restore the file, or let this node join again with an empty data folder%s", d.file(), orRecover)
 	case d.location.Name != name:
-		return nil, fmt.Errorf("the data in %s belongs to the node called %s, but this node is called %s: start this node with the name that the data belongs to, or use another data folder", path, d.location.Name, name)
+		return nil, fmt.Errorf("the data in %s belongs to the node called %q, but this node is called %q: start this node with the name that the data belongs to, or use another data folder", path, d.location.Name, name)
 	}
 	return d, nil
 }

@@ -72,7 +72,7 @@ func (s *self) introduce(_ context.Context, from caller, g greeting) (introducti
 	}
 	forming := s.members.empty()
 	if forming && g.Name == s.config.Name && g.NodeID != s.nodeID {
-		err := fmt.Errorf("two nodes are called %s: this node, and a node that has just contacted it. Give each node its own name", g.Name)
+		err := fmt.Errorf("two nodes are called %q: this node, and a node that has just contacted it. Give each node its own name", g.Name)
 		s.dispute.Store(&err)
 	}
 	if forming && len(g.List) > 0 && len(s.config.Initial) > 0 {
@@ -245,13 +245,13 @@ func (f *bootstrapper) fault(a found) error {
 	i := a.intro
 	switch {
 	case i.NodeID == f.nodeID && a.peer.Name != "":
-		return fmt.Errorf("the address %s should belong to node %s, but leads back to this node. Either two nodes are called %s, or the list in --initial is wrong", a.peer.Address, a.peer.Name, f.config.Name)
+		return fmt.Errorf("the address %s should belong to node %q, but leads back to this node. Either two nodes are called %q, or the list in --initial is wrong", a.peer.Address, a.peer.Name, f.config.Name)
 	case i.NodeID == f.nodeID:
 		return fmt.Errorf("the address %s in --join leads to this node itself: give the address of another node", a.peer.Address)
 	case i.Name == f.config.Name:
-		return fmt.Errorf("two nodes are called %s: this node, and the node at %s. Give each node its own name", i.Name, a.peer.Address)
+		return fmt.Errorf("two nodes are called %q: this node, and the node at %s. Give each node its own name", i.Name, a.peer.Address)
 	case a.peer.Name != "" && a.peer.Name != i.Name:
-		return fmt.Errorf("the node at %s is called %s, but the list in --initial calls it %s: correct the node's name or the list", a.peer.Address, i.Name, a.peer.Name)
+		return fmt.Errorf("the node at %s is called %q, but the list in --initial calls it %q: correct the node's name or the list", a.peer.Address, i.Name, a.peer.Name)
 	case i.ClusterID == "" && a.peer.Name != "":
 		return f.compareLists(i.Name, i.List)
 	}
@@ -264,7 +264,7 @@ func (s *self) compareLists(name string, list []Peer) error {
 	if bytes.Equal(own, other) {
 		return nil
 	}
-	return fmt.Errorf("the nodes were started with different lists in --initial. This node has the list %s (hash %.4x). Node %s has the list %s (hash %.4x). Give all nodes the same list in --initial",
+	return fmt.Errorf("the nodes were started with different lists in --initial. This node has the list %s (hash %.4x). Node %q has the list %s (hash %.4x). Give all nodes the same list in --initial",
 		listText(s.config.Initial), own, name, listText(list), other)
 }
 

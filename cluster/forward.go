@@ -41,7 +41,7 @@ func (p *proposer) receive(ctx context.Context, from caller, request applyReques
 		return fsm.Result{}, err
 	}
 	if ahead := at.Sub(p.now()); ahead > maxAhead {
-		return fsm.Result{}, iam.Unavailable(time.Minute, "The clock of node %s is %s ahead of the leader's clock: correct the clocks.", nameOf(from.nodeID), ahead.Round(time.Second))
+		return fsm.Result{}, iam.Unavailable(time.Minute, "The clock of node %q is %s ahead of the leader's clock: correct the clocks.", nameOf(from.nodeID), ahead.Round(time.Second))
 	}
 	result, err := p.apply(ctx, entry{request.Entry, needs, request.FinishesUpgrade})
 	if err != nil && provesNothing(err) {

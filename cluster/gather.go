@@ -121,8 +121,9 @@ func (g *Gathered) checkOneHistory(s Sources) error {
 		}
 	}
 	if jump, restored := g.Meta.LastJump(); restored && ownEnd > jump.KeptIndex && ownEnd < jump.NextIndex {
-		return fmt.Errorf("%s comes from a restored cluster, and this node did not take part in that restore. Using that data would lose this node's changes, so the recovery changed nothing. "+
-			"Leave that data out, or run the recovery on a node of the restored cluster", g.Used[0])
+		return fmt.Errorf("%s can't be used for this recovery, so nothing was changed. That file comes from a cluster that was restored from a backup. "+
+			"Using it would lose this node's changes, because this node did not take part in that restore. "+
+			"Run the recovery without that data, or run the recovery on a node of the restored cluster", g.Used[0])
 	}
 	return nil
 }

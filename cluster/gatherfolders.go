@@ -51,7 +51,7 @@ func (g *Gathered) addSources(s Sources) error {
 }
 
 func (g *Gathered) otherCluster(source, clusterID string) error {
-	return fmt.Errorf("%s belongs to cluster %s, but this node belongs to cluster %s: use only data of this node's cluster; nothing was changed", source, clusterID, g.ClusterID)
+	return fmt.Errorf("%s belongs to cluster %s, but this node belongs to cluster %s, so nothing was changed. Use only data of this node's cluster", source, clusterID, g.ClusterID)
 }
 
 // addNode adds a data folder and the damaged copies in it. The first one decides which cluster is meant.
@@ -150,7 +150,8 @@ func (g *Gathered) findName(configured string) error {
 	case len(names) == 1:
 		g.Name = names[0]
 	default:
-		return fmt.Errorf("the file cluster.json, which stores this node's name, is lost. The cluster has no node called %s, so nothing was changed. Set KEYSTONE_NAME to the name of this node (one of %s)",
+		return fmt.Errorf("the cluster has no node called %q, so nothing was changed. Set KEYSTONE_NAME to the name of this node (one of %s). "+
+			"The name can't be looked up, because the file cluster.json is lost",
 			configured, strings.Join(names, ", "))
 	}
 	return nil

@@ -82,7 +82,7 @@ func (p location) nextHealing(peers []string) (*healing, error) {
 	}
 	if next.Attempts > maxDamagedCopies {
 		return nil, fmt.Errorf("this node tried to replace its damaged data with copies from the other nodes, but %d copies in a row were damaged too. Save the data folder elsewhere, and replace the disk. "+
-			"Then start the node on an empty data folder with --join. If the cluster has lost its majority, run keystone cluster recover on the saved folder instead", maxDamagedCopies)
+			"Then start the node on an empty data folder with --join. If the cluster has lost its majority, the node can't join, so run keystone cluster recover on the saved folder", maxDamagedCopies)
 	}
 	return next, nil
 }

@@ -50,7 +50,7 @@ func readLocation(folder string) (p location, err error) {
 	path := (&dataDir{path: folder}).file()
 	data, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
-		return p, fmt.Errorf("%s holds no node's data (%w). Set --data to the node's data folder", folder, err)
+		return p, fmt.Errorf("%s is not the data folder of a node (%w). Set --data to the node's data folder", folder, err)
 	}
 	if err != nil {
 		return p, fmt.Errorf("the data folder %s cannot be read: %w", folder, err)

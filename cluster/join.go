@@ -155,7 +155,7 @@ func (a *admission) admit(ctx context.Context, from caller, request joinRequest)
 		}
 	}
 	if other, taken := a.members.at(request.Address); taken {
-		return joinReply{}, iam.Errorf(iam.Conflict, "The address %s belongs to node %s of the cluster: advertise another address, or remove that node first.", request.Address, nameOf(string(other.ID)))
+		return joinReply{}, iam.Errorf(iam.Conflict, "The address %s is already used by node %q. Give this node another address, or remove that node from the cluster first.", request.Address, nameOf(string(other.ID)))
 	}
 	if isKnown {
 		if err := a.members.settle(ctx, a.closed, request.NodeID, request.Address); err != nil {
@@ -182,10 +182,10 @@ func (a *admission) replace(ctx context.Context, name string) error {
 			continue
 		}
 		if a.answers(ctx, old) {
-			return iam.Errorf(iam.Conflict, "Two nodes are called %s: this node, and the cluster member at %s. Give each node its own name.", name, old.Address)
+			return iam.Errorf(iam.Conflict, "Two nodes are called %q: this node, and the cluster member at %s. Give each node its own name.", name, old.Address)
 		}
 		if a.alive(id) {
-			return iam.Unavailable(time.Second, "The cluster has not yet confirmed that the member called %s is down.", name)
+			return iam.Unavailable(time.Second, "The cluster has not yet confirmed that the member called %q is down.", name)
 		}
 		if err := a.expel(ctx, old.ID); err != nil {
 			return fmt.Errorf("the configuration was not changed: %w", err)

@@ -306,8 +306,9 @@ type leaseRequest struct {
 // receive is the leader's side of renew.
 func (l *leases) receive(_ context.Context, from caller, asked leaseRequest) (lease.Reply, error) {
 	if asked.Rules != l.config {
-		return lease.Reply{}, fmt.Errorf("node %s has the lease settings %+v, but the leader has %+v: give all nodes the same KEYSTONE_LEASE and KEYSTONE_LEASE_MARGIN",
-			nameOf(from.nodeID), asked.Rules, l.config)
+		return lease.Reply{}, fmt.Errorf("node %q has a lease of %s with a margin of %v, but the leader has %s and %v: "+
+			"give all nodes the same KEYSTONE_LEASE and KEYSTONE_LEASE_MARGIN",
+			nameOf(from.nodeID), asked.Rules.Length, asked.Rules.Margin, l.config.Length, l.config.Margin)
 	}
 	request, term := asked.Lease, l.term()
 	if request.Term != term || !l.members.leads() || !l.admitted(from.nodeID) {

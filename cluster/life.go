@@ -123,7 +123,7 @@ func (n *Node) watch(ctx context.Context) {
 		case outSince.IsZero():
 			outSince = time.Now()
 		case time.Since(outSince) > removedFor:
-			n.fail(fmt.Errorf("this node, %s, was removed from the cluster. To add the node again, empty its data folder %s and restart the node", n.config.Name, n.config.DataDir))
+			n.fail(fmt.Errorf("this node (%q) was removed from the cluster. To add the node again, empty its data folder %s and restart the node", n.config.Name, n.config.DataDir))
 			return
 		}
 		waitFor(ctx, pause)
@@ -208,7 +208,7 @@ func (n *Node) WaitReady(ctx context.Context) error {
 		case <-n.closed:
 			return errors.New("this node was stopped before it was ready")
 		case <-ctx.Done():
-			return fmt.Errorf("this node (%s) is not ready: it has no leader, or has not caught up with the leader: %w", n.Role(), ctx.Err())
+			return fmt.Errorf("this node (%s) is not ready: it has no leader, or has not caught up with the leader (%w)", n.Role(), ctx.Err())
 		case <-time.After(20 * time.Millisecond):
 		}
 	}

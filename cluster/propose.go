@@ -75,7 +75,7 @@ func (p *proposer) propose(ctx context.Context, origin fsm.Origin, cmd fsm.Comma
 	}
 	// Whoever was told of a change sees it on the node that told him.
 	if err := p.fsm.WaitApplied(ctx, result.Index); err != nil {
-		return fsm.Result{}, iam.Unavailable(time.Second, "The change was made, but this node has not applied it to its own copy of the data yet.")
+		return fsm.Result{}, iam.Unavailable(time.Second, "The change was made, but it is not visible on this node yet.")
 	}
 	origin.Receipts.Add(result.Receipt)
 	return result, nil
@@ -190,7 +190,7 @@ func (p *proposer) apply(ctx context.Context, e entry) (fsm.Result, error) {
 		return fsm.Result{}, errNoRoom(true)
 	}
 	if errors.Is(err, raft.ErrAbortedByRestore) {
-		return fsm.Result{}, iam.Errorf(iam.Conflict, "A backup was being restored at the same time. The change was not made.")
+		return fsm.Result{}, iam.Errorf(iam.Conflict, "The change was not made, because a backup was being restored. Try again after the restore.")
 	}
 	if err != nil {
 		return fsm.Result{}, err
@@ -235,7 +235,7 @@ func (n *Node) AwaitRevocation(ctx context.Context) (*fsm.Receipt, error) {
 			return receipt, nil
 		}
 		if !n.proposer.pause(ctx) {
-			return nil, iam.Unavailable(time.Second, "The change was made, but not every node has confirmed it yet: send the request again to wait for the confirmation.")
+			return nil, iam.Unavailable(time.Second, "The change was made, but not every node has confirmed it yet. It is safe to send the request again, which waits for all nodes to confirm.")
 		}
 	}
 }

@@ -134,7 +134,7 @@ func (r *readers) ask(ctx context.Context, how manner) error {
 	}
 	q := &r.queues[how]
 	if !admit(q.slots) {
-		return iam.Unavailable(time.Second, "Too many requests are waiting for this node to reach the other nodes.")
+		return iam.Unavailable(time.Second, "Too many requests are waiting for this node to reach the other nodes. Try again in a moment.")
 	}
 	defer func() { <-q.slots }()
 	b := r.join(q, how)

@@ -126,7 +126,8 @@ func (a *admission) spare(ctx context.Context, leaves raft.Server) error {
 	}
 	all.Wait()
 	if 2*alive.Load() <= voters {
-		return iam.Errorf(iam.Conflict, "Without this node the cluster would have no majority: only %d of the %d other voting nodes answer. Start the nodes that are down, or remove those nodes first.", alive.Load(), voters)
+		return iam.Errorf(iam.Conflict, "Without node %q, the cluster would have no majority: too few of the other voting nodes answer (%d of %d). "+
+			"Start the nodes that are down, or remove those nodes first.", nameOf(string(leaves.ID)), alive.Load(), voters)
 	}
 	return nil
 }

@@ -101,7 +101,7 @@ func (d *disk) aside() error {
 // nobody knows yet.
 func errNoRoom(begun bool) *iam.Error {
 	if begun {
-		return iam.Unavailable(10*time.Second, "The disks of the cluster are full: the change may or may not have been made. Free some space, then try again.")
+		return iam.Unavailable(10*time.Second, "The disks of the cluster are full, and the change may or may not have been made. Free some space, then check whether you need to repeat it.")
 	}
 	return iam.Unavailable(10*time.Second, "The disks of the cluster are full, so nothing can be changed: free some space. Reading still works.")
 }

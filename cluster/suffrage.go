@@ -47,7 +47,7 @@ func (s *self) wantsVote() bool { return !s.config.NonVoter && !s.dir.now().NoVo
 func (s *self) takeVote(_ context.Context, _ caller, request voteRequest) (done, error) {
 	switch {
 	case request.Votes && s.config.NonVoter:
-		return done{}, iam.Errorf(iam.Conflict, "Node %s was started with --non-voter: restart it without that flag.", s.config.Name)
+		return done{}, iam.Errorf(iam.Conflict, "Node %q was started with --non-voter: restart it without that flag.", s.config.Name)
 	case s.dir.now().NoVote == !request.Votes:
 		return done{}, nil
 	}
@@ -79,9 +79,9 @@ func (a *admission) promote(ctx context.Context, s raft.Server) error {
 	r, err := a.vote.survey(ctx, s)
 	switch {
 	case err != nil:
-		return iam.Errorf(iam.Conflict, "Node %s does not answer, so it cannot be promoted.", nameOf(string(s.ID)))
+		return iam.Errorf(iam.Conflict, "Node %q does not answer, so it cannot be promoted.", nameOf(string(s.ID)))
 	case r.Applied+maxBehind < at:
-		return iam.Errorf(iam.Conflict, "Node %s is %d log entries behind: try again when it has caught up.", nameOf(string(s.ID)), at-r.Applied)
+		return iam.Errorf(iam.Conflict, "Node %q is %d log entries behind: try again when it has caught up.", nameOf(string(s.ID)), at-r.Applied)
 	}
 	if err := a.tell(ctx, s, true); err != nil {
 		return err
@@ -136,5 +136,5 @@ func (a *admission) tell(ctx context.Context, s raft.Server, votes bool) error {
 	if err == nil || errors.As(err, &refusal) {
 		return err
 	}
-	return iam.Errorf(iam.Conflict, "Node %s does not answer, so it cannot be demoted. If the node is permanently gone, remove it from the cluster.", nameOf(string(s.ID)))
+	return iam.Errorf(iam.Conflict, "Node %q does not answer, so it cannot be demoted. If the node is permanently gone, remove it from the cluster.", nameOf(string(s.ID)))
 }

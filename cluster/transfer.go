@@ -95,9 +95,9 @@ func (n *Node) handOn(ctx context.Context, _ caller, request transferRequest) (d
 	case string(s.ID) == n.self.nodeID:
 		return done{}, nil
 	case s.Suffrage != raft.Voter:
-		return done{}, iam.Errorf(iam.Conflict, "Node %s does not vote, so it cannot become the leader: promote it first.", request.Name)
+		return done{}, iam.Errorf(iam.Conflict, "Node %q does not vote, so it cannot become the leader: promote it first.", request.Name)
 	case !n.admission.answers(ctx, s):
-		return done{}, iam.Errorf(iam.Conflict, "Node %s does not answer, so it cannot become the leader.", request.Name)
+		return done{}, iam.Errorf(iam.Conflict, "Node %q does not answer, so it cannot become the leader.", request.Name)
 	}
 	return done{}, handedOn(await(ctx, n.closed, r.LeadershipTransferToServer(s.ID, s.Address)))
 }

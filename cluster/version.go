@@ -105,11 +105,11 @@ func (g *versionGate) pass(ctx context.Context, e entry) error {
 	for name, v := range g.surveyMembers(ctx, e.finishesUpgrade) {
 		switch {
 		case v.knows == 0:
-			behind = append(behind, name+" does not answer")
+			behind = append(behind, fmt.Sprintf("node %q does not answer", name))
 		case v.knows < e.needs:
-			behind = append(behind, fmt.Sprintf("%s knows version %d", name, v.knows))
+			behind = append(behind, fmt.Sprintf("node %q supports only version %d", name, v.knows))
 		case v.allows() < e.needs && !e.finishesUpgrade:
-			holding = append(holding, name)
+			holding = append(holding, fmt.Sprintf("node %q", name))
 		}
 	}
 	slices.Sort(behind)
@@ -117,11 +117,12 @@ func (g *versionGate) pass(ctx context.Context, e entry) error {
 	switch {
 	case len(behind) > 0:
 		return iam.Errorf(iam.Conflict, "This change is not possible until all nodes run the newer Keystone. "+
-			"Every node must support command version %d (the rules for applying changes), but %s. Upgrade those nodes, or remove them if they are gone.", e.needs, strings.Join(behind, ", "))
+			"The change needs command version %d, but %s. Upgrade and start each node named here, or remove it if it is gone for good.",
+			e.needs, strings.Join(behind, ", "))
 	case len(holding) > 0:
-		return iam.Errorf(iam.Conflict, "This change needs command version %d (the newer rules for applying changes). "+
-			"The setting KEYSTONE_HOLD_COMMAND_VERSION on %s keeps the cluster on the older rules. Run keystone upgrade finish first. "+
-			"After you have finished the upgrade, you can't go back to the previous release.", e.needs, strings.Join(holding, ", "))
+		return iam.Errorf(iam.Conflict, "This change is not possible until you finish the upgrade. It needs command version %d, "+
+			"but KEYSTONE_HOLD_COMMAND_VERSION on %s keeps the cluster on an older version. Run keystone upgrade finish, which overrides that setting. "+
+			"After that, you can't go back to the previous release.", e.needs, strings.Join(holding, ", "))
 	}
 	g.opened.Store(&opening{e.needs, term})
 	return nil
@@ -139,10 +140,12 @@ func (g *versionGate) heard(id raft.ServerID, knows, holds uint64) {
 func (g *versionGate) understands(newcomer joinRequest) error {
 	name := nameOf(newcomer.NodeID)
 	if used, knows := g.inUse(), max(1, newcomer.Commands); knows < used {
-		return iam.Errorf(iam.Conflict, "The cluster uses command version %d (the rules for applying changes), but node %s supports only version %d. Start that node with the same release as the other nodes, %s.", used, name, knows, g.program)
+		return iam.Errorf(iam.Conflict, "Node %q is too old to join: it supports only command version %d, but the cluster uses version %d. "+
+			"Start that node with the same release as the other nodes (%s).", name, knows, used, g.program)
 	}
 	if reads := max(1, newcomer.Format); reads < store.Format {
-		return iam.Errorf(iam.Conflict, "The cluster keeps its state in format %d, but node %s can read only formats up to %d: start that node with the same release as the other nodes, %s.", store.Format, name, reads, g.program)
+		return iam.Errorf(iam.Conflict, "Node %q is too old to join: it can read data only up to format %d, but the cluster uses format %d. "+
+			"Start that node with the same release as the other nodes (%s).", name, reads, store.Format, g.program)
 	}
 	return nil
 }

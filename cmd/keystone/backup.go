@@ -276,10 +276,11 @@ empty data folders, and pass them either --join or the same --initial list as be
 Give this command the same node name, address and cluster secret that you give to keystone serve.
 
 All existing tokens, sessions and mailed links stop working, because the backup does not record which of them were
-revoked later. Everybody has to sign in again, with the password they had at the time of the backup. The signing keys
-are replaced. The shared key for HS256, if you use one, is not replaced. Services that verify HS256 tokens themselves
-therefore accept the old tokens until those tokens expire. API keys are suspended until you resume them. The command
-lists everything that was ended, suspended or lost, and what to do about it.
+revoked later. Everybody has to sign in again, with the password they had at the time of the backup. API keys are
+suspended until you resume them. The command lists everything that was revoked, suspended or lost, and what to do about it.
+
+The signing keys are replaced, except for the shared HS256 key, if you use one. So services that verify HS256 tokens
+themselves still accept the old tokens until those tokens expire.
 
 If a restore fails, "keystone serve" refuses to start on that data folder, so that you don't get an empty cluster by
 mistake.

@@ -89,7 +89,7 @@ func (o *benchOptions) flags(cmd *cobra.Command, s bench.Scenario) {
 	f.StringVar(&o.rate, "rate", "0", "requests per second, sent on a fixed schedule (open loop). With 0, each connection waits for a response before it sends the next request (closed loop)")
 	f.BoolVar(&o.plan.Exempt, "exempt", false, "turn off rate limits for the accounts that this load test creates")
 	if s.Name != "failover" {
-		f.DurationVar(&o.plan.P99, "p99", 0, "limit for the 99th percentile of the latency, such as 5ms. The command searches for the highest request rate that meets this limit, up to the value of --rate")
+		f.DurationVar(&o.plan.P99, "p99", 0, "find the highest request rate at which 99% of requests finish within this time, such as 5ms. The search goes no higher than --rate")
 	}
 	f.DurationVar(&o.plan.Warmup, "warmup", 2*time.Second, "length of the warm-up")
 	f.DurationVar(&o.plan.Duration, "duration", duration, "length of a round")
@@ -99,7 +99,7 @@ func (o *benchOptions) flags(cmd *cobra.Command, s bench.Scenario) {
 	f.BoolVar(&o.json, "json", false, "print the report as JSON, for scripts")
 	f.StringVar(&o.tokens, "tokens", "10000", "number of distinct tokens to introspect")
 	f.StringVar(&o.users, "users", "16", "number of users to create")
-	f.StringVar(&o.mix, "mix", "valid=90,revoked=5,expired=0,garbage=5", "kinds of tokens to introspect, each with its share. Preparing expired tokens takes a minute")
+	f.StringVar(&o.mix, "mix", "valid=90,revoked=5,expired=0,garbage=5", "proportions of the kinds of tokens to introspect. Expired tokens take a minute to prepare")
 	f.StringVar(&o.auth, "auth", "basic", "how introspection requests authenticate: \"basic\" or \"bearer\"")
 	if s.Name == "failover" {
 		f.StringVar(&o.kill, "kill", "", "process ID of a node on this machine. The command kills that node after one third of the first round (default: you kill a node yourself)")
@@ -133,7 +133,7 @@ func (o *benchOptions) read(cmd *cobra.Command) (err error) {
 		}
 	}
 	if o.plan.Rate, err = strconv.ParseFloat(o.rate, 64); err != nil || !(o.plan.Rate >= 0) {
-		return errors.New("--rate must be a number of requests a second")
+		return errors.New("--rate must be a number of requests per second")
 	}
 	if o.plan.Mix, err = bench.ParseMix(o.mix); err != nil {
 		return err
