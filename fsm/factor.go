@@ -268,7 +268,7 @@ func (c *PutDataKey) Validate() error {
 
 func (c *PutDataKey) apply(tx *store.Tx, _ Meta) (any, error) {
 	if is, exists := tx.DataKey(c.Key.Name); exists && !equal(is.Sealed, c.Was) {
-		return nil, iam.Errorf(iam.Conflict, "Another node created the data encryption key in the meantime.")
+		return nil, iam.Errorf(iam.Conflict, "Another node created the data encryption key in the meantime. Try again.")
 	}
 	tx.PutDataKey(c.Key)
 	return nil, nil

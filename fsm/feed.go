@@ -222,7 +222,8 @@ func (c *BeginFeed) apply(tx *store.Tx, m Meta) (any, error) {
 	case err != nil:
 		return nil, err
 	case c.Join && !hasAdmin(tx, iam.ID{}):
-		return nil, iam.Errorf(iam.Conflict, "This cluster needs its own administrator before it can become a site. That administrator can sign in even after the data from the center (the feed) has expired. Run keystone admin create first.")
+		return nil, iam.Errorf(iam.Conflict, "This cluster needs its own administrator before it can become a site. Run keystone admin create first. "+
+			"That administrator can still sign in if the accounts copied from the center expire.")
 	case c.SharesPasskeys != settings.SharesPasskeysWith(c.Head.PasskeyDomain, tx.HasPasskeys()):
 		return nil, iam.Errorf(iam.PreconditionFailed, "The passkey domain of this site changed in the meantime. Nothing was changed: try again.")
 	}

@@ -101,7 +101,8 @@ func (f *FSM) ApplyBatch(entries []*raft.Log) []any {
 			}
 			if entry.Index <= tx.Meta.Index {
 				// raft delivers again what it delivered before a crash. The entry took effect then.
-				responses[i] = Response{Refusal: iam.Unavailable(time.Second, "This node applied the change and then restarted, so it can't return the result. Send the request again.")}
+				responses[i] = Response{Refusal: iam.Unavailable(time.Second, "The change was made, but this node restarted before it could return the result. "+
+					"It is safe to repeat the request with the same Idempotency-Key header.")}
 				continue
 			}
 			response, err := f.applyEntry(tx, entry)

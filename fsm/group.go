@@ -98,7 +98,7 @@ func checkGroup(tx *store.Tx, old, g iam.Group) error {
 		return iam.Errorf(iam.Conflict, "Another group of the same identity provider already has this external_id.")
 	}
 	if _, exists := tx.Provider(g.Provider); !exists && !g.Provider.IsZero() && g.Provider != old.Provider {
-		return iam.Invalid("provider", "names a provider that does not exist")
+		return iam.Invalid("provider", "must be an identity provider that exists")
 	}
 	if old.ID.IsZero() && tx.GroupCount() >= iam.MaxGroups {
 		return iam.Errorf(iam.Conflict, "There are %d groups, which is the limit: delete some first.", iam.MaxGroups)
@@ -123,7 +123,7 @@ func checkNesting(tx *store.Tx, g iam.Group) error {
 		return err
 	}
 	if access.HoldingsOf(&tx.Reader, nil, g.Parents)[g.ID] {
-		return iam.Invalid("parents", "must not include this group itself or any of its nested groups")
+		return iam.Invalid("parents", "must not include this group itself or any group inside it")
 	}
 	above := levels(g.Parents, func(id iam.ID) []iam.ID {
 		parent, _ := tx.Group(id)

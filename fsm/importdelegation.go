@@ -27,7 +27,7 @@ func (c *ImportBatch) hasDelegation() bool {
 // its holders would become the help desk or auditors.
 func (b *importing) renameBuiltInRole(role iam.Role) {
 	b.roles[role.Name] = iam.ID{}
-	b.note("name", "Keystone had a built-in role with the same name. The built-in role was renamed to "+moveBuiltInRole(b.tx, b.m, role))
+	b.note("name", "this role has the same name as a built-in role, so the built-in role was renamed to "+moveBuiltInRole(b.tx, b.m, role))
 }
 
 // makeRoomForScope keeps an application's scope support:users and the help desk's apart. It refuses the row, and returns false, if

@@ -84,10 +84,11 @@ func reserveFormer[T comparable](b *importing, field string, owner posixOwner, f
 		}
 	}
 	if taken {
-		b.note(field, "some former POSIX names or numbers were not reserved, because another "+owner.kind()+" in Keystone uses them or used them in the past. Check file ownership and access rules on your Linux hosts")
+		b.note(field, "another "+owner.kind()+" in Keystone has or had a Linux name or ID number that this "+owner.kind()+" once used. "+
+			"The import did not reserve that name or number. Check file ownership and access rules on your Linux hosts")
 	}
 	if full {
-		b.note(field, "some former POSIX names or numbers were left out, because the "+owner.kind()+" has reached the limit for former names or numbers")
+		b.note(field, "this "+owner.kind()+" has used more Linux names or ID numbers than Keystone can store, so some of the old ones were not imported")
 	}
 	return added
 }

@@ -184,11 +184,11 @@ func checkPosixChoice(tx *store.Tx, owner posixOwner, choice iam.PosixChoice) er
 	}
 	old, usable := owner.row(tx)
 	if !usable {
-		return iam.Errorf(iam.Conflict, "A user and a group have the same id, so they can't both have a POSIX name (a name on Linux hosts).")
+		return iam.Errorf(iam.Conflict, "This id belongs to both a user and a group. Only one of them can have a POSIX name for Linux hosts.")
 	}
 	p, field := withPosixChoice(old, choice), iam.PosixNumberField(owner.isGroup)
 	taken := func(field, what string, isCurrent bool) error {
-		text := "belonged to another " + owner.kind() + " in the past. Keystone never reassigns such a value, because files or access rules on Linux hosts may still refer to the value"
+		text := "belonged to another " + owner.kind() + " in the past and can't be reused, because files or access rules on Linux hosts may still refer to it"
 		if isCurrent {
 			text = "belongs to another " + owner.kind()
 		}
@@ -209,9 +209,11 @@ func checkPosixChoice(tx *store.Tx, owner posixOwner, choice iam.PosixChoice) er
 	case isNew && tx.SiteCount() > 0 && isOfSites:
 		return iam.Invalid(field, "must be below %d, because the higher numbers are reserved for this cluster's sites", iam.FirstSitePosixNumber)
 	case choice.Name != "" && len(p.FormerNames) > iam.MaxPosixChanges:
-		return iam.Invalid("posix_name", "must be a name that this %s has had before, because the limit of %d name changes has been reached", owner.kind(), iam.MaxPosixChanges)
+		return iam.Invalid("posix_name", "can't be a new name, because this %s has reached the limit of %d name changes. Choose one of its earlier names",
+			owner.kind(), iam.MaxPosixChanges)
 	case len(p.FormerNumbers) > iam.MaxPosixChanges:
-		return iam.Invalid(field, "must be a UID or GID that this %s has had before, because the limit of %d number changes has been reached", owner.kind(), iam.MaxPosixChanges)
+		return iam.Invalid(field, "can't be a new number, because this %s has reached the limit of %d number changes. Choose one of its earlier numbers",
+			owner.kind(), iam.MaxPosixChanges)
 	}
 	return nil
 }

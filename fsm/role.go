@@ -98,7 +98,7 @@ func keepsAdministration(tx *store.Tx, m Meta, old, r iam.Role) error {
 	}
 	for _, id := range old.Scopes {
 		if scope, ok := tx.Scope(id); ok && administered(m, scope.Name) && !slices.Contains(r.Scopes, id) {
-			return iam.Errorf(iam.Conflict, "You can't remove Keystone's administrative scopes from the role admin.")
+			return iam.Errorf(iam.Conflict, "You can't remove Keystone's administrative scopes from the role \"admin\".")
 		}
 	}
 	return nil
@@ -153,7 +153,7 @@ func (c *DeleteRole) apply(tx *store.Tx, m Meta) (any, error) {
 	case fixed(tx, r.Name):
 		return nil, iam.Errorf(iam.Conflict, "The roles \"admin\", \"user\" and \"service\", and the default role for new users, cannot be deleted.")
 	case r.IsPermanent():
-		return nil, iam.Errorf(iam.Conflict, "The role %s is built in and can't be deleted. If the built-in role is unassigned and unchanged, you can still create your own role with this name.", r.Name)
+		return nil, iam.Errorf(iam.Conflict, "The role %q is built in and can't be deleted.", r.Name)
 	case len(tx.UsersWithRole(r.ID, 1)) > 0:
 		return nil, iam.Errorf(iam.Conflict, "The role is still in use. Remove the role from all users first.")
 	}

@@ -43,8 +43,8 @@ func (c *ChangeSettings) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	if next := c.Settings.PasskeyDomain(); next != is.PasskeyDomain() && tx.HasPasskeys() {
 		return nil, iam.Errorf(iam.Conflict, "This change would move passkeys to another domain, but the existing passkeys work only at %s. Keep the current domain by setting "+
-			"KEYSTONE_PASSKEY_DOMAIN, or remove all passkeys first. To list the users who have a passkey, run keystone settings set "+
-			"--dry-run.", is.PasskeyDomain())
+			"KEYSTONE_PASSKEY_DOMAIN, or remove all passkeys first. To list the users who have a passkey, preview this change with "+
+			"keystone settings set NAME=VALUE --dry-run.", is.PasskeyDomain())
 	}
 	next := c.Settings
 	next.Version, next.InactiveFrom = m.Index, 0

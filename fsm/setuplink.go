@@ -37,8 +37,11 @@ func (c *IssueSetupLink) Validate() error {
 	if c.User.IsZero() || len(c.Digest) != sha256.Size {
 		return iam.Errorf(iam.InternalError, "A link needs a user and a digest.")
 	}
-	if len(c.CodeDigest) > 0 && (len(c.CodeDigest) != sha256.Size || equal(c.CodeDigest, c.Digest) || c.Mailed) {
-		return iam.Errorf(iam.InternalError, "The setup link's short code is not valid. The code and the link must have different SHA-256 digests. An emailed link must not have a short code.")
+	if len(c.CodeDigest) > 0 && c.Mailed {
+		return iam.Errorf(iam.InternalError, "A setup link that is sent by email can't have a short code.")
+	}
+	if len(c.CodeDigest) > 0 && (len(c.CodeDigest) != sha256.Size || equal(c.CodeDigest, c.Digest)) {
+		return iam.Errorf(iam.InternalError, "The short code of a setup link needs a SHA-256 digest that differs from the link's digest.")
 	}
 	return checkLinkLifetime(c.Seconds)
 }

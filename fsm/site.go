@@ -83,7 +83,7 @@ func checkRoomForSite(tx *store.Tx, exists bool) error {
 	case !hasKeys:
 		return iam.Errorf(iam.Conflict, "This cluster has no key to sign feeds with.")
 	case !exists && tx.SiteCount() >= iam.MaxSites:
-		return iam.Errorf(iam.Conflict, "There are %d sites, which is the limit.", iam.MaxSites)
+		return iam.Errorf(iam.Conflict, "You can't add another site, because the limit of %d sites has been reached. Retired sites count toward this limit.", iam.MaxSites)
 	}
 	return nil
 }

@@ -162,9 +162,11 @@ func checkFedUser(before *store.Reader, m Meta, old, u iam.User) error {
 		}
 		switch gives := access.Resolve(before, holder); {
 		case slices.ContainsFunc(gives.Scopes(), before.RulesKeystone):
-			return iam.Errorf(iam.Conflict, "This account comes from the center, so only the center can give the account administrative rights. At the center, run: keystone site update --admin-group")
+			return iam.Errorf(iam.Conflict, "This account comes from the center, so only the center can give the account administrative rights. "+
+				"At the center, add the account to one of this site's admin groups. To set those groups, run: keystone site update SITE --admin-group GROUP")
 		case t.Until == 0 && len(g.ManagedBy) == 0:
-			return iam.Errorf(iam.Conflict, "This account comes from the center, so change its memberships at the center. At this site, you can add a membership only if it is temporary or its group has managers.")
+			return iam.Errorf(iam.Conflict, "This account comes from the center. At this site, it can become a permanent member only of groups that have managers. "+
+				"Give the membership an end time, or add the membership at the center.")
 		}
 	}
 	return nil

@@ -33,8 +33,11 @@ func (*NoteDirectoryAnswer) event() Event { return Event{} }
 
 // Validate implements Command.
 func (c *NoteDirectoryAnswer) Validate() error {
-	if len(c.Stamp.Value) > iam.MaxPasswordStamp || (c.Hash != "" && !isKeptHash(c.Hash)) {
-		return iam.Errorf(iam.InternalError, "Keystone can't store the result of the directory's password check. Either the directory attribute that marks password changes is too long, or the password hash is not Argon2id.")
+	if len(c.Stamp.Value) > iam.MaxPasswordStamp {
+		return iam.Errorf(iam.InternalError, "The LDAP attribute that shows when the password was changed has a value that is too long to store.")
+	}
+	if c.Hash != "" && !isKeptHash(c.Hash) {
+		return iam.Errorf(iam.InternalError, "A directory password can be stored only as an Argon2id hash.")
 	}
 	return c.Link.Check()
 }
@@ -159,7 +162,8 @@ func CheckPasswordForSites(r *store.Reader, u iam.User) error {
 	case !access.SendsPasswordToSites(r, u):
 		return iam.Errorf(iam.Conflict, "You don't need a password for sites, because your account is not copied to any site that uses passwords.")
 	case !access.ChoosesPasswordForSites(r, u):
-		return iam.Errorf(iam.Conflict, "You can't choose a password for sites. Such a password is only for people who have no Keystone password and sign in through OpenID Connect or SAML.")
+		return iam.Errorf(iam.Conflict, "You can choose a separate password for sites only if you have no Keystone password "+
+			"and sign in through an OpenID Connect or SAML provider.")
 	}
 	return nil
 }

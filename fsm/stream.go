@@ -131,7 +131,7 @@ func (c *MoveStream) apply(tx *store.Tx, _ Meta) (any, error) {
 		return nil, noStream()
 	}
 	if s.Replayed != c.Replayed {
-		return nil, iam.Errorf(iam.PreconditionFailed, "The stream's progress was not saved, because somebody has just told the stream to resend its events.")
+		return nil, iam.Errorf(iam.PreconditionFailed, "The stream's progress was not saved, because a replay of its events was requested in the meantime.")
 	}
 	_, last := tx.AuditRange()
 	s.Cursor, s.Failing, s.Status = min(max(s.Cursor, c.Cursor), last), c.Failing, c.Status

@@ -170,7 +170,7 @@ func (c *Activate) needsVersion() uint64 { return max(2, c.Version) }
 // Validate implements Command.
 func (c *Activate) Validate() error {
 	if c.Version < 2 || c.Version > Version() {
-		return iam.Errorf(iam.InternalError, "The cluster can't switch to command version %d (the rules for applying changes). This node can switch only to versions 2 to %d.", c.Version, Version())
+		return iam.Errorf(iam.InternalError, "The cluster can't be upgraded to command version %d. This node supports upgrades only to versions 2 to %d.", c.Version, Version())
 	}
 	return nil
 }
@@ -191,6 +191,7 @@ func (f *FSM) understands(meta store.Meta) error {
 	if meta.Needs <= f.Version {
 		return nil
 	}
-	return fmt.Errorf("the data in %s needs command version %d, but this Keystone release supports only version %d: start the newer version (nothing was changed)",
+	return fmt.Errorf("the data in %s was written by a newer Keystone release: start the newer version. Nothing was changed "+
+		"(the data needs command version %d, but this Keystone release supports only version %d)",
 		f.Store.Path(), meta.Needs, f.Version)
 }

@@ -36,8 +36,11 @@ func (c *WithdrawKey) apply(tx *store.Tx, m Meta) (any, error) {
 	if !ok {
 		return nil, iam.Errorf(iam.NotFound, "There is no such key.")
 	}
-	if _, exists := tx.Key(c.Next.ID); exists || !follows(c.Next, k) {
-		return nil, iam.Errorf(iam.Conflict, "The new signing key cannot replace the withdrawn key. Either the new key's id is already in use, or the two keys are of different kinds.")
+	if _, exists := tx.Key(c.Next.ID); exists {
+		return nil, iam.Errorf(iam.Conflict, "The key was not withdrawn, because the id of its replacement is already in use.")
+	}
+	if !follows(c.Next, k) {
+		return nil, iam.Errorf(iam.Conflict, "The key was not withdrawn, because its replacement is a different kind of signing key.")
 	}
 	others := slices.DeleteFunc(tx.Keys(), func(other iam.Key) bool { return other.ID == k.ID || !follows(k, other) })
 	slices.SortFunc(others, func(a, b iam.Key) int { return int(min(max(a.SignFrom-b.SignFrom, -1), 1)) })

@@ -34,8 +34,9 @@ func (a *API) emailRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Confirm an email address", ID: "confirmEmailVerification", Success: "The email address is confirmed.",
 				Text: "The token in the link works only once. Also send `current_password` or the user's access token, " +
-					"because somebody else could have entered the address. If you send neither, a changed address stays unverified. " +
-					"If you send neither for a self-registered account, Keystone removes the account's password, sessions and other credentials, and emails a reset link.",
+					"because somebody else could have entered the address. If you send neither, there are two cases. " +
+					"After a change of address, the new address stays unverified. After self-registration, " +
+					"Keystone removes the account's password, sessions and other credentials, and emails a reset link.",
 			},
 		},
 	}

@@ -53,7 +53,7 @@ func (a *API) addPasskey(ctx context.Context, x *engine.Exchange, r api.NewPassk
 	added, err := a.Accounts.AddPasskey(ctx, a.owner(x), accounts.NewPasskey{Name: r.Name, JSON: string(credential), Bound: passkeysBound})
 	if iam.CodeOf(err) == iam.InvalidGrant { // which would say that the access token is not good
 		err = iam.Invalid("credential", "must be a new passkey, created with options that Keystone issued in the last 30 minutes. "+
-			"The passkey must be created at the passkey domain, or in an allowed app or website. To allow an app or website, list it in a client's android_apps or passkey_origins")
+			"It must be created on a page at Keystone's passkey domain, or in an app or website that a client lists in android_apps or passkey_origins")
 	}
 	x.Reflects(added.Index)
 	return api.FactorAdded{Factor: render.Factor(added.Factor), RecoveryCodes: added.Codes}, err
