@@ -49,7 +49,7 @@ func (c *RequestAccess) apply(tx *store.Tx, m Meta) (any, error) {
 		case !access.RequestIsCurrent(momentOf(tx, m), earlier):
 			outdated = append(outdated, earlier.ID)
 		case earlier.Group == g.ID && earlier.Declined:
-			return nil, iam.Errorf(iam.Conflict, "Your request to join %s was declined. You can ask again after %s.", g.Name, expiryText(earlier.ExpiresAt))
+			return nil, iam.Errorf(iam.Conflict, "Your request to join the group %q was declined. You can ask again after %s.", g.Name, expiryText(earlier.ExpiresAt))
 		case earlier.Group == g.ID:
 			return earlier, nil
 		}
@@ -58,11 +58,11 @@ func (c *RequestAccess) apply(tx *store.Tx, m Meta) (any, error) {
 	case taken:
 		return nil, iam.Errorf(iam.Conflict, "An access request with this id already exists.")
 	case access.IsInGroup(&tx.Reader, u, g.ID):
-		return nil, iam.Errorf(iam.Conflict, "You are already in the group %s.", g.Name)
+		return nil, iam.Errorf(iam.Conflict, "You are already in the group %q.", g.Name)
 	case len(own)-len(outdated) >= iam.MaxRequestsOfUser:
 		return nil, iam.Errorf(iam.Conflict, "You have %d access requests, which is the limit. Wait for the answers, or withdraw one.", iam.MaxRequestsOfUser)
 	case len(tx.AccessRequestsFor(g.ID)) >= iam.MaxRequestsOfGroup:
-		return nil, iam.Errorf(iam.Conflict, "The group %s has %d requests waiting, which is the limit. Ask its managers to answer them.", g.Name, iam.MaxRequestsOfGroup)
+		return nil, iam.Errorf(iam.Conflict, "The group %q has %d requests waiting, which is the limit. Ask its managers to answer them.", g.Name, iam.MaxRequestsOfGroup)
 	}
 	for _, id := range outdated {
 		tx.DeleteAccessRequest(id)

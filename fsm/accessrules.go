@@ -35,21 +35,21 @@ func checkNotInRules(tx *store.Tx, kind string, id iam.ID) error {
 	if naming := tx.ClientsNaming(id, 1); len(naming) > 0 {
 		c, _ := tx.Client(naming[0])
 		if slices.Contains(c.TokenRoles, id) || slices.Contains(c.ServiceRoles, id) || slices.ContainsFunc(c.RoleNames, func(n iam.RoleName) bool { return n.Role == id }) {
-			return iam.Errorf(iam.Conflict, "The client %s uses this role in its field \"token_roles\", \"service_roles\" or \"role_names\". Change the client first.", c.ClientID)
+			return iam.Errorf(iam.Conflict, "The client %q uses this role in its field \"token_roles\", \"service_roles\" or \"role_names\". Change the client first.", c.ClientID)
 		}
 		if c.SudoGroup == id {
-			return iam.Errorf(iam.Conflict, "The client %s allows this group to use sudo on Linux hosts. First change the field \"sudo_group\" of that client.", c.ClientID)
+			return iam.Errorf(iam.Conflict, "The client %q allows this group to use sudo on Linux hosts. First change the field \"sudo_group\" of that client.", c.ClientID)
 		}
 		if slices.Contains(c.RADIUSSettings().Groups(), id) {
-			return iam.Errorf(iam.Conflict, "The client %s assigns a VLAN or a RADIUS attribute to this group. Change the client first.", c.ClientID)
+			return iam.Errorf(iam.Conflict, "The client %q assigns a VLAN or a RADIUS attribute to this group. Change the client first.", c.ClientID)
 		}
-		return iam.Errorf(iam.Conflict, "The client %s uses this %s in its field \"allowed_%[2]ss\" or \"claims\". Change the client first.", c.ClientID, kind)
+		return iam.Errorf(iam.Conflict, "The client %q uses this %s in its field \"allowed_%[2]ss\" or \"claims\". Change the client first.", c.ClientID, kind)
 	}
 	for _, p := range tx.SiteProfilesSelecting(id) {
-		return iam.Errorf(iam.Conflict, "The site profile %s uses this %s to select the users for its sites: change the profile first.", p.Name, kind)
+		return iam.Errorf(iam.Conflict, "The site profile %q uses this %s to select the users for its sites: change the profile first.", p.Name, kind)
 	}
 	for _, s := range tx.SitesSelecting(id, 1) {
-		return iam.Errorf(iam.Conflict, "The site %s uses this %s to select its users: change the site first.", s.Name, kind)
+		return iam.Errorf(iam.Conflict, "The site %q uses this %s to select its users: change the site first.", s.Name, kind)
 	}
 	return nil
 }

@@ -187,7 +187,7 @@ func cut(s string, most int) string {
 // carries, and the version that it needs. The error is an *iam.Error.
 func (f *FSM) Check(entry []byte) (at iam.Time, needs uint64, err error) {
 	if len(entry) > MaxCommand {
-		return 0, 0, iam.Errorf(iam.InternalError, "The change is too large for one entry in the cluster's log.")
+		return 0, 0, iam.Errorf(iam.InternalError, "The change is too large for one entry in the cluster's log: split it into smaller requests.")
 	}
 	e, cmd, err := decode(entry, f.Version)
 	if err == nil {
@@ -195,9 +195,11 @@ func (f *FSM) Check(entry []byte) (at iam.Time, needs uint64, err error) {
 	}
 	switch {
 	case e.MinVersion > f.Version:
-		return 0, 0, iam.Errorf(iam.Conflict, "This change is not possible until all nodes run the newer Keystone. The change needs command version %d (the rules for applying changes), but the leader supports only version %d. Upgrade the other nodes.", e.MinVersion, f.Version)
+		return 0, 0, iam.Errorf(iam.Conflict, "This change is not possible until all nodes run the newer Keystone. "+
+			"Upgrade the remaining nodes, including the leader. (The change needs command version %d, and the leader supports only version %d.)", e.MinVersion, f.Version)
 	case err != nil:
-		return 0, 0, iam.Errorf(iam.InternalError, "The cluster's leader can't make this change. The leader and the node that received your request run different versions of Keystone.")
+		return 0, 0, iam.Errorf(iam.InternalError, "The cluster's leader can't make this change, because it runs a different version of Keystone "+
+			"than the node that received your request. Try again when all nodes run the same version.")
 	}
 	return e.At, e.MinVersion, nil
 }
@@ -209,12 +211,13 @@ func decode(entry []byte, known uint64) (envelope, Command, error) {
 		return e, nil, fmt.Errorf("a log entry cannot be read: %w", err)
 	}
 	if e.Format != envelopeFormat || e.MinVersion > known {
-		return e, nil, fmt.Errorf("a Raft log entry has format %d and needs command version %d, but this Keystone release supports only format %d and version %d: start the newer version on this node too",
+		return e, nil, fmt.Errorf("a newer Keystone wrote an entry in the Raft log, and this release can't read it: start the newer version on this node too "+
+			"(the entry has format %d and needs command version %d; this release supports format %d and command version %d)",
 			e.Format, e.MinVersion, envelopeFormat, known)
 	}
 	build, exists := registry[e.Kind]
 	if !exists {
-		return e, nil, fmt.Errorf("a Raft log entry contains a command of kind %d, which this Keystone release does not support: start the newer version on this node too", e.Kind)
+		return e, nil, fmt.Errorf("a newer Keystone wrote an entry in the Raft log (command kind %d), and this release can't read it: start the newer version on this node too", e.Kind)
 	}
 	cmd := build()
 	if err := store.DecodeStrict(e.Payload, cmd); err != nil {

@@ -81,7 +81,8 @@ func (c *ExtendFeed) extendByCode(tx *store.Tx, m Meta, head iam.FeedHead, term 
 
 // NoExtensionAllowed is the refusal of a code at a site whose feed allows none.
 func NoExtensionAllowed() *iam.Error {
-	return iam.Errorf(iam.Conflict, "This site's feed does not allow extension codes. To allow them, set --max-extension at the center and import a new feed.")
+	return iam.Errorf(iam.Conflict, "This site's feed does not allow extension codes. "+
+		"To allow them, run \"keystone site update NAME --max-extension 14d\" at the center. Then import a new feed here.")
 }
 
 func errExtensionTooShort(until, now iam.Time) error {
@@ -92,7 +93,8 @@ func (c *ExtendFeed) extendInEmergency(tx *store.Tx, m Meta, head iam.FeedHead, 
 	until, request := term.ValidUntil.Add(head.Allowance.Emergency()), term.Extensions
 	switch {
 	case head.Allowance.Emergency() == 0:
-		return iam.Errorf(iam.Conflict, "This site's feed (its copy of the center's data) does not allow an emergency extension. To allow the extension, set --emergency-extension at the center and import a new feed.")
+		return iam.Errorf(iam.Conflict, "This site's feed does not allow an emergency extension. "+
+			"To allow one, run \"keystone site update NAME --emergency-extension 7d\" at the center. Then import a new feed here.")
 	case request.Emergency:
 		return iam.Errorf(iam.Conflict, "The emergency extension has already been used for this feed, and it can be used only once. Import a new feed.")
 	case !term.Expired(m.At):

@@ -21,7 +21,7 @@ func stoppable(cmd *cobra.Command) (context.Context, context.CancelFunc) {
 }
 
 func migrateCommand() *cobra.Command {
-	return cli.Group("migrate", "Create or update the tables that exports need",
+	return cli.Group("migrate", "Create or update the tables that keystone export needs in PostgreSQL",
 		migrateUpCommand(), migrateDownCommand(), migrateStatusCommand())
 }
 
@@ -82,7 +82,9 @@ func migrate(cmd *cobra.Command, run func(ctx context.Context, url string) ([]im
 	defer stop()
 	steps, err := run(ctx, url)
 	if err != nil {
-		if len(steps) > 0 {
+		if len(steps) == 1 {
+			err = errors.Join(errors.New("1 migration was completed before the error"), err)
+		} else if len(steps) > 1 {
 			err = errors.Join(fmt.Errorf("%d migrations were completed before the error", len(steps)), err)
 		}
 		return err

@@ -36,7 +36,7 @@ pass each folder to the flag --with. If the node's database (the state file) is 
 If a change was stored only on the lost nodes, that change is gone. The lost changes may include revocations. For this
 reason, all tokens, sessions and mailed links stop working, and the signing keys are replaced. The shared key for HS256,
 if you use one, is not replaced. API keys are suspended until you resume them. The command lists everything that was
-ended or suspended. The cluster gets a new ID. If a lost node starts again with its old data, the cluster refuses that
+revoked or suspended. The cluster gets a new ID. If a lost node starts again with its old data, the cluster refuses that
 node, and the node prints instructions.
 
 The command also repairs the effects of a wrong clock. Changes that were made while the clock was ahead have timestamps
@@ -57,7 +57,7 @@ The old data is kept in a subfolder of the data folder. Protect that subfolder a
 		if inspect {
 			return ""
 		}
-		return "the other nodes will be removed from the cluster, and everybody has to log in again (to check this node without changing it, use --inspect)"
+		return "the other nodes will be removed from the cluster, and everybody will have to sign in again (to check this node without changing it, use --inspect)"
 	})
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c, err := config.OfNode(cmd.Flags())
@@ -79,7 +79,7 @@ The old data is kept in a subfolder of the data folder. Protect that subfolder a
 		if err != nil {
 			return err
 		}
-		cli.Announce(cmd, "Recovered the node %s as a cluster of one node.", out.Node)
+		cli.Announce(cmd, "Recovered the node %q as a single-node cluster.", out.Node)
 		return printRecovered(cmd, out, kept)
 	}
 	return cmd

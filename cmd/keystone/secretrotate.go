@@ -46,9 +46,9 @@ the nodes one after the other. Wait until each node is ready before you restart 
   3. keystone secret rotate --finish   removes the old secret
 
 You can run a step only after all nodes have completed the previous step. Keystone also refuses step 3 while any data
-is still encrypted with the old secret. To see the progress, run "keystone secret status". To return to the old secret,
-run step 2 a second time; this is possible only before step 3. No secret is sent over the network, logged, or passed as
-an argument.
+is still encrypted with the old secret. To see the progress, run "keystone secret status". Step 2 swaps the two secrets,
+so running it again on the same machine switches back to the old secret. You can switch back only before step 3. No
+secret is sent over the network, logged, or passed as an argument.
 
 To restore a backup from before the rotation, you need the old secret. So keep the old secret for as long as you keep
 those backups.`,
@@ -165,8 +165,11 @@ func (x *exchange) begin(cmd *cobra.Command, status api.Cluster, held []secret.C
 
 // use has the second secret count, which every node has to take by then.
 func (x *exchange) use(cmd *cobra.Command, status api.Cluster, held []secret.ClusterSecret) error {
+	if len(held) == 1 {
+		return fmt.Errorf("%s does not contain a new secret yet, so nothing was changed. First run keystone secret rotate without --use", x.file)
+	}
 	if len(held) != 2 {
-		return fmt.Errorf("%s contains %d secrets, but --use needs one old and one new secret: first run keystone secret rotate without flags; nothing was changed", x.file, len(held))
+		return fmt.Errorf("%s contains %d secrets, but --use needs exactly one old and one new secret; nothing was changed", x.file, len(held))
 	}
 	if err := x.ready(status, secret.ClusterSecret{}, held[1]); err != nil {
 		return err
@@ -191,7 +194,7 @@ func (x *exchange) finish(cmd *cobra.Command, status api.Cluster, held []secret.
 		return err
 	}
 	if !status.SecretSettled {
-		return errors.New("some data is still encrypted with the old secret. The leader re-encrypts that data within seconds, so try again; nothing was changed")
+		return errors.New("the old secret was not removed, because some data is still encrypted with it. Keystone is re-encrypting that data: try again in a few seconds")
 	}
 	if err := x.write(held[:1]); err != nil {
 		return err
@@ -207,11 +210,12 @@ func (x *exchange) ready(status api.Cluster, counts, takes secret.ClusterSecret)
 	for _, n := range status.Nodes {
 		switch {
 		case n.State != "alive" || len(n.Secrets) == 0:
-			return fmt.Errorf("node %s does not report which secrets it uses: start the node, or remove it from the cluster if it is permanently lost; nothing was changed", n.Name)
+			return fmt.Errorf("node %q does not report which secrets it uses: start the node, or remove it from the cluster if it is permanently lost; nothing was changed", n.Name)
 		case !slices.Contains(n.Secrets, takes.Fingerprint()):
-			return fmt.Errorf("node %s does not yet accept the secret that this step needs: run the previous step of the rotation on that node's machine, and restart the node; nothing was changed", n.Name)
+			return fmt.Errorf("node %q does not yet accept the secret that this step needs: run the previous step of the rotation on that node's machine, and restart the node; nothing was changed", n.Name)
 		case !counts.IsZero() && n.Secrets[0] != counts.Fingerprint():
-			return fmt.Errorf("node %s has not yet switched to the first secret in the file %s: run \"keystone secret rotate --use\" on each machine where you have not run it yet, and restart the nodes; nothing was changed", n.Name, x.file)
+			return fmt.Errorf("node %q has not yet switched to the first secret listed in %s, so nothing was changed. "+
+				"Run \"keystone secret rotate --use\" on each machine where you have not run it yet, and then restart the nodes", n.Name, x.file)
 		}
 	}
 	return nil
@@ -292,7 +296,7 @@ func secretAdvice(out io.Writer, status api.Cluster) string {
 		if len(n.Secrets) == 0 {
 			return cli.Wording(out,
 				"A node does not report its secrets: start it, or remove it if it is gone for good.",
-				"A node does not report which secrets it uses. Start that node, or remove it from the cluster if it is permanently lost.")
+				fmt.Sprintf("Node %q does not report which secrets it uses. Start that node, or remove it from the cluster if it is permanently lost.", n.Name))
 		}
 		counts[n.Secrets[0]] = true
 		for _, s := range n.Secrets {

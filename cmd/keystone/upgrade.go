@@ -33,10 +33,11 @@ func upgradeFinishCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use:   "finish",
 		Short: "Finish an upgrade, and turn on the new features",
-		Long: `If any node has the setting KEYSTONE_HOLD_COMMAND_VERSION, the cluster keeps its old command version (the format of
-replicated changes). You can then still go back to the previous release. "keystone upgrade finish" switches the cluster
-to the new command version without a restart, and the new features become available. After that, you can go back to the
-previous release only by restoring a backup.
+		Long: `Turns on the features of the new release, without a restart. After that, you can go back to the previous release only by
+restoring a backup.
+
+You need this command if any node has the setting KEYSTONE_HOLD_COMMAND_VERSION. That setting keeps the new features
+turned off after an upgrade, so that you can still go back. You don't have to remove the setting first.
 
 The command is refused unless every node answers and runs the new release.`,
 		Example: `  keystone upgrade finish --yes`,
@@ -58,7 +59,7 @@ The command is refused unless every node answers and runs the new release.`,
 				fmt.Fprintf(cmd.OutOrStdout(), "There is no upgrade to finish. The cluster already uses command version %d.\n", done.Commands)
 				return nil
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "The cluster now uses command version %d, so the new features are available. "+
+			fmt.Fprintf(cmd.OutOrStdout(), "The upgrade is finished, and the new features are available. The cluster now uses command version %d.\n"+
 				"Remove the setting KEYSTONE_HOLD_COMMAND_VERSION from every node. Otherwise, it will hold back the next upgrade too.\n", done.Commands)
 			return nil
 		})
@@ -72,8 +73,8 @@ func upgradeCheckCommand() *cobra.Command {
 		Use:   "check NEW_BINARY",
 		Short: "Check that a new version processes a node's data in the same way as this version",
 		Long: `Makes two copies of a node's data. The current program processes one copy, and the new program processes the other. Each
-program checks all rows and indexes, applies the log again, and computes a hash of the resulting data. The command fails
-if the two hashes differ, or if the new program rejects the data.
+program checks all rows and indexes, replays the changes in the Raft log, and computes a hash of the result. The command
+fails if the two hashes differ, or if the new program rejects the data.
 
 The command never changes the node's data, so the node can keep running. The new program gets no secret and opens no
 connection. With --wait, the command also records the cluster's new changes for the given time. Both programs then apply
@@ -208,7 +209,7 @@ func replayBy(ctx context.Context, program, folder string) (out backup.Replay, e
 	return out, nil
 }
 
-var errUpgradeDiffers = errors.New("DIFFERS: the new version computes different data from the same log: do not start the new version, and report this as a bug")
+var errUpgradeDiffers = errors.New("DIFFERS: the new version computes different data from the same log. Do not start the new version, and report this as a bug")
 
 func (c upgradeCheck) print(cmd *cobra.Command) error {
 	row := func(what string, a, b any) table.Row { return table.Row{what, a, b} }

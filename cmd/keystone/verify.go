@@ -33,7 +33,8 @@ The following cases don't count as differences:
   - address ranges in another order
   - a password hash in a format that Keystone cannot verify, so that the user needs a new password (column "must reset")
 
-Normal use of Keystone causes the following cases, so they count as differences only with --strict:
+Normal use of Keystone causes the following cases, so they count as differences only with --strict. The output
+counts each case in the column shown:
   - rows that were created in Keystone (column "own")
   - a later or higher last_login, locked_until, last_used, total_requests or updated_at (column "moved on")
   - a password that is newer in Keystone than in the database (column "moved on")

@@ -45,11 +45,12 @@ func printCachesAndSites(w io.Writer, done api.Effective) {
 	if pending == nil {
 		return
 	}
-	fmt.Fprintln(w, "Pending at these sites until they get their next update from this cluster. Each site applies the change no later than the time shown:")
+	fmt.Fprintln(w, "The change is pending at these sites until they get their next update from this cluster. "+
+		"Each site applies the change no later than the time shown:")
 	for _, site := range pending.First {
 		fmt.Fprintf(w, "  %s  %s\n", cli.UTC(site.Deadline), site.Name)
 	}
 	if more := pending.Count - len(pending.First); more > 0 {
-		fmt.Fprintf(w, "  and %d more sites, which apply the change no later than the sites above: see keystone site list\n", more)
+		fmt.Fprintf(w, "  and %d more, with the same or an earlier deadline. To see all sites, run: keystone site list\n", more)
 	}
 }

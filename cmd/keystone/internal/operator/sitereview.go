@@ -52,7 +52,11 @@ func withSiteReview(ctx context.Context, cmd *cobra.Command, c *client.Client, u
 // printLastingLoss prints the losses that undoing the change may not repair. It returns what to confirm, or "" if there are none.
 func printLastingLoss(w io.Writer, loss api.AccessLoss) (question string) {
 	if loss.DevicePasswords > 0 && loss.People > 1 {
-		fmt.Fprintf(w, "This change revokes device passwords (%d in total). They stay revoked even if you undo the change.\n", loss.DevicePasswords)
+		if loss.DevicePasswords == 1 {
+			fmt.Fprintln(w, "This change revokes 1 device password. It stays revoked even if you undo the change.")
+		} else {
+			fmt.Fprintf(w, "This change revokes %d device passwords. They stay revoked even if you undo the change.\n", loss.DevicePasswords)
+		}
 		question = "the owners of these device passwords will have to create new ones"
 	}
 	if PrintSiteLoss(w, loss) {

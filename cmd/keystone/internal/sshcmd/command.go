@@ -55,7 +55,7 @@ func printAuthority(cmd *cobra.Command, a api.SSHAuthority) error {
 
 func authorityExportCommand() *cobra.Command {
 	return asking(&cobra.Command{
-		Use: "export", Short: "Print the authority's public key, for the option TrustedUserCAKeys of sshd", Example: "  keystone ssh authority export > authority.pub", Args: cobra.NoArgs,
+		Use: "export", Short: "Print the SSH authority's public key, for sshd's TrustedUserCAKeys option", Example: "  keystone ssh authority export > authority.pub", Args: cobra.NoArgs,
 	}, func(ctx context.Context, cmd *cobra.Command, c *client.Client, _ []string) error {
 		a, err := c.SSHAuthority(ctx)
 		if err == nil {

@@ -24,7 +24,7 @@ func aboutPerson(cmd *cobra.Command, run func(ctx context.Context, cmd *cobra.Co
 	user := cmd.Flags().String("user", "", "username, email address or ID of the person (default: your own account, if you have run \"keystone login\")")
 	return cli.JSONFlag(asking(cmd, func(ctx context.Context, cmd *cobra.Command, c *client.Client, args []string) error {
 		if address, _ := cmd.Flags().GetString("url"); *user == "" && (address == "" || cmd.Flags().Changed("user")) {
-			return errors.New("specify the person with --user. For your own account, run \"keystone login\", and then pass the same --url to this command")
+			return errors.New("specify the person with --user. For your own account, run \"keystone login --url URL\", and then repeat this command with the same --url")
 		}
 		all, err := c.SSHCredentials(ctx, *user)
 		if err != nil {
@@ -85,7 +85,7 @@ must have signed in within the last ten minutes. Nobody can add a key for somebo
 			return err
 		}
 		if address, _ := cmd.Flags().GetString("url"); address == "" {
-			return errors.New("you can add a key only to your own account, so you must be signed in: run keystone login, and then pass the same --url to this command")
+			return errors.New("you can add a key only to your own account, so you must be signed in: run keystone login --url URL, and then repeat this command with the same --url")
 		}
 		return nil
 	}
@@ -162,7 +162,7 @@ func certificateRevokeCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				if cli.Summarize(cmd, "Revoked the SSH certificate %d for the hosts %s.", k.Serial, k.ClientID) {
+				if cli.Summarize(cmd, "Revoked the SSH certificate %d for the hosts of the client %q.", k.Serial, k.ClientID) {
 					return nil
 				}
 				return cli.Present(cmd, done, table.Row{"revoked", "hosts"}, []table.Row{{k.Serial, k.ClientID}})

@@ -24,7 +24,7 @@ const (
 
 func syncCommand() *cobra.Command {
 	cmd := urlFlags(&cobra.Command{
-		Use: "sync", Short: "Fetch the SSH authority and the revocation list on a Linux host", Args: cobra.NoArgs,
+		Use: "sync", Short: "Save the SSH authority's public key and the revocation list on this host", Args: cobra.NoArgs,
 		Long: `Fetch the SSH authority's public key and the revocation list, and save them as ` + authorityFile + ` and ` + revocationFile + `.
 In the configuration of sshd, set TrustedUserCAKeys to the first file and RevokedKeys to the second. Run this command every
 minute. It needs no credentials.
