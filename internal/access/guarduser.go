@@ -208,7 +208,7 @@ func (a *Actor) lacksAttributesOf(u iam.User) *obstacle {
 	}
 	for _, m := range a.mappedAttributes() {
 		if value := u.Attributes[m.name]; value != "" && value != a.self.Attributes[m.name] {
-			return forbidden(setsAttributes, "the application %s grants access based on the attribute %s, and this person's value differs from yours", m.client, m.name)
+			return forbidden(setsAttributes, "the application %q grants access based on the attribute %q, and this person's value differs from yours", m.client, m.name)
 		}
 	}
 	return nil
@@ -224,7 +224,7 @@ func (a *Actor) cannotSetAttributes(old, next iam.User) *obstacle {
 		value := next.Attributes[m.name]
 		removedFromOther := value == "" && !a.is(old)
 		if value != old.Attributes[m.name] && value != a.self.Attributes[m.name] && !removedFromOther {
-			return forbidden(setsAttributes, "the application %s grants access based on the attribute %s. You can give a user only the same value that your own account has", m.client, m.name)
+			return forbidden(setsAttributes, "the application %q grants access based on the attribute %q. You can set this attribute only to the value that your own account has", m.client, m.name)
 		}
 	}
 	return nil

@@ -68,11 +68,11 @@ func managerDoesNotOutstay(a *Actor, t Target) *obstacle {
 	}
 	const remedy = "Ask another manager or an administrator."
 	if a.is(t.user) {
-		return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time. Such a manager may not add themselves as a member", remedy: remedy}
+		return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time, and temporary managers may not add themselves", remedy: remedy}
 	}
 	for _, m := range a.reachableGroups(t.group.ID) {
 		if slices.Contains(managers, m.ID) {
-			return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time. The new members would become managers too, and would remain managers after your time ends", remedy: remedy}
+			return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time. The new members would become managers too, and would keep that right longer than you", remedy: remedy}
 		}
 	}
 	return nil
@@ -152,7 +152,7 @@ func (a *Actor) leadsToSudo(group iam.ID) bool {
 // CheckManages refuses an actor who does not manage the group. scope is the one that would do instead.
 func CheckManages(a *Actor, g iam.Group, scope string) error {
 	if !a.isManagerOf(g) {
-		return iam.Errorf(iam.InsufficientScope, "You are not a manager of any group with this name, and your token does not have the scope %s.", scope)
+		return iam.Errorf(iam.InsufficientScope, "You must be a manager of this group, or use a token that has the scope %s.", scope)
 	}
 	return groupIsManageable(a, OfGroup(g)).within(actionRule{verb: "manage %s"}).refusal("the group " + g.Name)
 }

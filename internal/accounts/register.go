@@ -36,7 +36,7 @@ func (s *Service) mayRegister() error {
 		return iam.Errorf(iam.Forbidden, "Registration is closed: ask an administrator for an account.")
 	case iam.RegistrationVerified:
 		if !s.Login.Mailer.Configured() {
-			return iam.Errorf(iam.Forbidden, "Registration needs a confirmed email address, and this service cannot send mail: ask an administrator for an account.")
+			return iam.Errorf(iam.Forbidden, "You can't register, because this server cannot send mail to confirm your email address. Ask an administrator for an account.")
 		}
 	}
 	return nil

@@ -22,10 +22,10 @@ func (c UserChange) limitRoles(r *store.Reader, u *iam.User) error {
 		}
 		switch terms := access.TermsOf(r, *u, role.ID); {
 		case !u.Has(role.ID):
-			return iam.Invalid("role_ends", "includes the role %s, but the user does not have that role: add it to the field \"roles\"", role.Name)
+			return iam.Invalid("role_ends", "contains the role %q, which the user does not have: add the role to the field \"roles\"", role.Name)
 		case terms.Until == ends[name]:
 		case terms.Source == iam.SourceProvider:
-			return iam.Invalid("role_ends", "includes the role %s, but the user's directory manages that role: make the change in the directory", role.Name)
+			return iam.Invalid("role_ends", "contains the role %q, which the user's directory manages: make the change in the directory", role.Name)
 		default:
 			*u = u.WithTerms(iam.MembershipTerms{ID: role.ID, Until: ends[name]})
 		}

@@ -52,5 +52,5 @@ func (s *Service) endKeptPassword(ctx context.Context, t Target, user iam.User) 
 	if directory := s.Login.PasswordAt(user); directory != "" {
 		return true, iam.Errorf(iam.Conflict, "The password no longer works at your sites, but %s still accepts it. Change the password in that directory.", directory)
 	}
-	return true, iam.Errorf(iam.Conflict, "This person needs no reset link: they can choose a new password for sites on their account page.")
+	return true, iam.Errorf(iam.Conflict, "The password no longer works at your sites. No reset link is needed: the person can choose a new password on their account page.")
 }

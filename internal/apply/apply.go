@@ -77,7 +77,8 @@ func rehearse(ctx context.Context, s *resource.Service, caller Caller, r api.App
 		return err
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = iam.Unavailable(time.Second, "Checking the configuration took over %s, and nothing was changed. Split it, or check that its metadata URLs respond.", rehearsalTimeout)
+		err = iam.Unavailable(time.Second, "Checking the configuration timed out after %s. Nothing was changed. "+
+			"Split the configuration into smaller files, or check that its metadata URLs respond.", rehearsalTimeout)
 	}
 	return planned, err
 }

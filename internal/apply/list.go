@@ -305,7 +305,7 @@ func (l list[R, S]) prune(ctx context.Context, x *run) error {
 		}
 		if err == nil {
 			x.result.Changes = append(x.result.Changes, api.AppliedChange{Action: api.ActionDelete, Kind: l.noun, Name: l.labelOf(one.spec)})
-		} else if stop := x.refused(l.name(), "does not list "+l.labelOf(one.spec)+", but that "+l.noun+" cannot be deleted", err); stop != nil {
+		} else if stop := x.refused(l.name(), fmt.Sprintf("can't be pruned, because the %s %q can't be deleted", l.noun, l.labelOf(one.spec)), err); stop != nil {
 			return stop
 		}
 	}

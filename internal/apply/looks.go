@@ -65,7 +65,7 @@ func putLook(ctx context.Context, x *run, spec api.LookSpec) error {
 	if err := x.service.State.Read(func(r *store.Reader) error {
 		var known bool
 		if old.client, known = r.ClientByClientID(spec.ClientID); !known && spec.ClientID != "" {
-			return iam.Invalid("client_id", "names a client that does not exist")
+			return iam.Invalid("client_id", "must be the ID of an existing client")
 		}
 		old.look, _ = r.Look(old.client.ID)
 		return nil
@@ -123,7 +123,10 @@ func (looksSection) prune(ctx context.Context, x *run) error {
 		return err
 	}
 	for _, one := range doomed {
-		about := "has no entry for " + cmp.Or(one.client.ClientID, "the organization") + ", but its branding cannot be deleted"
+		about := "can't be pruned, because the organization's branding can't be deleted"
+		if id := one.client.ClientID; id != "" {
+			about = "can't be pruned, because the branding of the client \"" + id + "\" can't be deleted"
+		}
 		if stop := x.refused("looks", about, changeLook(ctx, x, one, iam.Look{})); stop != nil {
 			return stop
 		}

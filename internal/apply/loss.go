@@ -113,7 +113,7 @@ func Preview(ctx context.Context, s *resource.Service, people *accounts.Service,
 		return err
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = iam.Unavailable(time.Second, "The preview took over %s. Nothing was changed.", rehearsalTimeout)
+		err = iam.Unavailable(time.Second, "The preview timed out after %s. Nothing was changed.", rehearsalTimeout)
 	}
 	return total, err
 }
@@ -123,14 +123,20 @@ func checkPreview(s *resource.Service, r api.AccessPreviewRequest) error {
 	switch {
 	case !slices.Contains(kinds, r.Kind):
 		return iam.Invalid("kind", "must be one of %s", strings.Join(kinds, ", "))
-	case len(r.Names) > maxPreviewNames || (len(r.Names) > 0 && r.Name != ""):
-		return iam.Invalid("names", "must have at most %d entries, and can't be combined with the field \"name\"", maxPreviewNames)
+	case len(r.Names) > maxPreviewNames:
+		return iam.Invalid("names", "must have at most %d entries", maxPreviewNames)
+	case len(r.Names) > 0 && r.Name != "":
+		return iam.Invalid("names", "can't be combined with the field \"name\"")
 	case len(r.Names) > 1 && (r.Kind == kindMembers || r.Kind == "settings"):
 		return iam.Invalid("names", "can have only one entry if the field \"kind\" is \"members\" or \"settings\"")
-	case r.Action != "" && (r.Kind != kindUser || r.Delete || r.Change != nil):
-		return iam.Invalid("action", "can be used only if the field \"kind\" is \"user\", and can't be combined with the fields \"change\" and \"delete\"")
-	case r.Action == "" && r.Delete == (r.Change != nil):
-		return iam.Invalid("change", "is required if delete is false, and must be left out if delete is true")
+	case r.Action != "" && r.Kind != kindUser:
+		return iam.Invalid("action", "must be left out unless the field \"kind\" is \"user\"")
+	case r.Action != "" && (r.Delete || r.Change != nil):
+		return iam.Invalid("action", "can't be combined with the field \"change\" or \"delete\"")
+	case r.Delete && r.Change != nil:
+		return iam.Invalid("change", "must be left out if the field \"delete\" is true")
+	case r.Action == "" && !r.Delete && r.Change == nil:
+		return iam.Invalid("change", "is required unless the field \"delete\" is true")
 	case r.Delete && (r.Kind == kindMembers || r.Kind == "settings" || r.Kind == "site"):
 		return iam.Invalid("delete", "can't be used if the field \"kind\" is \"settings\", \"members\" or \"site\"")
 	}

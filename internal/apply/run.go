@@ -110,7 +110,11 @@ func (x *run) refusal() error {
 }
 
 func (x *run) interrupted() string {
-	return fmt.Sprintf("Keystone stopped after %d changes. Apply the configuration again to continue.", len(x.result.Changes))
+	made := fmt.Sprintf("%d changes", len(x.result.Changes))
+	if len(x.result.Changes) == 1 {
+		made = "1 change"
+	}
+	return "Keystone made " + made + " and then had to stop. Apply the configuration again to make the remaining changes."
 }
 
 // followsFromMissing tells whether an entry was refused because it names something that could not be created. That would only be noise.

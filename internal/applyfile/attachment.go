@@ -32,15 +32,15 @@ func (d *decoder) attachment(n *yaml.Node, member, path string, depth int) any {
 	content, err := d.secrets.Attachment(n.Content[1].Value)
 	switch {
 	case err != nil:
-		return d.fail(n, path, "names a file that %s", unreadable(err, "64 KiB"))
+		return d.fail(n, path, "refers to a file that %s", unreadable(err, "64 KiB"))
 	case len(content) == 0:
-		return d.fail(n, path, "names a file that is empty")
+		return d.fail(n, path, "refers to a file that is empty")
 	}
 	if d.budget -= min(d.budget, len(content)); member == "logo" {
 		return base64.StdEncoding.EncodeToString(content)
 	}
 	if content = textfile.Decode(content); !utf8.Valid(content) {
-		return d.fail(n, path, "names a file that is not PEM: convert it with openssl x509 -inform der")
+		return d.fail(n, path, "refers to a file that is not in PEM format: convert it with openssl x509 -inform der")
 	}
 	return string(content)
 }

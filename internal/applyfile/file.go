@@ -39,7 +39,7 @@ type File struct {
 // NotesOnBlankLists explains the lists that are not pruned because they have no value. A file that was cut short looks like that too.
 func (f *File) NotesOnBlankLists() (notes []string) {
 	for _, name := range f.blank {
-		notes = append(notes, fmt.Sprintf("Not pruned: %s. That key has no value in the file. To delete all %[1]s, write %[1]s: [].", name))
+		notes = append(notes, fmt.Sprintf("No %s were pruned, because the key \"%[1]s\" has no value in the file. To delete them all, write \"%[1]s: []\".", name))
 	}
 	return notes
 }
@@ -134,7 +134,7 @@ func parseYAML(text []byte) (root *yaml.Node, _ *Problem) {
 		var doc yaml.Node
 		switch err := documents.Decode(&doc); {
 		case errors.Is(err, io.EOF) && root == nil:
-			return nil, &Problem{Message: "is empty: keystone dump prints a file that you can start from"}
+			return nil, &Problem{Message: "is empty: run keystone dump to get a file that you can start from"}
 		case errors.Is(err, io.EOF):
 			return root, nil
 		case err != nil:

@@ -37,10 +37,10 @@ func (d *decoder) secret(n *yaml.Node, path string, depth int) any {
 	case "file":
 		content, err := d.secrets.File(name)
 		if err != nil {
-			return d.fail(n, path, "names a file that %s", unreadable(err, "8 KiB"))
+			return d.fail(n, path, "refers to a file that %s", unreadable(err, "8 KiB"))
 		}
 		if text = strings.TrimRight(string(textfile.Decode(content)), "\r\n"); strings.TrimSpace(text) == "" {
-			return d.fail(n, path, "names a file that is empty")
+			return d.fail(n, path, "refers to a file that is empty")
 		}
 	default:
 		return d.fail(n, path, form)

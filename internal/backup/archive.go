@@ -113,7 +113,7 @@ var errCut = errors.New("the file is cut short: copy it again, or use another ba
 func Unpack(archive io.Reader, folder string) (*Unpacked, error) {
 	file, err := os.CreateTemp(folder, copyName)
 	if err != nil {
-		return nil, fmt.Errorf("no temporary file can be created for unpacking the backup: %w", err)
+		return nil, fmt.Errorf("can't create a temporary file to unpack the backup: %w", err)
 	}
 	u, err := readArchive(archive, file)
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {

@@ -28,7 +28,7 @@ func repairClock(s *store.Store, now iam.Time) (ClockRepair, error) {
 		return ClockRepair{}, err
 	}
 	if now.Std().Year() < earliestYear {
-		return ClockRepair{}, fmt.Errorf("the clock of this machine shows %s: set it first; nothing was changed", now.Std().Format(time.DateOnly))
+		return ClockRepair{}, fmt.Errorf("this machine's clock is wrong (it shows %s). Nothing was changed. Correct the clock, and try again", now.Std().Format(time.DateOnly))
 	}
 	return ClockRepair{meta.Time.Std()}, s.RewindClock(now)
 }

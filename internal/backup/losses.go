@@ -97,8 +97,8 @@ func issuedLosses(c store.Census) []Loss {
 func hostReviews(c store.Census) []Loss {
 	return []Loss{
 		{"ssh_key", "SSH keys", c.SSHKeys, Review, "If an SSH key was removed after the backup, that key works again. Remove each such key with keystone ssh key remove, or lock down the key's user."},
-		{"posix_name", "POSIX names", c.PosixNames, Review, "Users and groups that were created after the backup are gone. Linux hosts may still use their POSIX names, which Keystone no longer reserves. Assign " +
-			"these names again with keystone user set-posix and keystone group update."},
+		{"posix_name", "POSIX names", c.PosixNames, Review, "Users and groups created after the backup are gone, but Linux hosts may still use their names. " +
+			"So that nobody else gets those names, assign them again with keystone user set-posix and keystone group update."},
 	}
 }
 
@@ -138,9 +138,9 @@ func sealedLosses(r *store.Reader, c store.Census) []Loss {
 		{"mail_password", "password of the mail server", oneIf(settings.Mail.Password != ""), Lost, "Enter it again with keystone settings mail. No email is sent until then."},
 		{"authenticator_app", "authenticator apps", c.AuthenticatorApps, Lost, "Users must sign in with a recovery code and set up their authenticator app again."},
 		{"provider_secret", "secrets of identity providers", providers, Lost, "Enter each secret again; keystone provider list shows the providers."},
-		{"workload_bearer_token", "bearer tokens for fetching the keys of workload issuers", bearerTokens, Lost, "Enter each token again with keystone client update --workload-bearer-token-file."},
+		{"workload_bearer_token", "tokens that Keystone uses to fetch a workload platform's public keys", bearerTokens, Lost, "Enter each token again with keystone client update --workload-bearer-token-file."},
 		{"radius_secret", "shared secrets of RADIUS clients", sharedSecrets, Lost, "Set each secret again with keystone apply. Or create a new secret with keystone client rotate-secret, and enter it on the devices."},
-		{"wifi_password", "device passwords for Wi-Fi with PEAP", c.WiFiPasswords, Lost, "These passwords are suspended. If you resume them, they work with PAP and EAP-TTLS. For PEAP, users must create new device passwords."},
+		{"wifi_password", "device passwords for Wi-Fi with PEAP", c.WiFiPasswords, Lost, "Users must create new device passwords for PEAP. The old passwords are suspended. If you resume them, they work with PAP and EAP-TTLS, but not PEAP."},
 		{"webhook_key", "webhook signing keys", webhooks, Lost, "Run keystone webhook rotate-key for each webhook, and give its receiver the new key."},
 		{"signal_authorization", "authorization headers for shared signals", receivers, Lost, "Each receiver of shared signals must set the authorization header in its stream configuration again."},
 		{"saml_key", "SAML signing keys", len(r.SAMLKeys()), Lost, "Run keystone saml rotate, and give each SAML application the new certificate."},
@@ -148,7 +148,7 @@ func sealedLosses(r *store.Reader, c store.Census) []Loss {
 		{"ssh_authority_key", "SSH authority", oneIf(hasSSHAuthority), Lost, "The cluster creates a new authority. If a host doesn't fetch the new key itself, give it the output of keystone ssh authority export."},
 		{"acme_account", "ACME account and certificates", len(r.ACMEItems("", 1)), Lost, "No action is needed: the nodes order new certificates."},
 		{"feed_key", "key that signs site feeds", oneIf(len(source.Sealed) > 0), Lost, "Run keystone site rotate-key, and have each site join again."},
-		{"site_key", "key of this site", oneIf(len(center.Keys.Sealed) > 0), Lost, "Run keystone site request, and enroll the site again."},
+		{"site_key", "key of this site", oneIf(len(center.Keys.Sealed) > 0), Lost, "Run keystone site request here, and use that request to enroll the site again at the center."},
 	}
 }
 

@@ -61,9 +61,9 @@ func (r *Restore) Run() (out Restored, err error) {
 		return out, err
 	}
 	if out.Signature != SignatureGood && !r.NewCluster {
-		return out, fmt.Errorf("the backup %s belongs to cluster %s, which has a different secret than this node. Put that cluster's secret in "+
-			"KEYSTONE_SECRET or KEYSTONE_SECRET_FILE. To create a new cluster from the backup instead, use --force-new-cluster; nothing was "+
-			"changed", r.File, u.Meta.ClusterID)
+		return out, fmt.Errorf("the backup %s belongs to cluster %s, which has a different secret than this node. Nothing was changed. "+
+			"Put that cluster's secret in KEYSTONE_SECRET or KEYSTONE_SECRET_FILE. To create a new cluster from the backup instead, "+
+			"use --force-new-cluster", r.File, u.Meta.ClusterID)
 	}
 	if err := u.Prove(); err != nil {
 		return out, err

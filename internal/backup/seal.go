@@ -53,13 +53,13 @@ func ForRecipients(names []string) (l Lock, err error) {
 		if !strings.HasPrefix(name, "age1") {
 			text, err := textfile.Read(name)
 			if err != nil {
-				return l, fmt.Errorf("%s is not an age recipient, nor a readable file of recipients: create a recipient with age-keygen", shortened(name))
+				return l, fmt.Errorf("%s is not an age recipient (a public key) or a readable file of recipients: create a key with age-keygen", shortened(name))
 			}
 			source = bytes.NewReader(text)
 		}
 		found, err := age.ParseRecipients(source)
 		if err != nil {
-			return l, fmt.Errorf("%s is not an age recipient: create one with age-keygen", shortened(name))
+			return l, fmt.Errorf("%s is not an age recipient (a public key): create one with age-keygen", shortened(name))
 		}
 		l.recipients = append(l.recipients, found...)
 	}
@@ -91,11 +91,11 @@ func FromIdentities(files []string) (k Keys, err error) {
 	for _, name := range files {
 		text, err := textfile.Read(name)
 		if err != nil {
-			return k, fmt.Errorf("the identity cannot be read: %w", err)
+			return k, fmt.Errorf("the file with the age private key cannot be read: %w", err)
 		}
 		found, err := age.ParseIdentities(bytes.NewReader(text))
 		if err != nil {
-			return k, fmt.Errorf("the file %s contains no age identity: name the file that age-keygen created", name)
+			return k, fmt.Errorf("the file %s contains no age private key: use the key file that age-keygen created", name)
 		}
 		k.identities = append(k.identities, found...)
 	}

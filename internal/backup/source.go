@@ -39,7 +39,7 @@ func (s *Source) OpenProven() (*Archive, error) { return s.start(true) }
 
 func (s *Source) start(prove bool) (*Archive, error) {
 	if !s.busy.TryLock() {
-		refusal := iam.Errorf(iam.RateLimitExceeded, "This node is making a backup already: wait until it is done, or ask another node.")
+		refusal := iam.Errorf(iam.RateLimitExceeded, "This node is already making a backup. Wait until it is done, or request the backup from another node.")
 		refusal.RetryAfter = 10 * time.Second
 		return nil, refusal
 	}
@@ -56,7 +56,7 @@ func (s *Source) start(prove bool) (*Archive, error) {
 }
 
 func noRoom() error {
-	return iam.Unavailable(time.Minute, "The disk of this node has no room for a temporary copy of the stored data: free some space, or ask another node.")
+	return iam.Unavailable(time.Minute, "This node's disk has no room for a temporary copy of the data. Free some space, or request the backup from another node.")
 }
 
 func (s *Source) open(prove bool) (*Archive, error) {

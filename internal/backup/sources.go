@@ -59,10 +59,11 @@ func (s Standing) MissingText() string {
 func (s Standing) checkComplete(skipMissing bool) error {
 	switch {
 	case s.LastIndex == 0:
-		return fmt.Errorf("the data of this node is %w or empty, and no intact copy was found: recover from another node, or restore a backup; nothing was changed", store.ErrDamaged)
+		return fmt.Errorf("the data of this node is %w or empty, and no intact copy was found. Nothing was changed. Recover from another node, or restore a backup", store.ErrDamaged)
 	case len(s.Missing) > 0 && !skipMissing:
-		return fmt.Errorf("the data of this node is %w. The log entries %s are missing from every intact file. Use --with to add a backup or the data "+
-			"folder of another node. To recover without the changes in those entries, use --skip-missing; nothing was changed", store.ErrDamaged, s.MissingText())
+		return fmt.Errorf("the data of this node is %w, and no intact copy of the log entries %s was found. Nothing was changed. "+
+			"Run the command again with --with PATH, where PATH is a backup or another node's data folder. "+
+			"Or add --skip-missing to recover without the changes in those entries", store.ErrDamaged, s.MissingText())
 	}
 	return nil
 }
@@ -74,8 +75,8 @@ func (s Standing) checkSetUp(state *store.Store) error {
 		if _, found := reader.Settings(); found || len(s.Missing) == 0 {
 			return nil
 		}
-		return fmt.Errorf("every database file is %w. The data cannot be rebuilt from the log, because the log entries %s are missing. Use --with to add a backup, even "+
-			"an old one; nothing was changed", store.ErrDamaged, s.MissingText())
+		return fmt.Errorf("the data can't be recovered without a backup, because every database file is %w and the log entries %s are missing. "+
+			"Nothing was changed. Run the command again, and add --with BACKUP. An old backup works too", store.ErrDamaged, s.MissingText())
 	})
 }
 
@@ -87,7 +88,7 @@ func UnpackState(file string, keys Keys, folder string, secrets []secret.Cluster
 		return cluster.BackupState{}, err
 	}
 	if !u.SignedBy(secrets...) {
-		return cluster.BackupState{}, errors.Join(fmt.Errorf("the backup %s was not made with this node's cluster secret; nothing was changed", file), u.Remove())
+		return cluster.BackupState{}, errors.Join(fmt.Errorf("the backup %s was not made with this node's cluster secret. Nothing was changed. Use a backup of this cluster", file), u.Remove())
 	}
 	return cluster.BackupState{Name: file, Path: u.Path, ClusterID: u.Meta.ClusterID}, u.Prove()
 }
