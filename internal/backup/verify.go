@@ -93,7 +93,7 @@ func (u *Unpacked) signature(secrets []secret.ClusterSecret) (string, error) {
 // Prove checks the state in the archive, and that it is the one that the archive says it is.
 func (u *Unpacked) Prove() error {
 	if err := u.prove(); err != nil {
-		return fmt.Errorf("the backup %s is not usable, because its data is damaged (%w). Use another backup", u.name, err)
+		return fmt.Errorf("the backup %s is not usable: its data is damaged (%w). Use another backup", u.name, err)
 	}
 	return nil
 }
