@@ -31,10 +31,10 @@ func benchFillCommand() *cobra.Command {
 			}
 			for _, n := range d.Nodes[1:] {
 				if err := fill.Copy(first, d.Folder(n)); err != nil {
-					return fmt.Errorf("the users were not added to %s: %w", n.Name, err)
+					return fmt.Errorf("the users were not added to the node %q: %w", n.Name, err)
 				}
 			}
-			cli.Announce(cmd, "Added %d users to the cluster in %s.", count, data)
+			cli.Announce(cmd, "Added %d users to the cluster in the folder %s.", count, data)
 			return nil
 		},
 	}

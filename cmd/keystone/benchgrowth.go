@@ -30,7 +30,7 @@ measures writes with more and more concurrent requests. Creating a million users
 		Args:    cobra.NoArgs,
 	}
 	f := cmd.Flags()
-	f.StringVar(&most, "most", "1000000", "maximum number of tokens and users")
+	f.StringVar(&most, "most", "1000000", "largest number of tokens, and of users, to measure with")
 	f.StringVar(&rounds, "rounds", "1", "number of measurements for each point of a chart")
 	f.DurationVar(&o.Duration, "duration", 3*time.Second, "length of each measurement")
 	f.StringVar(&report, "report", "", "folder in which to save the results (growth.json) and the charts")

@@ -48,7 +48,7 @@ With --against, the command compares this build of Keystone with another build, 
 	f.StringVar(&report, "report", "", "folder for limits.json")
 	f.StringVar(&o.Against, "against", "", "path of another keystone program to compare with")
 	f.DurationVar(&o.Soak, "soak", 20*time.Minute, "length of the soak test")
-	f.IntVar(&o.SoakRate, "soak-rate", 6000, "requests a second during the soak test")
+	f.IntVar(&o.SoakRate, "soak-rate", 6000, "requests per second during the soak test")
 	cli.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if o.Rounds, err = cli.WholeNumber("rounds", rounds, 1, 100); err != nil {
@@ -66,8 +66,11 @@ With --against, the command compares this build of Keystone with another build, 
 		if o.Duration < 100*time.Millisecond || o.Duration > time.Hour {
 			return errors.New("--duration must be a time from 100ms to 1h")
 		}
-		if o.Soak < 10*time.Second || o.Soak > 23*time.Hour || o.SoakRate < 1 {
-			return errors.New("--soak must be a time from 10s to 23h, and --soak-rate must be at least 1")
+		if o.Soak < 10*time.Second || o.Soak > 23*time.Hour {
+			return errors.New("--soak must be a time from 10s to 23h")
+		}
+		if o.SoakRate < 1 {
+			return errors.New("--soak-rate must be at least 1")
 		}
 		if o.Program, err = os.Executable(); err != nil {
 			return err

@@ -16,7 +16,7 @@ import (
 )
 
 // errWrongAnswers ends a bench with an error, for scripts.
-var errWrongAnswers = errors.New("the server gave wrong answers, see the table: this is a bug in the server")
+var errWrongAnswers = errors.New("the server gave wrong answers, which is a bug in the server: see the column WRONG in the table")
 
 // printReport prints what was measured.
 func printReport(out io.Writer, r *bench.Report, asJSON bool) error {
@@ -69,9 +69,11 @@ func printOperations(out io.Writer, r *bench.Report) {
 }
 
 func planned(out io.Writer, p bench.Plan) string {
-	how := fmt.Sprintf("closed loop with %d connections", p.Connections)
+	how := fmt.Sprintf(cli.Wording(out, "closed loop with %d connections", "as fast as possible over %d connections"), p.Connections)
 	if p.Rate > 0 {
-		how = fmt.Sprintf("open loop at %.0f requests a second over %d connections", p.Rate, p.Connections)
+		how = fmt.Sprintf(cli.Wording(out,
+			"open loop at %.0f requests a second over %d connections",
+			"%.0f requests per second over %d connections"), p.Rate, p.Connections)
 	}
 	return fmt.Sprintf(cli.Wording(out, "%s, %d rounds of %s after %s", "%s, %d rounds of %s after a warm-up of %s"), how, p.Rounds, p.Duration, p.Warmup)
 }
@@ -128,7 +130,7 @@ func benchCompareCommand() *cobra.Command {
 		Example: "  keystone bench compare ./before ./after/report.json",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return errors.New("keystone bench compare needs two reports: for each, give the folder that --report created, or the file report.json in that folder")
+				return errors.New("keystone bench compare needs two reports. Give two folders that --report created, or their report.json files")
 			}
 			return nil
 		},

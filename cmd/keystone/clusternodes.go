@@ -25,7 +25,7 @@ secret with "keystone secret rotate". Then revoke all tokens and sessions with "
 
 Don't remove a node that is only stopped, or that lost its disk. Just start it again.`,
 		Example: `  keystone cluster remove b --yes`,
-	}, "the node leaves the cluster, and can rejoin only with an empty data folder", "%s was removed", "Removed the node %s from the cluster.", (*client.Client).RemoveNode)
+	}, "the node leaves the cluster, and can rejoin only with an empty data folder", "%s was removed", "Removed the node %q from the cluster.", (*client.Client).RemoveNode)
 }
 
 func clusterPromoteCommand() *cobra.Command {
@@ -36,7 +36,7 @@ func clusterPromoteCommand() *cobra.Command {
 kept up with the leader for ten seconds. The command is refused if the node is down, is too far behind the leader, or
 was started with --non-voter.`,
 		Example: `  keystone cluster promote b`,
-	}, "", "%s votes", "The node %s is now a voter.", (*client.Client).PromoteNode)
+	}, "", "%s votes", "The node %q is now a voter.", (*client.Client).PromoteNode)
 }
 
 func clusterDemoteCommand() *cobra.Command {
@@ -50,7 +50,7 @@ could not form a majority.
 
 A cluster with three voters keeps working if one voter fails. A cluster with two voters needs both of them.`,
 		Example: `  keystone cluster demote b --yes`,
-	}, "with fewer voters, the cluster may tolerate fewer node failures", "%s no longer votes", "The node %s is now a non-voter.", (*client.Client).DemoteNode)
+	}, "with fewer voters, the cluster may tolerate fewer node failures", "%s no longer votes", "The node %q is now a non-voter.", (*client.Client).DemoteNode)
 }
 
 // onNode is a command that does something with the node that it is given. Where it costs something, which is said
@@ -96,7 +96,7 @@ the leadership to another node automatically.`,
 			if err != nil {
 				return err
 			}
-			if cli.Summarize(cmd, "The node %s is now the leader.", now.Leader) {
+			if cli.Summarize(cmd, "The node %q is now the leader.", now.Leader) {
 				return nil
 			}
 			return cli.Present(cmd, now, table.Row{"leader"}, []table.Row{{now.Leader}})

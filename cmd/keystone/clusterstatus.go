@@ -61,7 +61,7 @@ command after restoring a backup, because a restore already revokes everything.`
 		if reason == "" {
 			return ""
 		}
-		return "all tokens and sessions will be revoked, and everybody has to log in again"
+		return "all tokens and sessions will be revoked, and everybody will have to sign in again"
 	})
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if reason == "" {
@@ -72,7 +72,7 @@ command after restoring a backup, because a restore already revokes everything.`
 			if err != nil {
 				return fmt.Errorf("nothing was revoked: %w", err)
 			}
-			if cli.Summarize(cmd, "Revoked all tokens and sessions, and replaced the signing keys. The cluster now refuses every token that was issued earlier. New tokens belong to a new generation (epoch %d).", e.Number) {
+			if cli.Summarize(cmd, "Revoked all tokens and sessions, and replaced the signing keys. Everybody has to sign in again.") {
 				return nil
 			}
 			return cli.Present(cmd, e, table.Row{"epoch", "begun", "reason"}, []table.Row{{e.Number, e.RaisedAt, e.Reason}})
@@ -92,7 +92,7 @@ func printStatus(cmd *cobra.Command, status api.Cluster) error {
 		if e := status.Epoch; e != nil {
 			fmt.Fprintf(out, cli.Wording(out,
 				"epoch %d since %s: %s\n",
-				"The current generation of tokens (epoch %d) began at %s. All earlier tokens were revoked. Reason: %s\n"), e.Number, e.RaisedAt.Format("2006-01-02 15:04:05 MST"), e.Reason)
+				"All tokens issued before %[2]s were revoked (epoch %[1]d). Reason: %[3]s\n"), e.Number, e.RaisedAt.Format("2006-01-02 15:04:05 MST"), e.Reason)
 		}
 		if status.Stale {
 			fmt.Fprintln(out, cli.Wording(out,
@@ -111,7 +111,8 @@ func printStatus(cmd *cobra.Command, status api.Cluster) error {
 			if len(n.DamagedCopies) > 0 {
 				fmt.Fprintf(out, cli.Wording(out,
 					"%s found damaged data: check its disk. When all nodes are ready, delete %s from its data folder.\n",
-					"The node %s found damaged data. Check that node's disk. When all nodes are ready, delete %s from that node's data folder.\n"), n.Name, strings.Join(n.DamagedCopies, ", "))
+					"The node %q found damaged data. Check its disk. When all nodes are ready, delete the damaged copies (%s) from its data folder.\n"),
+					n.Name, strings.Join(n.DamagedCopies, ", "))
 			}
 		}
 		if status.Mixed {
@@ -136,17 +137,25 @@ func printStatus(cmd *cobra.Command, status api.Cluster) error {
 	return nil
 }
 
+// withCount puts a number in front of the singular or the plural.
+func withCount[N int | int64](n N, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return fmt.Sprintf("%d %s", n, many)
+}
+
 // tellCallers says how many services cache token checks at each node, and names those that delay revocations.
 func tellCallers(cmd *cobra.Command, nodes []api.Node) {
 	for _, n := range nodes {
 		if n.Callers > 0 {
-			fmt.Fprintf(cmd.OutOrStdout(), "Services that cache token checks from the node %s: %d\n", n.Name, n.Callers)
+			fmt.Fprintf(cmd.OutOrStdout(), "%s token checks from the node %q.\n", withCount(n.Callers, "service caches", "services cache"), n.Name)
 		}
 		for _, slow := range n.SlowCallers {
-			fmt.Fprintf(cmd.OutOrStdout(), "The service %s (client %s, address %s) caches token checks, and made the node %s wait during revocations. Number of revocations that the service confirmed late: %d.",
-				slow.Caller, slow.ClientID, slow.Address, n.Name, slow.Late)
+			fmt.Fprintf(cmd.OutOrStdout(), "The service %q (client %q, address %s) delayed %s on the node %q, because it was slow to confirm that its token cache was updated.",
+				slow.Caller, slow.ClientID, slow.Address, withCount(slow.Late, "revocation", "revocations"), n.Name)
 			if slow.Paused {
-				fmt.Fprint(cmd.OutOrStdout(), " For the next minute, the node gives this service no cache lease, so the service introspects every token.")
+				fmt.Fprint(cmd.OutOrStdout(), " For up to a minute, the service is not allowed to cache, and must introspect every token.")
 			}
 			fmt.Fprintln(cmd.OutOrStdout())
 		}
@@ -156,9 +165,13 @@ func tellCallers(cmd *cobra.Command, nodes []api.Node) {
 // tellHeldVersion says which nodes hold the upgrade back, and how to go on.
 func tellHeldVersion(cmd *cobra.Command, status api.Cluster) {
 	if status.Held {
-		fmt.Fprintf(cmd.OutOrStdout(), "The upgrade is not finished. The cluster stays at command version %d (the format of replicated changes), because KEYSTONE_HOLD_COMMAND_VERSION is set on %s. "+
-			"You can still go back to the previous release, but the new features are off. To turn them on, run keystone upgrade finish.\n",
-			status.Commands, strings.Join(status.HoldingNodes(), ", "))
+		names, nodes := quoted(status.HoldingNodes()), "nodes"
+		if len(names) == 1 {
+			nodes = "node"
+		}
+		fmt.Fprintf(cmd.OutOrStdout(), "The upgrade is not finished, because KEYSTONE_HOLD_COMMAND_VERSION is set on the %s %s. "+
+			"The new features are off, and you can still go back to the previous release. "+
+			"To finish the upgrade, run \"keystone upgrade finish\". Afterward, remove the setting.\n", nodes, strings.Join(names, ", "))
 	}
 }
 
@@ -168,7 +181,9 @@ func tellOtherSettings(cmd *cobra.Command, nodes []api.Node) {
 	for _, n := range nodes {
 		if len(n.OtherSettings) > 0 {
 			found = true
-			fmt.Fprintf(cmd.OutOrStdout(), "The configuration of %s differs from the settings of the cluster: %s\n", n.Name, strings.Join(n.OtherSettings, ", "))
+			fmt.Fprintf(cmd.OutOrStdout(), cli.Wording(cmd.OutOrStdout(),
+				"The configuration of %s differs from the settings of the cluster: %s\n",
+				"The configuration of the node %q differs from the cluster's settings for %s.\n"), n.Name, strings.Join(n.OtherSettings, ", "))
 		}
 	}
 	if found {

@@ -62,11 +62,11 @@ as the node's database (the state file). With --follow, it needs twice as much.`
 		Args: cobra.NoArgs,
 	}, "to", "write to this database")))
 	flags := cmd.Flags()
-	flags.BoolVar(&o.overwrite, "overwrite", false, "allow the export to replace or delete other data in its tables: rows from another source, or a newer export of this cluster")
+	flags.BoolVar(&o.overwrite, "overwrite", false, "replace or delete rows in the target tables even if they came from another source, or from a newer export of this cluster")
 	flags.BoolVar(&o.apps, "authenticator-apps", false, "export the secrets of authenticator apps in plain text, for another system")
 	flags.BoolVar(&o.factors, "second-factors", false, "export all second factors, including the plain-text secrets that --authenticator-apps exports")
 	flags.BoolVar(&o.accounts, "connected-accounts", false, "export the accounts that people have at identity providers")
-	flags.BoolVar(&o.follow, "follow", false, "keep running, and write every later change to the database")
+	flags.BoolVar(&o.follow, "follow", false, "keep running, and update the database whenever the cluster's data changes")
 	flags.StringVar(&o.every, "every", "30s", "with --follow: how often to look for changes")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		o.json, _ = cmd.Flags().GetBool("json")
@@ -198,7 +198,8 @@ func inOneLine(r *importer.ExportReport) string {
 
 func printExport(cmd *cobra.Command, r *importer.ExportReport) error {
 	if r.LostApps > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %d authenticator apps are not in the export: the cluster was restored with a different cluster secret, so their secrets cannot be decrypted\n", r.LostApps)
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s not in the export. The cluster was restored with a different cluster secret, "+
+			"so app secrets from before the restore cannot be decrypted\n", withCount(r.LostApps, "authenticator app is", "authenticator apps are"))
 	}
 	var rows []table.Row
 	for _, t := range r.Tables {

@@ -78,9 +78,11 @@ If some rows cannot be imported, the command reports them and imports the rest.`
 
 const rateLimitsUsage = "also import the rate limits of clients. Your previous system stored these limits, but never enforced them"
 
+const passwordInURLAdvice = "If the URL has a password, use the variable, because other users of this machine can see flags"
+
 // sourceFlags gives a command the flags that say which database it reads.
 func sourceFlags(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().String("from", "", "URL of the database (default: the variable "+databaseVariable+"; use the variable if the URL has a password, because other users can see flags)")
+	cmd.Flags().String("from", "", "URL of the database (default: the variable "+databaseVariable+"). "+passwordInURLAdvice)
 	cmd.Flags().String("schema", "", "schema of the tables (default: from the search path of the database)")
 	cmd.Flags().String("mapping", "", "file that maps the database's table and column names; see keystone import mapping")
 	return cmd
@@ -188,7 +190,7 @@ func (r *importRun) do(cmd *cobra.Command) error {
 		printImport(cmd.OutOrStdout(), report, r.notes)
 	}
 	if failure == nil && report.NothingKept() {
-		failure = errors.New("the import refused every row: see the reasons above")
+		failure = errors.New("none of the rows can be imported: see the reasons above")
 	}
 	return errors.Join(failure, err)
 }
@@ -220,9 +222,9 @@ func importMappingCommand() *cobra.Command {
 	cmd := sourceFlags(&cobra.Command{
 		Use:   "mapping",
 		Short: "Print a mapping file for a database with different table or column names",
-		Long: `Reads the table and column names of a database and prints a file for keystone import --mapping. Lines are commented out
-for the names that already match the page "PostgreSQL schema" in the documentation. For each of the other names, the
-file suggests the most likely column.`,
+		Long: `Reads the table and column names of a database and prints a file for keystone import --mapping. The page "PostgreSQL
+schema" in the documentation lists the names that Keystone expects. If your database already uses an expected name, its
+line is commented out. Otherwise, the file suggests the most likely column.`,
 		Example: `  DATABASE_URL=postgres://app@db.example.org/app keystone import mapping > mapping.yaml
   keystone import mapping --from postgres://app@db.example.org/app --schema auth`,
 		Args: cobra.NoArgs,

@@ -39,10 +39,12 @@ type fileImport struct {
 }
 
 func (i *fileImport) addFlags(f *pflag.FlagSet) {
-	f.Lookup("from").Usage = "source of the import: a file, - for standard input, or the URL of the database (default: the variable " + databaseVariable + "; use the variable if the URL has a password, because other users can see flags)"
-	f.StringVar(&i.encoding, "encoding", "", "encoding of a file that is neither Unicode nor Windows-1252, such as windows-1251")
-	f.StringArrayVar(&i.columns, "column", nil, "map a column or attribute to a field, as HEADER=FIELD; to ignore the column, leave FIELD empty; can be repeated")
-	f.BoolVar(&i.ignoreUnknownStatus, "ignore-unknown-status", false, "import the file even if Keystone can't interpret a column that seems to hold an account status (disabled, locked or expired)")
+	f.Lookup("from").Usage = "source of the import: a file, - for standard input, or the URL of the database (default: the variable " + databaseVariable + "). " +
+		passwordInURLAdvice
+	f.StringVar(&i.encoding, "encoding", "", "encoding of the file, such as windows-1251; not needed for Unicode or Windows-1252")
+	f.StringArrayVar(&i.columns, "column", nil, `map a column or attribute to a user field, such as "Staff number=username". To ignore it, put nothing after "="; can be repeated`)
+	f.BoolVar(&i.ignoreUnknownStatus, "ignore-unknown-status", false, "ignore unrecognized columns that look like an account status. "+
+		"People whom only such a column marks as disabled, locked or expired are imported as enabled")
 	f.BoolVar(&i.verifyAddresses, "verify-addresses", false, "mark every email address in the file as verified; use this only for your organization's own addresses")
 	f.StringVar(&i.invite, "invite", "", "create invitation links for imported people who have no password, and append the links to this CSV file")
 }
@@ -149,7 +151,7 @@ func (r *importRun) sendFile(ctx context.Context, cmd *cobra.Command, file *impo
 		printFileImport(cmd.OutOrStdout(), report, r.notes)
 	}
 	if failure == nil && nobodyKept(report) {
-		failure = errors.New("the import refused every person: see the reasons above")
+		failure = errors.New("none of the people in the file can be imported: see the reasons above")
 	}
 	if failure == nil && invitations != nil {
 		failure = inviteImported(ctx, r.o.Nodes[0], file.Source(), invitations, cmd.ErrOrStderr())
@@ -171,8 +173,11 @@ func fileError(path string, err error) error {
 		path = "standard input"
 	}
 	hint := map[string]string{
-		"encoding": " (--encoding)", "columns": " (--column HEADER=FIELD)", "name": " (--name)",
-		importfile.OptionIgnoreUnknownStatus: " (--column NAME=FIELD, or --ignore-unknown-status)",
+		"encoding": ". To set the encoding, use --encoding",
+		"columns":  `. Columns are mapped with --column, such as --column "Staff number=username"`,
+		"name":     ". To set the name, use --name",
+
+		importfile.OptionIgnoreUnknownStatus: ". To map it, add --column NAME=FIELD. To ignore it, add --ignore-unknown-status",
 	}[wrong.Option]
 	return fmt.Errorf("%s: %w%s", path, err, hint)
 }

@@ -33,7 +33,7 @@ func printRows(out io.Writer, header table.Row, rows []table.Row) {
 func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
 	fmt.Fprintf(out, cli.Wording(out,
 		"Read as %s in %s, for the import %s.\n",
-		"Read the file as %s (encoding: %s). The name of this import is %s.\n"), r.Format, r.Encoding, r.Source)
+		"The file was read as %s (encoding: %s). This import is named %q.\n"), r.Format, r.Encoding, r.Source)
 	var columns, people, counts []table.Row
 	for _, c := range r.Columns {
 		columns = append(columns, table.Row{c.Header, cmp.Or(c.Field, "(ignored)")})
@@ -57,12 +57,14 @@ func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
 		fmt.Fprintf(out, "  %s (%d)\n", left.What, left.Count)
 	}
 	if r.UnverifiedAddresses > 0 {
-		fmt.Fprintf(out, "Email addresses that the file does not mark as verified: %d. If these addresses belong to your organization, add --verify-addresses.\n", r.UnverifiedAddresses)
+		fmt.Fprintf(out, "%s not marked as verified in the file. To mark all addresses as verified, add --verify-addresses. "+
+			"Do this only if they belong to your organization.\n", withCount(r.UnverifiedAddresses, "email address is", "email addresses are"))
 	}
 	if r.WithoutPassword > 0 {
-		fmt.Fprintf(out, cli.Wording(out,
-			"People without a password in the file: %d. --invite FILE writes links for those who have none here.\n",
-			"People who have no usable password in the file: %d. To create invitation links for them, add --invite FILE. People who already have a password in Keystone get no link.\n"), r.WithoutPassword)
+		fmt.Fprintln(out, cli.Wording(out,
+			fmt.Sprintf("People without a password in the file: %d. --invite FILE writes links for those who have none here.", r.WithoutPassword),
+			withCount(r.WithoutPassword, "person has", "people have")+" no usable password in the file. To create invitation links, add --invite FILE. "+
+				"People who already have a password in Keystone get no link."))
 	}
 	switch {
 	case r.EarlierImport != "":
@@ -72,7 +74,7 @@ func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
 	case slices.ContainsFunc(r.Notes, isNameConflict):
 		fmt.Fprintln(out, cli.Wording(out,
 			"If these people came with another file, update them under the --name of that import.",
-			"Some names in the file are already in use. If an earlier import created these people, pass the name of that import to --name to update them."))
+			"Some names in the file are already in use. To update people that an earlier import created, add --name with that import's name."))
 		fmt.Fprintln(out, "If the file contains different people who happen to have the same names as existing users, add --on-conflict rename.")
 	}
 	if r.Resumed {

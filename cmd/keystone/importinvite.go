@@ -68,7 +68,7 @@ func inviteImported(ctx context.Context, c *client.Client, source string, file *
 	w, invited, hasCodes := csv.NewWriter(file), 0, beginsWith(file, invitationsHeader)
 	for request := (api.ImportInvitationsRequest{}); ; {
 		if ctx.Err() != nil {
-			return errors.New("the invitations were stopped: run the command again to invite the remaining people")
+			return errors.New("interrupted while creating invitations: run the command again to invite the remaining people")
 		}
 		// An answer that is on its way has links that nobody else will see.
 		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), importPatience)
@@ -90,7 +90,8 @@ func inviteImported(ctx context.Context, c *client.Client, source string, file *
 			return fmt.Errorf("the invitations cannot be written: %w", err)
 		}
 		if invited, request.After = invited+len(rows), page.Next; page.Next == "" {
-			fmt.Fprintf(tell, "New invitation links in %s: %d. Anybody who has a link can take over that account, so pass each link on privately.\n", file.Name(), invited)
+			fmt.Fprintf(tell, "Added %s to %s. Anybody who has a link can take over that account, so send each link privately.\n",
+				withCount(invited, "invitation link", "invitation links"), file.Name())
 			return nil
 		}
 	}

@@ -139,7 +139,7 @@ func (s *firstSteps) checkURL() error {
 		return nil
 	}
 	if len(s.join) > 0 {
-		return errors.New("--public-url is for new clusters: this node gets the URL from the cluster that it joins")
+		return errors.New("--public-url is for new clusters: leave it out with --join, because this node gets the URL from the cluster that it joins")
 	}
 	if _, _, err := clusterwide.Change(clusterwide.Defaults(), map[string]*string{dev.PublicURLVariable: &s.url}); err != nil {
 		return errors.New("--public-url must be a URL without a path, such as https://auth.example.com")
@@ -285,10 +285,10 @@ func (s *firstSteps) meet(cmd *cobra.Command) error {
 func (s *firstSteps) among(members []cluster.Peer) error {
 	for _, m := range members {
 		if m.Name == s.name && m.Address != s.cluster && !s.named {
-			return fmt.Errorf("the cluster already has a node called %s, at %s: give this node a different name with --name; nothing was changed", m.Name, m.Address)
+			return fmt.Errorf("the cluster already has a node called %q, at %s: give this node a different name with --name; nothing was changed", m.Name, m.Address)
 		}
 		if m.Name != s.name && m.Address == s.cluster {
-			return fmt.Errorf("the address %s already belongs to the node %s, so nothing was changed. To replace that node, pass its name to --name. Otherwise choose another address with --cluster", m.Address, m.Name)
+			return fmt.Errorf("the address %s already belongs to the node %q, so nothing was changed. To replace that node, pass its name to --name. Otherwise choose another address with --cluster", m.Address, m.Name)
 		}
 		if m.Address != s.cluster && m.Name != s.name && !slices.Contains(s.join, m.Address) {
 			s.join = append(s.join, m.Address)
@@ -309,7 +309,7 @@ func (s *firstSteps) make(*cobra.Command) (err error) {
 	}()
 	if !s.keep {
 		if err := newFile(s.secretFile, 0o600, s.revealed()); err != nil {
-			return fmt.Errorf("the file of the cluster secret cannot be created (%w). Choose another folder with --config", err)
+			return fmt.Errorf("the cluster secret cannot be saved next to the configuration file (%w). Give --config a path in another folder", err)
 		}
 		undo = append(undo, func() { _ = os.Remove(s.secretFile) })
 	}
@@ -321,7 +321,7 @@ func (s *firstSteps) make(*cobra.Command) (err error) {
 		undo = append(undo, back)
 	}
 	if err := newFile(s.config, 0o644, s.yaml()); err != nil {
-		return fmt.Errorf("the configuration cannot be created (%w). Choose another file with --config", err)
+		return fmt.Errorf("the configuration file cannot be created (%w). Choose another file with --config", err)
 	}
 	return nil
 }

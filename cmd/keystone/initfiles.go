@@ -67,8 +67,8 @@ func (s *firstSteps) yamlShared() string {
 	return `# The cluster starts with these settings. Later, change them with "keystone settings set".
 # The URL at which browsers and services reach the cluster. It is also the issuer of the tokens.
 ` + url + `
-# Who can create an account: "open" (everybody), "verified" (everybody) or "off" (only administrators).
-# With "verified", people must confirm their email address before they first sign in.
+# Who can create an account: "open" (everybody), "off" (only administrators), or
+# "verified" (everybody, but people must confirm their email address before they first sign in).
 keystone_registration: "off"
 `
 }

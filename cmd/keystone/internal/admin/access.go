@@ -123,8 +123,8 @@ func accessFlags(f *pflag.FlagSet) {
 	f.StringSlice("allowed-role", nil, "allow users with this role to use the application; can be repeated (default: everybody, unless --allowed-group is set)")
 	f.StringArray("allowed-group", nil, "allow members of this group to use the application; can be repeated")
 	f.Bool("second-factor", false, "require a second factor to use the application")
-	f.Bool("cache-lease", false, "let services that use this client cache the results of token introspection. Keystone then confirms each revocation only after these caches are updated. To set this flag, you need the scope admin:cluster")
-	f.StringArray("open-path", nil, "for a website behind a proxy: a path that people can open without signing in, such as /health. A path such as /api/ also opens everything below that path; can be repeated; replaces the current list")
+	f.Bool("cache-lease", false, "let services that use this client cache the results of token introspection. A request to revoke a token then waits until these caches are updated. To set this flag, you need the scope admin:cluster")
+	f.StringArray("open-path", nil, "for a website behind a proxy: a path that people can open without signing in, such as /health. End it with a slash, as in /api/, to include everything below it; can be repeated; replaces the current list")
 	f.StringArray("claim", nil, `additional claim as NAME=SOURCE or NAME=JSON, such as policy=attributes.policy or 'tier={"value":"gold"}'; can be repeated; replaces the current list`)
 	keycloakFlags(f)
 }
@@ -165,7 +165,7 @@ func accessChange(f *pflag.FlagSet) (o api.ClientOptions, err error) {
 			return o, fmt.Errorf("--claim %s must have the form NAME=SOURCE, such as policy=attributes.policy", name)
 		case strings.HasPrefix(rule, "{"):
 			if err := json.Unmarshal([]byte(rule), &claim); err != nil {
-				return o, fmt.Errorf("--claim %s must be a JSON object, which can have the fields from, when, value, type and nested: %w", name, err)
+				return o, fmt.Errorf("--claim %s must be a JSON object, which can have the fields \"from\", \"when\", \"value\", \"type\" and \"nested\": %w", name, err)
 			}
 		}
 		o.Claims.Value[name] = claim

@@ -44,7 +44,7 @@ func requestCreateCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			cli.Announce(cmd, "Asked the managers of the group %s for access.", made.Group)
+			cli.Announce(cmd, "Asked the managers of the group %q for access.", made.Group)
 			return printRequests(cmd, made, made)
 		})
 	}
@@ -96,7 +96,11 @@ func requestApproveCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return reportDone(cmd, c.ApproveAccessRequest(ctx, id, api.AccessApproval{Until: until}), "Approved the request. End of the membership: "+shownAccessEnd(until))
+		end := "The membership has no end date."
+		if until != nil {
+			end = "The membership ends " + shownExpiry(*until) + "."
+		}
+		return reportDone(cmd, c.ApproveAccessRequest(ctx, id, api.AccessApproval{Until: until}), "Approved the request. "+end)
 	})
 	membershipEndFlags(cmd, "the membership")
 	cmd.MarkFlagsOneRequired("for", "until")

@@ -26,7 +26,7 @@ func adminCreateCommand() *cobra.Command {
 	cmd := operator.Command(&cobra.Command{
 		Use:   "create",
 		Short: "Create an administrator",
-		Long: `Creates a user with the role admin. This needs a running node on this machine. The account then exists on all nodes.
+		Long: `Creates a user with the role "admin". A node must be running on this machine. The account then exists on all nodes.
 Without --password-file, Keystone generates a password and prints it once.`,
 		Example: `  keystone admin create --username alice --email alice@example.org
   keystone admin create --username alice --email alice@example.org --password-file ./password

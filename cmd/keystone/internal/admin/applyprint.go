@@ -109,9 +109,16 @@ func printLoss(out io.Writer, loss *api.AccessLoss) {
 	}
 	if later := loss.AfterGracePeriod; later != nil {
 		fmt.Fprintf(out, "With this change, the grace period for setting up a second factor would end at %s. Before that time, %s would have to set up a second factor.\n", moment(&later.At), people(later.SecondFactor))
-		fmt.Fprintf(out, "After the grace period, Keystone would end all sessions that were started without a second factor. API keys that would then stop working: %d.\n", later.APIKeys)
+		fmt.Fprintln(out, "After the grace period, Keystone would end all sessions that were started without a second factor.")
+		stops := func(n int, what string) {
+			if n != 1 {
+				what += "s"
+			}
+			fmt.Fprintf(out, "%d %s would then stop working.\n", n, what)
+		}
+		stops(later.APIKeys, "API key")
 		if later.DevicePasswords > 0 {
-			fmt.Fprintf(out, "Device passwords that would then stop working: %d.\n", later.DevicePasswords)
+			stops(later.DevicePasswords, "device password")
 		}
 	}
 }

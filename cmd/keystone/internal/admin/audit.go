@@ -169,7 +169,7 @@ include them anyway, add --sites.`,
 	})
 	auditFilters(cmd, &q)
 	cmd.Flags().StringVar(&after, "after", "", "only events after this sequence number")
-	cmd.Flags().BoolVar(&q.Sites, "sites", true, "at a center, include the events that sites have reported")
+	cmd.Flags().BoolVar(&q.Sites, "sites", true, "include the events that this cluster's sites (remote clusters) have reported")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if after != "" {
 			q.Sites = q.Sites && cmd.Flags().Changed("sites")
