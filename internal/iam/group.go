@@ -51,7 +51,7 @@ const GroupMark = "group/"
 // CheckGroupName says what is wrong with the name of a group.
 func CheckGroupName(name string) error {
 	return cmp.Or(
-		when(name == "" || name != strings.TrimSpace(name), "name", "must not be empty, nor begin or end with a space"),
+		when(name == "" || name != strings.TrimSpace(name), "name", "must not be empty, and must not begin or end with a space"),
 		when(strings.ContainsAny(name, "\n\t\u0085\u009b\u2028\u2029"), "name", "must be one line without control characters"),
 		when(strings.HasPrefix(Fold(name), GroupMark), "name", "must not begin with %s. Keystone uses this prefix to distinguish a group from a role with the same name", GroupMark),
 		CheckName("name", name, MaxGroupName),
@@ -61,9 +61,9 @@ func CheckGroupName(name string) error {
 // UnknownName refuses the i-th name of a list. It repeats the name unless that is as long as a secret, or could steer a terminal.
 func UnknownName(field, what, name string, i int) error {
 	if name == "" || utf8.RuneCountInString(name) > 40 || strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsGraphic(r) }) {
-		return Invalid(field, "names %s does not exist (number %d of the list)", what, i+1)
+		return Invalid(field, "contains %s does not exist (entry %d in the list)", what, i+1)
 	}
-	return Invalid(field, "names %s does not exist: %s", what, name)
+	return Invalid(field, "contains %s does not exist: %s", what, name)
 }
 
 // Check says what is wrong with a group.

@@ -69,7 +69,7 @@ func (p Provider) ImportedSubject(theirs string) (subject, problem string) {
 			tenant, shared = p.Organizations[0], false
 		}
 		if shared {
-			return "", "does not name a Microsoft tenant: write the tenant ID, a space and the object ID"
+			return "", "has no Microsoft tenant ID: write the tenant ID, a space and the object ID"
 		}
 	}
 	// A client's own ID of a person (sub) is of no use to other clients.

@@ -38,7 +38,7 @@ const (
 // Check says what is wrong with an invitation.
 func (i Invitation) Check() error {
 	return cmp.Or(
-		when(len(i.Groups) == 0 || len(i.Groups) > MaxInvitationGroups, "groups", "must name 1 to %d groups", MaxInvitationGroups),
+		when(len(i.Groups) == 0 || len(i.Groups) > MaxInvitationGroups, "groups", "must contain 1 to %d groups", MaxInvitationGroups),
 		when(i.MaxUses < 1 || i.MaxUses > MaxInvitationUses, "max_uses", "must be between 1 and %d", MaxInvitationUses),
 		when(!i.Until.IsDate(), "until", "must be in the years 1970 to 9998"),
 		CheckName("note", i.Note, MaxInvitationNote),

@@ -79,9 +79,9 @@ func (a AccessRules) checkNesting() error {
 		field, path := "claims."+c.Name, c.Path()
 		switch {
 		case len(path) > maxClaimDepth || slices.Contains(path, ""):
-			return Invalid(field, "is a nested claim name, so it must consist of at most %d parts separated by dots", maxClaimDepth)
+			return Invalid(field, "must have at most %d dot-separated parts in its name, and no part may be empty", maxClaimDepth)
 		case slices.Contains(reservedClaims, Fold(path[0])):
-			return Invalid(field, "is inside a reserved claim: choose another name")
+			return Invalid(field, "can't be nested inside the claim %q, which is reserved: choose another name", path[0])
 		}
 		for j, other := range a.Claims {
 			if outer := other.Path(); i != j && len(outer) <= len(path) && slices.Equal(outer, path[:len(outer)]) {

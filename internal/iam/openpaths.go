@@ -19,7 +19,7 @@ func (c Client) checkOpenPaths() error {
 		case path == "/":
 			return Invalid("open_paths", "must not list the path \"/\", because that would make the whole website public")
 		case len(path) > 255 || !openPathForm.MatchString(path):
-			return Invalid("open_paths", "must be paths such as /health, or /api/ to include everything below /api/. A path has no wildcards, and at most 255 letters, digits and . _ ~ @ : + , = -")
+			return Invalid("open_paths", "must be paths such as /health, or /api/ to include everything below /api/. Wildcards are not allowed. A path can have up to 255 letters, digits and . _ ~ @ : + , = -")
 		case strings.Contains(path+"/", "/./"), strings.Contains(path+"/", "/../"), strings.Contains(path+"/", "/.keystone/"):
 			return Invalid("open_paths", "must not have \".\", \"..\" or \".keystone\" as a segment of a path")
 		}

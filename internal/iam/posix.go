@@ -131,6 +131,6 @@ func (c PosixChoice) Check(isGroup bool) error {
 		_, badGroup = PosixNumber("gid_number", int64(c.PrimaryGroup))
 	}
 	return cmp.Or(badName, badNumber, badGroup,
-		when(c.Number == PosixSharedGroupNumber, field, "is the number of the group %s", PosixSharedGroup),
+		when(c.Number == PosixSharedGroupNumber, field, "is reserved for the group %q: choose another number", PosixSharedGroup),
 		when(isGroup && c.PrimaryGroup != 0, "gid_number", "can be given only once for a group"))
 }

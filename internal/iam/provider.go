@@ -165,7 +165,7 @@ func (p Provider) Check() error {
 		when(p.TrustEmail && shared, "trust_email", "must be false if users of any Microsoft tenant can sign in. A tenant's administrators can give their users any email address, including somebody else's"),
 		when(len(p.Organizations) > 0 && p.Kind != ProviderGoogle && p.Kind != ProviderMicrosoft, "organizations", "can only be set for Google and Microsoft"),
 		when(len(p.Organizations) > 100 || slices.ContainsFunc(p.Organizations, func(o string) bool { return !organizationForm.MatchString(o) }),
-			"organizations", "must be at most 100 domains or tenant ids, in lower case"),
+			"organizations", "must be a list of at most 100 domains or tenant IDs, in lower case"),
 	} {
 		if err != nil {
 			return err

@@ -239,7 +239,7 @@ func (s Settings) CheckAll() error {
 	case s.KeyPublishSeconds < 0 || s.KeyPublishSeconds > int64(MaxKeyPublish.Seconds()):
 		return Invalid("key_publish", "must be at most 30 days")
 	case p.MinLength < 1 || p.MaxLength < p.MinLength || p.MaxLength > 1024:
-		return Invalid("password_length", "must be between 1 and 1024 characters, and the minimum must not be greater than the maximum")
+		return Invalid("password_length", "must have a minimum of at least 1 character, and a maximum between that minimum and 1024")
 	case p.PreventReuse < 0 || p.PreventReuse > MaxPreviousHashes+1 || p.MaxAgeDays < 0 || p.MaxAgeDays > 3650:
 		return Invalid("password", "history must be at most %d passwords, and the maximum password age must be at most 3650 days", MaxPreviousHashes+1)
 	case s.SecondFactor != "" && s.SecondFactor != PolicyOptional && s.SecondFactor != PolicyRequired:

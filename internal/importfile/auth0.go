@@ -38,7 +38,7 @@ func (f *File) openJSONList() error {
 			login = login || field == fieldUsername || field == fieldEmail
 		}
 		if f.format == api.FormatJSON && !login && len(v) > len("{}") {
-			return &Error{Line: line, Reason: "the file is JSON, but it is neither an export of Keycloak or Auth0 nor a list of objects with a username or an email: convert the file to CSV"}
+			return &Error{Line: line, Reason: "the file is JSON, but not a Keycloak export, an Auth0 export, or a list of objects that have a username or an email. Convert the file to CSV"}
 		}
 		return seen
 	})
@@ -98,7 +98,7 @@ func (r *row) readAuth0(members map[string]jsontext.Value, chosen map[string]str
 	})
 	columns, err := mapColumns(headers, here)
 	if err != nil {
-		r.refuse("", "has two fields that map to the same Keystone field")
+		r.refuse("", "has two fields that would be imported as the same Keystone field: remove one of them")
 		return
 	}
 	for i, c := range columns {

@@ -214,7 +214,7 @@ func mapColumns(headers []string, chosen map[string]string) ([]column, error) {
 		case certainty[i] < surest[c.field]:
 			c.field = ""
 		case taken:
-			reason := fmt.Sprintf("the columns %q and %q could both be %s: rename one of them, or say which column is which", printable(other), printable(c.header), printable(c.field))
+			reason := fmt.Sprintf("the columns %q and %q would both be imported as %q: rename one of them, or say which column is which", printable(other), printable(c.header), printable(c.field))
 			return nil, &Error{Reason: reason, Option: "columns"}
 		default:
 			holder[c.field] = c.header
@@ -245,9 +245,11 @@ func checkChosen(headers []string, chosen map[string]string) error {
 		case !slices.ContainsFunc(headers, func(h string) bool { return sameHeader(h, header) }):
 			return &Error{Reason: fmt.Sprintf("the header has no column %q", printable(header)), Option: "columns"}
 		case field == fieldDirectory && !accountstate.Knows(clean(header)):
-			return &Error{Reason: fmt.Sprintf("Keystone does not recognize %q as a directory attribute that disables accounts", printable(header)), Option: "columns"}
+			return &Error{Option: "columns", Reason: fmt.Sprintf("the column %q can't be mapped to directory_attribute. "+
+				"That field is only for the LDAP account status columns that Keystone knows, such as userAccountControl", printable(header))}
 		case field != "" && !isAttribute && !slices.Contains(Fields(), field):
-			return &Error{Reason: "a column can be mapped to " + strings.Join(Fields(), ", ") + " or attributes.NAME. To ignore a column, map it to an empty value", Option: "columns"}
+			return &Error{Option: "columns", Reason: fmt.Sprintf("%q is not a valid field. You can map a column to %s or attributes.NAME. "+
+				"To ignore a column, map it to an empty value", printable(field), strings.Join(Fields(), ", "))}
 		}
 	}
 	return nil

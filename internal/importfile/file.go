@@ -153,11 +153,11 @@ func (f *File) unpack() error {
 	size, err := io.Copy(sum, all)
 	switch {
 	case err != nil && f.packed && !errors.As(err, new(*Error)):
-		return &Error{Reason: "the file is compressed with gzip, but damaged or incomplete"}
+		return &Error{Reason: "the file is compressed with gzip, but damaged or incomplete: download or compress it again"}
 	case err != nil:
 		return err
 	case f.o.MaxBytes > 0 && size > f.o.MaxBytes:
-		return &Error{Reason: fmt.Sprintf("the file is larger than %d MiB: import it with keystone import --from", f.o.MaxBytes>>20)}
+		return &Error{Reason: fmt.Sprintf("the file is larger than %d MiB: import it with keystone import --from FILE", f.o.MaxBytes>>20)}
 	}
 	fmt.Fprintf(sum, "%q %q", f.o.Encoding, f.o.Columns)
 	f.digest = fmt.Sprintf("%.12x", sum.Sum(nil))
@@ -221,7 +221,7 @@ func (f *File) detectFormat() error {
 	case err != nil || f.format == api.FormatCSV || len(f.o.Columns) == 0:
 		return err
 	case f.format == api.FormatKeycloak || f.format == api.FormatHtpasswd:
-		return &Error{Reason: "a file in the format " + f.format + " has no columns that you can map", Option: "columns"}
+		return &Error{Reason: "you can't map columns to fields, because a file in the " + f.format + " format has no columns", Option: "columns"}
 	}
 	return checkChosenStatus(f.format, f.o.Columns)
 }

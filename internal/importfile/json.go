@@ -92,7 +92,7 @@ func checkValueSize(v jsontext.Value, line int) error {
 			return errTooDeep(line)
 		}
 		if parts > maxValueParts {
-			return &Error{Line: line, Reason: fmt.Sprintf("a value has more than %d parts", maxValueParts)}
+			return &Error{Line: line, Reason: fmt.Sprintf("a JSON object or list has more than %d keys, values and brackets", maxValueParts)}
 		}
 	}
 }

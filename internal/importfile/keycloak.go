@@ -51,7 +51,7 @@ func (f *File) openKeycloak() error {
 		return j.members(func(member string) error {
 			if slices.Contains([]string{"users", "clients", "roles", "groups"}, member) {
 				if seen[member] {
-					return &Error{Line: j.lineAt(j.InputOffset()), Reason: "the realm has the field " + member + " twice, and Keycloak reads only the last one: remove one of them"}
+					return &Error{Line: j.lineAt(j.InputOffset()), Reason: "the realm has the field \"" + member + "\" twice, and Keycloak reads only the last one: remove one of them"}
 				}
 				seen[member] = true
 			}
@@ -119,7 +119,7 @@ func (k *realm) learn(member string, v jsontext.Value, line int) error {
 		return errTooManyNamed(line)
 	}
 	if r.refused() {
-		return &Error{Line: line, Reason: "the " + member + " are not in the format that Keycloak exports"}
+		return &Error{Line: line, Reason: "the field \"" + member + "\" is not in the format that Keycloak exports"}
 	}
 	return nil
 }
@@ -209,7 +209,7 @@ func (k *realm) expand(r *row, granted []string) {
 		}
 		if len(seen) > maxNamesOfRow || (r.kind == kindGroup && len(r.roles) > iam.MaxGroupRoles) {
 			r.roles = nil
-			r.refuse(fieldRoles, fmt.Sprintf("exceed the limit of %d for a user or %d for a group. The roles inside composite roles count too", maxNamesOfRow, iam.MaxGroupRoles))
+			r.refuse(fieldRoles, fmt.Sprintf("are too many: a user can have %d roles and a group %d, including the roles inside composite roles", maxNamesOfRow, iam.MaxGroupRoles))
 			return
 		}
 	}

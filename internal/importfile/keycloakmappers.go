@@ -121,7 +121,7 @@ func (k *realm) readMappers(r *row, from keycloakClient, scopes []string) (roles
 		}
 		roles.realm = roles.realm || m.Type == realmRoleMapper
 		if problem := r.readMapper(m); problem != "" {
-			r.note("claims", "lack the mapper "+printable(m.Name)+": "+problem)
+			r.note("claims", "were imported without the mapper \""+printable(m.Name)+"\": "+problem)
 		}
 	}
 	return roles
@@ -188,7 +188,7 @@ func (r *row) addClaim(name string, claim api.Claim) (problem string) {
 	}
 	switch {
 	case claim.Nested && escaped > 0:
-		return "the claim is nested and its name also has an escaped dot, which Keystone does not support"
+		return "Keystone does not support a claim name that has both plain dots (for nesting) and escaped dots"
 	case name == "roles":
 		return "Keystone sets the \"roles\" claim itself. The claim lists the roles by their Keystone names, such as app-admin and shop:refund"
 	}

@@ -86,7 +86,7 @@ func (k *realm) readUser(r *row, v jsontext.Value) {
 	u.Active, u.Verified, u.CreatedAt = from.Enabled && !k.disabled, from.EmailVerified, fromMillis(from.Created)
 	u.MustConfirm = k.verifyEmail && !u.Verified && u.Email != ""
 	if from.Enabled && k.disabled {
-		r.note(fieldActive, "is disabled, because the whole realm is disabled")
+		r.note(fieldActive, "was set to false, because the whole realm is disabled in Keycloak")
 	}
 	k.expand(r, from.names())
 	for _, path := range from.Groups {
@@ -135,7 +135,7 @@ func (r *row) readKeycloakAttributes(all map[string]api.StringList) {
 		switch values := all[name]; {
 		case len(values) == 0:
 		case len(values) > 1:
-			r.leave("the attribute " + name + " of users who have several values for that attribute")
+			r.leave("the attribute \"" + name + "\", for users who have more than one value in it")
 		case name == fieldLocale:
 			r.setLocale(values[0])
 		default:

@@ -125,7 +125,7 @@ func (f *File) openLDIF() error {
 
 func (d *directory) checkSize(line int) error {
 	if len(d.groups) > maxNamed {
-		return &Error{Line: line, Reason: fmt.Sprintf("the file names more than %d groups", maxNamed)}
+		return &Error{Line: line, Reason: fmt.Sprintf("the file has more than %d groups", maxNamed)}
 	}
 	return nil
 }

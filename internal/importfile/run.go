@@ -118,7 +118,7 @@ func (r *run) begin(ctx context.Context) (err error) {
 		return err
 	}
 	if !strings.HasPrefix(r.cursor, cursorPrefix) {
-		return &Error{Reason: "an earlier import with this name did not come from a file: choose another name", Option: "name"}
+		return &Error{Reason: "the import's name is already used by an import that was not from a file: choose another name", Option: "name"}
 	}
 	if r.o.DryRun {
 		return nil
