@@ -97,7 +97,7 @@ func (f *Files) read() (*tls.Certificate, [sha256.Size]byte, error) {
 	for i, path := range []string{f.cert, f.key} {
 		data, err := textfile.ReadFilledBytes(path, textfile.Largest)
 		if err != nil {
-			return nil, sha256.Sum256([]byte(err.Error())), fmt.Errorf("the %s of the API cannot be read: %w", []string{"certificate", "key"}[i], err)
+			return nil, sha256.Sum256([]byte(err.Error())), fmt.Errorf("the API's TLS %s cannot be read: %w", []string{"certificate", "key"}[i], err)
 		}
 		fmt.Fprintf(digest, "%d ", len(data))
 		digest.Write(data)

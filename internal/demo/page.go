@@ -72,7 +72,7 @@ var meanings = []claim{
 	{name: "iat", meaning: "When it was issued."},
 	{name: "exp", meaning: "When it expires."},
 	{name: "auth_time", meaning: "When you signed in."},
-	{name: "amr", meaning: "How you signed in. The value pwd means with a password."},
+	{name: "amr", meaning: "How you signed in. For example, pwd stands for password."},
 	{name: "acr", meaning: "How strong that sign-in was."},
 	{name: "sid", meaning: "Your session's ID. Keystone sends it to the application when the session ends."},
 	{name: "at_hash", meaning: "A hash that ties the access token to this ID token."},

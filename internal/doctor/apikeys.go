@@ -12,13 +12,13 @@ const (
 )
 
 var keysSuspendedText = text{
-	keysSuspended, warning, "API keys that do not work because a restore or a recovery has suspended them: %d.",
-	"Review these keys, because some of them may have been revoked after the backup. Then resume or discard each key.", "keystone api-key suspended", "guides/api-keys.html",
+	keysSuspended, warning, "%d API {key was|keys were} suspended when the cluster was restored or recovered.",
+	"Suspended keys don't work, because they may have been revoked after the backup. Review each key, then resume or discard it.", "keystone api-key suspended", "guides/api-keys.html",
 }
 
 var devicePasswordsSuspendedText = text{
-	devicePasswordsSuspended, warning, "Device passwords that do not work because a restore or a recovery has suspended them: %d.",
-	"Review these passwords, because some of them may have been revoked after the backup. Then resume or discard each password.", "keystone api-key suspended", "guides/device-passwords.html",
+	devicePasswordsSuspended, warning, "%d device {password was|passwords were} suspended when the cluster was restored or recovered.",
+	"Suspended passwords don't work, because they may have been revoked after the backup. Review each password, then resume or discard it.", "keystone api-key suspended", "guides/device-passwords.html",
 }
 
 func (e *examination) checkSuspendedKeys(r *store.Reader) {

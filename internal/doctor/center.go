@@ -26,47 +26,50 @@ const (
 
 var criticalAtCenter = []text{
 	{
-		sitesExpired, critical, "Sites that refuse this cluster's users, because their copy of these users (the feed) has expired: %d.",
+		sitesExpired, critical, "This cluster's users can't sign in at %d {site|sites}, because the copy of their accounts (the feed) has expired there.",
 		"Send these sites a new feed, or repair their network link to the center. Retire sites that no longer exist.", "keystone site feed NAME", pageSiteFeeds + "#as-files",
 	},
 	{
-		sitesPaused, critical, "Sites that get no updates (feeds), because this cluster was restored from a backup: %d.",
+		sitesPaused, critical, "Updates (feeds) to %d {site|sites} are paused, because this cluster was restored from a backup.",
 		"The restore undid all changes made after the backup. If those changes revoked access or retired a site, make them again. Then resume the feeds for the remaining sites.", "keystone site resume NAME", pageSiteRecovery + "#after-a-restore-of-the-center",
 	},
 }
 
 var warningsAtCenter = []text{
 	{
-		sitesEnding, warning, "Sites that will soon need a new feed (their copy of this cluster's users): %d. More than half of the current feed's lifetime has passed.", "Send these sites a new feed, or repair their network link to the center.",
+		sitesEnding, warning, "%d {site|sites} will soon need a new copy of this cluster's users (a feed). More than half of the current feed's lifetime has passed.",
+		"Send these sites a new feed, or repair their network link to the center.",
 		"keystone site feed NAME", pageSiteFeeds + "#as-files",
 	},
 	{
-		sitesExposed, warning, "Recently retired sites that may still store hashes of users' current passwords: %d.",
+		sitesExposed, warning, "%d recently retired {site|sites} may still store hashes of users' current passwords.",
 		"Reset these passwords, unless you know that the sites' disks were erased.", "keystone site exposed NAME --reset", pageSiteRetiring,
 	},
 	{
-		siteLogsBroken, warning, "Sites whose audit log arrived with missing entries (a gap) or contradicting entries (a fork) in the last 30 days: %d.",
-		"Ask each site's administrators what happened. Entries contradict each other after a site is restored from a backup. Entries are missing if they expired before the site sent them.", "keystone site audit NAME", "operator/site-watch.html",
+		siteLogsBroken, warning, "In the last 30 days, %d {site|sites} sent an audit log with missing entries (a gap) or contradicting entries (a fork).",
+		"Ask each site's administrators what happened. Restoring a site from a backup causes a fork. Entries that expire before the site sends them cause a gap.", "keystone site audit NAME", "operator/site-watch.html",
 	},
 	{
-		clientKeysEnding, warning, "Clients whose credentials will permanently stop working at this center: %d. Their keys, certificates or workload identity will be sent to a site. The center refuses such credentials, because they could be stolen from the site.",
+		clientKeysEnding, warning, "The keys, certificates or workload identity of %d {client|clients} will permanently stop working at this center. " +
+			"These credentials will be sent to a site, where they could be stolen.",
 		"If an application also needs to authenticate at this center, create a second client for it with different keys. Do this before you finish the upgrade or send the next feed to the site.",
 		"keystone client create CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
-		clientKeysRefused, warning, "Clients that can't authenticate at this center: %d. Their keys, certificates or workload identity were sent to a site. The center permanently refuses credentials that were sent to a site.",
+		clientKeysRefused, warning, "%d {client|clients} can't authenticate at this center, because {its|their} keys, certificates or workload identity " +
+			"were sent to a site. The center will never accept these credentials again.",
 		"Give each client new credentials that were never sent to a site, or disable the client.",
 		"keystone client update CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
 		inactiveAtCenter, warning, "The setting KEYSTONE_INACTIVE_DAYS ignores sign-ins at sites. People who never sign in at this center will be disabled as inactive.",
-		"Finish the upgrade. The setting then also considers sign-ins at sites. If some users sign in only at sites, turn the setting off until the upgrade is finished.", "keystone settings unset KEYSTONE_INACTIVE_DAYS", "operator/site-passwords.html",
+		"Sign-ins at sites will count once you finish the upgrade. Until then, turn the setting off if some users sign in only at sites.", "keystone settings unset KEYSTONE_INACTIVE_DAYS", "operator/site-passwords.html",
 	},
 }
 
 var nextAtCenter = []text{{
-	sitesWithoutFactor, next, "Sites that receive password hashes of users who need no second factor: %d.",
-	"Somebody who steals a site's password hashes could crack them and sign in at this center. Require a second factor for the roles whose users are sent to these sites. Or stop sending password hashes to these sites.",
+	sitesWithoutFactor, next, "%d {site receives|sites receive} the password hashes of users who can sign in without a second factor.",
+	"Somebody who steals a site's password hashes could crack them and sign in at this center. Require a second factor for these users' roles, or stop sending password hashes to these sites.",
 	"keystone role update ROLE --second-factor", pageSiteRetiring,
 }}
 

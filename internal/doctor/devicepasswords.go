@@ -10,7 +10,7 @@ import (
 const passwordAlone code = "password_alone"
 
 var passwordAloneText = text{
-	passwordAlone, warning, "LDAP or RADIUS applications where everybody can sign in with only their account password: %d.",
+	passwordAlone, warning, "%d LDAP or RADIUS {application lets|applications let} everybody sign in with only their account password.",
 	"A stolen password is enough to sign in to these applications. Ask users to create device passwords. Then change each application's \"passwords\" setting from \"alone\" to \"default\".",
 	"keystone client update CLIENT_ID --passwords default", "guides/device-passwords.html",
 }

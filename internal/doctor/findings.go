@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"regexp"
 	"slices"
 
 	"github.com/keystone-auth/keystone/api"
@@ -51,11 +52,21 @@ const (
 	backupUnscheduled code = "backup_not_scheduled"
 )
 
-// text is what people read about a finding. The summary is a format.
+// text is what people read about a finding. The summary is a format. If it has a count, it gives words in both forms, as {node|nodes}.
 type text struct {
 	code                             code
 	severity                         string
 	summary, remedy, command, manual string
+}
+
+var singularOrPlural = regexp.MustCompile(`\{([^{|}]*)\|([^{|}]*)\}`)
+
+// forCount replaces each {singular|plural} in a summary with the form that fits the count.
+func forCount(summary string, count int) string {
+	if count == 1 {
+		return singularOrPlural.ReplaceAllString(summary, "$1")
+	}
+	return singularOrPlural.ReplaceAllString(summary, "$2")
 }
 
 const (
@@ -93,7 +104,7 @@ var criticalTexts = []text{
 		"Close registration, or remove the administrative scopes from the role in DEFAULT_USER_ROLE.", closeSignUp, pageHardening,
 	},
 	{
-		applyFailed, critical, "This node could not apply the file in KEYSTONE_APPLY.", "Correct the errors in the file. The node's log lists them with their line numbers. The node then applies the file automatically.",
+		applyFailed, critical, "This node could not apply the file in KEYSTONE_APPLY.", "The node's log lists the errors with their line numbers. After you correct them, the node applies the file automatically.",
 		"keystone apply -f FILE --dry-run", "operator/apply.html",
 	},
 	{mailToLog, critical, "Emails are written to the log, so anybody who reads the log can reset passwords.", "Unset KEYSTONE_MAIL_TO_LOG and restart the node.", "", "operator/mail.html"},
@@ -122,11 +133,11 @@ var warningTexts = []text{
 		"keystone saml rotate", "guides/saml.html",
 	},
 	{
-		peerCertificateEnding, warning, "SAML applications or providers whose certificates all expire within 30 days: %d.",
-		"Get new metadata from these applications or providers. Enter the metadata in Keystone before they switch to their new keys.", "", "guides/saml.html",
+		peerCertificateEnding, warning, "All certificates of %d SAML {application or provider|applications or providers} expire within 30 days.",
+		"Get new metadata from these applications or providers. Enter it in Keystone before they start using their new keys.", "", "guides/saml.html",
 	},
 	{
-		authorityEnding, warning, "Trusted certificate authorities that have expired, or expire within 30 days: %d.",
+		authorityEnding, warning, "%d trusted certificate {authority has|authorities have} expired or will expire within 30 days.",
 		"Add the new certificates of these authorities. Otherwise, connections to directories, providers and webhooks will fail. Remove authorities that you no longer need.",
 		"keystone settings authorities --file FILE", pageTLS,
 	},
@@ -147,18 +158,19 @@ var warningTexts = []text{
 	},
 	{mixedVersions, warning, "The nodes run different versions.", "Finish the upgrade. New features work only after all nodes run the new version.", showStatus, "operator/upgrade.html"},
 	{
-		upgradeHeld, warning, "The upgrade can't finish while KEYSTONE_HOLD_COMMAND_VERSION is set. Nodes that have this setting: %d.",
-		"The features and rules of the new release are not active yet. Finish the upgrade, or go back to the previous release.", "keystone upgrade finish", "operator/upgrade.html",
+		upgradeHeld, warning, "The upgrade is waiting for you to finish it, because KEYSTONE_HOLD_COMMAND_VERSION is set on %d {node|nodes}.",
+		"To activate the new release's features, finish the upgrade and then remove the setting. Until you finish, you can go back to the previous release.",
+		"keystone upgrade finish", "operator/upgrade.html",
 	},
 	{
 		settingsIgnored, warning, "Nodes configured with settings that differ from the cluster's: %d.",
-		"The cluster's settings are the ones in effect. Change the cluster's settings, or remove the differing values from the configuration of the nodes.", "keystone settings show", pageSettings,
+		"The nodes ignore their own values and use the cluster's. Change the cluster's settings, or remove the differing values from each node's configuration.", "keystone settings show", pageSettings,
 	},
 	{
-		emailsUnsent, warning, "Users whose invitation or other email has not been sent: %d.", "Check the mail server, then send new links to the users whose email has failed.",
+		emailsUnsent, warning, "Keystone could not send an invitation or other email to %d {user|users}.", "Check the mail server, then send new links to the users whose email has failed.",
 		"keystone user unsent-emails", "operator/mail.html",
 	},
-	{webhookFailing, warning, "Webhooks whose events cannot be delivered: %d.", "Fix the receiving servers. Keystone keeps undelivered events for a week.", "keystone webhook list", "commands.html"},
+	{webhookFailing, warning, "Keystone can't deliver events to %d {webhook|webhooks}.", "Fix the receiving servers. Keystone keeps undelivered events for a week.", "keystone webhook list", "commands.html"},
 	appsDriftText,
 	keysSuspendedText,
 	devicePasswordsSuspendedText,

@@ -9,7 +9,7 @@ import (
 const openedByHelpDesk code = "protected_opened_by_help_desk"
 
 var openedByHelpDeskText = text{
-	openedByHelpDesk, warning, "Protected users whose password or passkey was set through a link that the help desk created: %d.",
+	openedByHelpDesk, warning, "%d protected {user has|users have} a password or passkey that was set through a link from the help desk.",
 	"The help desk created the links while these users were not yet protected. Somebody at the help desk may have used a link to take over the account. Give each " +
 		"user a new link yourself, and remove any passkeys that the user doesn't recognize.",
 	"keystone user invite NAME", "guides/help-desk.html",

@@ -2,10 +2,11 @@ package doctor
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"net/url"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -46,12 +47,12 @@ func (m *move) add(code, summary, remedy string) *api.SettingEffect {
 	return &m.effects[len(m.effects)-1]
 }
 
-// addEach adds an effect if it has subjects, and names them to callers who hold the scope.
+// addEach adds an effect if it has subjects, and names them to callers who hold the scope. Their number replaces %d in the summary.
 func (m *move) addEach(code, scope string, subjects []string, summary, remedy string) {
 	if len(subjects) == 0 {
 		return
 	}
-	effect := m.add(code, fmt.Sprintf("%s: %d.", summary, len(subjects)), remedy)
+	effect := m.add(code, strings.Replace(forCount(summary, len(subjects)), "%d", strconv.Itoa(len(subjects)), 1), remedy)
 	if slices.Sort(subjects); m.by.Grants(scope) {
 		effect.Subjects = subjects[:min(len(subjects), maxMoveSubjects)]
 	}
@@ -72,7 +73,8 @@ func (m *move) checkPasskeys(r *store.Reader) {
 	if kept.Domain = domain; kept.CheckDomain() == nil {
 		remedy = "To keep these passkeys working, also set KEYSTONE_PASSKEY_DOMAIN=" + domain + "."
 	}
-	m.addEach("passkeys", iam.ScopeReadUsers, holders, "Keystone refuses this change, because the existing passkeys work only for the domain "+domain+". Users who have a passkey", remedy)
+	m.addEach("passkeys", iam.ScopeReadUsers, holders,
+		"Keystone refuses this change, because %d {user has|users have} passkeys that work only for the domain "+domain+".", remedy)
 	m.effects[len(m.effects)-1].Blocks = true
 }
 
@@ -108,17 +110,21 @@ func (m *move) checkApplications(r *store.Reader) {
 		}
 	}
 	const scope = iam.ScopeReadClients
-	m.addEach("oidc_applications", scope, oidc, "Applications that use OpenID Connect", "Set the issuer in each application to the new URL. Until then, nobody can sign in to these applications.")
-	m.addEach("saml_applications", scope, saml, "Applications that use SAML", "Keystone's entity ID changes, so give each application the new metadata. Until then, nobody can sign in to these applications.")
-	m.addEach("proxied_websites", scope, proxied, "Websites behind a proxy", "Run keystone proxy config again for these websites.")
-	m.addEach("services", scope, services, "Other clients, such as services", "Give them the new URL, unless they use one of KEYSTONE_INTERNAL_URLS.")
-	m.addEach("linux_hosts", scope, hosts, "Groups of Linux hosts",
+	m.addEach("oidc_applications", scope, oidc, "%d {application uses|applications use} OpenID Connect.",
+		"Set the issuer in each application to the new URL. Until then, nobody can sign in to these applications.")
+	m.addEach("saml_applications", scope, saml, "%d {application uses|applications use} SAML.",
+		"Keystone's entity ID changes, so give each application the new metadata. Until then, nobody can sign in to these applications.")
+	m.addEach("proxied_websites", scope, proxied, "%d {website is|websites are} behind a proxy.", "Run keystone proxy config again for these websites.")
+	m.addEach("services", scope, services, "%d other {client, such as a service,|clients, such as services,} may use the old URL.",
+		"Give them the new URL, unless they use one of KEYSTONE_INTERNAL_URLS.")
+	m.addEach("linux_hosts", scope, hosts, "%d {group of Linux hosts uses|groups of Linux hosts use} Keystone.",
 		"After the move, run keystone client linux CLIENT_ID --output FOLDER, and then run install.sh on each host. A host that can't reach the old URL is not told about revoked SSH certificates.")
 	if old := hostOf(m.now.Provider()); old != hostOf(m.next.Provider()) {
-		keepName := "Before the move, add " + old + " to KEYSTONE_LISTENER_HOSTS, or to the nodes' own certificate. "
-		m.addEach("ldap_applications", scope, slices.Concat(ldap, hosts), "LDAP applications and groups of Linux hosts that may connect to "+old,
+		keepName := "Before the move, add " + old + " to KEYSTONE_LISTENER_HOSTS. If you gave the nodes your own certificate, it must include that name. "
+		m.addEach("ldap_applications", scope, slices.Concat(ldap, hosts),
+			"%d {LDAP application or Linux host group|LDAP applications or Linux host groups} may be connecting to "+old+".",
 			keepName+"Otherwise, TLS connections to the old host name fail after the move.")
-		m.addEach("radius_devices", scope, radius, "RADIUS clients whose devices may connect to "+old,
+		m.addEach("radius_devices", scope, radius, "The devices of %d RADIUS {client|clients} may be connecting to "+old+".",
 			keepName+"RadSec devices look for the old host name in the certificate. If you install your own certificate with another name, users must set up Wi-Fi on their phones again.")
 	}
 }
@@ -149,8 +155,10 @@ func (m *move) checkPeers(r *store.Reader) {
 		}
 	}
 	const scope = iam.ScopeReadCluster
-	m.addEach("identity_providers", scope, providers, "Identity providers that send people back to the old URL",
+	m.addEach("identity_providers", scope, providers, "%d identity {provider sends|providers send} people back to the old URL.",
 		"Before the move, register "+m.next.Provider()+"/login/with/NAME/callback at each provider. After the move, give SAML providers the new metadata.")
-	m.addEach("sites", scope, sites, "Sites that may reach this center at the old URL", "On each site, run: keystone site link "+m.next.Provider())
-	m.addEach("signal_receivers", scope, receivers, "Receivers of shared signals", "Configure each receiver to expect the new URL as the issuer of events.")
+	m.addEach("sites", scope, sites, "%d {site|sites} may be connecting to this center at the old URL.",
+		"On each site, run: keystone site link "+m.next.Provider())
+	m.addEach("signal_receivers", scope, receivers, "Keystone sends shared signals to %d {receiver|receivers}.",
+		"Configure each receiver to expect the new URL as the issuer of events.")
 }

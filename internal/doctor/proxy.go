@@ -19,21 +19,21 @@ const (
 
 var addressTexts = []text{
 	{
-		proxyUntrusted, warning, "Proxies that forward requests but are not trusted: %d. All visitors behind such a proxy share one rate limit, so a few mistyped passwords can lock everybody out.",
+		proxyUntrusted, warning, "Requests arrive through %d {proxy|proxies} that Keystone does not trust. All visitors behind such a proxy share one rate limit, so a few mistyped passwords can lock everybody out.",
 		"If these are your proxies, add them to KEYSTONE_TRUSTED_PROXIES on every node.", "", pageProxy + "#the-visitors-address",
 	},
 	{
-		sharedAddress, warning, "Addresses that many visitors share, for example behind a tunnel or CDN: %d. These visitors share one rate limit, so a few mistyped passwords can lock everybody out.",
+		sharedAddress, warning, "Many visitors arrive from only %d IP {address|addresses}, as happens behind a tunnel or CDN. These visitors share one rate limit, so a few mistyped passwords can lock everybody out.",
 		"If an address belongs to a tunnel or CDN, add the networks of that service to KEYSTONE_TRUSTED_PROXIES. Configure your proxy to trust those networks too.",
 		"keystone proxy config PROXY --behind NETWORK", pageProxy + "#the-visitors-address",
 	},
 	{
-		proxyForwarded, warning, "A sign-in was recorded without an address, because the request's Forwarded and X-Forwarded-For headers contained different addresses.",
+		proxyForwarded, warning, "A sign-in was recorded without the visitor's IP address, because the request's Forwarded and X-Forwarded-For headers contained different addresses.",
 		"Your proxy sets only one of these two headers. Configure the proxy to remove the other header from requests.", "keystone proxy config PROXY", pageProxy + "#the-visitors-address",
 	},
 	{
 		issuerDiffers, warning, "Some tokens name %s as their issuer, and other tokens name the public URL.",
-		"If the cluster has moved, reset JWT_ISSUER and give your services the new issuer.", "keystone settings unset JWT_ISSUER --dry-run", pageMove + "#the-issuer",
+		"If the cluster has moved, unset JWT_ISSUER and give your services the new issuer.", "keystone settings unset JWT_ISSUER --dry-run", pageMove + "#the-issuer",
 	},
 }
 

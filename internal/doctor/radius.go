@@ -24,39 +24,39 @@ const UnconfirmedDisconnect = "unconfirmed_disconnect"
 
 var (
 	radiusUnconfirmedText = text{
-		radiusUnconfirmed, warning, "RADIUS connections that may still be open although the user's access has ended: %d. In the last day, the network devices did not confirm that they had closed these connections.",
+		radiusUnconfirmed, warning, "%d RADIUS {connection|connections} may still be open although the user's access has ended. In the last day, the network devices did not confirm closing {it|them}.",
 		"End these connections on the devices. Turn on dynamic authorization (RFC 5176) on each device, so that Keystone can end connections. For a device without that feature, set the RADIUS client's disconnect port to \"none\".",
 		"keystone client update CLIENT_ID --disconnect-port PORT", pageRADIUS,
 	}
 	radiusUnknownDeviceText = text{
-		radiusUnknownDevice, warning, "Addresses that sent RADIUS packets in the last hour, but belong to no RADIUS client: %d.",
-		"If they are your devices, add them to the allowed addresses of their client. The command replaces all allowed addresses, so include the existing ones too.",
+		radiusUnknownDevice, warning, "In the last hour, RADIUS packets came from %d {address that belongs|addresses that belong} to no RADIUS client.",
+		"If they are your devices, add them to the allowed addresses of their client. The flag --allowed-ip replaces all allowed addresses, so include the existing ones too.",
 		"keystone client update CLIENT_ID --allowed-ip NETWORK", pageRADIUS,
 	}
 	radiusWrongSecretText = text{
-		radiusWrongSecret, warning, "Devices that sent RADIUS packets with a wrong shared secret in the last hour: %d.",
+		radiusWrongSecret, warning, "%d {device|devices} sent RADIUS packets with a wrong shared secret in the last hour.",
 		"Enter the RADIUS client's shared secret on these devices. If the secret is lost, create a new one.", "keystone client rotate-secret CLIENT_ID", pageRADIUS,
 	}
 	radiusNoAuthenticatorText = text{
-		radiusNoAuthenticator, warning, "Devices that sent RADIUS requests without a Message-Authenticator in the last hour: %d.",
+		radiusNoAuthenticator, warning, "%d {device|devices} sent RADIUS requests without a Message-Authenticator in the last hour.",
 		"Turn on the Message-Authenticator on these devices. If a device can't send it, create a separate client for that device and make the Message-Authenticator optional there.",
 		"keystone client update CLIENT_ID --message-authenticator-optional", pageRADIUS,
 	}
 	radiusCertificateText = text{
-		radiusCertificate, warning, "Devices whose RadSec handshake or certificate was refused in the last hour: %d.",
-		"Make these devices trust the server's certificate. Then register each device's own certificate in Keystone. The command replaces all certificates of the RADIUS client, so include the existing ones too.",
+		radiusCertificate, warning, "%d {device|devices} failed the RadSec handshake or the certificate check in the last hour.",
+		"Make these devices trust the server's certificate. Then register each device's own certificate in Keystone. The flag --radsec-certificate replaces all certificates of the RADIUS client, so include the existing ones too.",
 		"keystone client update CLIENT_ID --radsec-certificate FILE", pageRADIUS,
 	}
 	radiusAmbiguousText = text{
-		radiusAmbiguous, warning, "Devices that get no RADIUS answers because two RADIUS clients list their network: %d.",
-		"Remove the network from one of the two clients. The command replaces all allowed addresses of the client, so include every network that the client should keep.", "keystone client update CLIENT_ID --allowed-ip NETWORK", pageRADIUS,
+		radiusAmbiguous, warning, "%d {device gets|devices get} no RADIUS answers, because two RADIUS clients list {its|their} network.",
+		"Remove the network from one of the two clients. The flag --allowed-ip replaces all allowed addresses of the client, so include every network that the client should keep.", "keystone client update CLIENT_ID --allowed-ip NETWORK", pageRADIUS,
 	}
 	radiusClientUnusableText = text{
-		radiusClientUnusable, warning, "Devices that get no RADIUS answers because their client is disabled or has no shared secret: %d.",
+		radiusClientUnusable, warning, "%d {device gets|devices get} no RADIUS answers, because {its|their} client is disabled or has no shared secret.",
 		"Enable the client. An imported client, or a client at a site, also needs a new secret.", "keystone client rotate-secret CLIENT_ID", pageRADIUS,
 	}
 	radiusExceptionText = text{
-		radiusException, warning, "RADIUS clients that accept requests without a Message-Authenticator: %d.",
+		radiusException, warning, "%d RADIUS {client accepts|clients accept} requests without a Message-Authenticator.",
 		"An attacker on the network may be able to forge RADIUS answers to these clients' devices. Update the devices, or use RadSec.",
 		"keystone client update CLIENT_ID --message-authenticator-optional=false", pageRADIUS,
 	}

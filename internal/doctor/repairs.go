@@ -10,16 +10,16 @@ const (
 
 var warningsOfRepairs = []text{
 	{
-		backupsForeign, warning, "Files in the backup folder that come from another cluster, or from before a restore or recovery: %d.",
+		backupsForeign, warning, "%d {file|files} in the backup folder {comes|come} from another cluster, or from before a restore or recovery.",
 		"This cluster ignores these files and never deletes them. Give each cluster its own backup folder. Move or delete the files that you no longer need.",
 		"keystone backup list FOLDER", pageBackups,
 	},
 	{
-		backupsFuture, warning, "Backups that are dated in the future: %d.",
-		"Check the clock. If the clock is right, the dates of these backups are wrong. To find the newest backup, look for the highest log index instead. That number grows with every change.", "keystone backup list FOLDER", pageBackups,
+		backupsFuture, warning, "%d {backup is|backups are} dated in the future.",
+		"Check the clock. If it is right, don't rely on these dates. The newest backup is the one with the highest log index, a number that grows with every change.", "keystone backup list FOLDER", pageBackups,
 	},
 	{
-		clockSetBack, warning, "This node's system clock was set back. Keystone's own clock is still %s ahead of the system clock.",
+		clockSetBack, warning, "This node's system clock was set back. Keystone's own clock never goes backward, so it is still %s ahead.",
 		"Wait until the system clock catches up. Keystone's clock now runs at half speed, so a difference of one minute disappears in two minutes. Until then, Keystone may refuse codes from authenticator apps.",
 		"", "operator/recovery.html#a-clock-was-ahead",
 	},

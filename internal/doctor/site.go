@@ -37,7 +37,7 @@ var criticalAtSite = []text{
 		"Import a new feed, repair the network link to the center, or ask the center for a code that extends the current feed.", importFeed, "operator/site-deadline.html",
 	},
 	{
-		clockBehindFeed, critical, "Users from the center can't sign in. This site's copy of their accounts (the feed) was created on %s, but this site's clock shows an earlier time.",
+		clockBehindFeed, critical, "Users from the center can't sign in, because this site's clock is behind the center's. The center's last update (feed) is dated %s, which is in the future here.",
 		"Correct the clock of this site. If it is already correct, ask the center to correct its clock.", showSite, "operator/site-deadline.html#a-wrong-clock",
 	},
 	{
@@ -61,11 +61,11 @@ var warningsAtSite = []text{
 		"Import a new feed from the center. The feed restores the blocks that this site had reported to the center. If you blocked or locked other users after the backup, block or lock them again.", importFeed, pageSiteRecovery + "#after-a-restore-of-a-site",
 	},
 	{
-		blocksToReview, warning, "People who are blocked at this site until you review them: %d. The center was restored from a backup, and the restore undid revocations of their access.",
+		blocksToReview, warning, "%d {person is|people are} blocked at this site until you review their access. It had been revoked, but came back when the center was restored from a backup.",
 		"Ask the center's administrators which of these people should have access, and unblock those people. Block the others yourself, which replaces the automatic block.", "keystone site blocks", pageSiteRecovery + "#after-a-restore-of-the-center",
 	},
 	{
-		clientsWithoutSecret, warning, "Applications from the center that have no client secret at this site yet: %d.", "Create a secret for each application. Enter each secret in this site's installation of the application.",
+		clientsWithoutSecret, warning, "%d {application|applications} from the center {has|have} no client secret at this site yet.", "Create a secret for each application. Enter each secret in this site's installation of the application.",
 		"keystone site secrets FOLDER", pageSiteEnroll + "#client-secrets",
 	},
 	{
@@ -73,7 +73,7 @@ var warningsAtSite = []text{
 		"Remove all passkeys that were created at this site. The center's passkeys then arrive with the next update (feed).", showSite, pageSiteEnroll + "#passkeys",
 	},
 	{
-		certificateBeforeEnd, warning, "The TLS certificate expires on %s, which is before this site's copy of the center's users (the feed) expires.",
+		certificateBeforeEnd, warning, "The TLS certificate expires on %s. This site's copy of the center's users (the feed) is valid for longer than that.",
 		"Install a certificate that expires later than the feed. Don't rely on renewing the certificate, because renewal may fail while the site has no network connection.", "", pageSiteEnroll + "#passkeys",
 	},
 }
@@ -82,7 +82,7 @@ var warningsAtSite = []text{
 var remediesAtSite = map[code]string{
 	noApplication:         "Select applications for this site at the center, or register a local application here.",
 	noPeople:              "Select people for this site at the center, or create local accounts here.",
-	peerCertificateEnding: "Get new metadata from these applications or providers. Enter the metadata in Keystone before they switch to their new keys. If an application or provider comes from the center, enter its metadata at the center.",
+	peerCertificateEnding: "Get new metadata from these applications or providers. Enter it in Keystone before they start using their new keys. If an application or provider comes from the center, enter its metadata at the center.",
 	settingsIgnored:       "The nodes ignore their own values. They use the cluster's settings and the center's password rules. Remove the differing values from each node's configuration.",
 }
 

@@ -12,7 +12,7 @@ const addressesUnverified code = "addresses_unverified"
 const maxAddressesChecked = 10_000
 
 var addressesUnverifiedText = text{
-	addressesUnverified, next, "Users whose email address is not verified: %d.",
+	addressesUnverified, next, "%d {user has|users have} an unverified email address.",
 	"Websites behind a proxy get no email address for these users, and many applications refuse them. If your organization assigned these addresses, mark them as verified.",
 	"keystone user verify-addresses example.com", "operator/user-lists.html",
 }

@@ -10,7 +10,7 @@ import (
 const defaultAccount code = "workload_default_account"
 
 var defaultAccountText = text{
-	defaultAccount, warning, "Clients that trust a Kubernetes service account named \"default\": %d.",
+	defaultAccount, warning, "%d {client trusts|clients trust} a Kubernetes service account named \"default\".",
 	iam.DefaultAccountWarning, "keystone client update CLIENT_ID --workload-subject SUBJECT", "guides/workload-identity.html",
 }
 

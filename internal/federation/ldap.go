@@ -99,7 +99,7 @@ func errAmbiguous(entries []*ldap.Entry) error {
 	for _, e := range entries {
 		names = append(names, strconv.Quote(e.DN))
 	}
-	return fmt.Errorf("several entries of the directory have the same name, so narrow the base DN or the filter: %s", strings.Join(names, ", "))
+	return fmt.Errorf("several directory entries have the same name (%s). Narrow the base DN or the filter", strings.Join(names, ", "))
 }
 
 // refusesPerson tells whether a directory does not let somebody in: for the password, or because the account is locked or disabled.

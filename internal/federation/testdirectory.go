@@ -63,7 +63,7 @@ func (d *directory) testGroup(dn string) (string, error) {
 	case err != nil:
 		return "", err
 	case group == nil:
-		return "", fmt.Errorf("the directory shows no group %s", dn)
+		return "", fmt.Errorf("the group %s was not found in the directory", dn)
 	case !d.belowGroupBase(dn):
 		return "", fmt.Errorf("the group %s is not below %s, so Keystone can't find all of the group's members. Set the base DN of groups so that it includes this group", dn, d.groupBase())
 	}

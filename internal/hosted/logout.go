@@ -25,8 +25,11 @@ func (s *Site) EndSession(ctx context.Context, q *Request) (*Reply, error) {
 	}
 	if uri := q.Query.Get("post_logout_redirect_uri"); uri != "" && l.RedirectURI == "" { // the person is signed out all the same
 		q.From.Diagnosis.At(l.ClientID)
-		_ = q.From.Diagnosis.Fail(iam.Errorf(iam.InvalidRequest, "The logout request names no application, or its return address is not registered for the application.").
-			WithSent("post_logout_redirect_uri", uri))
+		problem := "The return address in the logout request is not registered for the application."
+		if l.ClientID == "" {
+			problem = "The logout request has a return address, but no usable client_id or id_token_hint to identify the application."
+		}
+		_ = q.From.Diagnosis.Fail(iam.Errorf(iam.InvalidRequest, "%s", problem).WithSent("post_logout_redirect_uri", uri))
 	}
 	return s.endSession(ctx, q, l, b)
 }

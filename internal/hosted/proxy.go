@@ -72,7 +72,7 @@ func (p *Proxied) FindSite() (found bool, err error) {
 		return false, iam.Errorf(iam.Forbidden, "The application has no redirect URI for this host and path. Add a redirect URI that ends with %s.", signin.ProxyCallback).
 			WithSent("address", p.Host+p.path())
 	case access.AdmitToWebsite(p.App) != access.Admitted:
-		return false, iam.Errorf(iam.Forbidden, "An application behind a proxy must be first-party: set first_party (--first-party).")
+		return false, iam.Errorf(iam.Forbidden, "An application behind a proxy must be first-party. Run keystone client update CLIENT_ID --first-party.")
 	}
 	return true, nil
 }

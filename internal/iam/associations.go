@@ -187,8 +187,8 @@ func (a Associations) CheckAssociations(registrant Registrant) error {
 	}
 	for _, app := range a.AppleApps {
 		wrong = append(wrong,
-			when(!appleTeamForm.MatchString(app.Team), "apple_apps", "needs a team ID of 10 letters and digits, such as ABCDE12345"),
-			when(len(app.Bundle) > maxAppName || !appleBundleForm.MatchString(app.Bundle), "apple_apps", "needs a bundle ID such as com.example.app, of at most %d characters and without wildcards", maxAppName))
+			when(!appleTeamForm.MatchString(app.Team), "apple_apps", "must have a team ID of 10 letters and digits, such as ABCDE12345"),
+			when(len(app.Bundle) > maxAppName || !appleBundleForm.MatchString(app.Bundle), "apple_apps", "must have a bundle ID such as com.example.app, of at most %d characters and without wildcards", maxAppName))
 	}
 	for _, origin := range a.PasskeyOrigins {
 		wrong = append(wrong, when(origin == "" || passkeyOrigin(origin) != origin, "passkey_origins", "must be https origins such as https://example.de: a domain name in ASCII, without a path or wildcards"))
@@ -200,16 +200,16 @@ func (a AndroidApp) check() error {
 	const field, sha1Size = "android_apps", 20
 	switch {
 	case len(a.Package) > maxAppName || !androidPackageForm.MatchString(a.Package):
-		return Invalid(field, "needs a package name such as com.example.app, of at most %d characters", maxAppName)
+		return Invalid(field, "must have a package name such as com.example.app, of at most %d characters", maxAppName)
 	case len(a.Fingerprints) == 0 || len(a.Fingerprints) > maxFingerprints:
-		return Invalid(field, "needs 1 to %d sha256_cert_fingerprints for each package", maxFingerprints)
+		return Invalid(field, "must have 1 to %d sha256_cert_fingerprints for each package", maxFingerprints)
 	}
 	for _, fingerprint := range a.Fingerprints {
 		switch digest := readFingerprint(fingerprint); {
 		case len(digest) == sha1Size:
-			return Invalid(field, "has a SHA-1 fingerprint: use the SHA-256 fingerprint of the same certificate")
+			return Invalid(field, "contains a SHA-1 fingerprint: use the SHA-256 fingerprint of the same certificate")
 		case len(digest) != sha256.Size || fingerprintText(digest) != fingerprint:
-			return Invalid(field, "needs SHA-256 fingerprints of 64 hexadecimal digits, as keytool or the Play Console shows them")
+			return Invalid(field, "must have SHA-256 fingerprints of 64 hexadecimal digits, as keytool or the Play Console shows them")
 		}
 	}
 	return nil
