@@ -17,7 +17,7 @@ func profileFlags(cmd *cobra.Command) {
 	f.String("last-name", "", "last name")
 	f.String("display-name", "", "display name")
 	f.String("bio", "", "a few words about the person")
-	f.String("phone", "", "phone number such as +4930123456; a new number has to be confirmed")
+	f.String("phone", "", "phone number such as +4930123456; a new number counts as unconfirmed unless you add --phone-verified")
 	f.Bool("phone-verified", false, "whether the phone number is confirmed")
 	f.String("locale", "", "language tag, such as en or de-AT")
 	f.StringToString("attribute", nil, "custom attribute as name=value; can be repeated; replaces all custom attributes")

@@ -38,7 +38,7 @@ func changeRoles(ctx context.Context, cmd *cobra.Command, c *client.Client, ref 
 	}
 	for _, role := range remove {
 		if !slices.Contains(u.Roles, role) {
-			return u, fmt.Errorf("the user does not have the role %s: nothing was changed", role)
+			return u, fmt.Errorf("the user does not have the role %q: nothing was changed", role)
 		}
 	}
 	kept := slices.DeleteFunc(append(slices.Clone(u.Roles), add...), func(role string) bool { return slices.Contains(remove, role) })
@@ -85,7 +85,7 @@ func userPasswordCommand() *cobra.Command {
 			if !given {
 				done.TemporaryPassword = password
 			}
-			cli.Announce(cmd, "Set a new password for %s, and ended their sessions.", ref)
+			cli.Announce(cmd, "Changed the password of %s, and ended their sessions.", ref)
 			rows := []table.Row{{"sessions ended", done.SessionsTerminated}}
 			if done.TemporaryPassword != "" {
 				rows = append(rows, table.Row{"password, shown only once", done.TemporaryPassword})
@@ -98,7 +98,7 @@ func userPasswordCommand() *cobra.Command {
 }
 
 func sessionCommand() *cobra.Command {
-	return cli.Group("session", "List and end user sessions", sessionListCommand(), sessionEndCommand())
+	return cli.Group("session", "List sessions, or sign users out", sessionListCommand(), sessionEndCommand())
 }
 
 func sessionListCommand() *cobra.Command {
@@ -152,12 +152,16 @@ func sessionEndCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if cli.Summarize(cmd, "Number of sessions ended for %s: %d.", ref, ended) {
+			sessions := "sessions"
+			if ended == 1 {
+				sessions = "session"
+			}
+			if cli.Summarize(cmd, "Ended %d %s for %s.", ended, sessions, ref) {
 				return nil
 			}
 			return cli.Present(cmd, api.SessionsEnded{Message: "Sessions terminated successfully", SessionsTerminated: ended}, table.Row{"sessions ended"}, []table.Row{{ended}})
 		})
-	cmd.Flags().StringVar(&session, "session", "", "only the session with this id")
+	cmd.Flags().StringVar(&session, "session", "", "end only the session with this ID")
 	return cmd
 }
 
@@ -168,7 +172,7 @@ func endOneSession(ctx context.Context, c *client.Client, ref, session string) e
 		return err
 	}
 	if !slices.ContainsFunc(list.Sessions, func(s api.Session) bool { return s.ID == session }) {
-		return fmt.Errorf("the user has no session %s. To see the user's sessions, run keystone session list USER", session)
+		return fmt.Errorf("the user has no session %s. To see the user's sessions, run \"keystone session list %s\"", session, cli.ShellWord(ref))
 	}
 	return c.EndSession(ctx, session)
 }

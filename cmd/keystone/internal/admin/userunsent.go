@@ -17,8 +17,8 @@ func userUnsentEmailsCommand() *cobra.Command {
 		Use:   "unsent-emails",
 		Short: "List users whose invitation or other email has not been sent",
 		Long: `Lists the emails that Keystone could not yet hand to the mail server. Only emails that contain a link or a code are
-listed. Queued emails are retried automatically. Failed emails are not retried. Send a new link with keystone user
-invite NAME --send, or let the user request another email.`,
+listed. Queued emails are retried automatically. Failed emails are not retried. To replace a failed email, run
+"keystone user invite NAME --send", or let the user request another email.`,
 		Example: `  keystone user unsent-emails`,
 		Args:    cobra.NoArgs,
 	}))
@@ -32,7 +32,9 @@ invite NAME --send, or let the user request another email.`,
 			for _, e := range unsent.Emails {
 				rows = append(rows, table.Row{e.Username, e.Email, e.Purpose, e.Delivery, e.Node, e.ExpiresAt, Dash(e.DeliveryProblem)})
 			}
-			if more := unsent.Total - len(rows); more > 0 {
+			if more := unsent.Total - len(rows); more == 1 {
+				fmt.Fprintln(cmd.ErrOrStderr(), "1 more email is not listed.")
+			} else if more > 1 {
 				fmt.Fprintf(cmd.ErrOrStderr(), "%d more emails are not listed.\n", more)
 			}
 			return cli.Present(cmd, unsent, table.Row{"username", "email", "purpose", "state", "node", "works until", "problem"}, rows)

@@ -101,7 +101,7 @@ func webhookSettings(cmd *cobra.Command) (r api.WebhookSettings) {
 }
 
 func webhookCreateCommand() *cobra.Command {
-	cmd := named("create", "URL", "Send events to a server", `  keystone webhook create https://siem.example.com/keystone
+	cmd := named("create", "URL", "Create a webhook that sends events to a server", `  keystone webhook create https://siem.example.com/keystone
   keystone webhook create https://crm.example.com/hooks/keystone --event user.created --event user.deleted
   keystone webhook create syslog+tls://logs.example.com:6514   # a syslog server`,
 		func(ctx context.Context, cmd *cobra.Command, c *client.Client, url string) error {
@@ -115,7 +115,7 @@ func webhookCreateCommand() *cobra.Command {
 			return printWebhookSecret(cmd, made)
 		})
 	webhookFlags(cmd)
-	cmd.Long = "Sends every new event of the audit log to a server, in order. The command prints a secret. The server needs this secret\nto verify the signature of each request.\n\nIf the URL begins with syslog+tls:// or syslog+tcp://, the events go to a syslog server. If this cluster is a center, the\nsyslog server also gets the events of the sites."
+	cmd.Long = "Sends every new event of the audit log to a server, in order. The command prints a secret. The server needs this secret\nto verify the signature of each request.\n\nIf the URL begins with syslog+tls:// or syslog+tcp://, the events go to a syslog server. If this cluster has sites, the\nsyslog server also gets their events."
 	return cmd
 }
 

@@ -254,7 +254,7 @@ func (c *Config) finishCluster() error {
 	own := slices.IndexFunc(n.Initial, func(p cluster.Peer) bool { return p.Name == n.Name })
 	switch {
 	case len(n.Initial) > 0 && len(n.Join) > 0:
-		return errors.New("--initial and --join exclude each other: --initial creates a new cluster, and --join joins an existing one")
+		return errors.New("--initial and --join can't be used together: --initial creates a new cluster, and --join joins an existing one")
 	case len(n.Initial) > 0 && own < 0:
 		return fmt.Errorf("this node's name, %q, is missing from --initial: add this node to the list, or set --name to a name in the list", n.Name)
 	case own >= 0:
@@ -263,7 +263,7 @@ func (c *Config) finishCluster() error {
 		}
 		n.Advertise = either(n.Advertise, n.Initial[own].Address)
 	case n.Bind == "" && n.Advertise == "":
-		return errors.New("--join needs --cluster: the address at which the other nodes reach this node, such as 10.0.0.7:7400")
+		return errors.New("--join needs --cluster: give the address at which the other nodes reach this node, such as 10.0.0.7:7400")
 	}
 	n.Bind, n.Advertise = either(n.Bind, n.Advertise), either(n.Advertise, n.Bind)
 	host, _, err := net.SplitHostPort(n.Advertise)
@@ -287,7 +287,7 @@ func (c *Config) checkOwn(listed cluster.Peer) error {
 	case c.announced != "":
 		flag = "--cluster"
 	}
-	return fmt.Errorf("--initial lists the node %s at %s, but %s gives the address %s: make the addresses match, or rename this node if it is a different one",
+	return fmt.Errorf("--initial lists the node %q at %s, but %s gives the address %s: make the addresses match, or rename this node if it is a different one",
 		listed.Name, listed.Address, flag, said)
 }
 
@@ -361,7 +361,7 @@ func suggestion(name string) string {
 	if meant := cli.Nearest(name, names); meant != "" {
 		return "did you mean " + meant + "?"
 	}
-	return "see keystone help environment"
+	return "run \"keystone help environment\" to list all settings"
 }
 
 func known(env string) bool {

@@ -68,14 +68,14 @@ func parseConfig(path, text string) (configFile, []error) {
 		return nil, []error{fmt.Errorf("%s is not valid YAML: %s", path, strings.TrimPrefix(err.Error(), "yaml: "))}
 	}
 	if decoder.Decode(new(yaml.Node)) != io.EOF { //nolint:errorlint // the decoder gives io.EOF as it is
-		return nil, []error{fmt.Errorf("%s holds more than one document: remove everything after the first document", path)}
+		return nil, []error{fmt.Errorf("%s contains more than one YAML document: remove the \"---\" between them, or keep only the first", path)}
 	}
 	top := document.Content[0]
 	if isNull(top) {
 		return nil, nil
 	}
 	if top.Kind != yaml.MappingNode {
-		return nil, []error{fmt.Errorf("%s:%d: a settings file must have lines such as jwt_issuer: keystone-auth", path, top.Line)}
+		return nil, []error{fmt.Errorf("%s:%d: a settings file must have lines such as \"jwt_issuer: keystone-auth\"", path, top.Line)}
 	}
 	return entriesOf(path, top)
 }
@@ -128,14 +128,14 @@ func settingOf(key *yaml.Node) (Setting, error) {
 	if meant := cli.Nearest(strings.ToLower(key.Value), keys); meant != "" {
 		return Setting{}, fmt.Errorf("is not a setting: did you mean %s?", meant)
 	}
-	return Setting{}, errors.New("is not a setting: see keystone help environment")
+	return Setting{}, errors.New("is not a setting: run \"keystone help environment\" to list all settings")
 }
 
 // textOf is a value as it would stand in a variable.
 func (s Setting) textOf(content *yaml.Node) (string, error) {
 	want := s.Want
 	if want == "" || s.Secret {
-		want = "a text"
+		want = "a single value"
 	}
 	switch {
 	case content.Kind == yaml.ScalarNode && isNull(content):

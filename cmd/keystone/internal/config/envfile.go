@@ -67,7 +67,7 @@ func parseEnvFile(path, text string) (file configFile, problems []error) {
 	return file, problems
 }
 
-var errQuotes = errors.New("has quotation marks that do not enclose the whole value")
+var errQuotes = errors.New("has quotation marks that do not enclose the whole value: check for a missing closing quote, or for text after it")
 
 // envValue reads what follows the equals sign, and says how many of the next lines belong to it.
 func envValue(text string, next []string) (value string, more int, err error) {

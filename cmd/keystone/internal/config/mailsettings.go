@@ -76,9 +76,9 @@ func (c *Config) finishMail() error {
 	}
 	switch {
 	case m.ToLog && m.SMTP.Host != "":
-		return errors.New("KEYSTONE_SMTP_HOST and KEYSTONE_MAIL_TO_LOG exclude each other: unset one of them")
+		return errors.New("KEYSTONE_SMTP_HOST and KEYSTONE_MAIL_TO_LOG can't be used together: unset one of them")
 	case m.SMTP.Host != "" && m.SMTP.From == "":
-		return errors.New("KEYSTONE_SMTP_HOST needs KEYSTONE_SMTP_FROM: the sender address, such as no-reply@example.com")
+		return errors.New("KEYSTONE_SMTP_HOST needs KEYSTONE_SMTP_FROM: give the sender address, such as no-reply@example.com")
 	case !m.SMTP.Password.IsZero() && m.SMTP.Username == "":
 		return errors.New("KEYSTONE_SMTP_PASSWORD needs KEYSTONE_SMTP_USERNAME: set the username for the mail server too")
 	case m.SMTP.OAuth != iam.MailOAuth{} && (m.SMTP.OAuth.TokenURL == "" || m.SMTP.OAuth.ClientID == "" || m.SMTP.Password.IsZero()):

@@ -62,7 +62,7 @@ func (c *Config) finishBackup() error {
 	case c.Node.Backup.Folder == "":
 		return nil
 	case len(c.backupFor) == 0:
-		return errors.New("KEYSTONE_BACKUP_DIR needs KEYSTONE_BACKUP_RECIPIENTS: set it to the age public keys that encrypt the backups, or to \"plain\" for no encryption")
+		return errors.New("KEYSTONE_BACKUP_DIR needs KEYSTONE_BACKUP_RECIPIENTS: give the age public keys (age1…) that encrypt the backups, or \"plain\" for no encryption")
 	case len(c.backupFor) == 1 && c.backupFor[0] == plainBackups:
 		c.Node.Backup.Lock = backup.Plain
 		return nil

@@ -72,8 +72,9 @@ func maxClockJump() Setting {
 
 func holdCommandVersion() Setting {
 	return Setting{
-		Env: "KEYSTONE_HOLD_COMMAND_VERSION", Doc: "stops the cluster from switching automatically to a command version above this number. The command version is the format of replicated changes. Before an upgrade, set this to the cluster's current " +
-			"command version. You can then go back to the previous release until you run keystone upgrade finish",
+		Env: "KEYSTONE_HOLD_COMMAND_VERSION", Doc: "lets you go back to the previous release after an upgrade, until you run \"keystone upgrade finish\". " +
+			"Before the upgrade, set this to the command version that \"keystone cluster status\" shows. The command version is the format of " +
+			"replicated changes. The cluster does not switch automatically to a version above this number",
 		Want: "a command version such as 4 (see \"keystone cluster status\")",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.HoldCommands, err = strconv.ParseUint(v, 10, 16)

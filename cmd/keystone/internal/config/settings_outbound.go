@@ -12,8 +12,8 @@ import (
 func outboundAllow() Setting {
 	return Setting{
 		Env: "KEYSTONE_OUTBOUND_ALLOW", list: true,
-		Doc: "blocked addresses that Keystone may connect to anyway. By default, Keystone does not connect to its own machine, to link-local " +
-			"addresses or to the cluster port. List host names, IP addresses or networks, comma-separated. A host name or IP address can include a port " +
+		Doc: "additional addresses that Keystone may connect to. By default, Keystone does not connect to its own machine, to link-local " +
+			"addresses or to the cluster port. List exceptions as host names, IP addresses or networks, comma-separated. A host name or IP address can include a port " +
 			"(default: none; private networks are always allowed)",
 		Want: "a list such as localhost:3000,apps.example.com,169.254.7.0/24",
 		Set: func(c *Config, v string) error {
@@ -68,7 +68,7 @@ func (c *Config) finishOutbound() error {
 	}
 	roots, err := x509.SystemCertPool()
 	if err != nil {
-		return fmt.Errorf("the certificate authorities that this machine trusts cannot be read: %w", err)
+		return fmt.Errorf("can't read this machine's list of trusted certificate authorities: %w", err)
 	}
 	c.Node.Outbound.Roots = roots
 	return certs.AddRoots(roots, "KEYSTONE_OUTBOUND_CA", c.outboundCA)

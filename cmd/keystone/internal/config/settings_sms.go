@@ -12,7 +12,7 @@ import (
 func smsURL() Setting {
 	return Setting{
 		Env: "KEYSTONE_SMS_URL", Doc: "URL of your webhook that sends codes by SMS. Also set KEYSTONE_SMS_SECRET. If the webhook runs on the same machine as the node, add the webhook's address to KEYSTONE_OUTBOUND_ALLOW (default: no SMS)",
-		Want: "a URL such as https://sms.example.com/keystone, or one with http:// on the same machine",
+		Want: "a URL such as https://sms.example.com/keystone (http:// is allowed only for this machine)",
 		Set: func(c *Config, v string) error {
 			c.Node.SMS.URL = v
 			u, err := url.Parse(v)

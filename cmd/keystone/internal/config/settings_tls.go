@@ -94,7 +94,7 @@ func acmeDirectory() Setting {
 
 func acmeCA() Setting {
 	return Setting{
-		Env: "KEYSTONE_ACME_CA", Doc: "file with the root certificate of the ACME directory URL, for a private ACME server (default: the authorities that this machine trusts)",
+		Env: "KEYSTONE_ACME_CA", Doc: "file with the root certificate to trust when connecting to a private ACME server (default: the authorities that this machine trusts)",
 		Set: text(func(c *Config) *string { return &c.acmeCA }, nil),
 	}
 }
@@ -160,7 +160,7 @@ func (c *Config) FinishTLS() error {
 	case (t.CertFile == "") != (t.KeyFile == ""):
 		return errors.New("KEYSTONE_TLS_CERT and KEYSTONE_TLS_KEY must be set together: a certificate needs its private key")
 	case t.ACME.Enabled() && t.CertFile != "":
-		return errors.New("KEYSTONE_ACME_DOMAINS and KEYSTONE_TLS_CERT exclude each other: get the certificate either by ACME or from a file")
+		return errors.New("KEYSTONE_ACME_DOMAINS and KEYSTONE_TLS_CERT can't be used together: get the certificate either by ACME or from a file")
 	case t.ACME.Enabled() && !c.acmeAgreed:
 		return errors.New("the certificate authority requires you to accept its terms of service: set KEYSTONE_ACME_AGREE=true")
 	case t.ACME.Enabled() && c.acmeCA != "":

@@ -126,7 +126,7 @@ func secretFrom(name, path string, at level) (Value, error) {
 }
 
 func unreadableSecret(name string, err error) error {
-	return fmt.Errorf("%s names a file that cannot be read: %w. Give the path of a readable file that contains the secret, or unset the variable", name, err)
+	return fmt.Errorf("%s names a file that cannot be read: %w. Give the path of a readable file that contains the secret, or remove the setting", name, err)
 }
 
 // Environment returns the variables of os.Environ by name.

@@ -37,7 +37,7 @@ func (d *Cluster) claimDemoPorts(o devOptions) error {
 	}
 	port := d.listenForDemo(&d.Demo, o.demoPort, last)
 	if port == 0 {
-		return fmt.Errorf("port %d, which is for the demo application, is in use: choose another one with --demo-port, or start without the demo application with --no-demo", o.demoPort)
+		return fmt.Errorf("port %d, which is for the demo application, is in use: choose another one with --demo-port, or add --no-demo to start without the demo", o.demoPort)
 	}
 	d.Demo.clientID, d.Demo.name, d.Demo.url = "demo-app", "Demo application", LocalURL(port)
 	if d.site == nil {
@@ -45,7 +45,7 @@ func (d *Cluster) claimDemoPorts(o devOptions) error {
 	}
 	app, next := &d.site.Demo, d.listenForDemo(&d.site.Demo, port+1, port+tries)
 	if next == 0 {
-		return fmt.Errorf("the site's demo application found no free port just above %d: choose another port with --demo-port, or start without the demo application with --no-demo", port)
+		return fmt.Errorf("the site's demo application found no free port just above %d: choose another port with --demo-port, or add --no-demo to start without the demo", port)
 	}
 	app.clientID, app.name, app.url = "site-demo-app", "Demo application at the site", d.site.urlOf(next)
 	return nil

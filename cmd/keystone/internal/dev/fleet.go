@@ -62,7 +62,7 @@ func (f *fleet) start(i int) error {
 	n := f.dev.allNodes()[i]
 	folder := f.dev.Folder(n)
 	if err := os.MkdirAll(folder, 0o700); err != nil {
-		return fmt.Errorf("the folder of %s cannot be made (%w). Choose another data folder with --data", n.Name, err)
+		return fmt.Errorf("the folder of %s cannot be created (%w). Choose another data folder with --data", n.Name, err)
 	}
 	if err := node.WriteFile(node.SecretFile(folder), []byte(f.dev.secretOf(n)+"\n")); err != nil {
 		return fmt.Errorf("can't write the cluster secret of %s: %w", n.Name, err)

@@ -38,7 +38,7 @@ func (f *fleet) offerConsole(in *os.File, out io.Writer) {
 	go func() {
 		for lines := bufio.NewScanner(in); lines.Scan(); {
 			if err := exec.Command(program, address).Run(); err != nil { //nolint:noctx // one of two names; it ends by itself
-				fmt.Fprintf(f.progress, "keystone: can't open the browser: %v\n", err)
+				fmt.Fprintf(f.progress, "keystone: can't open the browser (%v). Open %s yourself.\n", err, address)
 			}
 		}
 	}()

@@ -159,7 +159,7 @@ func (d *Cluster) setUpSite(ctx context.Context, progress io.Writer) error {
 		return fmt.Errorf("the site's addresses were not updated: %w", err)
 	}
 	if err := u.serveDemo(ctx); err != nil {
-		fmt.Fprintf(progress, "keystone: the site has no demo application: %v\n", err)
+		fmt.Fprintf(progress, "keystone: the site's demo application was not started: %v\n", err)
 		s.Demo.listeners = nil
 	}
 	go s.link.serve() // only now, so that no feed overtakes one that was carried

@@ -298,7 +298,7 @@ func eachNode(ctx context.Context, d *Cluster, nodes []devNode, hope func(contex
 		for !hope(ctx, c) {
 			select {
 			case <-ctx.Done():
-				return fmt.Errorf("%s was not ready within %s: see %s", n.Name, servingTimeout, filepath.Join(d.Folder(n), node.LogName))
+				return fmt.Errorf("the node %q was not ready within %s: see %s", n.Name, servingTimeout, filepath.Join(d.Folder(n), node.LogName))
 			case <-time.After(50 * time.Millisecond):
 			}
 		}
@@ -320,7 +320,7 @@ func (d *Cluster) setUp(ctx context.Context) error {
 		return fmt.Errorf("the administrator was not created: %w", err)
 	}
 	if err := d.makeClient(ctx, operator); err != nil {
-		return fmt.Errorf("the demo client was not created: %w", err)
+		return fmt.Errorf("the demo client was not set up: %w", err)
 	}
 	if err := d.publish(ctx, operator, &d.PublicURL, d.publicURL()); err != nil {
 		return fmt.Errorf("can't set the cluster's address to %s: %w", d.publicURL(), err)
@@ -389,7 +389,7 @@ func (d *Cluster) makeClient(ctx context.Context, operator *client.Client) error
 		return err
 	})
 	if client.CodeOf(err) == string(iam.Conflict) {
-		return errors.New("an earlier run of \"keystone dev\" created this client, but was interrupted before it saved the client's secret: choose a new data folder with --data")
+		return errors.New("an earlier run of \"keystone dev\" was interrupted before it saved this client's secret: choose a new data folder with --data")
 	}
 	if err != nil {
 		return err

@@ -47,7 +47,7 @@ Before anybody can use this command, an operator must create an OAuth client for
 		Args: cobra.NoArgs,
 	}
 	cmd.Flags().StringVar(&address, "url", "", "address of the cluster, such as https://auth.example.org")
-	cmd.Flags().StringVar(&clientID, "client-id", LoginClient, "client to sign in with")
+	cmd.Flags().StringVar(&clientID, "client-id", LoginClient, "ID of the OAuth client that this command uses")
 	CAFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if address == "" {
@@ -66,7 +66,8 @@ Before anybody can use this command, an operator must create an OAuth client for
 func logIn(cmd *cobra.Command, c *client.Client, address, clientID string) error {
 	d, err := c.StartDevice(cmd.Context(), clientID)
 	if code := client.CodeOf(err); code == "invalid_client" || code == "unauthorized_client" {
-		return fmt.Errorf("the client %s cannot be used to log in: run \"keystone client create %s --public --trusted --grant-type device_code,refresh_token\" on a node", clientID, clientID)
+		return fmt.Errorf("the client %q does not exist, or can't be used to log in. To create a suitable client, "+
+			"run \"keystone client create %s --public --trusted --grant-type device_code,refresh_token\" on a node", clientID, clientID)
 	}
 	if err != nil {
 		return err
@@ -158,13 +159,13 @@ func ReadLogin(address string) (path string, login SavedLogin, err error) {
 	}
 	text, err := textfile.Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", login, fmt.Errorf("you are not logged in at %s: run \"keystone login --url %s\", or put an access token into %s or a --token-file", address, address, cli.TokenVariable)
+		return "", login, fmt.Errorf("you are not logged in at %s: run \"keystone login --url %s\", or give an access token with %s or --token-file", address, address, cli.TokenVariable)
 	}
 	if err == nil {
 		err = json.Unmarshal(text, &login)
 	}
 	if err != nil {
-		return "", login, fmt.Errorf("the login in %s cannot be read: %w", path, err)
+		return "", login, fmt.Errorf("can't read the saved login in %s: %w. To replace it, run \"keystone login --url %s\"", path, err, address)
 	}
 	return path, login, nil
 }
