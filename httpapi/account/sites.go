@@ -23,8 +23,8 @@ func (a *API) siteRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Choose your password for sites", ID: "choosePasswordForSites", Success: "The password is set. " +
 					"Each site accepts the password after importing its next update (feed) from the center.",
-				Text: "Sites are separate clusters that get their users from this cluster (the center). This password is for people who sign in to the center through OpenID Connect or SAML. " +
-					"The password works only at sites, never at the center. " + freshLogin, Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},
+				Text: "If you sign in here through an OpenID Connect or SAML provider, this password lets you sign in at sites. " +
+					"Sites are separate clusters that get their users from this cluster (the center). The password never works at the center. " + freshLogin, Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},
 			},
 		},
 	}

@@ -27,7 +27,8 @@ func (a *API) analyticsRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Count logins, tokens and active users over time", ID: "analytics", Success: "One point for each hour or day, oldest first.",
 				Text: "The counts are for the whole cluster and are kept for three years. Hours and days are in UTC. " +
-					"Failed logins appear in the counts after a few seconds. During an attack, the counts include only the failed logins that the audit log records.",
+					"Failed logins appear in the counts after a few seconds. During a flood of failed logins, the count of failures can be too low, " +
+					"because it includes only those that the audit log records.",
 				Query: []engine.Parameter{
 					{Name: "step", Text: "Count by `hour` or by `day`.", Schema: engine.Object{{"type", "string"}, {"enum", []string{"hour", "day"}}, {"default", "hour"}}},
 					{Name: "from", Text: "Start of the period. Default: 24 hours before `to` if you count by hour, or 30 days before " +
@@ -67,8 +68,13 @@ func (a *API) analytics(_ context.Context, x *engine.Exchange, _ engine.Nothing)
 	}
 	from = from.Truncate(step.span)
 	n := int(last.Sub(from)/step.span) + 1
-	if from < 0 || from > last || n > maxPoints {
-		return out, iam.Invalid("from", "must be before the end of the period. The period can cover at most %d intervals (hours or days)", maxPoints)
+	switch {
+	case from < 0:
+		return out, iam.Invalid("from", "must be in 1970 or later")
+	case from > last:
+		return out, iam.Invalid("from", "must be earlier than \"to\", which defaults to the current time")
+	case n > maxPoints:
+		return out, iam.Invalid("from", "must be at most %d %ss before the end of the period", maxPoints, out.Step)
 	}
 	out.Points = make([]api.ActivityPoint, n)
 	for i := range out.Points {

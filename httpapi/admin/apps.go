@@ -13,8 +13,8 @@ func (a *API) appRoutes() []engine.Route {
 	return []engine.Route{{
 		Method: "GET", Path: "/authenticator-apps", Handle: engine.Raw(a.exportApps), Permission: iam.ScopeAdminBackup,
 		Doc: engine.Doc{
-			Tag: "Import", Summary: "Export the secrets of all authenticator apps", ID: "exportApps", Success: "One authenticator app on " +
-				"each line, sorted by user ID.",
+			Tag: "Import", Summary: "Export the secrets of all authenticator apps", ID: "exportApps", Success: "One line for each " +
+				"authenticator app, sorted by user ID.",
 			Text: "The command `keystone export --authenticator-apps` uses this endpoint. The secrets are in plain text, so only the " +
 				"operator can read them, through the Unix socket of a node. " +
 				"The request is recorded in the audit log. If the export fails, the HTTP response ends without its final chunk.",
@@ -29,7 +29,8 @@ func (a *API) exportApps(x *engine.Exchange) error {
 		return err
 	}
 	if !x.Operator {
-		return iam.Errorf(iam.Forbidden, "Only the operator can export the secrets of authenticator apps. Run keystone export on a machine that runs a Keystone node.")
+		return iam.Errorf(iam.Forbidden, "The secrets of authenticator apps can't be exported with an access token. "+
+			"Run \"keystone export\" with --authenticator-apps on a machine that runs a Keystone node.")
 	}
 	if err := a.recordBackup(x, "factor.secrets_read"); err != nil {
 		return err

@@ -48,7 +48,7 @@ func (a *API) auditRoutes() []engine.Route {
 
 var auditSites = engine.Parameter{
 	Name: "sites", Schema: engine.Object{{"type", "boolean"}},
-	Text: "Only at a center: also export the events that sites have reported. These events come first, grouped by site, and have the " +
+	Text: "Also export the events that this cluster's sites have reported. These events come first, grouped by site, and have the " +
 		"field `site`. The parameters `after` and `view` don't apply to site events.",
 }
 

@@ -35,9 +35,9 @@ func (a *API) centerRoutes() []engine.Route {
 			Method: "POST", Path: "/center/feed", Handle: engine.Handle(a.importFeed), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, BodyLimit: engine.MaxImportBody, Revokes: true, Timeout: feedTimeout, AfterDeadline: true,
 			Doc: engine.Doc{
 				Tag: tag, Summary: "Import a feed file", ID: "importFeed", Success: "The feed is applied.", Fails: []iam.Code{iam.Conflict, iam.PreconditionFailed},
-				Text: "The file is refused if it is damaged, truncated, outdated, expired or meant for another site. " +
+				Text: "The file is refused if it is damaged, truncated, expired, older than the last imported feed or meant for another site. " +
 					"The file is also refused if its date is more than an hour ahead of this site's clock. A refused file changes nothing. " +
-					"To join a center with this call, you need all administrative rights. When the cluster joins a center, Keystone turns off user registration.",
+					"The first import makes this cluster a site of the center. That import needs all administrative rights, and turns off user registration.",
 			},
 		},
 		{
@@ -55,7 +55,7 @@ func (a *API) centerRoutes() []engine.Route {
 		},
 		{
 			Method: "DELETE", Path: "/users/{id}/block", Handle: engine.Handle(a.unblockUser), Action: access.UnblockUser, Revokes: true,
-			Doc: engine.Doc{Tag: tag, Summary: "Lift a block", ID: "unblockUser", Success: "The person is not blocked.", InPath: person, Fails: conflict},
+			Doc: engine.Doc{Tag: tag, Summary: "Lift a block", ID: "unblockUser", Success: "The block is lifted.", InPath: person, Fails: conflict},
 		},
 		{
 			Method: "POST", Path: "/users/{id}/setup-code", Handle: engine.Handle(a.createSetupCode), Action: access.CreateSetupCode, Created: true,

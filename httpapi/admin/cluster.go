@@ -24,9 +24,10 @@ func (a *API) clusterRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Revoke all tokens and sessions", ID: "raiseEpoch", Success: "All existing tokens, sessions and emailed links " +
 					"are revoked on all nodes, including the token in the request. " +
-					"The response describes the new epoch, which is the period that begins with this revocation.",
+					"The response describes the new epoch. Its number increases each time all tokens are revoked.",
 				Text: "Use this if you suspect a theft but don't know which tokens or keys were stolen. " +
-					"Keystone replaces the signing keys immediately, but does not replace the shared secret of HS256.",
+					"Keystone also replaces the signing keys immediately. If you sign tokens with HS256, that shared key is not replaced. " +
+					"Services that verify HS256 tokens themselves therefore accept the old tokens until they expire.",
 			},
 		},
 		{
@@ -50,7 +51,7 @@ func (a *API) clusterRoutes() []engine.Route {
 			Method: "POST", Path: "/cluster/nodes/{id}/demote", Handle: engine.Handle(a.demoteNode), Permission: iam.ScopeAdminCluster,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Demote a node", ID: "demoteNode", Success: "The node is a non-voter: it answers requests, but does not vote or lead until you promote it. The node still stores all of the cluster's secrets.", InPath: inPathNode, Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
-				Text: "The request is refused if this would leave the other nodes without a majority. It is also refused if the node to demote does not answer.",
+				Text: "The request is refused unless the node to demote and more than half of the other voters answer.",
 			},
 		},
 		{
@@ -62,11 +63,10 @@ func (a *API) clusterRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/cluster/finish-upgrade", Handle: engine.Handle(a.finishUpgrade), Permission: iam.ScopeAdminCluster,
 			Doc: engine.Doc{
-				Tag: "Cluster", Summary: "Finish an upgrade", ID: "finishUpgrade", Success: "The upgrade is finished: the cluster uses " +
-					"the newest command version (its rules for applying changes).", Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
-				Text: "Use this if you delayed the last step of an upgrade with `KEYSTONE_HOLD_COMMAND_VERSION`. The cluster switches to the newest command " +
-					"version (its rules for applying changes). After the switch, " +
-					"the previous release cannot open the data. The request is refused unless every node answers and runs the new release.",
+				Tag: "Cluster", Summary: "Finish an upgrade", ID: "finishUpgrade", Success: "The upgrade is finished.",
+				Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
+				Text: "Use this if you delayed the last step of an upgrade with `KEYSTONE_HOLD_COMMAND_VERSION`. You don't have to unset that variable first. " +
+					"After this call, the previous release cannot open the data. The request is refused unless every node answers and runs the new release.",
 			},
 		},
 	}

@@ -74,7 +74,7 @@ func inTurn[In, Out any](running chan struct{}, handle func(context.Context, *en
 func (a *API) previewAccess(ctx context.Context, x *engine.Exchange, r api.AccessPreviewRequest) (api.AccessLoss, error) {
 	changes := []string{iam.ScopeWriteUsers, iam.ScopeSupportUsers, iam.ScopeWriteClients, iam.ScopeWriteRoles, iam.ScopeWriteScopes, iam.ScopeAdminCluster}
 	if !slices.ContainsFunc(changes, x.Caller.Permissions().Grants) { // before the state is copied for a change that must be refused
-		return api.AccessLoss{}, iam.Errorf(iam.Forbidden, "A preview needs the same scopes as the change itself, but your token has only read scopes.")
+		return api.AccessLoss{}, iam.Errorf(iam.Forbidden, "Your token has no scope for making changes. To preview a change, use a token that is allowed to make it.")
 	}
 	return apply.Preview(ctx, a.Resources, a.Accounts, apply.Caller{Origin: x.Origin(), By: x.Caller.Permissions()}, r)
 }

@@ -15,7 +15,7 @@ import (
 // maxMadeListed bounds the credentials that one answer lists as made for others.
 const maxMadeListed = 1000
 
-const suspendedKeysWarning = "This list can include revoked keys. A restore brings back keys that were revoked after the backup was made. A recovery can also lose revocations. " +
+const suspendedKeysWarning = "This list may include keys that were revoked, because a restore or a recovery can lose recent revocations. " +
 	"If you resume a revoked key, the key works again. Resume only keys that you know are still needed."
 
 func (a *API) credentialRoutes() []engine.Route {

@@ -25,8 +25,9 @@ func (a *API) explainRoutes() []engine.Route {
 			Method: "GET", Path: "/clients/{id}/access", Handle: engine.Handle(a.accessReport), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
 				Tag: "Clients", Summary: "List who can use a client", ID: "accessReport", Success: "One page of people.", InPath: inPathClient,
-				Text: "A site is a cluster that gets its users from a main cluster (the center). At a site, the list leaves out blocked people, and uses the center's " +
-					"last update (feed) even if that update has expired. At a center, the last page also lists the people who got their access from a site's own administrators.",
+				Text: "If this cluster is a site (it gets its users from a main cluster), the list leaves out people who are blocked here. " +
+					"The list uses the site's current copy of the users, even if that copy has expired. " +
+					"If this cluster has sites, the last page also lists the people who were given access by a site's own administrators.",
 				Query: partQuery, Fails: []iam.Code{iam.ValidationError},
 			},
 		},

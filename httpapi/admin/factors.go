@@ -21,9 +21,10 @@ func (a *API) factorRoutes() []engine.Route {
 			Method: "DELETE", Path: "/users/{id}/factors", Handle: engine.Handle(a.resetUserFactors), Action: access.RemoveFactors, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Remove all second factors of a user", ID: "resetUserFactors", Success: "All second factors of the user are removed, and all sessions have ended.", InPath: "The user's id.",
-				Text: "Use this for a user who has lost their phone and their recovery codes. The user is notified by email. If the user " +
-					"has a password, Keystone also disconnects the user's accounts at identity providers. First make sure that the request " +
-					"really comes from that user.",
+				Text: "Use this for a user who has lost their phone and their recovery codes. First make sure that the request really comes from that user. " +
+					"Keystone also removes the user's SSH keys and disconnects their accounts at identity providers, because a thief could have added them. " +
+					"A user without a password stays connected to the providers that their account was created or imported with. " +
+					"The user is notified by email.",
 			},
 		},
 		{

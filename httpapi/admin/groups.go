@@ -219,7 +219,7 @@ func (a *API) changeGroupMembers(ctx context.Context, x *engine.Exchange, r api.
 	remove, badRemove := a.Accounts.People(ctx, "remove", r.Remove)
 	until, badUntil := membershipEnd("until", r.Until, x.Now)
 	if r.Until != nil && len(r.Add) == 0 {
-		badUntil = iam.Invalid("until", "applies only to the people listed in the field \"add\"")
+		badUntil = iam.Invalid("until", "can't be set unless the field \"add\" lists at least one person")
 	}
 	if err := cmp.Or(badAdd, badRemove, badUntil); err != nil {
 		return out, err

@@ -32,7 +32,8 @@ func (a *API) importFile(ctx context.Context, x *engine.Exchange, r api.ImportFi
 		return report, iam.Invalid(cmp.Or(wrong.Option, "content"), "%s", wrong.Error())
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
-		return report, iam.Unavailable(time.Second, "The import did not finish within the time limit of one request. Send the file again to continue, or import it with keystone import --from.")
+		return report, iam.Unavailable(time.Second, "The import did not finish within the time limit of one request. "+
+			"Send the file again to continue, or run: keystone import --from FILE")
 	}
 	return report, err
 }

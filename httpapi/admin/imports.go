@@ -20,10 +20,9 @@ func (a *API) importRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Import", Summary: "Import a batch of rows", ID: "importBatch", Success: "The result for each row. The rows and the " +
 					"import's position (cursor) are saved together, on a majority of the nodes.",
-				Text: "The field `after` must contain the import's current position (cursor). Otherwise the response is 409 and contains the cursor. Keystone overwrites " +
-					"a field only if the field has changed in the source since the last import. A batch can have at " +
-					"most 2000 rows, and " +
-					"at most 256 KiB in Keystone's internal encoding. A batch of up to 250 KiB of JSON is always small enough. Needs all " +
+				Text: "The field `after` must contain the import's current position (cursor). If it doesn't, the response is 409 with the correct cursor. " +
+					"Keystone overwrites a field only if the field has changed in the source since the last import. A batch can have at " +
+					"most 2000 rows. Keep it within 250 KiB of JSON, so that it fits the limit of 256 KiB in Keystone's internal encoding. Needs all " +
 					"administrative scopes. Only superusers and the operator can import superusers. A dry run checks this batch only, so it does " +
 					"not see rows that other batches would import.",
 				Fails: []iam.Code{iam.Conflict, iam.Forbidden},
@@ -34,7 +33,7 @@ func (a *API) importRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Import", Summary: "Preview or import a file", ID: "importFile", Success: "What the file contains, and what was imported or would be imported.",
 				Text: "Accepts CSV, LDIF, htpasswd, a Keycloak realm export or an Auth0 export, of at most 16 MiB and 100,000 rows. A file that cannot be read is refused before anything changes. " +
-					"A bad row is reported with its line, and the others are imported. After a timeout, send the same request again. The " +
+					"Invalid rows are reported with their line numbers, and valid rows are imported. After a timeout, send the same request again. The " +
 					"import then continues where it stopped. Needs all administrative scopes.",
 				Fails: []iam.Code{iam.Conflict, iam.Forbidden},
 				Bodies: []engine.Sample{{Name: "preview", Summary: "Preview a CSV file", Value: api.ImportFileRequest{
@@ -82,8 +81,8 @@ func (a *API) importStateRoutes() []engine.Route {
 			Method: "DELETE", Path: "/imports/{id}", Handle: engine.Handle(a.forgetImport), Permission: iam.ScopeAdminImport,
 			Doc: engine.Doc{
 				Tag: "Import", Summary: "Reset an import", ID: "forgetImport", Success: "The import's next run will start from the beginning. Rows that " +
-					"were already imported stay in Keystone. If you import them again, Keystone compares the new rows with the existing " +
-					"ones.", InPath: "The name of the import.", Fails: []iam.Code{iam.NotFound, iam.ValidationError},
+					"were already imported stay in Keystone. If you import them again, Keystone applies only what has changed in the " +
+					"source.", InPath: "The name of the import.", Fails: []iam.Code{iam.NotFound, iam.ValidationError},
 			},
 		},
 	}

@@ -18,7 +18,7 @@ func (a *API) listenerRoutes() []engine.Route {
 			Method: "POST", Path: "/listeners/replace-authority", Handle: engine.Handle(a.replaceAuthority), Permission: iam.ScopeAdminKeys,
 			Doc: engine.Doc{
 				Tag: "Keys", Summary: "Replace the certificate authority for LDAP and RADIUS", ID: "replaceAuthority", Success: "The LDAP and RADIUS addresses, and the new certificate authority.",
-				Text:  "Use this if the keys may have been stolen. Applications and devices can't connect until they have the new certificate.",
+				Text:  "Use this if the private keys may have been stolen. Applications and devices can't connect until they trust the new authority.",
 				Fails: []iam.Code{iam.Conflict},
 			},
 		},

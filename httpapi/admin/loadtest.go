@@ -13,9 +13,9 @@ func (a *API) loadTestRoutes() []engine.Route {
 		Method: "POST", Path: "/clients/{id}/load-test", Handle: engine.Handle(a.startLoadTest), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 		Doc: engine.Doc{
 			Tag: "Cluster", Summary: "Exempt a load test from the rate limits", ID: "startLoadTest", Success: "The pass.", InPath: inPathClient,
-			Text: "The command `keystone bench --exempt` uses this endpoint. The `client_id` must begin with `bench-`. " +
-				"The response contains a pass. Send the pass in the header `Keystone-Load-Test` to exempt a request from the rate limits. " +
-				"Other users and clients can also use the pass if their names begin with that `client_id` and a hyphen. " +
+			Text: "Returns a pass. Send the pass in the header `Keystone-Load-Test` to exempt a request from the rate limits. " +
+				"The `client_id` must begin with `bench-`. A pass for the client `bench-1` works for that client, and for users and clients " +
+				"whose names begin with `bench-1-`. The command `keystone bench --exempt` uses this endpoint. " +
 				"Limits on password guessing, registration and messages still apply. The pass ends early if the client is deleted or disabled. The request is recorded in the audit log.",
 			Fails:  []iam.Code{iam.Forbidden},
 			Bodies: []engine.Sample{{Name: "hour", Summary: "For an hour", Value: api.LoadTestRequest{Seconds: 3600}}},

@@ -25,7 +25,7 @@ func (a *API) proxyRoutes() []engine.Route {
 				{Name: "client", Text: "The `client_id` of a website to protect. Can be repeated.", Schema: isText},
 				{Name: "upstream", Text: "The address to which the proxy forwards requests. Write `URL` for all websites, or `WEBSITE=URL` for one website. `WEBSITE` is a " +
 					"`client_id`, a host, or a host and path. Can be repeated. Default: `http://127.0.0.1:3001`.", Schema: isText},
-				{Name: "websites_only", Text: "Leave out Keystone's own host.", Schema: engine.Object{{"type", "boolean"}}},
+				{Name: "websites_only", Text: "Configure only the websites. Use this if another file or proxy already serves Keystone itself.", Schema: engine.Object{{"type", "boolean"}}},
 				{Name: "node", Text: "The address of a node. Can be repeated. Default: the addresses that the nodes announce. To use the " +
 					"default, you need `read:cluster`.", Schema: isText},
 				{Name: "behind", Text: "The address or network of a tunnel or CDN in front of the proxy. Can be repeated.", Schema: isText},
@@ -69,7 +69,7 @@ func (a *API) proxyConfig(ctx context.Context, x *engine.Exchange, _ engine.Noth
 func announcedAddresses(c api.Cluster) (all []string, err error) {
 	for _, n := range c.Nodes {
 		if n.HTTP == "" {
-			return nil, iam.Invalid("node", "must list the addresses of all nodes. The node %s does not answer, so Keystone can't look up its address", n.Name)
+			return nil, iam.Invalid("node", "must list the addresses of all nodes. Keystone can't look them up, because node %q does not answer", n.Name)
 		}
 		all = append(all, n.HTTP)
 	}

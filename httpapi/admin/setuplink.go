@@ -32,7 +32,7 @@ func (a *API) setupLinkRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/unsent-emails", Handle: engine.Handle(a.unsentEmails), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
-				Tag: "Users", Summary: "List users whose email has not been sent", ID: "listUnsentEmails", Success: "The emails that have not reached the mail server.",
+				Tag: "Users", Summary: "List unsent emails to users", ID: "listUnsentEmails", Success: "The emails that have not reached the mail server.",
 				Text: "The list includes an email only if its link or code is still valid. Keystone does not resend a failed email, so create a new link instead.",
 			},
 		},

@@ -19,18 +19,18 @@ func (a *API) extensionRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Create an extension code", ID: "createExtensionCode", InPath: siteRef, Fails: conflict,
 				Success: "The extension code. The response also lists the revocations that the site has not confirmed yet.",
-				Text: "The code works only once. It delays the expiry of the site's current feed (its copy of the center's users and " +
-					"applications). This call also needs `read:users`.",
+				Text: "The code lets a site keep using its current copy of the center's users and applications for longer. " +
+					"The code works only once. This call also needs `read:users`.",
 			},
 		},
 		{
 			Method: "POST", Path: "/center/extension", Handle: engine.Handle(a.extendFeed), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true, AfterDeadline: true,
-			Doc: engine.Doc{Tag: "Center", Summary: "Use a code to delay the expiry of this site's data (feed)", ID: "extendFeed", Success: "The status, with the new deadline.", Fails: conflict},
+			Doc: engine.Doc{Tag: "Center", Summary: "Use an extension code to delay the expiry of this site's feed", ID: "extendFeed", Success: "The status, with the new deadline.", Fails: conflict},
 		},
 		{
 			Method: "POST", Path: "/center/emergency-extension", Handle: engine.Handle(a.extendFeedInEmergency), Permission: iam.ScopeAdminCluster, Revokes: true, AfterDeadline: true,
 			Doc: engine.Doc{
-				Tag: "Center", Summary: "Request or confirm an emergency extension", ID: "extendFeedInEmergency", Fails: conflict,
+				Tag: "Center", Summary: "Request or confirm an emergency extension of this site's feed", ID: "extendFeedInEmergency", Fails: conflict,
 				Success: "The site's status. After the second administrator has confirmed the extension, the status shows the new deadline.",
 				Text: "This call works only after the site's feed (its copy of the center's data) has expired. Two people with the role `admin` must each call this endpoint, " +
 					"within one hour of each other.",

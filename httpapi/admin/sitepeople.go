@@ -44,17 +44,17 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/site-review/lift", Handle: engine.Handle(a.endSiteReview), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "Unblock people who are blocked at sites because of a restore of the center", ID: "endSiteReview", Success: "The people who are blocked at sites. Each site lifts the requested blocks when it imports its next update (feed) from the center.", Fails: conflict,
+				Tag: sitesTag, Summary: "Unblock people who are blocked at sites because of a restore of the center", ID: "endSiteReview", Success: "The blocks that sites last reported. The people you unblocked have `lifted` set, and stay blocked at each site until it imports its next feed.", Fails: conflict,
 				Text: "This does not lift blocks that were set by a site's own administrators. " + allRights,
 			},
 		},
 		{
 			Method: "GET", Path: "/sites/{id}/holdings", Handle: engine.Handle(a.siteHoldings), Permission: iam.ScopeReadClients,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "List the client keys and addresses of a site", ID: "siteHoldings", Success: "The clients, each with the keys and addresses that retiring the site would remove.", InPath: siteRef},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Preview what retiring a site would remove from its clients", ID: "siteHoldings", Success: "The site's clients, each with the URIs that it would lose, and whether it would lose its keys.", InPath: siteRef},
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/last-feed", Handle: engine.Handle(a.createLastFeed), Permission: iam.ScopeAdminCluster, Timeout: feedTimeout,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Create a final update (feed) that removes the center's data from a retired site", ID: "createLastFeed", Success: "The feed, which has no users and no applications.", InPath: siteRef, Fails: conflict},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Create a feed that erases the center's data from a retired site", ID: "createLastFeed", Success: "The feed, which has no users and no applications.", InPath: siteRef, Fails: conflict},
 		},
 	}
 }

@@ -38,14 +38,14 @@ func (a *API) sshRoutes() []engine.Route {
 			Method: "GET", Path: "/ssh-authority", Handle: engine.Handle(a.sshAuthority), Permission: iam.ScopeReadClients,
 			Doc: engine.Doc{
 				Tag: "SSH", Summary: "Get the SSH authority", ID: "readSSHAuthority", Success: "Its public key.",
-				Text: "A cluster without Linux hosts has no SSH certificate authority.", Fails: []iam.Code{iam.NotFound},
+				Text: "The response is 404 if the cluster has no Linux hosts, because it then has no SSH certificate authority.", Fails: []iam.Code{iam.NotFound},
 			},
 		},
 		{
 			Method: "POST", Path: "/ssh-authority/replace", Handle: engine.Handle(a.replaceSSHAuthority), Permission: iam.ScopeAdminKeys, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "SSH", Summary: "Replace the SSH authority", ID: "replaceSSHAuthority", Success: "The new authority.",
-				Text: "Use this if the key may have been stolen. All SSH certificates are revoked. Hosts accept new certificates only " +
+				Text: "Use this if the authority's private key may have been stolen. All SSH certificates are revoked. Hosts accept new certificates only " +
 					"after they get the new public key.",
 				Fails: []iam.Code{iam.Conflict},
 			},
