@@ -86,7 +86,8 @@ func (r *row) setStatus(field, value string, ifYes accountStatus) {
 // lockOut carries over a lockout after failed sign-ins. Most sources don't export when it ends, and it then lasts a day.
 func (r *row) lockOut(until time.Time) {
 	if r.user.LockedUntil.IsZero() {
-		r.note("locked_until", "was set, because the account is locked after failed sign-ins. The lock ends at the time in the file, or otherwise after one day. To end the lock earlier, run keystone user unlock")
+		r.note("locked_until", "was set, because the account is locked after failed sign-ins. The lock ends at the time in the file, "+
+			"or after one day if the file has no time. To end it earlier, run keystone user unlock USER")
 	}
 	r.user.LockedUntil = cmp.Or(until, time.Now().Add(24*time.Hour).Truncate(time.Minute))
 }
@@ -205,7 +206,7 @@ func errUnknownStatus(r *row) error {
 func checkChosenStatus(format string, chosen map[string]string) error {
 	for _, field := range chosen {
 		if !slices.Contains(statusFields, field) {
-			return &Error{Option: "columns", Reason: fmt.Sprintf("the fields of the format %s have fixed meanings. You have only two choices for a field: ignore it, or map it to one of %s",
+			return &Error{Option: "columns", Reason: fmt.Sprintf("in the %s format, you can only ignore a field or map it to one of %s",
 				format, strings.Join(statusFields[:len(statusFields)-1], ", "))}
 		}
 	}

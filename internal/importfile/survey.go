@@ -39,7 +39,7 @@ type catalog struct {
 func (c *catalog) add(r *row) (first *row) {
 	if first = c.byName[iam.Fold(r.name)]; first != nil {
 		if first.name != r.name && len(first.notes) == 0 {
-			first.note("name", fmt.Sprintf("is also spelled %s in line %d. Both spellings are imported as the same %s", printable(r.name), r.line, r.kind))
+			first.note("name", fmt.Sprintf("is also spelled %q in line %d. Both spellings are imported as the same %s", printable(r.name), r.line, r.kind))
 		}
 		return first
 	}
@@ -54,7 +54,8 @@ func (f *File) takeSurvey() error {
 	f.told, f.roles.byFileName = map[string]bool{}, map[string]*row{}
 	err := f.parse(f.text(), func(r *row) error {
 		if first := f.groups.byName[iam.Fold(r.name)]; r.kind == kindGroup && first != nil && first.name != r.name {
-			return &Error{Line: r.line, Reason: "two groups differ only in letter case, and would become one: rename one of them"}
+			return &Error{Line: r.line, Reason: fmt.Sprintf("the groups %q and %q differ only in letter case, and would become one: rename one of them",
+				printable(first.name), printable(r.name))}
 		}
 		if r.unknownStatus != "" && !f.o.IgnoreUnknownStatus {
 			return errUnknownStatus(r)
@@ -73,7 +74,7 @@ func (f *File) takeSurvey() error {
 		}
 		switch {
 		case f.o.MaxRows > 0 && f.rows > f.o.MaxRows:
-			return &Error{Reason: fmt.Sprintf("the file has more than %d rows: import it with keystone import --from", f.o.MaxRows)}
+			return &Error{Reason: fmt.Sprintf("the file has more than %d rows: import it with keystone import --from FILE", f.o.MaxRows)}
 		case max(len(f.roles.rows), len(f.groups.rows)) > maxNamed:
 			return errTooManyNamed(r.line)
 		}
@@ -146,7 +147,7 @@ func (f *File) role(r *row) *row {
 	written := strings.ReplaceAll(r.name, clientRoleMark, ":")
 	if first := f.roles.byFileName[key]; first != nil {
 		if first.was != written && len(first.notes) == 0 {
-			first.note("name", fmt.Sprintf("is also spelled %s in line %d. Both spellings are imported as the same role", printable(written), r.line))
+			first.note("name", fmt.Sprintf("is also spelled %q in line %d. Both spellings are imported as the same role", printable(written), r.line))
 		}
 		return first
 	}
@@ -191,7 +192,7 @@ func (c *catalog) parentsFirst() {
 		r.groups = slices.DeleteFunc(r.groups, func(name string) bool {
 			parent := c.byName[iam.Fold(name)]
 			if place(parent); state[parent] == entered {
-				r.note("parents", "one parent was left out, because the group would otherwise contain itself")
+				r.note("parents", fmt.Sprintf("the parent %q was left out, because the group would otherwise contain itself", printable(name)))
 			}
 			return state[parent] == entered
 		})

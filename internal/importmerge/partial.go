@@ -79,7 +79,7 @@ func (p *partialBatch) hasRole(theirs api.ImportRole) bool {
 		p.unchanged++
 	}
 	if found && here.Name != theirs.Name {
-		p.notes = append(p.notes, api.ImportNote{Kind: "role", ID: theirs.ID, Outcome: api.ImportKept, Field: "name", Reason: "is treated as the existing role " + here.Name})
+		p.notes = append(p.notes, api.ImportNote{Kind: "role", ID: theirs.ID, Outcome: api.ImportKept, Field: "name", Reason: "is treated as the existing role \"" + here.Name + "\""})
 	}
 	return found
 }

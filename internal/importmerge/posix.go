@@ -50,12 +50,13 @@ func (s Service) postponePosix(in *importIn) error {
 			if !choice.IsZero() {
 				*choice = iam.PosixChoice{}
 				in.tidied(kind, id, []iam.FieldError{{
-					Field: iam.PosixNumberField(kind == iam.ImportGroup), Message: "was left out, because the cluster's upgrade is not finished (command version 5 is needed): import again after the upgrade",
+					Field:   iam.PosixNumberField(kind == iam.ImportGroup),
+					Message: "was not imported, because the cluster's upgrade is not finished. Finish the upgrade, then import again",
 				}})
 			}
 		}
 		for _, f := range in.batch.FormerPosix {
-			in.refuse(iam.ImportFormerPosix.String(), f.Owner.String(), "id", "can't be imported until the cluster's upgrade is finished (command version 5 is needed): import again after the upgrade")
+			in.refuse(iam.ImportFormerPosix.String(), f.Owner.String(), "id", "can't be imported until the cluster's upgrade is finished. Finish the upgrade, then import again")
 		}
 		in.batch.Refused, in.batch.FormerPosix = in.batch.Refused+len(in.batch.FormerPosix), nil
 		for i := range in.batch.Users {

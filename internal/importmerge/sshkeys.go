@@ -46,7 +46,7 @@ func (s Service) postponeSSHKeys(in *importIn) error {
 			if u := &in.batch.Users[i]; len(u.SSHKeys) > 0 && r.ActiveCommands() < 5 {
 				u.SSHKeys = nil
 				in.tidied(iam.ImportUser, u.User.ID, []iam.FieldError{{
-					Field: fieldSSHKeys, Message: "were left out, because the cluster's upgrade is not finished (command version 5 is needed): import again after the upgrade",
+					Field: fieldSSHKeys, Message: "were not imported, because the cluster's upgrade is not finished. Finish the upgrade, then import again",
 				}})
 			}
 		}

@@ -28,12 +28,12 @@ var hostFiles = []struct{ path, mode, template, purpose string }{
 	{"/etc/sssd/sssd.conf", "0600", "sssd.conf", "Users, groups, passwords and SSH keys come from Keystone."},
 	{"/etc/ssh/sshd_config.d/10-keystone.conf", "0644", "sshd.conf", "sshd asks the script below about keys and certificates."},
 	{"/usr/libexec/keystone-host/authorized-keys", "0755", "authorized-keys.sh", "Accepts SSH keys and certificates from Keystone, but never for the host's local accounts."},
-	{"/usr/share/pam-configs/keystone-host", "0644", "pam-config", "Protects local accounts, and creates home folders (Debian and Ubuntu)."},
+	{"/usr/share/pam-configs/keystone-host", "0644", "pam-config", "Keeps Keystone passwords from opening local accounts, and creates home folders (Debian and Ubuntu)."},
 	{"/etc/sudoers.d/keystone", "0440", "sudoers", "The members of the client's sudo group may use sudo."},
 	{"/etc/keystone-host/ca.pem", "0644", "@CA_CERTIFICATE@", "The certificate authority of the LDAP servers."},
 	{"/etc/keystone-host/ssh-authority.pub", "0644", "@SSH_AUTHORITY@", "The authority that signs people's SSH certificates."},
 	{"/etc/keystone-host/urls", "0644", "@HTTP_URLS@", "Where the host downloads the list of revoked certificates."},
-	{"/usr/libexec/keystone-host/refresh", "0755", "refresh.sh", "Downloads the revocation list, and hides users and groups that match local ones."},
+	{"/usr/libexec/keystone-host/refresh", "0755", "refresh.sh", "Downloads the list of revoked certificates, and hides Keystone's users and groups that clash with local ones."},
 	{"/etc/systemd/system/keystone-host-refresh.service", "0644", "refresh.service", "Runs that script."},
 	{"/etc/systemd/system/keystone-host-refresh.timer", "0644", "refresh.timer", "Starts the download of the revocation list every minute."},
 }
@@ -50,7 +50,7 @@ func For(clientID string, c Cluster) api.LinuxSettings {
 	}
 	trust := "ldap_tls_cacert = /etc/keystone-host/ca.pem"
 	if c.CACertificate == "" {
-		trust = "# The host's own list of certificate authorities applies."
+		trust = "# SSSD uses the certificate authorities that this host already trusts."
 	}
 	uris := strings.Join(s.LDAPURLs, ", ")
 	if uris == "" { // an empty value would make SSSD look for servers in DNS
@@ -107,9 +107,9 @@ func warnings(c Cluster) []string {
 	for _, n := range c.Nodes {
 		switch {
 		case n.State != "alive":
-			all = append(all, fmt.Sprintf("The node %s does not answer, so these settings don't list it. Get the settings again when the node is back.", n.Name))
+			all = append(all, fmt.Sprintf("The node %q does not answer, so these settings don't list it. Get the settings again when the node is back.", n.Name))
 		case len(n.LDAPURLs) == 0:
-			all = append(all, fmt.Sprintf("The node %s does not listen for LDAP. Set KEYSTONE_LDAPS=:636 on it, restart it, and get these settings again.", n.Name))
+			all = append(all, fmt.Sprintf("The node %q does not listen for LDAP. Set KEYSTONE_LDAPS=:636 on it, restart it, and get these settings again.", n.Name))
 		}
 	}
 	return all

@@ -27,7 +27,7 @@ func CheckNewEmail(email string) error {
 	}
 	user, domain, _ := strings.Cut(email, "@")
 	if slices.ContainsFunc(append(strings.Split(domain, "."), user), mixesScripts) {
-		return iam.Invalid("email", "must not mix letters of different scripts").Breaks(iam.RuleEmail)
+		return iam.Invalid("email", "must not mix letters of different alphabets, such as Latin and Cyrillic").Breaks(iam.RuleEmail)
 	}
 	return nil
 }

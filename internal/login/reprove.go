@@ -17,7 +17,7 @@ func (s *Service) ConfirmPassword(ctx context.Context, o fsm.Origin, id iam.ID, 
 	}
 	if directory := s.PasswordAt(user); directory != "" {
 		refusal := iam.Invalid("current_password", "cannot be checked here, because your password is managed by %s. "+
-			"To change your password, use that directory. To change anything else, first sign in to Keystone again", directory)
+			"Change your password there. For any other change to your account, sign in to Keystone again and then retry", directory)
 		refusal.Code = iam.InvalidRequest
 		return user, refusal
 	}

@@ -30,7 +30,7 @@ func (s *Service) SendCode(ctx context.Context, o fsm.Origin, user iam.User, met
 	}
 	i := slices.IndexFunc(all, func(f iam.Factor) bool { return f.Kind.SentCode() != 0 && methodNames[f.Kind] == method })
 	if i < 0 {
-		return SentCode{}, iam.Invalid("method", "must be \"email\" or \"sms\", and must be listed as a method in the second_factor_required error")
+		return SentCode{}, iam.Invalid("method", "must be \"email\" or \"sms\", whichever the user has set up. The second_factor_required error lists the user's methods")
 	}
 	return s.SendCodeTo(ctx, o, user, all[i])
 }

@@ -62,8 +62,8 @@ func (s *Service) testAccount(r *store.Reader, p iam.Provider, person federation
 	case p.Disabled:
 		return "", errors.New("the provider is disabled")
 	case !local.ID.IsZero() && local.ID != user.ID:
-		return "", fmt.Errorf("the Keystone account %s has the same name or email address as this directory entry, but is not linked to the entry. "+
-			"Rename the account, or hand it over to this directory with keystone user update --owner", local.Username)
+		return "", fmt.Errorf("the Keystone account %q has the same name or email address as this directory entry, but is not linked to the entry. "+
+			"Rename the account, or let this directory check its password with keystone user update %s --owner ldap:%s", local.Username, local.Username, p.Name)
 	case !linked && !p.SignUp:
 		return "", errors.New("the person has no account and gets none, because sign-up is off")
 	case !linked:

@@ -41,7 +41,7 @@ func CheckNewUsername(name string) error {
 		return refuse("must be letters, digits, dots, underscores, hyphens or apostrophes, without spaces")
 	}
 	if mixesScripts(name) {
-		return refuse("must not mix letters of different scripts")
+		return refuse("must not mix letters of different alphabets, such as Latin and Cyrillic")
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ var (
 	callersDesc      = prometheus.NewDesc("keystone_callers", "Services that currently have this node's permission (a cache lease) to cache introspection answers.", nil, nil)
 	callerLateDesc   = prometheus.NewDesc("keystone_caller_late_acks_total", "Revocation notices that were acknowledged late (after more than 100 ms) or never. Keystone sends these notices to services that cache introspection answers.", nil, nil)
 	callerPausesDesc = prometheus.NewDesc("keystone_caller_pauses_total", "How often Keystone stopped a service from caching introspection answers. "+
-		"Keystone does this for one minute after the service has been late in acknowledging three revocation notices.", nil, nil)
+		"A service is stopped for one minute after it acknowledges three revocation notices late.", nil, nil)
 	slowCallerDesc = prometheus.NewDesc("keystone_slow_caller_late_acks", "Revocation notices that a service acknowledged late. "+
 		"Lists the 20 slowest of the services that were late in the last ten minutes.",
 		[]string{"client_id", "caller"}, nil)

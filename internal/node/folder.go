@@ -57,7 +57,7 @@ func openFolder(path string) (*folder, error) {
 		return nil, unreadable(err)
 	}
 	if i := slices.IndexFunc(entries, foreign); i >= 0 && !IsUsed(path) {
-		return nil, fmt.Errorf("the folder %s is not a Keystone data folder, because it contains %s: choose an empty folder, or one that Keystone created", path, entries[i].Name())
+		return nil, fmt.Errorf("the folder %s is not a Keystone data folder, because it contains %q: choose an empty folder, or one that Keystone created", path, entries[i].Name())
 	}
 	used := IsUsed(path)
 	lock, err := Lock(filepath.Join(path, lockName))
@@ -117,7 +117,8 @@ func (f *folder) closeToOthers() {
 	}
 	err = os.Chmod(f.path, 0o700) //nolint:gosec // a folder needs the right to enter it
 	if err != nil && info.Mode().Perm()&0o007 != 0 {
-		f.warnings = append(f.warnings, fmt.Sprintf("the data folder belongs to another user. Its mode is %04o, so every user of this machine can enter the folder. The files in the folder are private, but you should run chmod o-rwx on the folder", info.Mode().Perm()))
+		f.warnings = append(f.warnings, fmt.Sprintf("every user of this machine can enter the data folder (mode %04o), although its files are private. "+
+			"Keystone can't change the mode, because the folder belongs to another user. As that user, run chmod o-rwx %s", info.Mode().Perm(), f.path))
 	}
 }
 

@@ -89,7 +89,7 @@ func startHealing(ctx context.Context, c Config, damage error) (*Node, error) {
 
 var remedyText = map[cluster.Remedy]string{
 	cluster.Rejoin:       "The node will copy the data from the other nodes as soon as those nodes have a leader",
-	cluster.RebuildState: "The node will rebuild the data from its log. If the log lacks entries, another node will help",
+	cluster.RebuildState: "The node will rebuild the data from its log. If log entries are missing, it will get the missing data from another node",
 	cluster.NewLog:       "The node will continue with its state file, which contains every change",
 }
 
@@ -100,7 +100,7 @@ func recoveryAdvice(c Config) string {
 	if found.LastIndex > 0 && len(found.Missing) == 0 {
 		return fmt.Sprintf("check the disk, then run %s, which keeps every change up to log entry %d", recoverCommand, found.LastIndex)
 	}
-	file, note := "BACKUP", " (no scheduled backup was found)"
+	file, note := "BACKUP", ". Replace BACKUP with the path of your backup file, because Keystone found no scheduled backup to suggest"
 	if latest, ok := backup.Latest(c.Backup.Folder, found.ClusterID); ok {
 		file, note = filepath.Join(c.Backup.Folder, latest.Name), ""
 	}

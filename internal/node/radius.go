@@ -88,7 +88,8 @@ func (n *Node) disconnectHere(ctx context.Context, r disconnectRequest) (left []
 		left = append(left, api.UnconfirmedDevice{ClientID: u.ClientID, Address: u.Device.String(), Station: u.Station, Reason: u.Reason})
 	}
 	if more := len(all) - len(left); more > 0 {
-		left = append(left, api.UnconfirmedDevice{Reason: fmt.Sprintf("This list is incomplete. Connections on node %s that are also not confirmed as disconnected: %d.", n.config.Name, more)})
+		reason := fmt.Sprintf("This list has no room for %d more of the unconfirmed disconnects from the node %q.", more, n.config.Name)
+		left = append(left, api.UnconfirmedDevice{Reason: reason})
 	}
 	return left, nil
 }
@@ -103,7 +104,7 @@ func (n *Node) disconnectDevices(ctx context.Context, user iam.ID, clientID stri
 	defer cancel()
 	left, silent := askAllNodes(ctx, n, disconnectPath, disconnectRequest{user, clientID, index}, n.disconnectHere)
 	if silent > 0 {
-		left = append(left, api.UnconfirmedDevice{Reason: fmt.Sprintf("Keystone could not ask %d of the nodes to disconnect their devices.", silent)})
+		left = append(left, api.UnconfirmedDevice{Reason: fmt.Sprintf("%d of Keystone's nodes did not answer, so more devices may still be connected.", silent)})
 	}
 	return left
 }

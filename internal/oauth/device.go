@@ -175,7 +175,7 @@ func (s *Service) approvedDevice(ctx context.Context, code Code) (iam.DeviceRequ
 // pending tells a device to go on polling, and one that polls too often to wait longer (RFC 8628 §3.5).
 func (s *Service) pending(device iam.ID) error {
 	if s.Limiter != nil && !s.Limiter.Admit("device "+device.String(), pollLimit).Allowed {
-		return iam.Errorf(iam.SlowDown, "The device sends requests too often: wait five more seconds between requests.")
+		return iam.Errorf(iam.SlowDown, "The device sends requests too often: increase the polling interval by five seconds.")
 	}
 	return iam.Errorf(iam.AuthorizationPending, "Nobody has approved the device yet: ask again in five seconds.")
 }

@@ -60,7 +60,7 @@ func (s *Service) source(ctx context.Context, r request) (*token.Claims, error) 
 	case claims.Type != token.TypeAccess || !claims.Proven || claims.SessionID.IsZero():
 		return nil, iam.Errorf(iam.InvalidRequest, "The subject_token must belong to a user. To get a token for itself, a service uses client_credentials.")
 	case len(claims.Sources) >= maxExchanges:
-		return nil, iam.Errorf(iam.InvalidRequest, "The subject_token was exchanged too many times in a row.")
+		return nil, iam.Errorf(iam.InvalidRequest, "The subject_token is the result of %d exchanges in a row, and can't be exchanged again.", maxExchanges)
 	}
 	return claims, nil
 }

@@ -98,7 +98,8 @@ func (s *Service) verdictOnFlaw(flaw token.Flaw, claims map[string]any) tokenVer
 	expires, _ := claims["exp"].(float64)
 	settings := s.View.Settings()
 	if epoch, _ := claims["epoch"].(float64); flaw == token.UnknownKey && settings.IsOwnAudience(issuer) && epoch < float64(s.View.Epoch().Number) {
-		return tokenVerdict{string(view.StageEpoch), "An administrator or a restore from a backup revoked all tokens and replaced the signing keys. This token's claims show that it was issued before that revocation.", remedyReplace}
+		return tokenVerdict{string(view.StageEpoch), "According to its claims, the token was issued before an administrator or a restore from a backup " +
+			"revoked all tokens and replaced the signing keys.", remedyReplace}
 	}
 	words := map[token.Flaw][2]string{
 		token.Malformed:      {"This is neither a JWT nor an API key.", "Check that you copied the whole token. A JWT has three parts with dots between them, and is at most 8 KiB long."},
@@ -165,8 +166,8 @@ func verdictOnIssuingClient(m access.Moment, c *token.Claims) tokenVerdict {
 		return tokenVerdict{string(decision), decision.Reason(&client), "Import a newer feed (the copy of the main cluster's data) at this site."}
 	}
 	return tokenVerdict{
-		string(view.StageClient), "Keystone revoked the tokens of the client " + c.ClientID + ", or of a client from which this token came by token exchange. " +
-			"Keystone does this when a client is disabled, or loses a scope, an audience or a grant type.", remedyReplace,
+		string(view.StageClient), "The token was revoked, because the client " + c.ClientID + " was disabled or lost a scope, an audience or a grant type. " +
+			"If the token came from a token exchange, the cause may be the original token's client instead.", remedyReplace,
 	}
 }
 
@@ -220,7 +221,7 @@ func verdictOnRules(m access.Moment, c *token.Claims, reader *iam.Client) tokenV
 	limited := "The client " + reader.ClientID + " is limited to certain roles or groups, or requires a second factor. It therefore accepts no "
 	switch {
 	case c.Type == token.TypeService:
-		return tokenVerdict{"service_not_allowed", limited + "tokens of other services.", "Introspect the token with a client that requires no role, group or second factor."}
+		return tokenVerdict{"service_not_allowed", limited + "service tokens from other clients.", "Introspect the token with a client that requires no role, group or second factor."}
 	case c.APIKey && c.ClientID != "":
 		return tokenVerdict{"other_application", limited + "API key that was created for " + c.ClientID + ".", "Create an API key for " + reader.ClientID + "."}
 	}
@@ -248,7 +249,7 @@ func tokenNotes(f view.Finding, reader *iam.Client) []string {
 	lost := iam.Without(f.Issued.Scope, f.Worth.Scope)
 	note(len(f.Worth.Scope) == 0, "The token has no scopes. Any endpoint that requires a scope answers 403.")
 	note(len(lost) > 0, "The token was issued with scopes that its owner no longer has: "+strings.Join(lost, " ")+".")
-	note(f.Worth.KeyThumbprint != "", "The token is bound to a key. The token must be sent as Authorization: DPoP, with a proof.")
+	note(f.Worth.KeyThumbprint != "", "The token is bound to a DPoP key. Send it with the header \"Authorization: DPoP\" and a DPoP proof.")
 	note(f.Worth.CertThumbprint != "", "The token is bound to a TLS client certificate, and works only on connections with that certificate.")
 	note(f.Worth.APIKey, "This is an API key. It works with introspection, but has no signature that a service could verify.")
 	return notes

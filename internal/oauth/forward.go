@@ -17,7 +17,7 @@ func (s *Service) AdmitForwarded(c *token.Claims, app *iam.Client) (mapped map[s
 	case !app.Active:
 		return nil, iam.Errorf(iam.Forbidden, "The application is disabled.").Because(iam.CauseClientDisabled)
 	case c.Type == token.TypeService && !own && (app.Restricted() || app.SecondFactor):
-		return nil, iam.Errorf(iam.Forbidden, "The application allows only certain roles or groups, so it accepts no tokens of other services.")
+		return nil, iam.Errorf(iam.Forbidden, "The application accepts no service tokens from other clients, because it requires a role, group or second factor.")
 	case c.APIKey && c.Type == token.TypeAccess && c.ClientID != "" && !own:
 		return nil, iam.Errorf(iam.Forbidden, "The API key is for another application.")
 	case c.Type == token.TypeService, !app.HasAccessRules(), own && len(app.Claims) == 0:

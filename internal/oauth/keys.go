@@ -74,7 +74,7 @@ func (s *Service) nextKey(keys []iam.Key, alone bool) (iam.Key, error) {
 		// Every key is kept until what it signed has expired, so they must not be made faster than they sign.
 		keys = token.Usual(keys)
 		if waits(keys, now) {
-			return iam.Key{}, iam.Errorf(iam.Conflict, "A new key is already published, and Keystone will soon start to sign with it.")
+			return iam.Key{}, iam.Errorf(iam.Conflict, "A key rotation is already under way. The new key is published, and Keystone will soon start to sign with it.")
 		}
 		signFrom = token.PlanRotation(keys, now, time.Duration(settings.KeyPublishSeconds)*time.Second)
 	}
