@@ -87,7 +87,7 @@ func roleCreateCommand() *cobra.Command {
 		if err != nil {
 			return fmt.Errorf("the role was not created: %w", err)
 		}
-		if cli.Summarize(cmd, "Created the role %s, with the ID %s.", r.Name, r.ID) {
+		if cli.Summarize(cmd, "Created the role %q, with the ID %s.", r.Name, r.ID) {
 			return nil
 		}
 		return printRole(cmd, r)

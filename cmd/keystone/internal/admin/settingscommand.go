@@ -30,8 +30,8 @@ as addresses and files, stay in each node's configuration. To see those settings
 func settingsShowCommand() *cobra.Command {
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{
 		Use: "show [NAME...]", Short: "Show the settings of the cluster",
-		Long: `Shows the settings that all nodes share. The command connects to one node, whose own configuration may contain different
-values. The column THIS NODE shows those values. The node ignores them and uses the shared values.`,
+		Long: `Shows the settings that all nodes share. If the node that you connect to has a different value in its own configuration,
+the column THIS NODE shows that value. The node ignores its own value and uses the shared one.`,
 		Example: `  keystone settings show
   keystone settings show JWT_ISSUER`,
 		Args: cobra.ArbitraryArgs,
@@ -194,7 +194,10 @@ func describeSettings(before, after api.ClusterSettings, names []string) string 
 		was, is := shown(valueOf(before, name)), shown(valueOf(after, name))
 		lines[i] = fmt.Sprintf("Changed %s from %s to %s.", name, was, is)
 		if was == is {
-			lines[i] = fmt.Sprintf("Saved %s. The setting is unchanged (%s).", name, is)
+			lines[i] = fmt.Sprintf("%s was already set to %s.", name, is)
+			if valueOf(after, name) == "" {
+				lines[i] = name + " was already empty."
+			}
 		}
 	}
 	return strings.Join(lines, "\n")

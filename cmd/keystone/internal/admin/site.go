@@ -148,7 +148,7 @@ func (s siteCall) wrongCluster(at siteRole) error {
 	case s.role == roleRequested:
 		return errors.New("this cluster has not joined a center (your main cluster) yet. At the center, run \"keystone site add\" with this cluster's request file. That command writes a feed file. Then run \"keystone site join\" here with the feed file")
 	case at&roleCenter != 0:
-		return errors.New("this cluster is neither a site nor a center: see keystone site --help")
+		return errors.New("this cluster is neither a site nor a center (a main cluster that has sites). To learn how to set up a site, run keystone site --help")
 	}
 	return errors.New("this cluster is not a site: to enroll it as a site, first run keystone site request")
 }

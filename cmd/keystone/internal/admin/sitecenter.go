@@ -109,7 +109,7 @@ func (s siteCall) printSite(site api.Site) error {
 		{"deadline", shownTime(site.Deadline)},
 		{"pending revocations", site.PendingRevocations},
 		{"last contact", shownTime(site.LastContact)},
-		{cli.Wording(out, "its feed is as of", "site's data is as of"), shownTime(site.FeedAsOf)},
+		{cli.Wording(out, "its feed is as of", "site's data dates from"), shownTime(site.FeedAsOf)},
 		{cli.Wording(out, "its feed is valid until", "site's feed is valid until"), shownTime(site.FeedValidUntil)},
 		{"version", Dash(printable(site.Version))},
 		{"blocks", reportedBlocks(out, site)},
@@ -202,7 +202,7 @@ those people again. Then run this command for each of the remaining sites.`,
 func siteRotateKeyCommand() *cobra.Command {
 	return siteSubcommand(&cobra.Command{
 		Use: "rotate-key", Short: "Replace the key that signs feeds",
-		Long:    "Replaces the key that signs feeds. Keystone uses the old key to sign the new key. Each site therefore accepts the new key automatically when the site gets its next feed.",
+		Long:    "Replaces the key that signs feeds. You don't need to do anything at the sites. Each site accepts the new key with its next feed, because the new key is signed with the old one.",
 		Example: "  keystone site rotate-key",
 	}, roleCenter, func(ctx context.Context, s siteCall) error {
 		key, err := s.RotateFeedKey(ctx)

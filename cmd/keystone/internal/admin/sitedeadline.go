@@ -19,9 +19,9 @@ func siteExtensionCodeCommand() *cobra.Command {
 	length := ""
 	cmd := aboutSite(&cobra.Command{
 		Use: "extension-code NAME", Short: "Create a code that delays the expiry of a site's feed (the site's copy of users and applications)",
-		Long: `Creates a code that you can read to the site's administrator over the phone. The code works one time, and delays the
-expiry of the site's current feed. The command also lists the center's revocations that the site has not yet confirmed.
-Give this list to the site's administrator, who can then block the listed people.`,
+		Long: `Creates a one-time code that delays the expiry of the site's current feed. You can read the code to the site's
+administrator over the phone. The command also lists access that was revoked at the center but may still work at the
+site. Give this list to the site's administrator, who can then block the listed people.`,
 		Example: "  keystone site extension-code ship7\n  keystone site extension-code ship7 --for 5d",
 	}, func(ctx context.Context, s siteCall) (err error) {
 		var r api.ExtensionCodeRequest
@@ -88,7 +88,7 @@ signed in with their own account. They can also use the console instead of the c
 		}
 		return s.printStatus(status)
 	})
-	cmd.Flags().BoolVar(&emergency, "emergency", false, "request or confirm an emergency extension")
+	cmd.Flags().BoolVar(&emergency, "emergency", false, "extend an expired feed without a code; two administrators must each run the command")
 	return cmd
 }
 

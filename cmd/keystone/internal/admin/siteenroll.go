@@ -18,7 +18,7 @@ import (
 
 func siteRequestCommand() *cobra.Command {
 	return outputFlag(siteSubcommand(&cobra.Command{
-		Use: "request", Short: "Write an enrollment request, so that your main cluster can add this cluster as a site",
+		Use: "request", Short: "Run on a new site to write the request file that your main cluster needs to add the site",
 		Long: `Writes an enrollment request to a file, and prints the request. The center (your main cluster) needs this request before
 it can add this cluster as a site. The request is one line of text. It contains no secret, and is the same each time you
 run the command. Before you run the command, set KEYSTONE_PUBLIC_URL for this cluster. This cluster also needs its own
@@ -45,7 +45,7 @@ func requestEnrollment(ctx context.Context, s siteCall) error {
 	if asJSON, _ := s.cmd.Flags().GetBool("json"); !asJSON && out.pipe == nil {
 		fmt.Fprintln(s.cmd.OutOrStdout(), request.Request) // for whoever would rather paste it
 	}
-	defer s.say("\nGive the site's fingerprint to the center's administrator. Do not send the fingerprint together with the file. Next, at the center:\n"+
+	defer s.say("\nSend the request file to the center's administrator. Give them the site's fingerprint separately, such as by phone. Next, at the center:\n"+
 		"  keystone site add NAME %s --group GROUP --client CLIENT_ID", wordAtOtherEnd(path))
 	return describe(s.cmd, struct {
 		api.SiteEnrollment
@@ -141,7 +141,7 @@ func addConfirmedSite(s siteCall, spec api.SiteSpec, out siteOutput) error {
 		return err
 	}
 	s.announce("Added the site %s, and wrote its first feed to %s.", added.Name, feed.File)
-	defer s.say("\nGive the center's fingerprint to the site's administrator. Do not send the fingerprint together with the file. Next, at the site:\n"+
+	defer s.say("\nSend the feed file to the site's administrator. Give them the center's fingerprint separately, such as by phone. Next, at the site:\n"+
 		"  keystone site join %s --fingerprint %s", wordAtOtherEnd(feed.File), feed.Fingerprint)
 	return describe(s.cmd, struct {
 		Site api.Site    `json:"site"`
@@ -188,7 +188,7 @@ func joinCenter(ctx context.Context, s siteCall) (err error) {
 	if done.Trusted {
 		s.say("\nThis site already belongs to that center, so the site's connection settings were not changed.")
 	} else {
-		s.say("\nThis cluster is the site %s now.", printable(done.Name))
+		s.say("\nThis cluster is now the site %q.", printable(done.Name))
 	}
 	if s.role == roleRequested {
 		s.say("Self-registration is now turned off at this site, to keep strangers out of the applications that come from the center.")
@@ -226,7 +226,7 @@ func (s siteCall) suggestAfterJoining(status api.SiteStatus) {
 		s.say("Passkeys that people created at the center do not work here, because this site does not use the center's passkey domain.")
 	}
 	s.suggestSecrets(status)
-	s.suggest("If a user needs a second factor and has none that works at this site, create a setup code. The user can then set up a second factor here:", "keystone site setup-code USER")
+	s.suggest("If a user needs a second factor and has none that works at this site, give them a code to set one up. To create the code, run:", "keystone site setup-code USER")
 	if status.Link == "" {
 		s.suggest("This site does not connect to the center, so you must bring each feed here as a file. Import the next feed before "+shownTime(status.ValidUntil)+":", "keystone site import FILE")
 	} else {

@@ -37,7 +37,7 @@ var (
 )
 
 func outputFlag(cmd *cobra.Command, kind carriedKind) *cobra.Command {
-	cmd.Flags().StringP("output", "o", "", "file or folder for the "+kind.name+", or - for standard output (default: a new file in this folder)")
+	cmd.Flags().StringP("output", "o", "", "file or folder for the "+kind.name+", or - for standard output (default: a new file in the current folder)")
 	return cmd
 }
 

@@ -22,9 +22,9 @@ func definitionFlags(f *pflag.FlagSet) {
 	f.StringArray("admin-group", nil, "make the members of this group administrators at the site. A member becomes an administrator only if their account is copied to the site; can be repeated")
 	f.String("max-age", "", "how long a feed (the site's copy of users and applications) is valid, from 1h to 365d (default: 14d)")
 	f.String("max-extension", "", "maximum time that an extension code can add to a feed's validity. The center creates these codes. Give 1h to 90d, or 0 to allow no codes (default: 14d)")
-	f.String("emergency-extension", "", "length of an emergency extension. Two administrators of the site can use this extension to keep an expired feed valid, without a code from the center. Give 1h to 90d, or 0 to allow no emergency extension (default: 0)")
+	f.String("emergency-extension", "", "how much time two administrators of the site can add to an expired feed, without a code from the center. Give 1h to 90d, or 0 to allow no emergency extension (default: 0)")
 	f.Bool("no-passwords", false, "send no password hashes to the site. People then sign in there with a passkey, or with a separate password that works only at the site")
-	f.Bool("all-roles", false, "send all roles and groups of the site's users. By default, a role or group is sent only if you chose it for the site or one of the site's applications uses it")
+	f.Bool("all-roles", false, "send all roles and groups of the site's users. By default, a role or group is sent only if you chose it for the site, or if one of the site's applications uses it")
 	f.StringArray("setting", nil, "override one of the center's security settings at the site, in the form NAME=VALUE. To remove the override, pass \"NAME=\" without a value; can be repeated")
 }
 
@@ -117,7 +117,7 @@ func editList(f *pflag.FlagSet, list string, now []string, into *api.Patch[[]str
 	for _, name := range removed {
 		isIt := func(has string) bool { return has == name || (list == "group" && iam.Fold(has) == iam.Fold(name)) }
 		if all, _ := f.GetBool("all"); !all && !slices.ContainsFunc(kept, isIt) {
-			return fmt.Errorf("can't remove the %s %s, because it is not in the list. If the site gets this %[1]s from a profile, change the profile instead", list, name)
+			return fmt.Errorf("can't remove the %s %q, because it is not in the list. If the site gets this %[1]s from a profile, change the profile instead", list, name)
 		}
 		kept = slices.DeleteFunc(kept, isIt)
 	}

@@ -76,7 +76,7 @@ func shownLink(status api.SiteStatus) string {
 
 func (s siteCall) suggestSecrets(status api.SiteStatus) {
 	if len(status.ClientsWithoutSecret) > 0 {
-		s.say("\nThe center never sends client secrets to sites. The following applications are new or were locked down, so they have no secret at this site. To create their secrets, run:")
+		s.say("\nSome applications have no client secret at this site, because they are new or were locked down. The center never sends client secrets to sites. To create the secrets, run:")
 	}
 	for _, id := range status.ClientsWithoutSecret {
 		s.say("  %s", sameNode(s.cmd, "keystone client rotate-secret "+cli.ShellWord(printable(id))))
@@ -99,14 +99,17 @@ func (s siteCall) sayFeedEffects(ctx context.Context, status api.SiteStatus, ren
 			break
 		}
 		was, is, _ := strings.Cut(strings.TrimPrefix(e.Reason, "-"), " +")
-		if was == is { // of a person, the audit log has only the name of the field
+		if was == "posix" && is == "posix" {
+			s.say("Changed the Linux name or ID number of the local user or group %q, because one from the center uses the same value.", printable(e.TargetName))
+		} else if was == is { // of a person, the audit log has only the name of the field
 			s.say("Changed the %[2]s of the local account %[1]s, because an account from the center has the same %[2]s.", printable(e.TargetName), printable(was))
 		} else {
-			s.say("The name %s was in use both at the center and at this site. The object that was created at this site is now named %s.", printable(was), printable(is))
+			s.say("Renamed the local role, group or client %q to %q, because one from the center has the same name.", printable(was), printable(is))
 		}
 	}
 	if more := status.BlockCount - s.status.BlockCount; more > 0 {
-		s.suggest("The center was restored from a backup, and the restore undid some revocations. This site has therefore blocked "+countedPeople(more)+". The blocks remain until the center's administrator reviews them. To list the blocked people, run:", "keystone site blocks")
+		s.suggest("This site has blocked "+countedPeople(more)+", because restoring the center from a backup brought back access that had been revoked. "+
+			"Each block remains until the center's administrator reviews it. To see who is blocked, run:", "keystone site blocks")
 	}
 }
 

@@ -89,7 +89,11 @@ func (s siteCall) eachSite(sites []api.Site, did string, do func(context.Context
 		}
 		outcomes, rows = append(outcomes, o), append(rows, table.Row{o.Name, o.Result + o.Problem})
 	}
-	s.announce("%s %d of the %d selected sites.", did, len(sites)-failed, len(sites))
+	noun := "sites"
+	if len(sites) == 1 {
+		noun = "site"
+	}
+	s.announce("%s %d of %d selected %s.", did, len(sites)-failed, len(sites), noun)
 	err := cli.Present(s.cmd, map[string]any{"sites": outcomes}, table.Row{"site", "result"}, rows)
 	if failed > 0 {
 		err = errors.Join(err, fmt.Errorf("%d of %d sites failed", failed, len(sites)))

@@ -61,7 +61,11 @@ func showReadiness(s siteCall) error {
 		return err
 	}
 	for _, site := range all {
-		s.say("Ready to sign in at the site %s: %d of %s.", site.Site, site.Ready, countedPeople(site.Ready+site.NotReady))
+		verb := "are"
+		if site.Ready == 1 || site.Ready+site.NotReady == 1 {
+			verb = "is"
+		}
+		s.say("%d of %s %s ready to sign in at the site %q.", site.Ready, countedPeople(site.Ready+site.NotReady), verb, site.Site)
 	}
 	return nil
 }
@@ -87,14 +91,13 @@ func showSitesOfUser(ctx context.Context, s siteCall, user string) error {
 func siteEndCredentialsCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "end-credentials USER", Short: "Revoke a person's passwords, second factors and API keys at all sites",
-		Long: `A person can have a separate password that works only at sites. This command revokes that password. The command also
-revokes the credentials that were created for this person at any site: passwords, second factors, sessions, API keys,
-device passwords and links. Each site applies the change with its next feed. The person can still sign in at the center
-as before.`,
+		Long: `Revokes the credentials that were created for a person at any site: passwords, second factors, sessions, API keys,
+device passwords and links. If the person has a separate password that works only at sites, that password is revoked
+too. Each site applies the change with its next feed. The person can still sign in at the center as before.`,
 		Example: "  keystone site end-credentials mira",
 	}, roleCenter, func(_ context.Context, s siteCall) error {
 		user := printable(s.args[0])
-		if err := cli.Confirm(s.cmd, user+" will be signed out at all sites, and will lose the passwords and second factors that work only at sites"); err != nil {
+		if err := cli.Confirm(s.cmd, "the user \""+user+"\" will be signed out at all sites, and will lose the passwords and second factors that work only at sites"); err != nil {
 			return err
 		}
 		ctx, cancel := s.renewed()
@@ -112,10 +115,11 @@ as before.`,
 func siteReviewCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "review", Short: "List or unblock the people who are blocked at sites because the center was restored from a backup",
-		Long: `Restoring the center from a backup undoes the revocations that were made after the backup. Some people may regain access
-in this way, so the sites block these people until you have reviewed them. This command lists the blocked people that
-the sites have reported. To unblock these people at all sites, use --lift or --lift-all. Each site applies the change
-with its next feed. These flags don't remove blocks that a site's own administrators have set.`,
+		Long: `Lists the people whom the sites have reported as blocked after the center was restored from a backup. A restore brings
+back access that was revoked after the backup was made, so the sites block the affected people until you review them.
+
+To unblock people at all sites, use --lift or --lift-all. Each site applies the change with its next feed.
+These flags don't remove blocks that a site's own administrators have set.`,
 		Example: "  keystone site review\n  keystone site review --lift mira --lift noor\n  keystone site review --lift-all",
 	}, roleCenter, reviewSites)
 	f := cmd.Flags()

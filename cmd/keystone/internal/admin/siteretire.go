@@ -37,7 +37,7 @@ name of a single site.`,
 	}, retireSite, retireManySites)
 	cmd.Flags().Bool("yes", false, cli.YesUsage)
 	cmd.Flags().Bool("stolen", false, "also reset the passwords whose hashes were sent to the site, and print reset links")
-	cmd.Flags().StringP("output", "o", "", "write a last feed to this file or folder, for a site that is not connected to the center. Importing this feed at the site deletes the data that came from the center")
+	cmd.Flags().StringP("output", "o", "", "file or folder for a last feed that retires an offline site. When you import the feed there, the site deletes its copy of the center's data")
 	return cmd
 }
 
@@ -58,7 +58,7 @@ func retireSite(ctx context.Context, s siteCall) error {
 	question := "the site " + site.Name + " will get no more feeds from the center. To use the site again, you will have to set it up from scratch, with an empty data folder"
 	stolen, _ := s.cmd.Flags().GetBool("stolen")
 	if stolen {
-		question += ". The site may have some users' password hashes. These users will be signed out, and will need a new password"
+		question += ". Every user whose password hash was sent to the site will be signed out, and will need a new password"
 	}
 	if err := cli.Confirm(s.cmd, question); err != nil {
 		return err
@@ -162,9 +162,9 @@ If the reset is interrupted, run the command again, and it continues with the re
 
 func resetExposed(s siteCall, site api.Site) error {
 	if site.State != api.SiteRetired {
-		return fmt.Errorf("the site is not retired, so the center would send it the new password hashes too. First run \"keystone site retire %s\"", site.Name)
+		return fmt.Errorf("retire the site before you reset the passwords, or the site would get the new password hashes too. First run \"keystone site retire %s\"", site.Name)
 	}
-	if err := cli.Confirm(s.cmd, "the site "+site.Name+" may have some users' password hashes. These users will be signed out, and will need a link to choose a new password"); err != nil {
+	if err := cli.Confirm(s.cmd, "every user whose password hash was sent to the site "+site.Name+" will be signed out, and will need a link to choose a new password"); err != nil {
 		return err
 	}
 	return endExposedPasswords(s, site)
@@ -201,7 +201,12 @@ func endExposedPasswords(s siteCall, site api.Site) error {
 	if failed == 0 {
 		s.announce("Revoked all passwords whose hashes were sent to the site %s.", site.Name)
 	}
-	s.say("New reset links: %d. Anybody who has a link can take over that account, so pass each link on privately. To create another link, run keystone user reset-link.", links)
+	if links == 0 {
+		s.say("Created no reset links. To create a link for a user, run keystone user reset-link USER.")
+	} else {
+		s.say("Created a reset link for %s. Anybody who has a link can take over that account, so pass each link on privately. "+
+			"To create another link, run keystone user reset-link USER.", countedPeople(links))
+	}
 	if unlinked > 0 {
 		s.say("%s got no reset link. Their old passwords were revoked anyway. The column PROBLEM shows why each link is missing.", countedPeople(unlinked))
 	}

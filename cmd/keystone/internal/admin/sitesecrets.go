@@ -60,7 +60,7 @@ func (s siteCall) writeSecrets(ctx context.Context, folder string) (written []wr
 	for _, id := range status.ClientsWithoutSecret {
 		path := filepath.Join(folder, url.QueryEscape(id)+".secret")
 		if err := s.withinRateLimit(func(ctx context.Context) error { return s.writeSecret(ctx, id, path) }); err != nil {
-			return written, fmt.Errorf("can't create or write the secret of %s: %w", printable(id), err)
+			return written, fmt.Errorf("the secret of the client %q was not saved: %w", printable(id), err)
 		}
 		written = append(written, writtenSecret{id, path})
 	}

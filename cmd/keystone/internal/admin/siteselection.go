@@ -117,8 +117,8 @@ clears the list. To change single entries, use flags such as --add-group and --r
 lose access at the site. At a terminal, the command then asks for confirmation. A script needs --yes for a large change.
 A change is large if it removes at least 20 people, or more than half of the site's people.
 
-The flag --profile has two uses. Together with NAME or --all, it assigns the profile to those sites. Without NAME or
---all, it selects a profile to change, like "keystone site profile update".`,
+To assign a profile to sites, pass --profile together with NAME or --all. If you pass --profile without NAME or --all,
+the command changes the profile itself, as "keystone site profile update" does.`,
 		Example: `  keystone site update ship7 --add-client logbook --max-age 30d
   keystone site update ship7 --profile ships --var domain=ship7.example.com
   keystone site update --all --profile ships`,

@@ -22,7 +22,7 @@ import (
 func userCommand() *cobra.Command {
 	return cli.Group("user", "Manage users",
 		userListCommand(), userVerifyAddressesCommand(), userShowCommand(), userCreateCommand(), userUpdateCommand(),
-		userSwitchCommand("disable", "Disable a user and end all sessions", "Disabled", false),
+		userSwitchCommand("disable", "Disable a user and end all of their sessions", "Disabled", false),
 		userSwitchCommand("enable", "Enable a disabled user", "Enabled", true),
 		userDeleteCommand(), userLockDownCommand(), userUnlockCommand(), userRolesCommand(), userPasswordCommand(), userInviteCommand(), userUnsentEmailsCommand(),
 		userLockCommand(), userOneTimeCodeCommand(), userApplicationsCommand(), userOffboardCommand(), userPosixCommand(),
@@ -63,7 +63,7 @@ func userListCommand() *cobra.Command {
 	f.StringVar(&q.Role, "role", "", "only users with this role")
 	f.StringVar(&q.Group, "group", "", "only members of this group, or of groups inside it")
 	f.StringVar(&state, "state", "", "only users in this state: \"active\", \"disabled\", \"locked\", \"verified\", \"unverified\", \"invited\", \"no-password\" or \"no-second-factor\"")
-	f.StringVar(&q.Sort, "sort", "", "sort order: username, email, created_at or last_login, followed by ,asc or ,desc")
+	f.StringVar(&q.Sort, "sort", "", "sort order, as FIELD,asc or FIELD,desc. FIELD is username, email, created_at or last_login")
 	f.BoolVar(&all, "all", false, "list all users instead of the first hundred")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := readState(&q, state); err != nil {
@@ -126,7 +126,7 @@ func listUsers(ctx context.Context, cmd *cobra.Command, c *client.Client, q clie
 		return err
 	}
 	if n := list.Total - len(list.Users); n > 0 && list.NextCursor != nil {
-		fmt.Fprintf(cmd.ErrOrStderr(), "and %d more: see them with --all\n", n)
+		fmt.Fprintf(cmd.ErrOrStderr(), "and %d more. To list all users, add --all.\n", n)
 	}
 	return nil
 }

@@ -61,10 +61,14 @@ func verifyAddresses(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 		verified++
 		fmt.Fprintln(cmd.OutOrStdout(), printable(u.Email))
 	}
+	noun := "addresses"
+	if verified == 1 {
+		noun = "address"
+	}
 	if dryRun {
-		fmt.Fprintf(cmd.OutOrStdout(), "Addresses that would be verified: %d. Nothing was changed.\n", verified)
+		fmt.Fprintf(cmd.OutOrStdout(), "%d %s would be marked as verified. Nothing was changed.\n", verified, noun)
 	} else {
-		fmt.Fprintf(cmd.OutOrStdout(), "Addresses verified: %d.\n", verified)
+		fmt.Fprintf(cmd.OutOrStdout(), "Marked %d %s as verified.\n", verified, noun)
 	}
 	return errors.Join(failures...)
 }

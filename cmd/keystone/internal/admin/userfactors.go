@@ -31,7 +31,7 @@ func userFactorsCommand() *cobra.Command {
 }
 
 func userResetFactorsCommand() *cobra.Command {
-	cmd := aboutUser("reset-factors", "Remove all second factors of a user and end all sessions", "  keystone user reset-factors ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
+	cmd := aboutUser("reset-factors", "Remove all second factors of a user and end all of their sessions", "  keystone user reset-factors ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
 		done, err := c.ResetUserFactors(ctx, ref)
 		if err != nil {
 			return err
