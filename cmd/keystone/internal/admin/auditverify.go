@@ -51,15 +51,15 @@ The log contains signed checkpoints. To check the signatures, the command uses t
 or from the data folder. The command also prints a public key. Anybody can check the log with that public key (--key),
 without knowing the secret.
 
-An attacker could replace the whole log if they had the cluster secret and could write to all nodes. To detect such a
-replacement, save the head of the log outside the cluster. The head is the sequence number and hash of the last entry.
-This command prints the head. When you verify the log later, pass the saved head to --anchor.`,
+The command prints a line "head" with the sequence number and hash of the last entry. Save that value outside the
+cluster, and pass it to --anchor the next time. The command can then detect that the whole log was replaced, which an
+attacker could do with the cluster secret and write access to all nodes.`,
 		Example: `  keystone audit verify
   keystone audit verify --file /var/lib/keystone/state.db
   keystone audit verify --anchor 1200:5f0c…`,
 		Args: cobra.NoArgs,
 	}))
-	cmd.Flags().StringVar(&file, "file", "", "read this state file instead of asking a node")
+	cmd.Flags().StringVar(&file, "file", "", "read the log from this state.db file instead of from a running node")
 	cmd.Flags().StringVar(&key, "key", "", "check signatures with this public key instead of the cluster secret")
 	cmd.Flags().StringVar(&anchor, "anchor", "", "check that the log still contains this entry. Give the value of the line \"head\" from an earlier run, in the form sequence:hash")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -120,7 +120,7 @@ func (a anchor) check(chain *iam.AuditChain, broken error) error {
 	case a.sequence > chain.Last:
 		return &iam.AuditBreak{Sequence: chain.Last + 1, What: fmt.Sprintf("this entry is missing. According to --anchor, the log had already reached entry %d", a.sequence)}
 	case a.sequence < chain.First:
-		return fmt.Errorf("the entry that you gave with --anchor was removed from the audit log, which now begins at entry %d. Verify the log more often, and save the new \"head\" value each time. That way, the saved entry is still in the log at the next check", chain.First)
+		return fmt.Errorf("--anchor can't be checked, because its entry is no longer in the audit log. The log now begins at entry %d. To avoid this, verify the log more often, and save the new \"head\" value each time", chain.First)
 	case a.is == a.hash:
 		return nil
 	}
@@ -343,7 +343,7 @@ func printVerification(cmd *cobra.Command, chain *iam.AuditChain, notary *secret
 	default:
 		fmt.Fprintf(out, cli.Wording(out,
 			"checkpoints  %d, the last of entry %d at %s\n",
-			"checkpoints  %d; the newest checkpoint signs entry %d and was created at %s\n"), v.Checkpoints, v.SignedUpTo, v.SignedAt.Format(time.RFC3339))
+			"checkpoints  %d in total; the newest covers the log up to entry %d and was signed at %s\n"), v.Checkpoints, v.SignedUpTo, v.SignedAt.Format(time.RFC3339))
 	}
 	if notary == nil {
 		fmt.Fprintln(out, "signatures   not checked: set KEYSTONE_SECRET or KEYSTONE_SECRET_FILE, or give the public key with --key")

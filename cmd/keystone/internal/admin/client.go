@@ -165,10 +165,10 @@ func clientFlags(f *pflag.FlagSet) {
 	f.Bool("trusted", false, "whether the client is trusted: a trusted client can check the permissions of any user, introspect every token, and get tokens with administrators' permissions")
 	f.String("access-token-lifetime", "", "lifetime of the client's access tokens in seconds, 60 to 86400")
 	f.String("refresh-token-lifetime", "", "lifetime of the client's refresh tokens in seconds")
-	f.String("token-format", "", "type in the header of the client's tokens: \"at+jwt\", or \"jwt\" for libraries that reject \"at+jwt\"; an empty value selects the cluster's setting")
+	f.String("token-format", "", "\"typ\" header of the client's tokens: \"at+jwt\", or \"jwt\" for libraries that reject \"at+jwt\"; an empty value selects the cluster's setting")
 	f.String("token-algorithm", "", "signature algorithm of the client's tokens: "+strings.Join(iam.ClientAlgorithms, ", ")+"; an empty value selects the cluster's setting")
-	f.String("rate-per-minute", "", "maximum number of requests a minute from this client; pass 0 to give this client no limit of its own")
-	f.String("rate-per-hour", "", "maximum number of requests an hour from this client; pass 0 to give this client no limit of its own")
+	f.String("rate-per-minute", "", "maximum number of requests a minute from this client; 0 means no separate limit for this client")
+	f.String("rate-per-hour", "", "maximum number of requests an hour from this client; 0 means no separate limit for this client")
 	f.String("contact-email", "", "email address for questions about the client")
 	f.String("website-url", "", "URL of the client's home page")
 	f.String("webhook-url", "", "URL that is stored with the client for information only; Keystone never calls it. To send events to a server, use keystone webhook create")
@@ -178,7 +178,7 @@ func clientFlags(f *pflag.FlagSet) {
 	associationFlags(f)
 	workloadFlags(f)
 	radiusFlags(f)
-	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. \"device\": only device passwords. \"default\": device passwords, and also the account password, unless the user has or needs a second factor. \"alone\": device passwords, and also the account password without a code, even if the user has a second factor. \"with-code\": only the account password together with a code from an authenticator app")
+	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. \"device\" accepts only device passwords. \"default\" also accepts the account password, except from users who have or need a second factor. \"alone\" accepts device passwords and the account password, and never asks for a second factor. \"with-code\" accepts only the account password together with a code from an authenticator app")
 	f.String("sudo-group", "", `for Linux hosts: the group whose members may use sudo; pass "" to allow nobody`)
 }
 
@@ -318,8 +318,8 @@ func clientUpdateCommand() *cobra.Command {
 	cmd.Long = `Changes only the fields whose flags you pass. If a field is a list, the values that you pass replace the whole list. An
 empty value clears the field.
 
-Three changes end the application's sessions: removing a redirect URI, removing a grant type, and making the application
-third-party. People then have to open the application again.`
+If you remove a redirect URI or a grant type, or make the application third-party, the application's sessions end.
+People then have to open the application again.`
 	clientFlags(cmd.Flags())
 	cmd.MarkFlagsMutuallyExclusive("first-party", "third-party")
 	return cmd
@@ -346,9 +346,9 @@ func clientRotateCommand() *cobra.Command {
 		}
 		cli.Announce(cmd, "Created a new secret for the client %s.", made.ClientID)
 		if length > 0 && made.Fed { // it came without one
-			fmt.Fprintf(cmd.ErrOrStderr(), "If the client already had a secret at this site, that secret keeps working for %s.\n", grace)
+			fmt.Fprintf(cmd.ErrOrStderr(), "If the client already had a secret at this site, the old secret works for another %s.\n", grace)
 		} else if length > 0 && !made.IsActive {
-			fmt.Fprintf(cmd.ErrOrStderr(), "The client is disabled. The old secret stays valid for another %s, and works if you enable the client in that time. This does not apply after a lock-down, which revokes the old secret.\n", grace)
+			fmt.Fprintf(cmd.ErrOrStderr(), "The client is disabled, so no secret works until you enable it. The old secret expires in %s. If the client was locked down, the old secret is already revoked.\n", grace)
 		} else if length > 0 {
 			fmt.Fprintf(cmd.ErrOrStderr(), "The old secret works for another %s.\n", grace)
 		}

@@ -76,7 +76,7 @@ func printHostFiles(cmd *cobra.Command, clientID string, s api.LinuxSettings) {
 	for _, f := range s.Files {
 		fmt.Fprintf(cmd.OutOrStdout(), "==> %s (mode %s) <==\n%s\n", f.Path, f.Mode, f.Content)
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "To get these files with a script that installs them, run: keystone client linux %[1]s --output %[1]s-setup\n", clientID)
+	fmt.Fprintf(cmd.ErrOrStderr(), "To save these files and an install script to a folder, run: keystone client linux %[1]s --output %[1]s-setup\n", clientID)
 }
 
 func warnOfMissingNodes(cmd *cobra.Command, s api.LinuxSettings) {
@@ -96,7 +96,7 @@ func writeHostFiles(folder string, s api.LinuxSettings) error {
 	}
 	defer func() { _ = root.Close() }()
 	if _, err := root.Stat("etc/passwd"); err == nil {
-		return errors.New("this folder contains etc/passwd, so it looks like the root folder of a Linux host. Choose a new folder instead. Then run install.sh from the new folder. That script checks the host before it installs the files")
+		return errors.New("it contains etc/passwd, so it looks like the root folder of a Linux host. Give a new folder with --output, and then run the install.sh in that folder. The script checks the host before it installs the files")
 	}
 	for _, f := range append(s.Files, api.HostFile{Path: "install.sh", Mode: "0755", Content: s.InstallScript}) {
 		name := strings.TrimPrefix(f.Path, "/")

@@ -31,7 +31,7 @@ func samlFlags(f *pflag.FlagSet) {
 	f.String("saml-logout-binding", "", "binding of the single logout URL: \"redirect\" (the default) or \"post\"")
 	f.StringArray("saml-certificate", nil, "file with the certificate for checking the application's signatures; can be repeated")
 	f.String("saml-name-id", "", "how users are identified to the application (name ID): "+strings.Join(iam.NameIDs, ", ")+"; by default, the format that the application requests")
-	f.StringArray("saml-attribute", nil, "attribute to send to the application, such as mail=email; can be repeated")
+	f.StringArray("saml-attribute", nil, "attribute to send to the application, as ATTRIBUTE=CLAIM, such as mail=email; can be repeated")
 	f.Bool("saml-signed-requests", false, "refuse the application's SAML requests unless they are signed")
 	f.Bool("saml-idp-initiated", false, "let people start a sign-in at Keystone. Use this for applications that send no SAML requests, such as the AWS console")
 }
@@ -134,7 +134,7 @@ func readSAMLCertificates(f *pflag.FlagSet, part *api.SAML) error {
 
 // nameByEntity lets a command that creates a client take the entity ID in place of the client_id, or find it in the metadata.
 func nameByEntity(cmd *cobra.Command) {
-	cmd.Flags().String("saml-entity-id", "", "the application's SAML entity ID, which becomes the client_id; leave out the argument CLIENT_ID")
+	cmd.Flags().String("saml-entity-id", "", "the application's SAML entity ID, which becomes the client_id; use this flag instead of the argument CLIENT_ID")
 	check, run := cmd.Args, cmd.RunE
 	named := func(cmd *cobra.Command, args []string) []string {
 		entity, _ := cmd.Flags().GetString("saml-entity-id")
@@ -196,7 +196,7 @@ func showSAMLConnection(ctx context.Context, cmd *cobra.Command, c *client.Clien
 	}
 	status, err := c.SAMLStatus(ctx)
 	if err != nil {
-		return fmt.Errorf("%s was created, but the values to enter in the application cannot be shown: %w", made.ClientID, err)
+		return fmt.Errorf("the client %q was created. To see the values to enter in the application, run keystone saml status. They can't be shown now: %w", made.ClientID, err)
 	}
 	for _, name := range missingAttributes(made) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "The application requires the attribute %q, but Keystone has no value to send for it. Add the attribute with --saml-attribute or --claim.\n", name)

@@ -23,7 +23,7 @@ import (
 )
 
 func workloadFlags(f *pflag.FlagSet) {
-	f.String("workload-issuer", "", "let the client authenticate without a secret, by sending a token from a platform such as Kubernetes. Give the issuer of those tokens, such as https://kubernetes.default.svc.cluster.local. An empty value turns this off")
+	f.String("workload-issuer", "", "issuer URL of a platform such as Kubernetes, for example https://kubernetes.default.svc.cluster.local. The client then authenticates with a token from that platform instead of a secret. An empty value turns this off")
 	f.String("workload-subject", "", "exact sub claim of the platform's tokens, such as system:serviceaccount:shop:billing")
 	f.StringArray("workload-claim", nil, "additional claim that the platform's tokens must have, such as ref=refs/heads/main; can be repeated; replaces the current list")
 	f.String("workload-jwks", "", "file with the platform's public keys, if Keystone can't fetch them")
@@ -106,8 +106,11 @@ func claimConditions(pairs []string) (map[string]string, error) {
 	claims := map[string]string{}
 	for _, pair := range slices.DeleteFunc(pairs, func(pair string) bool { return pair == "" }) {
 		name, value, complete := strings.Cut(pair, "=")
-		if _, twice := claims[name]; twice || !complete {
-			return nil, fmt.Errorf("the claim %q must be given only once, in the form NAME=VALUE, such as ref=refs/heads/main", name)
+		if !complete {
+			return nil, fmt.Errorf("%q must have the form NAME=VALUE, such as ref=refs/heads/main", pair)
+		}
+		if _, twice := claims[name]; twice {
+			return nil, fmt.Errorf("the claim %q must be given only once", name)
 		}
 		claims[name] = value
 	}

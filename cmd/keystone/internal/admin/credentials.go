@@ -81,7 +81,7 @@ func printMadeForOthers(cmd *cobra.Command, made []api.Credential, truncated boo
 	fmt.Fprintln(cmd.OutOrStdout())
 	cli.Table(cmd.OutOrStdout(), table.Row{"made for others", "name", "owner", "created", column}, rows)
 	if truncated {
-		fmt.Fprintln(cmd.ErrOrStderr(), "More credentials exist than are listed here. The audit log has them all.")
+		fmt.Fprintln(cmd.ErrOrStderr(), "This list is incomplete. To find the other credentials, see the audit log.")
 	}
 }
 
@@ -121,13 +121,13 @@ func suspendedKeyRows(keys []api.Credential) (rows []table.Row) {
 // keyDecision is what a command does to suspended keys.
 type keyDecision struct {
 	question, outcome string
-	sentence          string // in place of outcome, at a terminal
+	verb              string // in place of outcome, at a terminal
 	warns             bool
 	send              func(*client.Client, context.Context, api.SuspendedAPIKeysRequest) (api.APIKeysChanged, error)
 }
 
 func resumeKeysCommand() *cobra.Command {
-	return keyDecision{"these API keys will work again", "API keys resumed", "Number of suspended API keys that now work again", true, (*client.Client).ResumeAPIKeys}.command(&cobra.Command{
+	return keyDecision{"these API keys will work again", "API keys resumed", "Resumed", true, (*client.Client).ResumeAPIKeys}.command(&cobra.Command{
 		Use: "resume [ID...]", Short: "Make suspended API keys and device passwords work again after a restore or a recovery",
 		Long:    "Makes suspended API keys work again. The command first lists the keys that you have chosen, and asks for confirmation. Review this list, because it can include keys that were revoked after the backup was made. Those keys would work again too.",
 		Example: "  keystone api-key resume 0192f0c1-7a3e-7c44-9d6b-2f1e8a5b3c4d\n  keystone api-key resume --all --yes",
@@ -135,7 +135,7 @@ func resumeKeysCommand() *cobra.Command {
 }
 
 func discardKeysCommand() *cobra.Command {
-	return keyDecision{"these API keys will be revoked permanently", "API keys revoked", "Number of suspended API keys that were revoked", false, (*client.Client).DiscardAPIKeys}.command(&cobra.Command{
+	return keyDecision{"these API keys will be revoked permanently", "API keys revoked", "Revoked", false, (*client.Client).DiscardAPIKeys}.command(&cobra.Command{
 		Use: "discard [ID...]", Short: "Permanently revoke API keys and device passwords that are suspended", Example: "  keystone api-key discard --all",
 	})
 }
@@ -167,13 +167,21 @@ func (d keyDecision) command(cmd *cobra.Command) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if cli.Summarize(cmd, "%s: %d.", kinds.Replace(d.sentence), len(done.IDs)) {
+			if cli.Summarize(cmd, "%s %s.", d.verb, countedKeys(len(done.IDs), kindsOfKeys(chosen))) {
 				return nil
 			}
 			return cli.Present(cmd, done, table.Row{kinds.Replace(d.outcome)}, []table.Row{{len(done.IDs)}})
 		})
 	}
 	return cmd
+}
+
+// countedKeys puts a count before the result of kindsOfKeys, in the singular if the count is 1.
+func countedKeys(n int, kinds string) string {
+	if n == 1 {
+		kinds = strings.NewReplacer("keys", "key", " and ", " or ", "passwords", "password").Replace(kinds)
+	}
+	return fmt.Sprintf("%d suspended %s", n, kinds)
 }
 
 // kindsOfKeys names what a list of suspended credentials holds.
@@ -202,7 +210,7 @@ func (d keyDecision) preview(ctx context.Context, cmd *cobra.Command, c *client.
 	keys := suspended.APIKeys
 	for i, id := range ids { // it may be the secret, which must not be repeated
 		if !slices.ContainsFunc(keys, func(k api.Credential) bool { return k.ID == id }) {
-			return nil, fmt.Errorf("argument %d is not the id of a suspended key, so nothing was done. To see the IDs, run keystone api-key suspended", i+1)
+			return nil, fmt.Errorf("argument %d is not the ID of a suspended key, so nothing was done. To see the IDs, run keystone api-key suspended", i+1)
 		}
 	}
 	keys = slices.DeleteFunc(keys, func(k api.Credential) bool { return len(ids) > 0 && !slices.Contains(ids, k.ID) })

@@ -74,7 +74,7 @@ func groupFlags(f *pflag.FlagSet) {
 	f.String("description", "", "description of the group")
 	f.StringSlice("role", nil, "role that the group's members get; can be repeated")
 	f.StringArray("parent", nil, "parent group that contains this group; can be repeated")
-	f.StringArray("managed-by", nil, "group of managers. The managers may add and remove members of the group that you are creating or changing; can be repeated")
+	f.StringArray("managed-by", nil, "another group, whose members become managers of this group and may add and remove its members; can be repeated")
 	f.Bool("allow-requests", false, "let people ask the group's managers for membership when an application refuses them access")
 	f.Bool("protected", false, "protect the group's members and managers: the help desk can't change their accounts")
 	f.String("posix-name", "", "name of the group on Linux hosts")
@@ -192,7 +192,7 @@ func membersCommand(verb, short string, request func(people []string) api.Member
 				change.Until = until
 				done, err := c.ChangeMembers(ctx, args[0], change)
 				if err != nil && total != (api.MembersChanged{}) {
-					return fmt.Errorf("the command changed the memberships of %d people, and then failed: %w", total.Added+total.Removed+total.Updated, err)
+					return fmt.Errorf("the command failed after it had changed the membership of %s: %w", countedPeople(total.Added+total.Removed+total.Updated), err)
 				} else if err != nil {
 					return err
 				}
@@ -223,13 +223,20 @@ func describeMembersChanged(verb, group string, people []string, done api.Member
 	case done.Added == len(people):
 		return fmt.Sprintf("Added %s to %s%s.", who, group, end)
 	case verb == "remove" && done.Removed == 0:
-		return fmt.Sprintf("Nothing was changed, because %s has no direct member %s.", group, strings.Join(people, " or "))
+		return fmt.Sprintf("Nothing was changed, because the group %s has no direct member named %s.", group, strings.Join(people, " or "))
 	case verb == "remove":
 		return fmt.Sprintf("Removed %d of these %d people from %s. The others were not direct members.", done.Removed, len(people), group)
 	case done.Added == 0 && done.Updated == 0:
-		return fmt.Sprintf("Nothing was changed, because %s already includes %s.", group, who)
+		return fmt.Sprintf("Nothing was changed, because the group %s already includes %s.", group, who)
 	}
-	return fmt.Sprintf("The group %s now includes %s%s. New members: %d. Existing members with a new end time: %d.", group, who, end, done.Added, done.Updated)
+	text := fmt.Sprintf("The group %s now includes %s%s.", group, who, end)
+	if done.Added > 0 {
+		text += " Added " + countedPeople(done.Added) + "."
+	}
+	if done.Updated > 0 {
+		text += " Changed the membership's end time for " + countedPeople(done.Updated) + "."
+	}
+	return text
 }
 
 // userGroupRows are the lines about a user's groups, if there are any.

@@ -64,7 +64,7 @@ func invitationCreateCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			cli.Announce(cmd, "Created an invitation to %s.", strings.Join(made.Groups, ", "))
+			cli.Announce(cmd, "Created an invitation to join %s.", strings.Join(made.Groups, ", "))
 			return printInvitation(cmd, made, *sheet)
 		})
 	}
@@ -93,7 +93,7 @@ func printInvitation(cmd *cobra.Command, i api.GroupInvitation, sheetPath string
 	if err := writeSheet(sheetPath, printedSheet{
 		title: "Your invitation", name: strings.Join(i.Groups, ", "), url: i.URL, qr: i.QRCode, code: i.Code, codeURL: i.CodeURL, terms: terms,
 	}); err != nil {
-		return fmt.Errorf("the invitation works, but the printable page could not be written: %w", err)
+		return fmt.Errorf("the invitation was created and can be used, but the printable page could not be written: %w", err)
 	}
 	return nil
 }

@@ -40,7 +40,7 @@ func helpDeskRows(u api.User) (rows []table.Row) {
 }
 
 func userLockCommand() *cobra.Command {
-	return aboutUser("lock", "Lock a user until an administrator unlocks the account, and end all sessions", "  keystone user lock ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
+	return aboutUser("lock", "Lock a user until an administrator unlocks the account, and end the user's sessions", "  keystone user lock ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
 		u, err := c.LockUser(ctx, ref)
 		if err != nil {
 			return fmt.Errorf("the user was not locked: %w", err)

@@ -71,9 +71,9 @@ func (p infrastructurePart) runTest(ctx context.Context, cmd *cobra.Command, c *
 		return err
 	}
 	if !result.Works {
-		return fmt.Errorf("the test of the saved settings failed on node %s: %s", result.Node, result.Problem)
+		return fmt.Errorf("the test of the saved settings failed on node %q: %s", result.Node, result.Problem)
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "The test passed on node %s.\n", result.Node)
+	fmt.Fprintf(cmd.ErrOrStderr(), "The test passed on node %q.\n", result.Node)
 	return nil
 }
 
@@ -89,10 +89,10 @@ func overriddenRows(cmd *cobra.Command, now api.Infrastructure, overridden bool)
 	if !overridden {
 		return nil
 	}
-	instead := cli.Wording(cmd.OutOrStdout(),
-		" follows its own configuration instead",
-		" ignores these settings and uses its own configuration")
-	return []table.Row{{"note", "node " + now.Node + instead}}
+	note := cli.Wording(cmd.OutOrStdout(),
+		"node "+now.Node+" follows its own configuration instead",
+		fmt.Sprintf("node %q ignores these settings and uses its own configuration", now.Node))
+	return []table.Row{{"note", note}}
 }
 
 func settingsMailCommand() *cobra.Command {
@@ -162,7 +162,7 @@ func settingsBackupsCommand() *cobra.Command {
 	}
 	f := cmd.Flags()
 	folder := f.String("folder", "", "folder for the backups, as an absolute path that exists on every node")
-	recipients := f.StringSlice("recipient", nil, "age public key of somebody who can decrypt the backups; can be repeated")
+	recipients := f.StringSlice("recipient", nil, "public key to encrypt the backups for, in the format of the tool age (age1…); can be repeated")
 	every := f.String("every", "", "time between backups, such as 6h (default: 24h)")
 	keep := f.String("keep", "", "number of backups to keep (default: 14)")
 	f.Bool("test", false, "check that the node can write to the folder")
@@ -202,10 +202,10 @@ func settingsBackupsCommand() *cobra.Command {
 func settingsAuthoritiesCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "authorities", Short: "Show, set or test the certificate authorities that the cluster trusts", Args: cobra.NoArgs,
-		Long:    "Shows, sets or tests additional certificate authorities for the whole cluster. Keystone trusts them when it connects to mail servers, directories, identity providers, applications and webhooks. Each node also keeps trusting its own authorities.",
+		Long:    "Shows, sets or tests additional certificate authorities for the whole cluster. Keystone trusts them when it connects to mail servers, directories, identity providers, applications and webhooks. Each node still trusts the authorities of its operating system, and those in KEYSTONE_OUTBOUND_CA.",
 		Example: "  keystone settings authorities --file company-ca.pem --test ldaps://dc1.example.com",
 	}
-	file := cmd.Flags().String("file", "", "file with all authorities, as PEM, DER or .p7b; replaces the current authorities")
+	file := cmd.Flags().String("file", "", "file with the certificates of the additional authorities, as PEM, DER or .p7b; replaces the current list")
 	server := cmd.Flags().String("test", "", "verify the certificate of this host:port or URL")
 	return infrastructurePart{
 		what:    "the additional certificate authorities",

@@ -85,7 +85,7 @@ request.`,
 			return ""
 		}
 		return "all access tokens will become invalid at once. Your services will also refuse new tokens until they have fetched the new public key"
-	}).Flags().BoolVar(&immediately, "immediately", false, "remove all other keys at once, which invalidates all tokens")
+	}).Flags().BoolVar(&immediately, "immediately", false, "sign with the new keys at once and remove the old keys, which invalidates all tokens that they signed")
 	cli.AskOnlyAtTerminal(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {

@@ -48,7 +48,7 @@ func listing(short, example, sorts string, show func(ctx context.Context, cmd *c
 	q := client.ListQuery{PerPage: 100, Filters: map[string]string{}}
 	cmd := cli.JSONFlag(operator.Command(&cobra.Command{Use: "list", Short: short, Example: example, Args: cobra.NoArgs}))
 	cmd.Flags().StringVar(&q.Search, "search", "", "only entries whose name or description contains this text")
-	cmd.Flags().StringVar(&q.Sort, "sort", "", "sort order: "+sorts+", followed by ,asc or ,desc")
+	cmd.Flags().StringVar(&q.Sort, "sort", "", "sort order, as FIELD,asc or FIELD,desc, where FIELD is "+sorts)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error { return show(ctx, cmd, c, q) })
 	}

@@ -22,8 +22,8 @@ func proxyConfigCommand() *cobra.Command {
 		Use:   "config nginx|caddy|traefik|envoy",
 		Short: "Print the configuration of a reverse proxy",
 		Long: `Prints the configuration that puts a reverse proxy in front of Keystone's nodes. With --client, the proxy also requires
-a sign-in for the websites of that client. Keystone finds these websites in the client's redirect URIs. Each website has
-a redirect URI that ends with /.keystone/callback.
+a sign-in for your own websites. It protects one website for each of the client's redirect URIs that ends with
+/.keystone/callback.
 
 Run the command again after you change any hosts, claims or nodes. The configuration for Envoy is untested.`,
 		Example: `  keystone proxy config nginx > /etc/nginx/conf.d/keystone.conf
@@ -41,15 +41,15 @@ Run the command again after you change any hosts, claims or nodes. The configura
 	f.StringSliceVar(&o.Behind, "behind", nil, "address or network of a tunnel or CDN in front of the proxy; can be repeated")
 	f.IntVar(&o.HTTPPort, "http-port", 0, "serve all hosts on this port without TLS; use this if a tunnel or CDN in front of the proxy terminates TLS")
 	f.StringVar(&o.Bind, "bind", "", "IP address on which the proxy listens (default: all)")
-	f.StringVar(&o.Certificates, "certificates", "", "folder with each host's TLS certificate and key, named HOST.pem and HOST.key (default: /etc/nginx/tls or /etc/envoy/tls; Caddy and Traefik use their own certificates)")
+	f.StringVar(&o.Certificates, "certificates", "", "folder with each host's TLS certificate and key, named HOST.pem and HOST.key. Without this flag, nginx uses /etc/nginx/tls, Envoy uses /etc/envoy/tls, and Caddy and Traefik use their own certificates")
 	f.StringVar(&o.NodeCA, "node-ca", "", "file with the certificate authority that issued the nodes' certificates, if they use TLS (default: the authorities of the system)")
-	f.StringVar(&o.VerifyAddress, "verify-address", "", "address of the entry point through which Traefik sends its own requests to Keystone (default: 127.0.0.1:8001)")
+	f.StringVar(&o.VerifyAddress, "verify-address", "", "loopback address of the internal entry point that Traefik uses to check requests with Keystone (default: 127.0.0.1:8001)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.Proxy = args[0]
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
 			config, err := c.ProxyConfig(ctx, o)
 			if err != nil {
-				return fmt.Errorf("can't write the configuration: %w", err)
+				return fmt.Errorf("can't generate the proxy configuration: %w", err)
 			}
 			_, err = fmt.Fprint(cmd.OutOrStdout(), config.Text)
 			return err

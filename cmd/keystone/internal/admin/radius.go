@@ -27,7 +27,7 @@ var radiusFlagNames = []string{"vlan", "radius-attribute", "message-authenticato
 
 func radiusFlags(f *pflag.FlagSet) {
 	f.StringArray("vlan", nil, "RADIUS: VLAN for the members of a group, in the form GROUP=ID. An ID without a group applies to everybody. Can be repeated; a person gets the first VLAN that applies to them")
-	f.StringArray("radius-attribute", nil, "RADIUS: attribute to send to the device when a person is accepted, as [GROUP=][VENDOR.]TYPE:text=TEXT or [GROUP=][VENDOR.]TYPE:integer=NUMBER; can be repeated")
+	f.StringArray("radius-attribute", nil, "RADIUS: attribute to send to the device when a person is accepted, as [GROUP=][VENDOR.]TYPE:text=TEXT or [GROUP=][VENDOR.]TYPE:integer=NUMBER, such as 6:integer=7; can be repeated")
 	f.Bool("message-authenticator-optional", false, "RADIUS: accept passwords without a Message-Authenticator, which weakens the protocol")
 	f.String("disconnect-port", "", "RADIUS: the devices' UDP port for Disconnect-Request, or \"none\" to send no disconnect requests (default: 3799)")
 	f.StringArray("radsec-certificate", nil, "RADIUS: the PEM file or SHA-256 fingerprint of a certificate that devices must show for RadSec; can be repeated")
@@ -172,7 +172,7 @@ func showRADIUSConnection(ctx context.Context, cmd *cobra.Command, c *client.Cli
 	if listeners.RADIUS == "" && listeners.RadSec == "" {
 		fmt.Fprintln(cmd.ErrOrStderr(), "This node doesn't listen for RADIUS yet. Set KEYSTONE_RADIUS=:1812 or KEYSTONE_RADSEC=:2083 on each node, and restart the nodes.")
 	}
-	fmt.Fprintln(cmd.ErrOrStderr(), "Enter these values on the access point, gateway or switch, and add the other nodes as further servers. The secret is shown only once.")
+	fmt.Fprintln(cmd.ErrOrStderr(), "Enter these values on the access point, gateway or switch. If the cluster has more nodes, add each one there as another RADIUS server. The secret is shown only once.")
 	rows := []table.Row{
 		{"client_id", made.ClientID},
 		{"shared secret", made.ClientSecret},
