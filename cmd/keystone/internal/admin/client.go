@@ -339,7 +339,7 @@ func clientRotateCommand() *cobra.Command {
 		}
 		made, err := c.RotateSecret(ctx, name, api.RotateSecretRequest{ClientSecret: fresh, GraceSeconds: int64(length / time.Second)})
 		if client.MayBeDone(err) {
-			return fmt.Errorf("it is not known whether %s has a new secret: %w If the secret was changed, the new secret is %s", name, err, fresh)
+			return fmt.Errorf("it is not known whether %s has a new secret: %w\nIf the secret was changed, the new secret is %s", name, err, fresh)
 		}
 		if err != nil {
 			return err

@@ -225,7 +225,7 @@ func explainConnection(cmd *cobra.Command, made connected, unknown error) {
 	}
 	switch {
 	case unknown != nil:
-		say(fmt.Sprintf("The issuer could not be read: %v To see the issuer, run:", unknown), "keystone settings show KEYSTONE_PUBLIC_URL")
+		say(fmt.Sprintf("The issuer could not be read: %v\nTo see the issuer, run:", unknown), "keystone settings show KEYSTONE_PUBLIC_URL")
 	case made.Issuer == "":
 		say("KEYSTONE_PUBLIC_URL is not set, so applications cannot find the cluster. Set it to the URL at which browsers reach Keystone:", "keystone settings set KEYSTONE_PUBLIC_URL=https://auth.example.com")
 	case behindProxy:
