@@ -85,7 +85,8 @@ func (s *Source) gatesOf(ctx context.Context, conn *pgx.Conn, t *table) (gates [
 		g := gate{a, said[name]}
 		if g.means.Rule != accessIgnored {
 			if _, ok := g.sql(); !ok {
-				return nil, nil, fmt.Errorf("the column %s of the table %s has the type %s, which does not fit the mapping's access rule %s", name, t.relation.name, a.kind, g.means)
+				return nil, nil, fmt.Errorf("the column %s of the table %s has the type %s, which does not work with the access rule %q. "+
+					"Choose another rule for this column in the mapping", name, t.relation.name, a.kind, g.means)
 			}
 			gates = append(gates, g)
 		}
@@ -148,9 +149,9 @@ func doubt(t *table, columns []string) error {
 	for i, c := range columns {
 		lines[i] = yamlText(c) + ": …"
 	}
-	return fmt.Errorf("the source might use %s of the table %s to block users, but the import cannot tell which values block a user. Add a rule to the mapping file, under "+
-		"tables: %s: access: {%s}. A rule is one of %s, or a list of the values that allow a user to sign in. To generate a mapping file that you can edit, run "+
-		"keystone import mapping",
+	return fmt.Errorf("the source might use %s of the table %s to block users, but the import cannot tell which values block a user. "+
+		"Generate a mapping file with keystone import mapping. In that file, set tables.%s.access to {%s}. "+
+		"Replace each … with a list of the values that allow a user to sign in, or with one of these rules: %s",
 		strings.Join(columns, ", "), t.relation.name, t.tableSpec.name, strings.Join(lines, ", "), strings.Join(accessRules, ", "))
 }
 

@@ -258,7 +258,7 @@ func (s *Source) plan(ctx context.Context, conn *pgx.Conn) error {
 		switch {
 		case name == "":
 			if shape == usersShape {
-				return fmt.Errorf("the mapping leaves out the table users, which every import needs")
+				return fmt.Errorf("the mapping leaves out the table \"users\", which every import needs")
 			}
 			continue
 		case found == nil && shape.optional && name == shape.name:

@@ -260,7 +260,7 @@ func secureAs(settings map[string]string) error {
 	case "", "disable", "allow", "prefer", "require", "verify-ca", "verify-full":
 		return nil
 	}
-	return errors.New("the database URL has an unknown value for ssl: set sslmode to \"require\", \"verify-full\" or \"disable\"")
+	return errors.New("the database URL has an unknown value for ssl or sslmode: set sslmode to \"require\", \"verify-full\" or \"disable\"")
 }
 
 func sslMode(value string) string {

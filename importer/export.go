@@ -204,7 +204,8 @@ func commit(ctx context.Context, tx pgx.Tx) error {
 	if err == nil || errors.As(err, &refused) {
 		return err
 	}
-	return errors.New("the connection to the database was lost while committing, so the database has either the whole export or none of it: run the export again")
+	return errors.New("the connection to the database was lost while committing, so the export may not have been saved. " +
+		"The database has either all of it or none of it. Run the export again")
 }
 
 func (e *exporter) report() *ExportReport {
@@ -254,12 +255,12 @@ func (e *exporter) known(ctx context.Context) (index uint64, err error) {
 		return 0, &refusal{"this database holds a copy of another cluster, so nothing was changed. Use another database, or replace that copy with --overwrite"}
 	case err == nil && uint64(at) > now.index:
 		return 0, &refusal{fmt.Sprintf("this database already has newer data from the cluster than this export has, so nothing was changed. "+
-			"The database is at log entry %d, and this export is at log entry %d. To replace the newer data anyway, add --overwrite", at, now.index)}
+			"The database has the cluster's changes up to number %d, and this export only up to number %d. To replace the newer data anyway, add --overwrite", at, now.index)}
 	case err != nil:
 		for _, t := range documented {
 			if !e.empty[t] {
 				return 0, &refusal{fmt.Sprintf("the table %s of this database has rows that did not come from a Keystone export, so nothing was changed. "+
-					"Use an empty database, or add --overwrite, which deletes all rows that are not in the cluster", t.name)}
+					"Use an empty database, or add --overwrite, which deletes all rows that do not exist in Keystone", t.name)}
 			}
 		}
 	}

@@ -65,8 +65,8 @@ func (s *Source) reference(t *table, field string) error {
 			name = own
 		}
 		if !t.relation.has(name) {
-			return fmt.Errorf("the table %s has no column %s. The import needs that column to link the table's rows to %s. In a mapping file, replace the table with a view that has the column. "+
-				"To leave the table out instead, set table: \"\"",
+			return fmt.Errorf("the table %s has no column %s. The import needs that column to link the table's rows to %s. "+
+				"Create a view that has the column, and use it in place of the table in a mapping file. To leave the table out instead, set table: \"\" in that file",
 				t.relation.name, name, to.relation.name)
 		}
 		t.keys[field] = append(t.keys[field], name)

@@ -41,7 +41,7 @@ func parsePosition(cursor string) (position, error) {
 		return position{table: table}, nil // they are sent again as a whole; groups are not read in the order of ids
 	}
 	if s := specOf(table); !ok || s == nil || !s.ofRows() {
-		return position{}, errors.New("this version cannot read the import position that the cluster has stored: start again with --restart")
+		return position{}, errors.New("this version of Keystone cannot resume the earlier import: add --restart to import from the beginning")
 	}
 	return position{table, id}, nil
 }

@@ -100,14 +100,15 @@ func (s *Source) fit(ctx context.Context, conn *pgx.Conn, sessions bool) (system
 	case standby:
 		return "", &unfit{"the source is a standby: connect to its primary to use logical replication"}
 	case level != "logical":
-		return "", &unfit{"wal_level of the source is " + level + ", but logical replication needs the value logical (on Amazon RDS and Aurora: rds.logical_replication = 1). Changing it needs a restart of the source"}
+		return "", &unfit{"the source has wal_level = " + level + ". To use logical replication, set wal_level = logical " +
+			"(on Amazon RDS and Aurora: rds.logical_replication = 1) and restart the source"}
 	}
 	for _, t := range s.followed(sessions) {
 		if t.timed != "" {
 			return "", &unfit{fmt.Sprintf("the column %s.%s contains a time at which a user is blocked or unblocked. Logical replication sends no event when that time is reached", t.relation.name, t.timed)}
 		}
 		if len(t.keys) > 0 {
-			return "", &unfit{"the key of " + t.relation.name + " has several columns"}
+			return "", &unfit{"the key of the table " + t.relation.name + " has several columns"}
 		}
 		if err := t.checkPublishable(ctx, conn); err != nil {
 			return "", err

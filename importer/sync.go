@@ -184,7 +184,7 @@ func (s *Source) Sync(ctx context.Context, o SyncOptions) error {
 	if err == nil {
 		err = y.run(ctx)
 		for err != nil && s.planAgain(ctx, o.Name) {
-			y.o.Say("A Keystone export has created or dropped a table in the source database.")
+			y.o.Say("Reading all of the source again, because a Keystone export has created or dropped a table there.")
 			y.kept, y.retry = syncPlace{}, map[rowKey]bool{} // all of the source is read again
 			err = y.run(ctx)
 		}
@@ -230,8 +230,9 @@ func (y *syncer) run(ctx context.Context) error {
 		why = cannot.why
 	}
 	y.withdraw(ctx, y.o.Method != SyncPolling)
-	y.o.Say("Following the source by polling: Keystone checks the column updated_at for changes every " + y.o.Every.String() + ". Logical replication is not used, because " + why + ". " +
-		"To find deleted rows and changed assignments, Keystone compares all data every " + y.o.FullEvery.String() + ".")
+	y.o.Say("Following the source by polling: Keystone checks the column updated_at for changes every " + y.o.Every.String() + ". " +
+		"To find deleted rows and changed assignments, Keystone compares all data every " + y.o.FullEvery.String() + ". " +
+		"Logical replication is not used, because " + why + ".")
 	return y.poll(ctx)
 }
 
@@ -328,18 +329,19 @@ func (y *syncer) guarded(ctx context.Context, do func(context.Context) error) er
 }
 
 // giveUp drops the slot for the sake of the source's disk.
-func (y *syncer) giveUp(ctx context.Context, why error) error {
+func (y *syncer) giveUp(ctx context.Context, full *slotError) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*dropTimeout)
 	defer cancel()
 	if _, failed := y.source.dropSlot(ctx, y.o.Slot); failed != nil {
-		return fmt.Errorf("%w; the slot could not be dropped either, so drop it yourself: %w", why, failed)
+		return fmt.Errorf("the sync has stopped, because %s. It could not drop its replication slot %s (%w). "+
+			"Run keystone sync --drop, or the write-ahead log may fill the source's disk", full.why, y.o.Slot, failed)
 	}
-	return why
+	return full
 }
 
 // logical follows the slot, and guards the disk of the source meanwhile.
 func (y *syncer) logical(ctx context.Context, fresh string) error {
-	y.o.Say(fmt.Sprintf("Following by logical replication: slot %s, publication %s.", y.o.Slot, y.o.Publication))
+	y.o.Say(fmt.Sprintf("Following the source by logical replication, with the slot %s and the publication %s.", y.o.Slot, y.o.Publication))
 	y.status.set(func(s *SyncStatus) { s.Method, s.Phase, s.LSN = SyncLogical, following, y.kept.lsn.String() })
 	err := y.guarded(ctx, func(ctx context.Context) error {
 		if fresh != "" {
@@ -352,7 +354,7 @@ func (y *syncer) logical(ctx context.Context, fresh string) error {
 	})
 	var full *slotError
 	if errors.As(err, &full) {
-		return y.giveUp(ctx, err)
+		return y.giveUp(ctx, full)
 	}
 	return err
 }
@@ -362,7 +364,7 @@ type slotError struct{ why string }
 
 // Error implements error.
 func (e *slotError) Error() string {
-	return "the sync has stopped. It dropped its replication slot to keep the write-ahead log from filling the source's disk. The cause: " + e.why + ". " +
+	return "the sync has stopped, because " + e.why + ". The sync dropped its replication slot to keep the source's disk from filling up. " +
 		"Make sure that the cluster can keep up with the changes at the source. Then run keystone import and keystone sync again"
 }
 

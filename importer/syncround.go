@@ -107,7 +107,7 @@ func (y *syncer) round(ctx context.Context, f *stream, conn *pgx.Conn) error {
 	}
 	y.status.set(func(s *SyncStatus) { s.Transactions += int64(now.transactions) })
 	if now.everything {
-		y.o.Say("So many rows have changed that the whole source is read again.")
+		y.o.Say("Reading all of the source again, because too many rows have changed to copy them one by one.")
 		if _, err := conn.Exec(ctx, "ROLLBACK"); err != nil {
 			return err
 		}

@@ -38,8 +38,10 @@ func (a *API) verifyRoutes() []engine.Route {
 					{Name: "application", Text: "The `client_id` of the application behind the proxy. " +
 						"You can also send this value in the header `X-Required-Application`. " +
 						"Keystone applies that application's access rules, second-factor requirement and claims, even if the token was issued to another client. " +
-						"The default is the required audience, if that audience is a `client_id`. Otherwise the default is the token's own client.", Schema: engine.Object{{"type", "string"}}},
-					{Name: "mode", Text: "Set this only if the proxy overwrites `X-Forwarded-Host` and `X-Forwarded-Uri`. You need this " +
+						"If you leave this out, Keystone uses the client whose `client_id` is the required audience. " +
+						"If there is no such client, it uses the client that the token was issued to.", Schema: engine.Object{{"type", "string"}}},
+					{Name: "mode", Text: "How the proxy handles Keystone's responses. " +
+						"Set this only if the proxy overwrites `X-Forwarded-Host` and `X-Forwarded-Uri`. You need this " +
 						"parameter for `open_paths`, and for sharing one sign-in between several hosts. Use `forward` if the proxy relays " +
 						"Keystone's responses to the browser, including refusals and redirects. Use `check` if the proxy understands only two answers, " +
 						"\"allow\" and \"deny\". Use `explain` if the proxy sends a second request after a denial, and relays the second response " +

@@ -86,7 +86,7 @@ func letPass(x *engine.Exchange) error {
 	}
 	if string(x.HTTP.QueryArgs().Peek("mode")) == string(hosted.ProxyModeExplain) { // the visitor would get this answer in place of the website
 		x.RemoveIdentityHeaders()
-		return iam.Unavailable(time.Second, "Your sign-in could not be checked a moment ago. Try again.")
+		return iam.Unavailable(time.Second, "A temporary problem prevented Keystone from checking your sign-in. Reload the page.")
 	}
 	return nil
 }

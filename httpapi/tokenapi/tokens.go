@@ -17,8 +17,8 @@ const (
 		"many failures, Keystone locks the username, even if no account has that name. The response is then 423 for any " +
 		"password. If the user has a second factor, the response is 403 `second_factor_required` with an `mfa_token`. Within " +
 		"five minutes, send the `mfa_token` and an `otp` instead of the username and password."
-	refreshText = "A refresh token works once. If it is used again within ten seconds, you get the same response again, so that a " +
-		"client can retry after a lost response. If the token is used again after that, Keystone ends the session. If tokens " +
+	refreshText = "Each refresh replaces the refresh token. If the response is lost, you can repeat the request within ten seconds and " +
+		"get the same response. If the old token is used after that, Keystone ends the session. If tokens " +
 		"are signed with HS256, you can also send a refresh token that was imported from your previous system. Such a token " +
 		"works only once, and starts a new session."
 	grantText = "The token endpoint of RFC 6749, with the grants `authorization_code`, `refresh_token`, `client_credentials`, " +

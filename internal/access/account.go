@@ -18,7 +18,8 @@ func CheckSetupLink(m Moment, u iam.User) error {
 	case u.Blocked:
 		return iam.Errorf(iam.Conflict, "The person is blocked at this site: unblock them first.")
 	case OwnerOf(m.State, u).IsDirectory():
-		return iam.Errorf(iam.Conflict, "An LDAP directory checks the password of this account. Reset the password in the directory, or set the owner of the account to local.")
+		return iam.Errorf(iam.Conflict, "An LDAP directory checks the password of this account. Reset the password in the directory. "+
+			"To have Keystone check the password instead, run keystone user update with --owner local.")
 	case secondFactorIsAtProvider(m.State, u.ID) && (iam.Unusable(u.PasswordHash) || NeedsSecondFactor(m.State, u)):
 		return iam.Errorf(iam.Conflict, "This account's second factor is checked by an identity provider, and a reset link would bypass that check. Set a temporary password instead.")
 	}

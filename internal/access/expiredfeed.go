@@ -35,8 +35,9 @@ func RightsAfterDeadline(r Rights) Rights {
 
 // OnlyDeadlineTasks is the refusal of everything else that a fed administrator tries after the deadline.
 func OnlyDeadlineTasks() *iam.Error {
-	return iam.Errorf(iam.InsufficientScope, "This site's copy of the user accounts (the feed) had already expired when you signed in. For that reason, you can only extend the feed, import a new feed, or block a user. Do "+
-		"this under Sites in the console. For any other task, make the feed valid first, and then sign in again.").
+	return iam.Errorf(iam.InsufficientScope, "You can't do this, because this site's feed (its copy of the user accounts) had expired when you signed in. "+
+		"You can only extend the feed, import a new feed, or block a user, under Sites in the console. "+
+		"After you extend or import a feed, sign in again to do other tasks.").
 		Because(iam.CauseFeedExpired)
 }
 

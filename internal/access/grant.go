@@ -65,7 +65,8 @@ func GrantExchange(m Moment, s *Subject, client *iam.Client, source Rights, poss
 		allowed = Filter(allowed, func(audience string) bool { return !settings.IsOwnAudience(audience) })
 	}
 	if len(allowed) == 0 {
-		return Rights{}, iam.Errorf(iam.InvalidTarget, "The client can't exchange this token. The client can get tokens only for Keystone's own API. To get one, it must present a token that it could already use at that API.")
+		return Rights{}, iam.Errorf(iam.InvalidTarget, "The client can't exchange this token, because it could not use the token at Keystone's own API. "+
+			"That API is the client's only audience. To get a token for another service, add the service to the client's audiences.")
 	}
 	audience, err := narrowAudience(settings, allowed, ask.Audience)
 	return Rights{Scope: scope, Audience: audience, Seconds: min(source.Seconds, tokenSeconds(client, settings.AccessSeconds))}, err
@@ -96,7 +97,8 @@ func GrantScope(r *store.Reader, s *Subject, client *iam.Client, asked []string)
 }
 
 func errNotPassed() error {
-	return iam.Errorf(iam.InvalidScope, "The client may not request Keystone's administrative scopes. A client can request such a scope only if the client is marked as trusted or has that scope itself.")
+	return iam.Errorf(iam.InvalidScope, "The client may not request Keystone's administrative scopes. "+
+		"To allow this, an administrator must add the requested scopes to the client, or mark the client as trusted.")
 }
 
 // Retained returns those of a token's scopes that count: the subject holds them, and the client may pass them on. The scopes of

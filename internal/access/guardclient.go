@@ -63,7 +63,7 @@ var clientEffects = []struct {
 	{"an LDAP or RADIUS client can check people's passwords and read their profiles", func(old, next *iam.Client) bool {
 		return old.Protocol != next.Protocol || old.Passwords != next.Passwords
 	}},
-	{"the fields radius and allowed_ips control people's access to networks and devices", func(old, next *iam.Client) bool {
+	{"the fields \"radius\" and \"allowed_ips\" control people's access to networks and devices", func(old, next *iam.Client) bool {
 		return !reflect.DeepEqual(old.RADIUS, next.RADIUS) || (next.Protocol == iam.ProtocolRADIUS && len(iam.Without(next.AllowedIPs, old.AllowedIPs)) > 0)
 	}},
 	{"the members of sudo_group become root on the client's Linux hosts, and the help desk can't manage their accounts", func(old, next *iam.Client) bool {
@@ -134,7 +134,7 @@ func givenToClient(a *Actor, t Target) *obstacle {
 	if reopened {
 		before = iam.Client{}
 	}
-	how := "that gives"
+	how := "the client would have"
 	if next.Trusted {
 		how = "the client is trusted (is_trusted), and after this change it would have"
 	}
@@ -227,9 +227,9 @@ func (a *Actor) cannotReach(old, next iam.Client) *obstacle {
 		}
 	}
 	if len(services) > 0 && (len(tokenSources(next)) > 0 || takesPasswords) {
-		if o := a.lacksClientsOrUsers("the services in the client's audiences accept its tokens on behalf of its users"); o != nil {
+		if o := a.lacksClientsOrUsers("the client could act as its users at every service in its \"audiences\" field"); o != nil {
 			if len(tokenSources(next)) == 0 {
-				o.remedy += " For a service, remove the grant type password from grant_types."
+				o.remedy += " If no users sign in through this client, remove \"password\" from grant_types instead."
 			}
 			return o
 		}

@@ -125,7 +125,7 @@ func givenToGroup(a *Actor, t Target) *obstacle {
 	if handedOver || newManagers {
 		roles, parents = next.Roles, next.Parents
 	}
-	o := cmp.Or(a.cannotGiveRoles("that gives", roles), a.cannotGiveGroups("that puts it inside", parents))
+	o := cmp.Or(a.cannotGiveRoles("its members would get", roles), a.cannotGiveGroups("it would be inside", parents))
 	if o == nil && handedOver {
 		o = a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, "an identity provider would decide who the group's members are")
 	}
