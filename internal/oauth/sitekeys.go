@@ -16,8 +16,8 @@ func (s *Service) refuseKeysOfSites(c *iam.Client) error {
 	}
 	return s.State.Read(func(r *store.Reader) error {
 		if r.HasSites() && slices.ContainsFunc(token.CredentialDigests(c), r.IsLeakedSecret) {
-			return iam.Errorf(iam.InvalidClient, "This client's key, certificate or workload identity was sent to a site, so it no longer works at the center (this cluster). At the "+
-				"center, use a separate client with its own key, and don't copy that client to any site.")
+			return iam.Errorf(iam.InvalidClient, "This cluster no longer accepts the client's key, certificate or workload identity, "+
+				"because it was copied to one of this cluster's sites. Use a separate client with its own key here, and don't copy that client to any site.")
 		}
 		return nil
 	})

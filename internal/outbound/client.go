@@ -223,7 +223,8 @@ func Explain(err error) error {
 	}
 	switch {
 	case errors.As(err, &unknown):
-		return fmt.Errorf("the certificate of %s was issued by an unknown authority: add the authority's certificate to KEYSTONE_OUTBOUND_CA, or add it with the command keystone settings authorities", host)
+		return fmt.Errorf("the certificate of %s was issued by an unknown authority: add the authority's certificate to KEYSTONE_OUTBOUND_CA, "+
+			"or to the file that you set with \"keystone settings authorities --file FILE\"", host)
 	case errors.As(err, &misnamed) && len(misnamed.Certificate.DNSNames)+len(misnamed.Certificate.IPAddresses) == 0:
 		return fmt.Errorf("the certificate of %s has no subject alternative name, but Keystone requires one: get a new certificate with the subject alternative name %s", host, misnamed.Host)
 	case errors.As(err, &timeouts) && timeouts.Timeout():

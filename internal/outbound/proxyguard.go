@@ -89,7 +89,7 @@ func (g guard) checkName(host string, port uint16) error {
 	case localHost.MatchString(name):
 		why = "a host name that points to the proxy itself or to a cloud provider's internal service"
 	case g.isCluster(port):
-		why = "on a port of this cluster"
+		why = "on a port that Keystone nodes use to talk to each other"
 	default:
 		return nil
 	}

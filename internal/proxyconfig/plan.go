@@ -174,7 +174,8 @@ func (p *plan) addClient(c *iam.Client, httpPort int) error {
 	sites := signin.ProxySites(c)
 	switch {
 	case len(sites) == 0 || iam.CheckClientID(c.ClientID) != nil:
-		return iam.Errorf(iam.Conflict, "The client %q is not a website behind a proxy. Give it a redirect URI such as https://app.example.com%s.", c.ClientID, signin.ProxyCallback)
+		return iam.Errorf(iam.Conflict, "The client %q is not set up as a website behind a proxy. "+
+			"To set it up, give it a redirect URI such as https://app.example.com%s.", c.ClientID, signin.ProxyCallback)
 	case c.ThirdParty:
 		return iam.Errorf(iam.Conflict, "The client %q must be first-party to be behind a proxy. Run: keystone client update %s --first-party", c.ClientID, c.ClientID)
 	}

@@ -28,7 +28,8 @@ func Write(o api.ProxyOptions, publicURL string, clients []iam.Client) (api.Prox
 		return api.ProxyConfig{}, err
 	}
 	if o.Proxy == "envoy" && (p.NodesTLS() || slices.ContainsFunc(p.Sites, func(s *site) bool { return s.Upstream.TLS() })) {
-		return api.ProxyConfig{}, iam.Invalid("proxy", "must be \"nginx\", \"caddy\" or \"traefik\" if the proxy connects to nodes or websites over TLS")
+		return api.ProxyConfig{}, iam.Invalid("proxy", "can't be \"envoy\" when a node or website is reached over TLS, "+
+			"because Keystone's Envoy configuration does not support that. Use \"nginx\", \"caddy\" or \"traefik\"")
 	}
 	w := newWriter(p)
 	map[string]func(){"nginx": w.nginx, "caddy": w.caddy, "traefik": w.traefik, "envoy": w.envoy}[o.Proxy]()

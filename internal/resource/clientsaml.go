@@ -85,7 +85,7 @@ func (s *Service) readSAMLExtras(part *iam.SAML, r *api.SAML) error {
 	for text, uri := range r.ACSIndexes {
 		index, err := strconv.Atoi(text)
 		if err != nil || strconv.Itoa(index) != text {
-			return iam.Invalid("saml.acs_indexes", "must have whole numbers as its keys")
+			return iam.Invalid("saml.acs_indexes", "must map whole numbers, such as \"0\", to URLs")
 		}
 		part.Indexes = append(part.Indexes, iam.SAMLIndex{Index: index, URI: uri})
 	}
@@ -102,7 +102,7 @@ func (s *Service) readMetadata(ctx context.Context, r *api.SAML) (app saml.Appli
 			return app, iam.Invalid(field, "must begin with https://")
 		}
 		if len(text) > 0 {
-			return app, iam.Invalid(field, "must be left out if there is saml.metadata")
+			return app, iam.Invalid(field, "must be left out if you send saml.metadata")
 		}
 		if text, err = s.Federation.FetchMetadata(ctx, r.MetadataURL); err != nil { // which would tell what else there is in the network
 			return app, iam.Invalid(field, "must be an address from which Keystone can read the metadata")

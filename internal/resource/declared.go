@@ -30,7 +30,7 @@ func (s *Service) planDeclaredClient(ctx context.Context, by iam.Permissions, ol
 		if protocol == iam.ProtocolRADIUS {
 			return nil, err
 		}
-		return nil, iam.Invalid("client_secret", "must be a client secret from keystone secret generate client (ksc_ followed by 43 characters and a checksum)")
+		return nil, iam.Invalid("client_secret", "must be created with \"keystone secret generate client\" (such a secret is ksc_ followed by 43 characters and a checksum)")
 	}
 	p, err := s.planClient(ctx, by, old, spec)
 	switch digest := secret.DigestOf(spec.ClientSecret); {

@@ -76,7 +76,7 @@ func mergeGroup(r *store.Reader, g iam.Group, spec api.GroupSpec) (iam.Group, er
 	if current, _ := r.Provider(g.Provider); spec.Provider.Sent && spec.Provider.Value != current.Name {
 		provider, exists := r.ProviderByName(spec.Provider.Value)
 		if !exists && spec.Provider.Value != "" {
-			return g, iam.Invalid("provider", "names a provider that does not exist")
+			return g, iam.Invalid("provider", "must be the name of an existing identity provider")
 		}
 		g.Provider = provider.ID
 	}

@@ -97,7 +97,7 @@ func planMailServer(old iam.MailServer, r *api.MailServerRequest, passwordLater 
 	case len(r.Password) > 1024:
 		return m, iam.Invalid("password", "must be at most 1024 bytes")
 	case m.Username == "" && r.Password != "":
-		return m, iam.Invalid("username", "is needed with a password")
+		return m, iam.Invalid("username", "is required if you set a password")
 	case m.Username == "":
 	case r.Password != "":
 		m.Password = unsealedPassword
@@ -123,7 +123,7 @@ func planBackups(r *api.BackupSchedule) (iam.BackupSchedule, error) {
 	}
 	for _, recipient := range recipients {
 		if _, err := age.ParseRecipients(strings.NewReader(recipient)); err != nil {
-			return b, iam.Invalid("recipients", "must be age public keys, which begin with age1: create one with age-keygen")
+			return b, iam.Invalid("recipients", "must be public keys for the encryption tool \"age\", which begin with age1. To create a key, run age-keygen")
 		}
 	}
 	return b, nil

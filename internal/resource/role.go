@@ -71,9 +71,10 @@ func permitForHolders(by iam.Permissions, old, next iam.Role, scopes scopeList) 
 	case next.Name != old.Name && !by.Grants(iam.ScopeAdminUsers):
 		return iam.Errorf(iam.Forbidden, "Renaming a role affects everybody with that role, so you need both %s and %s.", iam.ScopeAdminRoles, iam.ScopeAdminUsers)
 	case old.Protected && !next.Protected && !by.Grants(iam.ScopeAdminUsers):
-		return iam.Errorf(iam.Forbidden, "Removing the protection from the role %s would let the help desk reset the sign-in of everybody with that role. This change therefore needs both %s and %s.", old.Name, iam.ScopeAdminRoles, iam.ScopeAdminUsers)
+		return iam.Errorf(iam.Forbidden, "To remove the protection from the role %q, you need both %s and %s. "+
+			"Without the protection, the help desk could reset the passwords and second factors of people with that role.", old.Name, iam.ScopeAdminRoles, iam.ScopeAdminUsers)
 	case slices.ContainsFunc(iam.Without(scopes.names, scopes.was), iam.Administers) && !by.Grants(iam.ScopeAdminRoles):
-		return iam.Errorf(iam.InsufficientScope, "Adding administrative scopes to a role needs %s.", iam.ScopeAdminRoles)
+		return iam.Errorf(iam.InsufficientScope, "To add administrative scopes to a role, you need the scope %s.", iam.ScopeAdminRoles)
 	case next.Name != old.Name || old.SecondFactor && !next.SecondFactor || next.DirectoryName != old.DirectoryName || next.ExternalID != old.ExternalID:
 		return by.MayAlter(scopes.was) // these decide who gets all of its rights
 	}

@@ -199,7 +199,7 @@ func (v Service) check(a *etree.Element, p Provider, request string, now iam.Tim
 	case !within(conditions, now):
 		return refusal("The assertion has expired or is not valid yet: compare the clocks of Keystone and the identity provider.")
 	case !slices.ContainsFunc(children(subject, nsAssertion, "SubjectConfirmation"), func(c *etree.Element) bool { return v.confirms(c, request, now) }):
-		return refusal("The assertion has no matching SubjectConfirmation. The assertion has expired, or is meant for another address or another sign-in.")
+		return refusal("The assertion has expired, or is meant for another address or another sign-in: it has no matching SubjectConfirmation.")
 	}
 	restricted := false
 	for _, c := range conditions.ChildElements() {

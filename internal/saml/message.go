@@ -106,7 +106,7 @@ func (m *Message) Verify(certificates [][]byte) (Signature, error) {
 	case len(certificates) == 0:
 		return Unsigned, nil
 	case algorithms[algorithm] == x509.UnknownSignatureAlgorithm:
-		return Unsigned, refusal("The SAML message is signed with an algorithm that is not supported. Set the application to RSA-SHA256.")
+		return Unsigned, refusal("The SAML message is signed with an algorithm that is not supported. Configure the application to sign with RSA-SHA256.")
 	}
 	for _, der := range certificates {
 		certificate, err := readCertificate(der)

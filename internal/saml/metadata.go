@@ -171,7 +171,7 @@ func certificates(role *etree.Element) (all [][]byte, err error) {
 // ParseCertificate reads a certificate in PEM, or in base64 alone as metadata has it, and returns its DER.
 func ParseCertificate(text string) ([]byte, error) {
 	if certfile.IsArchive([]byte(text)) { // with which metadata could keep a processor busy for hours
-		return nil, refusal("A certificate is a .pfx archive. It must be an X.509 certificate in PEM.")
+		return nil, refusal("A .pfx archive can't be used as a certificate. Use an X.509 certificate in PEM format.")
 	}
 	chain, err := certfile.Parse([]byte(text))
 	if err != nil {

@@ -279,7 +279,7 @@ func (m *membership) held() (all []iam.ID, err error) {
 	err = m.store.View(func(r *store.Reader) error {
 		held := m.of.members(r, maxMembers+1)
 		if all = slices.Concat(held.people, held.groups); len(all) > maxMembers {
-			return refuse(tooMany, "The group has more than %d members: add and remove them one by one.", maxMembers)
+			return refuse(tooMany, "You can't replace or clear the member list of a group with more than %d members. Use PATCH to add or remove specific members.", maxMembers)
 		}
 		return nil
 	})

@@ -57,7 +57,7 @@ func (s *Service) sortMembers(ctx context.Context, e entry, add, remove []iam.ID
 			}
 		}
 		if e.role != nil && len(join.groups) > 0 {
-			return refuse(invalidValue, "This is a role, whose members can only be users.")
+			return refuse(invalidValue, "You can't add a group as a member, because this SCIM group is a Keystone role. Add only users.")
 		}
 		return e.checkLocalMembers(r, join, leave)
 	})

@@ -54,7 +54,7 @@ type resourceType struct {
 // Attributes that every resource has (RFC 7643 §3.1).
 var (
 	idAttribute   = attribute{name: "id", kind: text, about: "The id of the account or role.", readOnly: true, exact: true, unique: true}
-	keyAttribute  = attribute{name: "externalId", kind: text, about: "The key that the directory uses.", exact: true}
+	keyAttribute  = attribute{name: "externalId", kind: text, about: "The ID of this resource in the directory.", exact: true}
 	metaAttribute = attribute{name: "meta", kind: complexed, about: "About the resource itself.", readOnly: true, sub: []attribute{
 		{name: "resourceType", kind: text, readOnly: true, exact: true},
 		{name: "created", kind: instant, readOnly: true},
@@ -109,7 +109,7 @@ var groups = resourceType{
 	name: "Group", endpoint: "/Groups", schema: schemaGroup, about: "Groups and roles",
 	attributes: []attribute{
 		idAttribute, keyAttribute, metaAttribute,
-		{name: "displayName", kind: text, about: "The group's name in the directory. Keystone derives the role's name from this name.", required: true, unique: true},
+		{name: "displayName", kind: text, about: "The group's name in the directory. Keystone also names the group's role after it.", required: true, unique: true},
 		{name: "members", kind: complexed, about: "The people and groups that are members.", multi: true, sub: []attribute{
 			{name: "value", kind: text, about: "The id of the member.", exact: true},
 			{name: "display", kind: text, dropped: true},

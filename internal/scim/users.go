@@ -238,7 +238,8 @@ func (s *Service) changeUser(ctx context.Context, c Caller, ref string, change f
 			return Resource{}, errFed("account", id)
 		}
 		if !isVouched(was) {
-			return Resource{}, iam.Errorf(iam.Conflict, "The email address of this account is not verified, so the account may belong to somebody else. Check who owns the account. Then either delete the account, or run keystone user update with --verified.")
+			return Resource{}, iam.Errorf(iam.Conflict, "SCIM can't change this account, because its email address is not verified. "+
+				"Check who owns the account. If it is the right person, run \"keystone user update NAME --verified\". Otherwise, delete the account.")
 		}
 		now, err := s.userResource(was, 0)
 		if err != nil {

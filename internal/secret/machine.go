@@ -54,10 +54,10 @@ func CheckClientSecret(text string) error {
 	body, found := strings.CutPrefix(text, clientSecretPrefix)
 	const random, checksum = 43, 6
 	if !found || len(body) != random+checksum || withChecksum(text[:len(text)-checksum]) != text {
-		return iam.Invalid("client_secret", "must be a secret from keystone secret generate client (ksc_ followed by 43 characters and a checksum)")
+		return iam.Invalid("client_secret", "must be created with \"keystone secret generate client\" (such a secret is ksc_ followed by 43 characters and a checksum)")
 	}
 	if raw, err := base64.RawURLEncoding.Strict().DecodeString(body[:random]); err != nil || len(raw) != 32 {
-		return iam.Invalid("client_secret", "must be a secret from keystone secret generate client (ksc_ followed by 43 characters and a checksum)")
+		return iam.Invalid("client_secret", "must be created with \"keystone secret generate client\" (such a secret is ksc_ followed by 43 characters and a checksum)")
 	}
 	return nil
 }

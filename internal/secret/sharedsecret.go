@@ -37,7 +37,7 @@ func CheckForProtocol(protocol, text string) error {
 	case err == nil || protocol != iam.ProtocolRADIUS:
 		return err
 	case !IsSharedSecret(text):
-		return iam.Invalid("client_secret", "must be a shared secret from keystone secret generate radius")
+		return iam.Invalid("client_secret", "must be created with \"keystone secret generate radius\"")
 	}
 	return nil
 }

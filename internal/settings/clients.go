@@ -41,8 +41,9 @@ func clientSettings() []Setting {
 			"comma-separated scope names, such as notes:read,notes:write", func(r *iam.RegistrationRules) *string { return &r.Scopes }),
 		{
 			Name: "KEYSTONE_ASSERTION_AUDIENCE", Default: "issuer",
-			Doc: "audience (aud) that client assertions (private_key_jwt) must have: issuer = only Keystone's issuer; " +
-				"endpoint = also the URL of the token endpoint, which older libraries send. Clients that are required to use PAR or DPoP must always send the issuer",
+			Doc: "audience (aud) that client assertions (private_key_jwt) must have. With \"issuer\", Keystone accepts only its issuer. " +
+				"With \"endpoint\", it also accepts the URL of the token endpoint, which older libraries send. " +
+				"Clients that are required to use PAR or DPoP must always send the issuer",
 			Want: "issuer or endpoint",
 			set: func(s *iam.Settings, v string) error {
 				s.EndpointAssertions = v == "endpoint"
@@ -57,8 +58,10 @@ func clientSettings() []Setting {
 		},
 		{
 			Name: "KEYSTONE_OAUTH_ISSUER", Default: "public_url",
-			Doc: "source of the OAuth issuer: \"public_url\" or \"jwt_issuer\". This issuer appears in /.well-known/oauth-authorization-server. " +
-				"It also appears in the tokens that /oauth2/token issues for the client_credentials and password grants. In clusters that were upgraded from 0.1.0, this setting is \"jwt_issuer\". OpenID Connect always uses the public URL",
+			Doc: "whether the OAuth issuer (iss) is the public URL (\"public_url\") or the value of JWT_ISSUER (\"jwt_issuer\"). " +
+				"This issuer appears in /.well-known/oauth-authorization-server. " +
+				"It also appears in the tokens that /oauth2/token issues for the client_credentials and password grants. " +
+				"In clusters that were upgraded from 0.1.0, this setting is \"jwt_issuer\". OpenID Connect always uses the public URL",
 			Want: "public_url or jwt_issuer",
 			set: func(s *iam.Settings, v string) error {
 				s.KeepIssuer = v == "jwt_issuer"

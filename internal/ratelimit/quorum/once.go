@@ -54,7 +54,7 @@ func (t *Limiter) asksOnce(a Ask) (bool, error) {
 			return true, nil
 		}
 	}
-	return false, iam.Unavailable(time.Second, "Too few nodes are reachable to check whether this one-time value was used before. Try again with a new value.")
+	return false, iam.Unavailable(time.Second, "Too few nodes are reachable to check that this request is not a replay. Try again with a new assertion, proof or sign-in request.")
 }
 
 // uses are the things that were used on this node's word. The zero value is ready.
