@@ -13,7 +13,7 @@ func registerGauges(c Config) {
 		{"keystone_raft_applied_index", "Last log index that this node has applied.", func() float64 { return float64(c.Cluster.Applied()) }},
 		{"keystone_raft_leader_known", "1 if this node knows the leader.", func() float64 { return oneIf(c.Cluster.Leader() != "") }},
 		{"keystone_raft_is_leader", "1 if this node is the leader.", func() float64 { return oneIf(c.Cluster.Role() == "leader") }},
-		{"keystone_hash_running", "Password hashes that are being computed.", func() float64 { return float64(c.Hasher.Stats().Running) }},
+		{"keystone_hash_running", "Passwords that are being hashed right now.", func() float64 { return float64(c.Hasher.Stats().Running) }},
 		{"keystone_hash_waiting", "Logins that are waiting for their password to be checked.", func() float64 { return float64(c.Hasher.Stats().Waiting) }},
 		{"keystone_view_remembered_tokens", "Verified tokens in memory.", func() float64 { return float64(c.View.Stats().Remembered) }},
 		{"keystone_view_remembered_bytes", "Approximate memory that the cache of verified tokens uses.", func() float64 { return float64(c.View.Stats().Bytes) }},
@@ -45,13 +45,13 @@ func registerLimits(c Config) {
 	stats := c.Limiter.Stats
 	c.Registry.MustRegister(
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "keystone_limit_consultations_total", Help: "Requests to other nodes to coordinate rate limits and failed logins.",
+			Name: "keystone_limit_consultations_total", Help: "Requests to other nodes to share the counts for rate limits and failed logins.",
 		}, func() float64 { return float64(stats().Consultations) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name: "keystone_limit_fallbacks_total", Help: "Requests and failed logins that this node counted toward rate limits while it could not reach a majority of the nodes.",
 		}, func() float64 { return float64(stats().Fallbacks) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "keystone_limit_nodes_away", Help: "Nodes that do not answer requests to coordinate rate limits.",
+			Name: "keystone_limit_nodes_away", Help: "Nodes that do not answer when this node tries to share its rate limit counts.",
 		}, func() float64 { return float64(stats().Away) }),
 	)
 }

@@ -50,7 +50,7 @@ func (a *API) userRoutes() []engine.Route {
 		{
 			Method: "DELETE", Path: "/users/{id}", Handle: engine.Handle(a.deleteUser), Action: access.DeleteUser, Revokes: true,
 			Doc: engine.Doc{
-				Tag: "Users", Summary: "Delete a user", ID: "deleteUser", Success: "The user is deleted, and all tokens are revoked.", InPath: "The user's id.", Versioned: true, Text: lastAdmin, Fails: []iam.Code{iam.Conflict},
+				Tag: "Users", Summary: "Delete a user", ID: "deleteUser", Success: "The user is deleted, and their tokens are revoked.", InPath: "The user's id.", Versioned: true, Text: lastAdmin, Fails: []iam.Code{iam.Conflict},
 			},
 		},
 		{
@@ -61,9 +61,9 @@ func (a *API) userRoutes() []engine.Route {
 			Method: "POST", Path: "/users/{id}/lock-down", Handle: engine.Handle(a.lockDownUser), Action: access.LockDownUser, Revokes: true, Idempotent: true,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Lock down a user", ID: "lockDownUser", Success: "The account is disabled, and all of its sessions and tokens are revoked on all nodes.", InPath: "The user's id.",
-				Text: "Use this if somebody else may have access to the account. You can even lock down the last administrator, because " +
-					"an operator can create a new administrator. Repeating the call has no further " +
-					"effect.", Fails: []iam.Code{iam.Conflict, iam.Forbidden},
+				Text: "Use this if somebody else may have access to the account. This works even for the last administrator. " +
+					"In that case, run `keystone admin create` on a node to create a new one. " +
+					"Repeating the call has no further effect.", Fails: []iam.Code{iam.Conflict, iam.Forbidden},
 			},
 		},
 		{
@@ -145,7 +145,7 @@ func (a *API) updateUser(ctx context.Context, x *engine.Exchange, r api.UpdateUs
 
 func (a *API) setRoles(ctx context.Context, x *engine.Exchange, r api.RolesRequest) (api.User, error) {
 	if r.Roles == nil {
-		return api.User{}, iam.Invalid("roles", "must be a list of names, which may be empty")
+		return api.User{}, iam.Invalid("roles", "must be a list of role names. To remove all roles, send an empty list")
 	}
 	return a.updateUser(ctx, x, api.UpdateUserRequest{Roles: &r.Roles})
 }

@@ -52,13 +52,14 @@ func (a *API) webhookRoutes() []engine.Route {
 			Timeout: engine.ImportTimeout, // the receiver has 15 seconds, and a syslog server 30
 			Doc: engine.Doc{
 				Tag: tag, Summary: "Test a webhook", ID: "testWebhook", Success: "The result of the test.",
-				Text: "Sends an event of the type `" + streams.TestEvent + "`, which is not recorded in the audit log and has the sequence number 0.",
+				Text: "Sends an event of the type `" + streams.TestEvent + "` to the webhook. The event has the sequence number 0, " +
+					"and is not recorded in the audit log.",
 			},
 		},
 		{
 			Method: "POST", Path: "/webhooks/{id}/replay", Handle: engine.Handle(a.replayWebhook), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 			Doc: engine.Doc{Tag: tag, Summary: "Send events again", ID: "replayWebhook", Success: "The updated " +
-				"webhook.", Versioned: true, Text: "Enables the webhook, and resends all events since the given point, in order."},
+				"webhook.", Versioned: true, Text: "Enables the webhook, and resends events in order. Set `after` or `from` to say where to start."},
 		},
 		{
 			Method: "POST", Path: "/webhooks/{id}/rotate-key", Handle: engine.Handle(a.rotateWebhookKey), Permission: iam.ScopeAdminCluster,
@@ -149,8 +150,11 @@ func (a *API) testWebhook(ctx context.Context, x *engine.Exchange, _ engine.Noth
 }
 
 func (a *API) replayWebhook(ctx context.Context, x *engine.Exchange, r api.WebhookReplay) (api.Webhook, error) {
-	if (r.After == nil) == r.From.IsZero() {
-		return api.Webhook{}, iam.Invalid("after", "or \"from\" is required. Set exactly one of these two fields")
+	switch {
+	case r.After == nil && r.From.IsZero():
+		return api.Webhook{}, iam.Invalid("after", "is required, unless you set \"from\"")
+	case r.After != nil && !r.From.IsZero():
+		return api.Webhook{}, iam.Invalid("after", "can't be combined with \"from\". Set only one of them")
 	}
 	after := a.Audit.Last()
 	if r.After != nil {

@@ -222,7 +222,7 @@ func (x *Exchange) ClientAuth(scheme, value []byte, id, secret string) (oauth.Cl
 	basic, ok := parseBasic(value)
 	switch {
 	case !ok:
-		return presented, iam.Errorf(iam.InvalidClient, "The Basic credentials cannot be read.")
+		return presented, iam.Errorf(iam.InvalidClient, "The Basic credentials in the Authorization header must be client_id:client_secret in base64.")
 	case id != "" && id != basic.id, secret != "" && !basic.reads(secret):
 		return presented, errTwoWays()
 	}

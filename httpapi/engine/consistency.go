@@ -76,10 +76,9 @@ func (x *Exchange) consistency() (lease.Consistency, error) {
 		return c, iam.Errorf(iam.InvalidRequest, "The Keystone-Consistency header must be \"strict\", \"local\" or \"bounded; ms=N\", where N is a whole number up to 3600000.")
 	}
 	if c.Level != lease.Strict && (!x.Route.AllowStale || isBearer(x.HTTP.Request.Header.Peek(fasthttp.HeaderAuthorization))) {
-		return c, iam.Errorf(iam.InvalidRequest, "This request needs strict consistency. "+
-			"Leave out the Keystone-Consistency header, or set it to \"strict\". "+
-			"The other levels work only for introspection and for checks of somebody else's permissions. "+
-			"Those levels also require client credentials.")
+		return c, iam.Errorf(iam.InvalidRequest, "For this request, leave out the Keystone-Consistency header, or set it to \"strict\". "+
+			"The values \"local\" and \"bounded\" work only for introspection and for checks of somebody else's permissions. "+
+			"They also require client credentials instead of an access token.")
 	}
 	return c, nil
 }

@@ -155,7 +155,7 @@ func (s *Server) mayServe(rt *Route) error {
 	if trouble := s.Cluster.Trouble(); trouble != nil {
 		return iam.Unavailable(time.Second, "This node cannot answer requests: %s.", trouble)
 	}
-	return iam.Unavailable(time.Second, "This node is starting and has not caught up with the cluster yet.")
+	return iam.Unavailable(time.Second, "This node is starting and has not caught up with the cluster yet. Try again in a moment.")
 }
 
 // Context ends when the server is shut down, after its last request.

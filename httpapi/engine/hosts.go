@@ -22,7 +22,7 @@ var wrongHost = Route{Path: "wrong host", BeforeReady: true, LogDebug: true}
 // know nodes by their addresses, so they may name any host. An empty list allows every host, but a Host
 // header that is malformed is always refused: proxies and caches disagree about which server it names.
 func (s *Server) checkHost(h fasthttp.RequestHandler) fasthttp.RequestHandler {
-	malformed := s.refuseHost("The Host header is not a valid host name or address, with or without a port.")
+	malformed := s.refuseHost("The Host header must be a valid host name or IP address. A port is optional.")
 	unknown := s.refuseHost("The host name in the Host header is not allowed. An administrator can add the name to the setting ALLOWED_HOSTS.")
 	return func(ctx *fasthttp.RequestCtx) {
 		switch {

@@ -15,7 +15,7 @@ const tooManyCookies = `<!doctype html>
 <title>Too many cookies</title>
 <h1>Too many cookies</h1>
 <p id="fault">Your browser sends more than 32 KiB of cookies, which is more than this site can read. Other sites of the same domain may have set these cookies.</p>
-<p>Delete the cookies of this site, usually under the icon beside its address. Then <a id="error-restart" href="">try again</a>.</p>
+<p>Delete the cookies of this site. In most browsers, the icon on the left of the address bar opens a menu for this. Then <a id="error-restart" href="">try again</a>.</p>
 `
 
 // pagePaths are those of the routes that browsers open, up to their first parameter.

@@ -49,9 +49,10 @@ func (x *Exchange) Possession() (p oauth.Possession, err error) {
 func (x *Exchange) checkKey(scheme, token []byte, thumbprint string) error {
 	switch {
 	case !bytes.EqualFold(scheme, dpop):
-		return iam.Errorf(iam.InvalidToken, "The access token is bound to a key: send it as Authorization: DPoP, with a proof in the DPoP header.")
+		return iam.Errorf(iam.InvalidToken, "The access token is bound to a key. Use the scheme DPoP in the Authorization header, "+
+			"and send a proof in the DPoP header.")
 	case thumbprint == "":
-		return iam.Errorf(iam.InvalidToken, "The access token is not bound to a key: send it as Authorization: Bearer.")
+		return iam.Errorf(iam.InvalidToken, "The access token is not bound to a key. Use the scheme Bearer in the Authorization header, not DPoP.")
 	}
 	possession, err := x.Possession()
 	if err == nil && possession.Proof == "" {

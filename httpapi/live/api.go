@@ -37,7 +37,7 @@ func (a *API) Routes() []engine.Route {
 					{Name: "after", Text: "Start after this sequence number: the `sequence` of the last message that you received. " +
 						"Without this parameter, the stream has only new events. You can also send the number in the header " +
 						"`Last-Event-ID`.", Schema: engine.Object{{"type", "integer"}, {"minimum", 0}}},
-					{Name: "own", Text: "Send only events about your own account, even if you have permission to read all events.", Schema: engine.Object{{"type", "boolean"}}},
+					{Name: "own", Text: "If `true`, you get only events about your own account, even if you may read all events.", Schema: engine.Object{{"type", "boolean"}}},
 				},
 				Media: contentEvents, Response: typeOfEvent, Fails: []iam.Code{iam.ValidationError, iam.InsufficientScope, iam.Forbidden, iam.TemporarilyUnavailable},
 			},

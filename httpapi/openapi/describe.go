@@ -26,7 +26,7 @@ var tags = []tag{
 	{"Identity providers", "Other services with which people can sign in, such as Google and Microsoft."},
 	{"Webhooks", "Webhooks, to which Keystone sends the events of the audit log."},
 	{"Sites", "Manage sites: remote clusters that get their users from this cluster, and can sign people in even without a connection to this cluster."},
-	{"Center", "Calls for a site (remote cluster): import data from the center (main cluster), create reports, and block users."},
+	{"Center", "Calls that you send to a site (a remote cluster): import data from your main cluster, create reports, and block users."},
 	{"Cluster", "The cluster's nodes, settings and statistics."},
 	{"Platform", "Endpoints for monitoring and other tools."},
 }
@@ -42,7 +42,7 @@ const aboutTheAPI = "Sign in users and clients, and let services check tokens.\n
 	"and never changes its meaning. `error_description` is for people.\n\n" +
 	"**Credentials**: send an access token in `Authorization: Bearer`. Clients send `client_id` and `client_secret` by HTTP Basic " +
 	"or in\n" +
-	"the body, but not both. `admin:x` implies `read:x` and `write:x`.\n\n" +
+	"the body, but not both. The scope `admin:NAME` includes `read:NAME` and `write:NAME`.\n\n" +
 	"**Headers**: every response has an `X-Request-ID`. You can send your own, with at most 64 letters, digits, dots, hyphens and\n" +
 	"underscores. `Keystone-Index` is a position in the cluster's log: the response includes all changes up to that position. If a call " +
 	"has a rate limit,\n" +
@@ -143,8 +143,8 @@ var sharedHeaders = map[string]engine.Object{
 	"X-Request-ID":         {{"description", "The ID of the request, for finding it in the server's log."}, {"schema", engine.Object{{"type", "string"}}}, {"example", engine.SampleID}},
 	"Keystone-Index":       {{"description", "A position in the cluster's log. The response reflects all changes up to this position, including any change that this request made."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 1042}},
 	engine.HeaderStaleness: {{"description", "The response is at most this many milliseconds out of date. The header is absent if the response is current."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 1}}}, {"example", 120}},
-	engine.HeaderFeedAge: {{"description", "Only at a site: the age in seconds of the current feed (the site's copy of the center's " +
-		"data)."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 3600}},
+	engine.HeaderFeedAge: {{"description", "Only at a site: the age in seconds of the site's copy of the data from " +
+		"your main cluster."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 3600}},
 	"X-RateLimit-Limit":       {{"description", "The number of requests allowed in the current window, if the call has a rate limit."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 100}},
 	"X-RateLimit-Remaining":   {{"description", "The number of requests left in the current window."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", 99}},
 	"X-RateLimit-Reset":       {{"description", "When the full limit will be available again if you send no more requests, in seconds since 1970."}, {"schema", engine.Object{{"type", "integer"}, {"minimum", 0}}}, {"example", engine.SampleTime.Unix()}},

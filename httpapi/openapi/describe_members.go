@@ -274,12 +274,12 @@ var commonDoc = map[string]string{ //nolint:gosec // words about secrets
 	"token_format": "The `typ` header of the client's tokens: at+jwt (RFC 9068), or jwt for libraries that reject at+jwt. Empty " +
 		"means the cluster's setting.",
 	"token_algorithm":       "The signature algorithm of the client's tokens. Empty means the cluster's setting.",
-	"rate_limit_per_minute": "The maximum number of requests per minute. 0 means no separate limit.", "rate_limit_per_hour": "The " +
-		"maximum number of requests per hour. 0 means no separate limit.",
+	"rate_limit_per_minute": "The maximum number of requests per minute. 0 means that the client has no limit of its own.", "rate_limit_per_hour": "The " +
+		"maximum number of requests per hour. 0 means that the client has no limit of its own.",
 	"redirect_uris": "URLs to which people return after signing in. The redirect_uri of a request must match one of these URLs exactly. " +
 		"For http://127.0.0.1 and http://[::1], the port may differ. Each URL must use https, http on the same machine, or a custom scheme " +
 		"that contains a dot.",
-	"first_party": "Whether the application is your own. Such an application does not need its users' consent, " +
+	"first_party": "Whether the application belongs to your own organization. Such an application does not need its users' consent, " +
 		"and can get every scope that the user has.",
 	"requestable_scopes":                    "Scopes that a third-party application can ask people for, in addition to openid, profile, email, phone, address, groups and offline_access.",
 	"grant_types":                           "The grant types that the client can use.",
@@ -316,10 +316,10 @@ var commonDoc = map[string]string{ //nolint:gosec // words about secrets
 	"subject_types_supported":                       "Always \"public\": all clients get the same `sub` for a user.",
 	"id_token_signing_alg_values_supported":         "The algorithms with which Keystone can sign ID tokens.",
 	"email_verified":                                "Whether the email address is verified.",
-	"active_users":                                  "The number of users who are not disabled.", "revocations": "The number of revocations that have not expired yet.", "uptime_seconds": "Seconds since this node was started.",
+	"active_users":                                  "The number of users who are not disabled.", "revocations": "The number of revocations that Keystone still stores.", "uptime_seconds": "Seconds since this node was started.",
 	"sites": "The sites.", "blocks": "The users who are blocked at the site.", "blocked_at": "When the block was set.", "retired_at": "When the site was retired, or null if it is not retired.",
 	"as_of": "The data includes the changes that were made up to this time.", "valid_until": "When the feed expires.", "center_url": "The public URL of the center (your main cluster).", "usernames": "The first hundred usernames.",
-	"all_roles": "Whether all of each person's roles and groups are sent to the site.", "no_passwords": "True if no password hashes are sent to the site.", "block_count": "How many people the site has blocked.",
+	"all_roles": "Whether the site gets all of a person's roles and groups, not only those that it needs.", "no_passwords": "True if no password hashes are sent to the site.", "block_count": "How many people the site has blocked.",
 	"timestamp": "When the error occurred.", "field": "The name of the request field that has the problem.", "grant_type": "The grant type.", "active": "Whether the token is valid.",
 }
 
@@ -333,7 +333,7 @@ var refusalSamples = map[iam.Code]string{
 	iam.InvalidToken: "The access token is invalid, expired or revoked.", iam.InsufficientScope: "The token does not have the scope that this call needs.",
 	iam.InvalidProof:       "The DPoP proof is not valid: its htm or htu does not match this request.",
 	iam.InvalidRedirectURI: "The redirect_uris must begin with https://.", iam.InvalidClientMetadata: "The grant_types must have authorization_code.",
-	iam.Forbidden: "You don't have permission to do this.", iam.AccountDisabled: "The account is disabled.", iam.PasswordExpired: "The password is too old or temporary: choose a new one on the sign-in page.", iam.ClientDisabled: "The client is disabled.",
+	iam.Forbidden: "You don't have permission to do this.", iam.AccountDisabled: "The account is disabled.", iam.PasswordExpired: "The password is temporary or has expired: choose a new one on the sign-in page.", iam.ClientDisabled: "The client is disabled.",
 	iam.NotFound: "The resource does not exist.", iam.Conflict: "That name is already in use.", iam.PreconditionFailed: "The resource was changed in the meantime: read it again.",
 	iam.PayloadTooLarge: "The body is larger than the 1 MiB that is allowed.", iam.UnsupportedMediaType: "The body must be application/json.",
 	iam.AccountLocked: "The account is locked after too many failures.", iam.RateLimitExceeded: "Too many requests: the limit is 5/minute.",

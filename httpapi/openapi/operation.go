@@ -56,7 +56,8 @@ func fullText(rt *engine.Route, about engine.Doc) string {
 		parts = append(parts, "Group managers can call this endpoint for their own groups, using a token with `"+rt.ManagerScope()+"`.")
 	}
 	if rt.AdmitsHelpDesk() {
-		parts = append(parts, "The help desk can call this endpoint with `support:users`, for people who are not protected.")
+		parts = append(parts, "The help desk can call this endpoint with the scope `support:users`, "+
+			"except for protected users: administrators, and users with a protected role or group.")
 	}
 	if rt.Auth == engine.Person {
 		parts = append(parts, "Needs a user's token: service tokens are refused.")

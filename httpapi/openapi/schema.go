@@ -168,8 +168,8 @@ func (b *schemas) describe(name string) engine.Object {
 	}
 	for _, f := range b.ignored[name] {
 		// Not readOnly: validators refuse a request with such a member.
-		properties = append(properties, engine.Member{f.json, b.property(f, false).With("description", "A PUT request may include this "+
-			"field, but Keystone ignores it. You can therefore send back the response of a GET request.")})
+		properties = append(properties, engine.Member{f.json, b.property(f, false).With("description", "Keystone ignores this field. "+
+			"It is accepted so that you can send the response of a GET request back in a PUT request.")})
 	}
 	out := engine.Object{{"type", "object"}}
 	if text := apiDoc[name]; text != "" {

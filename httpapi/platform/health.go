@@ -30,7 +30,8 @@ func (a *API) healthRoutes() []engine.Route {
 			Method: "GET", Path: "/health/live", Handle: engine.Handle(a.live), NoStore: true, LogDebug: true, BeforeReady: true,
 			Doc: engine.Doc{
 				Tag: "Platform", Summary: "Check that the process is alive", ID: "live", Success: "The process is alive.",
-				Text: "This call does not check the cluster, because restarting the process would not fix a problem of the cluster.",
+				Text: "This call does not check the cluster, so you can use it to decide when to restart the process. " +
+					"A restart would not fix a problem of the cluster.",
 			},
 		},
 	}
@@ -65,10 +66,11 @@ func (a *API) health(x *engine.Exchange) error {
 	case !x.Current():
 		refusal = iam.Unavailable(time.Second, "This node is starting and has not caught up with the cluster yet.")
 	case a.Hasher != nil && a.Hasher.Trouble() != nil:
-		refusal = iam.Unavailable(time.Second, "This node cannot check passwords, because its processes for hashing passwords are failing.")
+		refusal = iam.Unavailable(time.Second, "This node cannot check passwords, because its processes for hashing passwords are failing. "+
+			"Ask another node.")
 	case !fresh && !unleased:
-		refusal = iam.Unavailable(time.Second, "This node may have missed token revocations. It has no current lease (the leader's "+
-			"permission to answer from the node's own data). Ask another node.")
+		refusal = iam.Unavailable(time.Second, "This node may have missed token revocations, because the leader has not confirmed recently "+
+			"that the node is up to date. Ask another node.")
 	default:
 		x.Encode(health)
 		return nil

@@ -127,7 +127,7 @@ func apply(s *iam.Stream, r request) error {
 		case methodPoll:
 			s.Kind, s.URL = iam.StreamPoll, ""
 		default:
-			return iam.Invalid("delivery", "must have the method %s or %s", methodPush, methodPoll)
+			return iam.Invalid("delivery", "must have \"method\" set to %s or %s", methodPush, methodPoll)
 		}
 	}
 	return s.Check()
@@ -192,7 +192,8 @@ type status struct {
 func statusOf(s iam.Stream) status {
 	out := status{StreamID: s.ID.String(), Status: states[s.State]}
 	if s.State == iam.StreamBehind {
-		out.Reason = "Events could not be delivered for a week, and the oldest have been deleted. Enable the stream to receive the remaining events."
+		out.Reason = "The stream was paused because events could not be delivered for a week. The oldest events have been deleted. " +
+			"Enable the stream to receive the remaining events."
 	}
 	return out
 }
@@ -280,7 +281,7 @@ func (a *API) find(s subject) (id iam.ID, known bool, err error) {
 		id, err := iam.ParseID(s.Sub)
 		return id, err == nil && s.Issuer == a.View.Settings().Provider(), nil
 	}
-	return id, false, iam.Invalid("subject", "must have the format \"email\" or \"iss_sub\"")
+	return id, false, iam.Invalid("subject", "must have \"format\" set to \"email\" or \"iss_sub\"")
 }
 
 func (a *API) verify(ctx context.Context, c call) (any, error) {

@@ -44,7 +44,7 @@ func (a *API) Routes() []engine.Route {
 		{
 			Method: "GET", Path: sshca.PathAuthority, Handle: engine.Raw(a.authority), Limit: engine.LimitPage, LogDebug: true,
 			Doc: engine.Doc{
-				Tag: "SSH", Summary: "Get the public key of the SSH authority", ID: "sshAuthorityKey", Success: "The file for `TrustedUserCAKeys`.",
+				Tag: "SSH", Summary: "Get the public key of the SSH certificate authority", ID: "sshAuthorityKey", Success: "The file for `TrustedUserCAKeys`.",
 				Media: "text/plain", Schema: engine.Object{{"type", "string"}}, Fails: []iam.Code{iam.NotFound},
 			},
 		},
