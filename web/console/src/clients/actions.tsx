@@ -24,7 +24,7 @@ const graces = [0, hour, 24 * hour, 7 * 24 * hour].map((seconds): [string, strin
 const newSecret = (client: Client, first: boolean): Action => ({
 	label: "New secret",
 	icon: KeyRound,
-	question: first ? `Create the first secret of ${client.name} at this site?` : `Create a new secret for ${client.name}?`,
+	question: first ? `${client.name} has no secret at this site yet. Create the first secret?` : `Create a new secret for ${client.name}?`,
 	fields: !first && <Select label="The old secret stops working" name="grace_seconds" options={graces} defaultValue={24 * hour} hint="Allow enough time to enter the new secret in the application." autoFocus />,
 	run: async (entered) => {
 		const grace = entered.number("grace_seconds");

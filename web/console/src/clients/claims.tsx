@@ -118,7 +118,7 @@ function ClaimFields({ row, number, change }: { row: Row; number: number; change
 				<Select label="Type" name="type" options={types} value={row.type} onChange={({ target }) => change({ type: target.value })} />
 			</div>
 			{(row.nested || row.name.includes(".")) && <Check label="Dots create nested objects" name="nested" checked={row.nested} onChange={({ target }) => change({ nested: target.checked })} />}
-			{row.cases.length > 0 && <p className="hint">Each row below sets a value for one group or role. People who have that group or role get the row's value instead of the usual value. If several rows apply to a person, Keystone uses the first of those rows. But a claim of the type “list” gets the values of all those rows.</p>}
+			{row.cases.length > 0 && <p className="hint">Each row below overrides the claim's value for the people in one group or role. If several rows apply to a person, Keystone uses the first one. If the claim's type is “list”, Keystone combines their values instead.</p>}
 			{row.cases.map((one, i) => (
 				<CaseFields key={one.id} one={one} number={i + 1} change={(changed) => change({ cases: replaced(row.cases, one.id, changed) })} />
 			))}

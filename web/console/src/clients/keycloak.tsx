@@ -40,7 +40,7 @@ export default function ClientKeycloak({ client }: { client: Editable<Client> })
 						name="role_names"
 						values={linesOf(client.role_names)}
 						placeholder="app-admin = admin"
-						hint="Write one role per line, as “Keystone role = name in tokens”. To show a role as a client role, add “@” and the client, as in “refunds = refund @ shop”. A role named “shop:refund” needs no line: tokens already show it as the role “refund” of the client “shop”."
+						hint="Renames roles in tokens. Write one role per line, as “Keystone role = name in tokens”. To make it a role of the client “shop”, write “refunds = refund @ shop”. A Keystone role named “shop:refund” appears that way automatically."
 					/>
 					<Several legend="Default scopes" name="default_scopes" chosen={client.default_scopes ?? []} options={defaultScopes} hint="These scopes are added to every sign-in request." />
 					<Lines label="Web origins" name="web_origins" values={client.web_origins ?? []} placeholder="https://shop.example" hint="Web pages at these origins can request tokens with keycloak-js. One origin per line." />

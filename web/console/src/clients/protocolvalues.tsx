@@ -113,7 +113,7 @@ function RADIUSValues({ client, listeners }: { client: Client; listeners: Schema
 				secret={client.client_secret}
 				all={[
 					["RADIUS server (UDP)", listeners.radius],
-					["Accounting server (UDP, on the same port)", listeners.radius],
+					["Accounting server (UDP, same port as the RADIUS server)", listeners.radius],
 					["RadSec server (TLS)", listeners.radsec],
 					["Shared secret", secretPlaceholder],
 					["Domain that phones and laptops expect", listeners.server_name],
@@ -135,7 +135,7 @@ const replaceAuthority: Action = {
 	question: "Create a new certificate authority? Do this only if the current authority's keys may have been stolen. All LDAP applications, Linux hosts, RadSec devices and Wi-Fi devices will need the new certificate before they can connect again.",
 	run: async () => {
 		await must(call.POST("/api/v1/admin/listeners/replace-authority"));
-		return <Note tone="good">The authority is replaced. Download the new certificate, and install it everywhere.</Note>;
+		return <Note tone="good">The new certificate authority is in use. Download its certificate, and install it in all LDAP applications and on all Linux hosts, RadSec devices and Wi-Fi devices.</Note>;
 	},
 };
 

@@ -47,7 +47,7 @@ export function NewSAML({ back, done }: { back: () => void; done: (client: Clien
 				options={[
 					["url", "Fetch it from a URL"],
 					["file", "Upload a file"],
-					["none", "No metadata: enter the application's addresses by hand"],
+					["none", "Enter the application's addresses by hand instead"],
 				]}
 			/>
 			{from === "url" && <Field key="url" label="Address of the metadata" name="saml.metadata_url" type="url" required placeholder="https://wiki.example.com/saml/metadata" />}

@@ -57,8 +57,8 @@ export function ClientWorkload({ client }: { client: Editable<Client> }) {
 					<Lines label="Required claims" name="workload.claims" values={Object.entries(workload?.claims ?? {}).map((pair) => pair.join("="))} placeholder="ref=refs/heads/main" hint="Optional. One per line." />
 					<p className="quiet">Keystone finds the platform's public keys through OpenID Connect discovery. Fill in the following fields only if discovery doesn't work on your network.</p>
 					<Field label="Address of the platform's keys" name="workload.jwks_uri" type="url" defaultValue={workload?.jwks_uri} placeholder="https://10.0.0.1:6443/openid/v1/jwks" />
-					<Lines label="Certificate authority of the key server" name="workload.ca" values={workload?.ca ? [workload.ca] : []} placeholder="-----BEGIN CERTIFICATE-----" />
-					<Field label="Bearer token for fetching the keys" name="workload.bearer_token" type="password" autoComplete="off" hint={workload?.has_bearer_token ? "A token is stored. Leave this empty to keep it." : undefined} />
+					<Lines label="Certificate authority to trust when fetching the platform's keys" name="workload.ca" values={workload?.ca ? [workload.ca] : []} placeholder="-----BEGIN CERTIFICATE-----" />
+					<Field label="Bearer token to send when fetching the platform's keys" name="workload.bearer_token" type="password" autoComplete="off" hint={workload?.has_bearer_token ? "A token is stored. Leave this empty to keep it." : undefined} />
 					{workload?.has_bearer_token && <Check label="Remove the stored bearer token" name="forget_bearer_token" />}
 					<Lines label="Pasted keys" name="workload.jwks" values={workload?.jwks ? [JSON.stringify(workload.jwks, null, 2)] : []} placeholder='{"keys": [...]}' hint="Paste the keys here if Keystone can't fetch them." />
 				</>

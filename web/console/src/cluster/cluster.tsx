@@ -24,7 +24,7 @@ export function ClusterScreen() {
 			<Loaded query={query}>
 				{(cluster) => (
 					<>
-						{cluster.held && <HeldUpgrade cluster={cluster} />}
+						{cluster.held && <HeldUpgrade />}
 						<div className="columns">
 							{cluster.nodes.map((node) => (
 								<NodeCard key={node.id} node={node} cluster={cluster} />
@@ -65,7 +65,7 @@ function NodeCard({ node, cluster }: { node: Node; cluster: Cluster }) {
 						["Version", node.version],
 						["Held at", !!node.hold_commands && `command version ${node.hold_commands}`],
 						["Started", node.started_at && <Time key="started" at={node.started_at} />],
-						["Lease", node.state === "alive" && (node.has_lease ? "Valid" : "None. This node can't answer requests until it gets a lease (a short-lived permission)")],
+						["Lease", node.state === "alive" && (node.has_lease ? "Valid" : "None. This node refuses some requests until the leader permits it to answer from its own data")],
 						["Free disk", node.disk_free_bytes > 0 && bytes(node.disk_free_bytes)],
 						["Log", node.state === "alive" && `entry ${count.format(node.applied_index)}${node.lag > 0 ? `, ${count.format(node.lag)} behind` : ""}`],
 						["State", cluster.nodes.length > 1 && node.agrees !== null && (node.agrees ? "the same as on the other nodes" : "differs from the other nodes")],
@@ -87,35 +87,35 @@ function actionsOf(node: Node): Action[] {
 			node.role === "follower" && {
 				label: "Make leader",
 				icon: Crown,
-				question: `Make ${node.name} the leader? Changes are delayed for a moment. Nothing is lost.`,
+				question: `Make the node “${node.name}” the leader? Changes are delayed for a moment. Nothing is lost.`,
 				run: async () => {
 					const { leader } = await must(call.POST("/api/v1/admin/cluster/transfer", { body: { to: node.name } }));
-					return <Note tone="good">{leader} leads now.</Note>;
+					return <Note tone="good">The node “{leader}” is now the leader.</Note>;
 				},
 			},
 		node.role === "nonvoter" && {
 			label: "Promote to voter",
 			icon: ArrowUpToLine,
-			question: `Promote ${node.name} to a voter? It then counts toward the majority.`,
+			question: `Promote the node “${node.name}” to a voter? It then counts toward the majority.`,
 			run: async () => {
 				await must(call.POST("/api/v1/admin/cluster/nodes/{id}/promote", path));
-				return <Note tone="good">{node.name} votes now.</Note>;
+				return <Note tone="good">The node “{node.name}” is now a voter.</Note>;
 			},
 		},
 		node.role === "follower" && {
 			label: "Demote to non-voter",
 			icon: ArrowDownToLine,
-			question: `Demote ${node.name} to a non-voter? The node then no longer counts toward the majority. It still answers requests and stores all of the cluster's secrets.`,
+			question: `Demote the node “${node.name}” to a non-voter? The node then no longer counts toward the majority. It still answers requests and stores all of the cluster's secrets.`,
 			run: async () => {
 				await must(call.POST("/api/v1/admin/cluster/nodes/{id}/demote", path));
-				return <Note tone="good">{node.name} no longer votes.</Note>;
+				return <Note tone="good">The node “{node.name}” no longer votes.</Note>;
 			},
 		},
 		node.role !== "leader" && {
 			label: "Remove",
 			icon: Unplug,
 			danger: true,
-			question: `Remove ${node.name} from the cluster? The node can rejoin only with an empty data folder.`,
+			question: `Remove the node “${node.name}” from the cluster? It can rejoin only with an empty data folder.`,
 			run: async () => {
 				await must(call.DELETE("/api/v1/admin/cluster/nodes/{id}", path));
 				return null;
@@ -125,7 +125,7 @@ function actionsOf(node: Node): Action[] {
 	return all.filter((action) => action !== false);
 }
 
-function HeldUpgrade({ cluster }: { cluster: Cluster }) {
+function HeldUpgrade() {
 	const may = useMay();
 	const finish: Action = {
 		label: "Finish the upgrade",
@@ -133,8 +133,8 @@ function HeldUpgrade({ cluster }: { cluster: Cluster }) {
 		danger: true,
 		question: "Finish the upgrade? After this, the previous release can no longer open the data.",
 		run: async () => {
-			const { commands } = await must(call.POST("/api/v1/admin/cluster/finish-upgrade"));
-			return <Note tone="good">The upgrade is finished. The cluster now uses the new release's features and rules (command version {commands}).</Note>;
+			await must(call.POST("/api/v1/admin/cluster/finish-upgrade"));
+			return <Note tone="good">The upgrade is finished. The cluster now uses the new release's features.</Note>;
 		},
 	};
 	return (
@@ -143,9 +143,7 @@ function HeldUpgrade({ cluster }: { cluster: Cluster }) {
 				<h2 id="held">The upgrade is not finished yet</h2>
 			</header>
 			<div className="body stack">
-				<p>
-					You can still go back to the previous release, because the cluster still changes its data by that release's rules. Keystone calls these rules “command version {cluster.commands}”. The new release's features and rules take effect after you finish the upgrade.
-				</p>
+				<p>Until you finish the upgrade, the new release's features are not active, and you can still go back to the previous release.</p>
 				{may("admin:cluster") && <Actions actions={[finish]} />}
 			</div>
 		</section>

@@ -117,7 +117,7 @@ const inviteAction = (group: Group): Action => ({
 		<>
 			<Lifetime invitation />
 			<Field label="Number of people" name="max_uses" type="number" min={1} max={1000} defaultValue={1} required />
-			<Field label="Access ends" name="until" type="datetime-local" hint="At this time, the invited people lose their membership. Accounts that were created with the invitation also expire. Leave this empty for no end date." />
+			<Field label="Access ends" name="until" type="datetime-local" hint="The invited people lose their membership on this date, and accounts that were created with the invitation expire. Leave this empty for no end date." />
 			<Field label="Note" name="note" maxLength={100} hint="For example, the name of the invited person. Invited people don't see this note." />
 			<Picker legend="Further groups" name="groups" source={groupSource} except={group.name} />
 		</>

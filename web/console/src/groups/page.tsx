@@ -99,7 +99,7 @@ function Posix({ group }: { group: Editable<Group> }) {
 		<EditCard title="Linux group" of={group} read={(entered) => ({ posix_name: entered.text("posix_name"), gid_number: entered.number("gid_number") })}>
 			{(group) => (
 				<>
-					<Field label="POSIX name" name="posix_name" defaultValue={group.posix_name} maxLength={32} required hint="On Linux hosts, the members get access to all files and sudo rules that use this group name or GID." />
+					<Field label="POSIX name" name="posix_name" defaultValue={group.posix_name} maxLength={32} required hint="The group's name on Linux hosts. If a host already has files or sudo rules for this name or GID, this group's members get that access too." />
 					<Field label="Group number (gid)" name="gid_number" type="number" min={1000} defaultValue={group.gid_number} required hint="Existing files keep the old GID." />
 				</>
 			)}

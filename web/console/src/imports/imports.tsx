@@ -47,10 +47,10 @@ export function Imports() {
 												{
 													label: "Restart",
 													icon: RotateCcw,
-													question: `Restart the import ${run.source}? Keystone keeps the data that is already imported. The next time you run the import, Keystone compares that data with the source again.`,
+													question: `Restart the import “${run.source}”? Keystone keeps the data that is already imported. The next time you run the import, Keystone compares that data with the source again.`,
 													run: async () => {
 														await must(call.DELETE("/api/v1/admin/imports/{id}", { params: { path: { id: run.source } } }));
-														return <Note tone="good">The next time you run the import {run.source}, it starts from the beginning.</Note>;
+														return <Note tone="good">The next time you run the import “{run.source}”, it starts from the beginning.</Note>;
 													},
 												},
 											]}

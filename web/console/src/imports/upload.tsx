@@ -68,7 +68,7 @@ export function UploadCard() {
 				<Check
 					label="Ignore columns that might mark people as disabled"
 					name="ignore_unknown_status"
-					hint="If you turn this on, a person whom such a column marks as disabled gets an enabled account. To keep these people disabled, leave this off and choose each column's meaning in the preview."
+					hint="If you turn this on, people who are disabled according to these columns get enabled accounts. To keep them disabled, leave this off and choose each column's meaning in the preview."
 					checked={options.ignore_unknown_status ?? false}
 					disabled={importing}
 					onChange={({ target }) => preview(file, { ...options, ignore_unknown_status: target.checked })}
@@ -89,7 +89,7 @@ export function UploadCard() {
 				<Note tone="warn">
 					This file seems to have been imported before. To update the people who were imported then, give this import the same name as the earlier import.{" "}
 					<button type="button" onClick={() => preview(file, { ...options, name: report.earlier_import })}>
-						Use the name {report.earlier_import}
+						Use the name “{report.earlier_import}”
 					</button>
 				</Note>
 			)}
@@ -114,7 +114,7 @@ function Outcome({ report }: { report: Schemas["ImportFileReport"] }) {
 			The file is imported. {report.without_password > 0 ? <Link href="/users?state=no-password">Select and invite the people who have no password</Link> : <Link href="/users">Show the users</Link>}
 		</Note>
 	) : (
-		<Note tone="warn">The import stopped before the end of the file.</Note>
+		<Note tone="warn">The import stopped before the end of the file. Choose “Continue” to import the rest.</Note>
 	);
 }
 

@@ -43,7 +43,7 @@ export function Keys() {
 	const query = api.useQuery("get", "/api/v1/admin/keys", {});
 	const withdraw = async ({ kid }: Key) => {
 		const { effective } = await must(call.DELETE("/api/v1/admin/keys/{id}", { params: { path: { id: kid } } }));
-		return <Receipt effective={effective}>The key {kid} is withdrawn.</Receipt>;
+		return <Receipt effective={effective}>The key {kid} has been withdrawn.</Receipt>;
 	};
 	const rotate = async (immediately: boolean) => {
 		const key = await must(call.POST("/api/v1/admin/keys/rotate", { body: { immediately } }));

@@ -14,13 +14,13 @@ const voters = (cluster: Cluster) => cluster.nodes.filter((node) => node.role !=
 // verdict says in one sentence how the cluster is.
 export function verdict(cluster: Cluster): { good: boolean; text: string } {
 	const all = voters(cluster);
-	const gone = all.filter((node) => node.state !== "alive").map((node) => node.name);
+	const gone = all.filter((node) => node.state !== "alive").map((node) => `“${node.name}”`);
 	const spare = Math.floor((all.length - 1) / 2) - gone.length;
 	const troubled = cluster.nodes.find((node) => node.trouble);
 	const names = new Intl.ListFormat("en").format(gone);
-	const answer = `${names} ${gone.length === 1 ? "does" : "do"} not answer`;
+	const answer = gone.length === 1 ? `The node ${names} does not answer` : `The nodes ${names} do not answer`;
 	if (cluster.stale || spare < 0) {
-		return { good: false, text: gone.length > 0 ? `No majority: ${answer}. Nothing can be changed` : "No majority. Nothing can be changed" };
+		return { good: false, text: `Nothing can be changed, because a majority of the nodes can't be reached${gone.length > 0 ? `. ${answer}` : ""}` };
 	}
 	if (cluster.read_only) {
 		return { good: false, text: "The disks are full. Nothing can be changed" };
@@ -29,9 +29,9 @@ export function verdict(cluster: Cluster): { good: boolean; text: string } {
 		return { good: false, text: spare > 0 ? `${answer}. The cluster keeps working even if ${spare} more ${spare === 1 ? "node fails" : "nodes fail"}` : `${answer}. If one more node fails, the cluster stops` };
 	}
 	if (troubled) {
-		return { good: false, text: `${troubled.name}: ${troubled.trouble}` };
+		return { good: false, text: `Node “${troubled.name}”: ${troubled.trouble}` };
 	}
-	return { good: true, text: spare > 0 ? `All ${all.length} nodes are running, and the cluster keeps working if ${spare} ${spare === 1 ? "fails" : "fail"}` : all.length === 1 ? "Keystone is running on one node" : "Both nodes are running. Add a third node, so that the cluster keeps working if one node fails" };
+	return { good: true, text: spare > 0 ? `All ${all.length} nodes are running, and the cluster keeps working if ${spare} ${spare === 1 ? "node fails" : "nodes fail"}` : all.length === 1 ? "Keystone is running on one node" : "Both nodes are running. Add a third node, so that the cluster keeps working if one node fails" };
 }
 
 const roles: Record<string, string> = { leader: "Leader", follower: "Follower", candidate: "Candidate", nonvoter: "Standby", forming: "Starting", "": "Unknown" };
@@ -101,7 +101,7 @@ function Nodes({ title, replication, cluster, at, old }: { title: string; replic
 				{replication ? <span>Term {count.format(cluster.term)}</span> : <Link href="/cluster">Details</Link>}
 				<span className={differs ? "wrong" : undefined}>
 					{differs
-						? `${differs.name} has different data than the other nodes. Remove ${differs.name} from the cluster, and then add it again`
+						? `The node “${differs.name}” has different data than the other nodes. Remove that node from the cluster, and then add it again`
 						: replication && `${agree} ${agree === 1 ? "node has" : "nodes have"} the same data, compared at Raft log entry ${count.format(index)}`}
 				</span>
 				<span>{old || cluster.stale ? "May be out of date" : "Live"}</span>

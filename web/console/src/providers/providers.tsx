@@ -146,7 +146,7 @@ function DirectorySettings({ title, provider }: { title: string; provider?: Prov
 			<Field label="Base DN" name="base_dn" required defaultValue={provider?.base_dn} placeholder="dc=example,dc=org" />
 			<Field label="Base DN of groups" name="group_base_dn" defaultValue={provider?.group_base_dn} hint="Leave this empty to search for groups under the base DN above." />
 			<Field label="Filter" name="user_filter" defaultValue={provider?.user_filter} placeholder="(objectClass=person)" hint="Only people who match this filter can sign in. Leave this empty to allow everybody." />
-			<Lines label="Roles for groups" name="group_roles" values={provider?.group_roles} hint="One per line, such as editor=cn=editors,dc=example,dc=org." />
+			<Lines label="Roles for groups" name="group_roles" values={provider?.group_roles} hint="Gives a role to the members of a directory group. Write one ROLE=GROUP_DN per line, such as editor=cn=editors,dc=example,dc=org." />
 			<GroupSettings provider={provider} />
 			<Check label="Cache passwords for sites" name="cache_passwords" defaultChecked={provider?.cache_passwords} hint="Lets people sign in at sites with their directory password. Keystone stores a hash of the password each time the person signs in here. Hashes are stored only for accounts that are copied to a site, and are used only at sites." />
 			<SignUp provider={provider} own />
@@ -165,10 +165,10 @@ function SAMLSettings({ provider }: { provider?: Provider }) {
 				values={provider?.saml_metadata_url ? [provider.saml_metadata_url] : undefined}
 				hint={provider && !provider.saml_metadata_url ? "Leave this empty to keep the current metadata." : "Enter the URL of the provider's metadata, or paste the metadata as XML."}
 			/>
-			<Lines label="Attributes" name="saml_attributes" values={provider?.saml_attributes} hint="Needed only if the provider's attributes have unusual names. One per line, such as workEmail=email." />
+			<Lines label="Attributes" name="saml_attributes" values={provider?.saml_attributes} hint="Needed only if the provider's attributes have unusual names. Write one ATTRIBUTE=CLAIM per line, such as workEmail=email." />
 			<SignUp provider={provider} own />
 			<Check label="Trust its second factor" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="Keystone accepts a second factor that a person used at the provider. If this option is off, Keystone still asks for the person's Keystone second factor." />
-			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email ?? true} hint="Turn this on only if the provider controls its users’ email addresses. If this option is off, Keystone creates no accounts for the provider’s users. Keystone then also refuses sign-ins through this provider to accounts that SCIM created." />
+			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email ?? true} hint="Treats the provider’s email addresses as verified. Turn this on only if the provider controls its users’ addresses. If this is off, the provider’s users can’t get new accounts, and can’t sign in to accounts that SCIM created." />
 			<Check label="Sign people out of the provider too" name="saml_sign_out" defaultChecked={provider?.saml_sign_out} hint="When people sign out of Keystone, they are also signed out of the provider. The provider may then sign them out of other applications too." />
 			<Check label="Encrypt assertions" name="saml_encryption" defaultChecked={provider?.saml_encryption} hint="After you turn this on, the provider must reload Keystone’s metadata. The provider must encrypt with AES-GCM." />
 			<GroupSettings provider={provider} claim="Attribute that lists the groups" />
