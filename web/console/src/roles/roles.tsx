@@ -93,7 +93,7 @@ const deleteRoles = (roles: Role[]): Action => ({
 	label: "Delete",
 	icon: Trash2,
 	danger: true,
-	question: `Delete ${listed(roles.map(({ name }) => name))}? Roles that are still in use will not be deleted.`,
+	question: `Delete ${listed(roles.map(({ name }) => name))}? If a role is still in use, Keystone skips that role and tells you.`,
 	run: () => eachRow(roles, ({ name }) => name, "Deleted", ({ id }) => must(call.DELETE("/api/v1/admin/roles/{id}", { params: { path: { id } } }))),
 });
 

@@ -58,7 +58,7 @@ const deleteScopes = (scopes: Scope[]): Action => ({
 	label: "Delete",
 	icon: Trash2,
 	danger: true,
-	question: `Delete ${listed(scopes.map(({ name }) => name))}? Scopes that still belong to a role or client will not be deleted.`,
+	question: `Delete ${listed(scopes.map(({ name }) => name))}? If a role or client still has one of these scopes, Keystone skips that scope and tells you.`,
 	run: () => eachRow(scopes, ({ name }) => name, "Deleted", ({ id }) => must(call.DELETE("/api/v1/admin/scopes/{id}", { params: { path: { id } } }))),
 });
 
@@ -105,7 +105,7 @@ function ScopeSheet({ id, close }: { id: string; close: () => void }) {
 								label: "Delete",
 								icon: Trash2,
 								danger: true,
-								question: `Delete ${scope.name}? A scope can be deleted only if no role or client has it.`,
+								question: `Delete ${scope.name}? If any roles or clients still have this scope, remove it from them first.`,
 								run: async () => {
 									await must(call.DELETE("/api/v1/admin/scopes/{id}", { params: { path: { id } } }));
 									close();

@@ -18,7 +18,7 @@ async function change(body: Change) {
 }
 
 function outcome({ works, problem, node }: Schemas["InfrastructureTest"], success: string): ReactNode {
-	return works ? <Note tone="good">{`Node ${node} ${success}.`}</Note> : <Note tone="bad">{`The test failed on node ${node}: ${problem}`}</Note>;
+	return works ? <Note tone="good">{`Node “${node}” ${success}.`}</Note> : <Note tone="bad">{`The test failed on node “${node}”: ${problem}`}</Note>;
 }
 
 interface PartProps {
@@ -42,7 +42,7 @@ function Part({ title, about, overridden, fields, read, removal, test }: PartPro
 				return (
 					<Card title={title} narrow>
 						<p className="quiet">{about}</p>
-						{overridden?.(now) && <Note>Node {now.node} ignores the values below, and uses the values from its own configuration instead.</Note>}
+						{overridden?.(now) && <Note>Node “{now.node}” ignores the values below, and uses the values from its own configuration instead.</Note>}
 						<Form
 							key={String(!remove)}
 							submit="Save"

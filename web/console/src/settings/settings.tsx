@@ -180,7 +180,7 @@ function SettingSheet({ setting, all, changeable, close }: { setting: Setting; a
 				<p>{value || "Not set"}</p>
 			)}
 			{configured !== undefined && configured !== value && (
-				<Note>A node's own configuration has a different value for this setting: {configured || "(empty)"}. Keystone ignores that value, because a node's value applies only when the cluster starts for the first time.</Note>
+				<Note>Keystone ignores {configured ? `the value “${configured}”` : "the empty value"} in a node's own configuration. That value applies only when the cluster starts for the first time.</Note>
 			)}
 			{!fed && <p className="hint">On the command line: keystone settings set {name}=VALUE</p>}
 		</Sheet>

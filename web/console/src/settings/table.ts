@@ -58,7 +58,7 @@ export const groups: [title: string, settings: Record<string, string>][] = [
 			ACCESS_TOKEN_EXPIRE_MINUTES: "Access token lifetime (minutes)",
 			REFRESH_TOKEN_EXPIRE_DAYS: "Session lifetime (days)",
 			SERVICE_TOKEN_EXPIRE_MINUTES: "Service token lifetime (minutes)",
-			KEYSTONE_REFRESH_RETRY_MINUTES: "Time to retry a token refresh (minutes)",
+			KEYSTONE_REFRESH_RETRY_MINUTES: "How long clients can retry a token refresh (minutes)",
 			JWT_ISSUER: "Issuer",
 			KEYSTONE_OAUTH_ISSUER: "Issuer at /oauth2/token",
 			JWT_ALGORITHM: "Algorithm",

@@ -25,7 +25,7 @@ export function SiteAccounts({ site }: { site: Schemas["Site"] }) {
 		label: "Disable an account",
 		icon: UserX,
 		danger: true,
-		question: `The site ${site.name} will disable the account when it imports its next update (feed). But the site never disables its last local administrator this way.`,
+		question: `Disable the selected account at ${site.name}? The change takes effect with the site's next update (feed). You can't disable the site's last local administrator.`,
 		fields: choose(local),
 		run: async (entered) => {
 			const { effective } = await must(call.POST("/api/v1/admin/sites/{id}/accounts/disable", { params, body: { account: entered.text("account") } }));

@@ -15,11 +15,11 @@ export interface Concern {
 export const reasons: Record<string, Concern> = {
 	paused: { label: "Paused", tone: "bad", advice: "This cluster was restored from a backup, and has lost any revocations that were made after the backup. The cluster has therefore stopped sending updates (feeds) to the site. Repeat those revocations, and then choose “Resume”." },
 	expired: { label: "Expired", tone: "bad", advice: "The site's copy of users and applications (the feed) has expired, so this cluster's users can't sign in there. Send the site a new feed, or extend the expired feed." },
-	unconfirmed: { label: "May have expired", tone: "bad", advice: "According to the site's last report, its copy of users and applications (the feed) has now expired. But the site may have imported a newer feed after that report." },
+	unconfirmed: { label: "May have expired", tone: "bad", advice: "The site's feed (its copy of users and applications) may have expired. This cluster has created a newer feed, but the site has not confirmed importing it. Ask the site's administrator for a report." },
 	audit_fork: { label: "Audit fork", tone: "bad", advice: "The site's audit log contradicts its earlier reports. Ask the site's administrator whether the site was restored from a backup." },
 	ending: { label: "Past half time", tone: "warn", advice: "The site's copy of users and applications (the feed) is more than halfway to its expiry date. Check the site's connection to this cluster, or import a new feed file at the site." },
 	no_feed: { label: "No feed yet", tone: "warn", advice: "Download the site's first feed (its copy of users and applications), and take the file to the site." },
-	disabled_applications: { label: "Applications disabled", tone: "warn", advice: "Some applications are disabled at the site. This happens if an application uses a variable that is not set for the site. It also happens if the site can't enforce one of the application's restrictions." },
+	disabled_applications: { label: "Applications disabled", tone: "warn", advice: "Some applications are disabled at the site. Either they use a variable that is not set for the site, or they have a restriction that the site can't enforce. To see the cause, run: keystone site show NAME" },
 	missing_secrets: { label: "Secrets missing", tone: "warn", advice: "Some applications have no secret at the site yet, so they don't work there. Run this at the site: keystone site secrets FOLDER" },
 	audit_gap: { label: "Audit gap", tone: "warn", advice: "Some entries of the site's audit log are missing." },
 	older_release: { label: "Older release", tone: "warn", advice: "Upgrade the site." },

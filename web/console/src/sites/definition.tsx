@@ -46,7 +46,7 @@ export function SelectedFields({ chosen }: { chosen?: Selected }) {
 			<Picker legend="Applications" name="clients" source={clientSource} chosen={chosen?.clients} hint="Applications are sent without their secrets. The site creates its own secrets." />
 			<details open={Boolean(chosen?.admin_groups.length)}>
 				<summary>Administrators of the site</summary>
-				<Picker legend="Admin groups" name="admin_groups" source={groupSource} chosen={chosen?.admin_groups} hint="Members of these groups become administrators of the site. To get an account at the site, they also need one of the groups or roles that you selected above." />
+				<Picker legend="Admin groups" name="admin_groups" source={groupSource} chosen={chosen?.admin_groups} hint="Members of these groups become administrators of the site if they have an account there. To give them an account, also select their group or role above." />
 			</details>
 		</>
 	);
@@ -75,8 +75,8 @@ export function LimitFields({ limits }: { limits?: Limits }) {
 				<Field label="Days in an emergency" name="emergency_extension" {...days} defaultValue={(limits?.emergency_extension ?? 0) / day} hint="In an emergency, the site can keep using an expired feed (its copy of users and applications) without a code. Two of the site's administrators must agree. Enter the maximum number of extra days, or 0 to turn emergency extensions off." />
 			</div>
 			<Check label="Send no password hashes" name="no_passwords" defaultChecked={limits?.no_passwords} hint="If you turn this on, people need a passkey or a separate site password to sign in at the site." />
-			<Check label="People keep all their roles and groups" name="all_roles" defaultChecked={limits?.all_roles} hint="If this option is off, the site gets only some roles and groups: the ones selected here, and the ones that the site's applications need." />
-			<Lines label="Security settings" name="settings" values={pairLines(limits?.settings)} placeholder="MAX_LOGIN_ATTEMPTS=3" hint="Write one setting per line, as NAME=VALUE. At the site, these values replace the values from this cluster." />
+			<Check label="Send all of each user's roles and groups to the site" name="all_roles" defaultChecked={limits?.all_roles} hint="If this option is off, the site gets only some roles and groups: the ones selected here, and the ones that the site's applications need." />
+			<Lines label="Security settings" name="settings" values={pairLines(limits?.settings)} placeholder="MAX_LOGIN_ATTEMPTS=3" hint="Enter the settings that should differ between the site and this cluster. Write one per line, as NAME=VALUE." />
 		</>
 	);
 }

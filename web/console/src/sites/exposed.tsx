@@ -42,7 +42,7 @@ export function Exposed({ site }: { site: Site }) {
 										<Link href={`/users?open=${person.id}&tab=credentials`}>{person.username}</Link> <span className="quiet">{person.has_second_factor ? "has a second factor" : "has no second factor"}
 											{person.directory && `; only the directory ${person.directory} can change the password`}</span>
 									</span>
-									{retired && (person.needs_reset ? <Badge tone="warn">Needs a reset</Badge> : <Badge tone="good">Old password ended</Badge>)}
+									{retired && (person.needs_reset ? <Badge tone="warn">Needs a reset</Badge> : <Badge tone="good">Old password revoked</Badge>)}
 								</li>
 							))}
 						</ul>
@@ -61,7 +61,7 @@ const resetAll = (site: Site): Action => ({
 	label: "Reset the passwords",
 	icon: KeyRound,
 	danger: true,
-	question: `Reset these people's passwords, and sign the people out? Their passwords may have been exposed at ${site.name}. For each person, you get a link for choosing a new password. Stay on this page until you have saved the links.`,
+	question: `Sign these people out and reset their passwords? Their passwords may have been exposed at ${site.name}. For each person, you get a link for choosing a new password. Stay on this page until you have saved the links.`,
 	run: async () => {
 		const part = (cursor?: string) => must(call.POST("/api/v1/admin/sites/{id}/exposed/reset", { params: { path: { id: site.id } }, body: { cursor } }));
 		const touched: Person[] = [];

@@ -17,7 +17,7 @@ const hour = 3600;
 export const extensionCode = (site: Schemas["Site"]): Action => ({
 	label: "Create an extension code",
 	icon: CalendarPlus,
-	question: `With this code, ${site.name} can use its current feed (its copy of users and applications) for longer. The code can be used once. You can read the code out over the phone.`,
+	question: `With this code, ${site.name} can keep using its current feed (its copy of users and applications) past the expiry date. The code works once, and you can read it out over the phone.`,
 	fields: <Field label="Days" name="days" type="number" min={1} step={1} hint={`Leave it empty for the maximum of ${duration(site.max_extension)}.`} autoFocus />,
 	run: async (entered) => {
 		const body = { duration: Number(entered.text("days")) * 24 * hour };
@@ -76,7 +76,7 @@ const emergency = ({ emergency_extension: seconds, emergency_requested_by: first
 	label: first ? "Confirm the emergency extension" : "Request an emergency extension",
 	icon: Siren,
 	danger: true,
-	question: `This site's copy of users and applications (the feed) has expired. Extend the feed by ${duration(seconds)} without a code from the center (your main cluster)? Users from the center can then sign in here again. This includes users whom the center disabled after it created the feed. Two administrators must confirm the extension. You can extend each feed this way only one time.`,
+	question: `Extend this site's expired feed (its copy of users and applications) by ${duration(seconds)}? Users from your main cluster can then sign in here again, even if they were disabled there after the feed was created. You need no extension code, but two administrators must confirm. Each feed can get only one emergency extension.`,
 	run: async () => {
 		const status = await must(call.POST("/api/v1/admin/center/emergency-extension"));
 		return status.extensions.emergency_used ? extended(status) : <Note>Within one hour, a second administrator must sign in and confirm the extension on this page.</Note>;

@@ -99,7 +99,7 @@ const downloadFeed = (site: Site): Action => ({
 					<p>At the site, import the file on the Sites page, or run: keystone site import {file.file_name}</p>
 				) : (
 					<>
-						<p>To join, the site's administrator uploads this file on the Sites page, or runs: keystone site join {file.file_name}</p>
+						<p>Send this file to the site's administrator. To finish joining, they upload it on their Sites page, or run: keystone site join {file.file_name}</p>
 						<p>Give this fingerprint to the site's administrator. Don't send the fingerprint together with the file.</p>
 						<Fingerprint of="center" text={file.fingerprint ?? ""} />
 					</>
@@ -156,7 +156,7 @@ function Overview({ site }: { site: Site }) {
 						["Version", site.version],
 					]}
 				/>
-				<p className="hint">The site learns about a revocation from its next update (feed). If no feed arrives, the revoked access still ends when the site's current feed expires. This page lists a revocation as pending until a report from the site confirms the revocation.</p>
+				<p className="hint">Access that you revoke ends at the site with its next update (feed), or at the latest when its current feed expires. A revocation is shown as pending until the site confirms it in a report.</p>
 			</Card>
 			<Card title="What travels">
 				<Facts
@@ -164,7 +164,7 @@ function Overview({ site }: { site: Site }) {
 						["Profile", site.profile],
 						["Groups", <Badges key="groups" names={site.groups} empty="none" />],
 						["Roles", <Badges key="roles" names={site.roles} empty="none" />],
-						["Other roles", site.all_roles && "People keep all their roles and groups"],
+						["Other roles", site.all_roles && "The site gets all roles and groups of its users"],
 						["Applications", <Badges key="clients" names={site.clients} empty="none" />],
 						["Password hashes", site.no_passwords ? "No" : "Yes"],
 						["Maximum age", duration(site.max_age)],

@@ -26,7 +26,7 @@ export function Readiness({ id }: { id: string }) {
 				{() => (
 					<>
 						<p>
-							Ready to sign in at this site: {count.format(ready)} of {people(ready + notReady)}. {notReady > 0 && "The people below are not ready. Fix their accounts before the site goes offline. Most fixes take effect only after the site gets its next update (feed)."}
+							{count.format(ready)} of {people(ready + notReady)} {ready === 1 || ready + notReady === 1 ? "is" : "are"} ready to sign in at this site. {notReady > 0 && "The people below are not ready. Fix their accounts before the site goes offline. Most fixes take effect only after the site gets its next update (feed)."}
 						</p>
 						<ul className="lines roomy">
 							{listed.map((person) => (
@@ -67,7 +67,7 @@ export function UserSites({ user }: { user: User }) {
 		<Card title="Sites">
 			{data.password_set_at && (
 				<p>
-					This person's password for signing in at sites was {data.may_choose_password ? "chosen" : "saved"} on {exactly(data.password_set_at)}. Only sites accept this stored password. This cluster does not use it.
+					{data.may_choose_password ? "This person chose a separate password" : "Keystone saved a hash of this person's password"} on {exactly(data.password_set_at)}. It is used only for signing in at sites, not at this cluster.
 				</p>
 			)}
 			<ul className="lines roomy">

@@ -32,12 +32,12 @@ export function Review({ manages }: { manages: boolean }) {
 						<span>
 							{username ? <Link href={`/users?open=${id}`}>{username}</Link> : `${id} (no account here)`} <span className="quiet">{sites.join(", ")}</span>
 						</span>
-						{lifted ? <Badge tone="good">Ends with each site's next update</Badge> : manages && username && <Actions actions={[lift("Lift", `Allow ${username} to sign in at all sites again?`, { users: [id] })]} />}
+						{lifted ? <Badge tone="good">Block ends with each site's next update</Badge> : manages && username && <Actions actions={[lift("Lift", `Allow ${username} to sign in at all sites again?`, { users: [id] })]} />}
 					</li>
 				))}
 			</ul>
 			{manages && data.people.some((person) => !person.lifted) && (
-				<Actions actions={[lift("Lift for everybody", "Unblock everybody whom the sites blocked because of the restore? This includes people whom the sites have not reported yet. If a site's administrator blocked a person, that person stays blocked.", { everybody: true })]} />
+				<Actions actions={[lift("Lift for everybody", "Lift all blocks that were caused by the restore? This also unblocks people who are missing from this list because their site has not sent a report yet. Blocks that a site's administrator added stay in place.", { everybody: true })]} />
 			)}
 		</Card>
 	);

@@ -21,7 +21,7 @@ const verdicts: Record<string, [tone: Tone, title: string, meaning: string]> = {
 	valid: ["good", "The feed is valid.", "The feed is a copy of users and applications from your main cluster. These users can sign in here until the feed expires."],
 	ending: ["warn", "The feed is more than halfway to its expiry date.", "The feed is a copy of users and applications from your main cluster. When the feed expires, these users can no longer sign in here. Import a new feed before then."],
 	expired: ["bad", "The feed has expired.", "Users from your main cluster can't sign in here. Import a new feed (a copy of users and applications), or extend the expired feed. Local accounts keep working."],
-	clock_behind: ["bad", "This site's clock is behind.", "According to this clock, the site's copy of users and applications (the feed) was created in the future. Users from your main cluster can't sign in here until you correct the clock."],
+	clock_behind: ["bad", "This site's clock is behind.", "Users from your main cluster can't sign in here until you correct the clock. It shows a time before the site's feed (its copy of users and applications) was created."],
 	retired: ["bad", "The center has retired this site.", "All data from the center is removed. Local accounts keep working."],
 };
 
@@ -69,7 +69,7 @@ export function FeedOutcome({ feed }: { feed: Schemas["FeedImport"] }) {
 		<Note>This site has that feed already. Nothing was changed.</Note>
 	) : (
 		<Note tone="good">
-			The feed was imported. People, applications, groups, roles and scopes: {count.format(feed.added)} added, {count.format(feed.changed)} changed, {count.format(feed.removed)} removed. The feed contains {people(feed.people)} and is valid until {exactly(feed.valid_until)}.
+			The feed was imported. It added {count.format(feed.added)}, changed {count.format(feed.changed)} and removed {counted(feed.removed, "record")} (people, applications, groups, roles and scopes). The feed contains {people(feed.people)} and is valid until {exactly(feed.valid_until)}.
 		</Note>
 	);
 }

@@ -72,7 +72,7 @@ export function UserActions({ user, close }: { user: User; close: () => void }) 
 			label: "Lock down",
 			icon: ShieldAlert,
 			danger: true,
-			question: `Disable ${name} and revoke all sessions, tokens and keys of this account? Keystone also revokes the links and API keys that this person created for others. If this person reset other people's passwords, those passwords stop working too. Use a lock-down if the account was compromised.`,
+			question: `Disable ${name} and revoke all sessions, tokens and keys of this account? Keystone also revokes the links and API keys that this person created for others. If this person reset other people's passwords, those passwords stop working too. Do this if the account was compromised.`,
 			loss: { kind: "user", name: user.id, action: "lock_down" },
 			run: async () => {
 				const ended = await must(call.POST("/api/v1/admin/users/{id}/lock-down", pathOf(user)));

@@ -111,7 +111,7 @@ function Password({ user }: { user: User }) {
 			<p>
 				{directory ? `The directory ${directory} checks the password.` : `${name} has ${user.no_password ? "no" : user.site_password ? "a site" : "a"} password.`}{" "}
 				{user.fed && `${user.site_password ? "That password" : "A password that you set here"} works only at this site. It stops working when the person's password changes at the center (your main cluster). `}
-				{linked ? `There is an unused link, which is valid until ${exactly(linked)}.` : !directory && allows(user, "create_setup_link") && "You can create a link that lets this person choose a password."}
+				{linked ? `An unused invitation or reset link is valid until ${exactly(linked)}.` : !directory && allows(user, "create_setup_link") && "You can create a link that lets this person choose a password."}
 				{user.setup_link_delivery && (user.setup_link_delivery === "failed" ? " The email with the link was not sent. Create a new link." : " The email with the link has not been sent yet.")}
 			</p>
 			{!directory && !allows(user, "set_password") && !allows(user, "create_setup_link") && (

@@ -88,7 +88,7 @@ function Ended({ of }: { of: Schemas["Offboarding"] }) {
 			/>
 			{ownSessions.length > 0 && <Note tone="warn">The person may still be signed in to applications that manage their own sessions. Check these applications too: {joined(ownSessions)}.</Note>}
 			{of.made_for_others.length > 0 && (
-				<Note tone="warn">This person created credentials for others. These credentials still work, so review them: {joined(of.made_for_others.map((one) => `${titleOf(one)} of ${partyName(one.owner)}`))}.</Note>
+				<Note tone="warn">The credentials that this person created for other accounts still work. Review them: {joined(of.made_for_others.map((one) => `${titleOf(one)} of ${partyName(one.owner)}`))}.</Note>
 			)}
 		</>
 	);

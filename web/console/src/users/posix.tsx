@@ -11,18 +11,18 @@ import type { User } from "./users";
 const changeAction = (user: User): Action => ({
 	label: "Change name or numbers",
 	icon: SquareTerminal,
-	question: "On Linux hosts, this person gets access to all files that belong to the new UID or GID. Any sudo rules for the new name, UID or GID also apply to this person. Existing files keep the old UID and GID. A new name also changes the home directory.",
+	question: "Check whether your Linux hosts already use the new name, UID or GID. If they do, this person gets access to the matching files and sudo rules. The person's existing files keep the old UID and GID. A new name also changes the home directory.",
 	fields: (
 		<>
 			<Field label="POSIX name" name="posix_name" defaultValue={user.posix_name} maxLength={32} required hint="Lowercase letters, digits, dots, hyphens and underscores. You can't use a name that another user has or once had." />
 			<Field label="User number (uid)" name="uid_number" type="number" min={1000} defaultValue={user.uid_number} required />
-			<Field label="Primary group number (gid)" name="gid_number" type="number" min={1000} defaultValue={user.gid_number} required hint="If you enter the GID of a Keystone group, the person must be a member of that group. Otherwise, the GID is not used." />
+			<Field label="Primary group number (gid)" name="gid_number" type="number" min={1000} defaultValue={user.gid_number} required hint="If you enter the GID of a Keystone group, it applies only while the person is a member of that group." />
 		</>
 	),
 	run: async (entered) => {
 		const body = { posix_name: entered.text("posix_name"), uid_number: entered.number("uid_number"), gid_number: entered.number("gid_number") };
 		const changed = await must(call.PATCH("/api/v1/admin/users/{id}/posix", { params: { path: { id: user.id } }, body }));
-		return <Receipt>On Linux hosts, this person is now {changed.posix_name}.</Receipt>;
+		return <Receipt>Saved. This person's username on Linux hosts is “{changed.posix_name}”.</Receipt>;
 	},
 });
 
