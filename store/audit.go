@@ -127,7 +127,7 @@ func (r *Reader) followAudit(chain *iam.AuditChain, meta Meta) error {
 		case e.NotesSum != sumOfNotes(e.Notes):
 			return &iam.AuditBreak{Sequence: sequenceOf(k), What: "its notes were changed"}
 		case !bytes.Equal(sequenceKey(e.Sequence), k):
-			return &iam.AuditBreak{Sequence: sequenceOf(k), What: fmt.Sprintf("entry %d is stored where that entry should be", e.Sequence)}
+			return &iam.AuditBreak{Sequence: sequenceOf(k), What: fmt.Sprintf("entry %d is stored in its place", e.Sequence)}
 		}
 		return chain.Follow(e)
 	})

@@ -245,7 +245,7 @@ func prepareTable(tx *bolt.Tx, t anyTable, from uint64) error {
 			return err
 		}
 		if err := fillIndex(t, i, entries, rows); err != nil {
-			return fmt.Errorf("the index %s cannot be made: %w", ix.bucket, err)
+			return fmt.Errorf("cannot build the database index %q: %w", ix.bucket, err)
 		}
 	}
 	return nil

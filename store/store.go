@@ -202,7 +202,8 @@ func openFile(path string) (*boltfile.File, error) {
 }
 
 // restoreIt is what to do about a file that is broken.
-const restoreIt = "restore the data folder to its previous state. If other nodes of the cluster are running, you can instead empty the folder and let this node join again"
+const restoreIt = "restore the data folder from an undamaged copy. " +
+	"If other nodes of the cluster are running, you can instead empty the folder and let this node join again"
 
 // Advice says what to do about a file of the data folder that cannot be opened. Nobody may be told to empty the folder
 // because of its rights or its disk: it can hold the only copy.

@@ -33,7 +33,7 @@ func codeSettings() []Setting {
 			get: func(s *iam.Settings) string { return s.SMS.Prefixes },
 		},
 		{
-			Name: "KEYSTONE_SMS_PER_HOUR", Default: strconv.Itoa(iam.DefaultSMSPerHour), Doc: "maximum number of SMS codes an hour, for the whole cluster",
+			Name: "KEYSTONE_SMS_PER_HOUR", Default: strconv.Itoa(iam.DefaultSMSPerHour), Doc: "maximum number of SMS codes per hour, for the whole cluster",
 			Want: "a whole number from 1 to 100000, such as 300",
 			set: func(s *iam.Settings, v string) error {
 				n, err := strconv.ParseInt(v, 10, 64)

@@ -53,7 +53,7 @@ func pageSettings() []Setting {
 	page := func(v string) error { return iam.CheckURL("", v) }
 	return []Setting{
 		signInTime(Setting{
-			Name: "KEYSTONE_SIGN_IN_IDLE_MINUTES", Doc: "idle time after which people are signed out of Keystone's pages. A person is idle if they use no application",
+			Name: "KEYSTONE_SIGN_IN_IDLE_MINUTES", Doc: "how long people stay signed in to Keystone's pages without using any application",
 			Want: "a whole number of minutes from 1 to 525600, such as 480",
 		}, func(t *iam.SignInTimes) *int64 { return &t.Idle }, iam.SignInIdle, time.Minute, 1, 525_600),
 		signInTime(Setting{

@@ -14,8 +14,8 @@ const PassphraseName = "PASSWORD_PASSPHRASE_LENGTH"
 func passphraseLength() Setting {
 	return Setting{
 		Name: PassphraseName, Default: "20",
-		Doc: "minimum length of a passphrase. A password of at least this length needs no upper-case letter, lower-case letter, digit or special character. " +
-			"With 0, no password is exempt from these requirements. If you set any PASSWORD_REQUIRE setting yourself, the default is 0",
+		Doc: "length from which a password counts as a passphrase, and needs no upper-case letter, lower-case letter, digit or special character. " +
+			"With 0, no password is exempt. The default changes to 0 if you set any of the PASSWORD_REQUIRE settings",
 		Want: "0, or a whole number from 12 to 1024",
 		set: func(s *iam.Settings, v string) error {
 			n, err := strconv.ParseInt(v, 10, 64)

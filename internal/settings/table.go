@@ -24,7 +24,7 @@ var table = append([]Setting{
 	},
 	internalURLs(),
 	{
-		Name: issuerName, Doc: "issuer (iss) of the tokens. For a client with no configured audiences, the issuer is also the tokens' audience (default: KEYSTONE_PUBLIC_URL, or " + PlainIssuer + ")",
+		Name: issuerName, Doc: "issuer (iss) of the tokens, and also their audience if the client has no audiences (default: KEYSTONE_PUBLIC_URL, or " + PlainIssuer + ")",
 		Want: "1 to 255 characters without spaces and line breaks, such as https://auth.example.com or keystone-auth",
 		set:  issuer,
 		get:  func(s *iam.Settings) string { return s.Issuer },
@@ -103,7 +103,7 @@ var table = append([]Setting{
 	}, func(s *iam.Settings) *int64 { return &s.Lockout.Minutes }, 1, 525_600, 1),
 	{
 		Name: "KEYSTONE_LOCKOUT_UNTIL_UNLOCKED", Default: "false", Want: "true or false",
-		Doc: "whether an account stays locked until an administrator or the help desk unlocks it. This applies to lockouts after too many wrong passwords. " +
+		Doc: "whether a lockout after too many wrong passwords lasts until an administrator or the help desk unlocks the account. " +
 			"With true, anybody who knows a username can lock that account indefinitely",
 		set: func(s *iam.Settings, v string) (err error) {
 			s.Lockout.UntilUnlocked, err = strconv.ParseBool(strings.ToLower(v))

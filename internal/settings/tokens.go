@@ -33,7 +33,7 @@ func refreshRetry() Setting {
 	return Setting{
 		Name: "KEYSTONE_REFRESH_RETRY_MINUTES", Default: "1440",
 		Doc: "how long a client can repeat a refresh request and get the same response. For example, a phone can retry if its connection dropped before the response arrived. " +
-			"After the client has used the new refresh token, it can no longer repeat the request. A value of 0 means 10 seconds",
+			"After the client has used the new refresh token, it can no longer repeat the request. Even with 0, a client can repeat the request for 10 seconds",
 		Want: "a whole number of minutes from 0 to 525600, such as 60",
 		set: func(s *iam.Settings, v string) error {
 			minutes, err := strconv.ParseInt(v, 10, 64)

@@ -119,11 +119,12 @@ func (f *Fleet) warnings(s iam.Site) []string {
 	if f.isOlder(s) {
 		all = append(all, "The site has not reported that it runs release 0.4.0 or later. "+
 			"Until the site is upgraded, it gets the password rules from the center, but keeps its own values for all other security settings. "+
-			"The site also gets no administrators from the center and accepts no extension codes. The site ignores any membership that ends before the user's account expires.")
+			"The site also gets no administrators from the center and accepts no extension codes. "+
+			"Temporary memberships don't apply at the site, unless they last until the person's account expires.")
 	}
 	disabled := f.disabledClients(s)
 	for _, name := range slices.Sorted(maps.Keys(disabled)) {
-		all = append(all, fmt.Sprintf("The application %s is disabled at the site, because %s.", name, disabled[name]))
+		all = append(all, fmt.Sprintf("The application %q is disabled at the site, because %s.", name, disabled[name]))
 	}
 	return all
 }

@@ -70,7 +70,7 @@ func newChunker(rows int) *chunker {
 func (c *chunker) add(row Row) error {
 	raw, i := store.Encode(&row), chunkOf(row.ID, len(c.rows))
 	if len(raw) > maxRowBytes {
-		return iam.Errorf(iam.Conflict, "The role, group or client %s is too large to send to a site: the limit is %d KiB.", row.ID, maxRowBytes>>10)
+		return iam.Errorf(iam.Conflict, "The role, group or client with the ID %s is too large to send to a site: the limit is %d KiB.", row.ID, maxRowBytes>>10)
 	}
 	sum := sha256.Sum256(raw)
 	c.rows[i] = append(binary.AppendUvarint(c.rows[i], uint64(len(raw))), raw...)

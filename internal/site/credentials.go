@@ -68,7 +68,8 @@ func (c *Center) needsNewCommands() error {
 	if state.SinceVersion(c.State, iam.SiteCredentialsSince, true) {
 		return nil
 	}
-	return iam.Errorf(iam.Conflict, "This feature needs command version %d (the newer rules for applying changes). First finish the upgrade of all nodes.", iam.SiteCredentialsSince)
+	return iam.Errorf(iam.Conflict, "This feature is not available until you finish the upgrade of all nodes (it needs command version %d).",
+		iam.SiteCredentialsSince)
 }
 
 // reportedBlocksOf returns the blocks that a feed brings back to its site, in case that was restored, and nil if there are none.

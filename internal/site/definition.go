@@ -74,7 +74,7 @@ func refuseOwnLimits(spec api.SiteSpec, p iam.SiteProfile) error {
 		{"settings", len(spec.Settings.Value) > 0},
 	} {
 		if field.differs {
-			return iam.Invalid(field.name, "is set by the site's profile %s: change the profile, or give the site another profile", p.Name)
+			return iam.Invalid(field.name, "is set by the site's profile %q: change the profile, or give the site another profile", p.Name)
 		}
 	}
 	return nil

@@ -60,18 +60,18 @@ func (l lossFinder) of(old, s iam.Site) (texts []string) {
 	}
 	removed := nameSelection(l.before.r, selectionWithout(old.Definition().SiteSelection, withoutDeleted(l.after.r, s.Definition().SiteSelection)))
 	for _, name := range removed.Groups {
-		say(true, "People are no longer sent to the site for being in the group %s", name)
+		say(true, "Members of the group %q are removed from the site, unless another of their groups or roles is selected", name)
 	}
 	for _, name := range removed.Roles {
-		say(true, "People are no longer sent to the site for having the role %s", name)
+		say(true, "People with the role %q are removed from the site, unless another of their roles or groups is selected", name)
 	}
 	for _, name := range removed.AdminGroups {
-		say(true, "The members of %s are no longer administrators", name)
+		say(true, "Members of the group %q are no longer administrators of the site", name)
 	}
-	say(old.AllRoles && !s.AllRoles, "At the site, people lose all roles and groups except those used by the site's selection or by the site's applications")
+	say(old.AllRoles && !s.AllRoles, "At the site, people keep only the roles and groups that are selected for the site or used by its applications")
 	say(s.NoPasswords && !old.NoPasswords, "Passwords from the center stop working")
 	say(s.MaxAgeSeconds < old.MaxAgeSeconds, "Feeds expire sooner")
-	say(s.MaxExtensionSeconds < old.MaxExtensionSeconds, "The maximum time that an extension code can add to a feed is shortened")
+	say(s.MaxExtensionSeconds < old.MaxExtensionSeconds, "Extension codes can add less time to a feed")
 	say(s.EmergencyExtensionSeconds < old.EmergencyExtensionSeconds, "The emergency extension is shortened or turned off")
 	stricter := requiredSecurity(l.after.r, s.Definition()).StricterThan(requiredSecurity(l.before.r, old.Definition()))
 	for _, name := range stricter.Names() {
@@ -101,7 +101,8 @@ func (l lossFinder) keysEndingAtCenter(old, s iam.Site) (texts []string) {
 		digests := token.CredentialDigests(&is)
 		sameKeys := wasSelected && slices.EqualFunc(digests, token.CredentialDigests(&was), bytes.Equal)
 		if len(digests) > 0 && !sameKeys && !slices.ContainsFunc(digests, l.after.r.IsLeakedSecret) {
-			texts = append(texts, fmt.Sprintf("This change sends the keys, certificates or workload identity of %s to a site. These credentials then permanently stop working at the center", is.ClientID))
+			texts = append(texts, fmt.Sprintf("This change sends the keys, certificates or workload identity of the client %q to a site. "+
+				"These credentials then permanently stop working at the center", is.ClientID))
 		}
 	}
 	return texts
@@ -113,10 +114,10 @@ func (l lossFinder) ofClients(old, s iam.Site) (texts []string) {
 		switch was, is := l.client(id); {
 		case was.ID.IsZero():
 		case is.ID.IsZero() || !slices.Contains(s.Clients, id):
-			texts = append(texts, fmt.Sprintf("The application %s is removed from the site, together with the secret that it has there", was.ClientID))
+			texts = append(texts, fmt.Sprintf("The application %q is removed from the site, and its client secret stops working there", was.ClientID))
 		case was.Version != is.Version || !sameVariables:
 			if text := l.ofClient(old, s, was, is); text != "" {
-				texts = append(texts, fmt.Sprintf("The application %s %s", was.ClientID, text))
+				texts = append(texts, fmt.Sprintf("The application %q %s", was.ClientID, text))
 			}
 		}
 	}

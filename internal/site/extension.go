@@ -98,7 +98,8 @@ func allowanceOf(s iam.Site, center keyPair) (a iam.FeedAllowance, err error) {
 // NewExtensionCode makes a code that moves a site's deadline by so many seconds, or with 0 by its maximum.
 func (c *Center) NewExtensionCode(ctx context.Context, by iam.Permissions, o fsm.Origin, ref string, seconds int64) (out api.ExtensionCode, err error) {
 	if !by.Grants(iam.ScopeReadUsers) {
-		return out, iam.Errorf(iam.InsufficientScope, "To create an extension code, you also need the scope %s. The response lists the people whom the site must block.", iam.ScopeReadUsers)
+		return out, iam.Errorf(iam.InsufficientScope, "To create an extension code, you also need the scope %s, "+
+			"because the code comes with a list of people whom the site must block.", iam.ScopeReadUsers)
 	}
 	var site iam.Site
 	var source iam.FeedSource
@@ -133,12 +134,13 @@ func (c *Center) NewExtensionCode(ctx context.Context, by iam.Permissions, o fsm
 func checkExtension(r *store.Reader, s iam.Site, seconds int64) error {
 	switch {
 	case r.SiteFormat(s) < iam.FleetFormat:
-		return iam.Errorf(iam.Conflict, "The site %s runs Keystone 0.3.0, which does not accept extension codes. Send the site a new feed instead. If the site already runs a newer version, import a new report from the site and try again.", s.Name)
+		return iam.Errorf(iam.Conflict, "The site %q runs Keystone 0.3.0, which does not accept extension codes. Send the site a new feed instead. "+
+			"If the site already runs a newer version, import a new report from the site and try again.", s.Name)
 	case s.MaxExtensionSeconds == 0:
-		return iam.Errorf(iam.Conflict, "The site %s allows no extension codes. If you allow them, the change takes effect when the site gets its next feed. "+
-			"To allow them, run: keystone site update %[1]s --max-extension 14d", s.Name)
+		return iam.Errorf(iam.Conflict, "Extension codes are turned off for the site %q. To turn them on, run keystone site update %[1]s --max-extension 14d. "+
+			"The site accepts codes only after it has received its next feed.", s.Name)
 	case r.SiteStatus(s.ID).Deadline == 0:
-		return iam.Errorf(iam.Conflict, "No feed (a copy of this cluster's data) has been made for the site %s yet, so there is nothing to extend.", s.Name)
+		return iam.Errorf(iam.Conflict, "No feed (a copy of this cluster's data) has been made for the site %q yet, so there is nothing to extend.", s.Name)
 	case seconds < 3600 || seconds > s.MaxExtensionSeconds:
 		return iam.Invalid("duration", "must be between one hour and the site's maximum extension of %d hours", s.MaxExtensionSeconds/3600)
 	}

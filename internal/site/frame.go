@@ -69,7 +69,7 @@ func parseFrame(data []byte) (f frame, err error) {
 	case bytes.HasPrefix(data, []byte("\xff\xfek\x00")), bytes.HasPrefix(data, []byte("\xef\xbb\xbfk")), bytes.HasPrefix(data, []byte(framePrefix)) && bytes.HasSuffix(line, []byte("\r")):
 		return f, refuseFile("The file was saved or transferred as text, which has damaged it: copy it again, as a binary file.")
 	case bytes.HasPrefix(data, []byte(requestPrefix)):
-		return f, refuseFile("The file is a site's enrollment request: use it at the center to add the site.")
+		return f, refuseFile("The file is a site's enrollment request. To add the site, run keystone site add with this file at the center (your main cluster).")
 	case !bytes.HasPrefix(data, []byte(framePrefix)):
 		return f, refuseFile("The file is neither a feed nor a report from Keystone.")
 	case !ended && len(data) < maxFrameLine:

@@ -32,8 +32,8 @@ const keysLabel = "site keys"
 
 // errKeysLost says that the keys were sealed under a cluster secret that is gone.
 var errKeysLost = iam.Errorf(iam.Conflict, "This cluster has lost its keys for feeds and reports, because it was restored with a different cluster "+
-	"secret. If this cluster is a site, run keystone site request and enroll again. If it is the center, run keystone site rotate-key, and have each site "+
-	"join again.")
+	"secret. If this cluster is a site, run keystone site request and enroll again. If it is the center, run keystone site rotate-key, and then "+
+	"run keystone site join with a new feed at each site.")
 
 func newKeyPair() (keyPair, error) {
 	_, signer, err := ed25519.GenerateKey(nil)

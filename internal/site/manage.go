@@ -3,6 +3,7 @@ package site
 import (
 	"cmp"
 	"context"
+	"strconv"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/fsm"
@@ -15,6 +16,13 @@ import (
 // mayChoose refuses whoever could not set everybody's password: a site gets hashes, and sees passwords as they are typed.
 func mayChoose(by iam.Permissions) error {
 	return iam.OpensAccounts.Check(by, "Choosing the data that is sent to a site")
+}
+
+func countedPeople(n int) string {
+	if n == 1 {
+		return "1 person"
+	}
+	return strconv.Itoa(n) + " people"
 }
 
 // Preview returns who and what would travel to a site that exists, or with an empty ref to a new one.
@@ -36,7 +44,7 @@ func (c *Center) Save(ctx context.Context, e resource.Edit, ref string, spec api
 		return site, err
 	}
 	if preview.NeedsConfirmation && !spec.DropPeople {
-		return site, iam.Errorf(iam.Conflict, "This selection removes %d people from the site. To confirm their removal, set drop_people.", preview.Dropped.Count)
+		return site, iam.Errorf(iam.Conflict, "This change removes %s from the site. To confirm, set drop_people to true.", countedPeople(preview.Dropped.Count))
 	}
 	if ref == "" {
 		err = c.keepFeedKey(ctx, e.Origin)
@@ -109,7 +117,7 @@ func (c *Center) bindSite(r *store.Reader, ref string, spec api.SiteSpec) (old, 
 
 func siteToChange(r *store.Reader, ref, text string) (iam.Site, error) {
 	if ref != "" && text != "" {
-		return iam.Site{}, iam.Invalid("request", "can be sent only when you add a new site. To replace a site's machines, retire the site and add it again")
+		return iam.Site{}, iam.Invalid("request", "can be given only when you add a new site. To replace a site's machines, retire the site and add it again")
 	}
 	if ref != "" {
 		return Find(r, ref)

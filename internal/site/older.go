@@ -18,7 +18,9 @@ type restriction struct {
 const needsKeycloakOptions = "keycloak_options"
 
 var restrictions = []restriction{
-	{needsKeycloakOptions, "options for Keycloak's tokens and addresses", func(c iam.FeedChange) bool { return c.Client != nil && c.Client.Client.HasKeycloakOptions() }},
+	{needsKeycloakOptions, "Keycloak compatibility options (such as Keycloak-style tokens or wildcard redirect URIs)", func(c iam.FeedChange) bool {
+		return c.Client != nil && c.Client.Client.HasKeycloakOptions()
+	}},
 	{"protocol", "the protocol LDAP or RADIUS", func(c iam.FeedChange) bool { return c.Client != nil && c.Client.Client.Protocol != "" }},
 	{"workload", "a workload identity", func(c iam.FeedChange) bool { return c.Client != nil && c.Client.Client.Workload != nil }},
 }

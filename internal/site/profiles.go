@@ -98,7 +98,8 @@ func refuseManyDropped(ctx context.Context, r *store.Reader, old, p iam.SiteProf
 	for _, s := range r.SitesOfProfile(old.ID, iam.MaxSites) {
 		dropped, had := droppedPeople(r, s, s.WithProfile(p))
 		if total += dropped.Count; total >= manyDropped || 2*dropped.Count > had {
-			return iam.Errorf(iam.Conflict, "This selection removes %d people from the site %s, and may remove people from the profile's other sites. To confirm their removal, set drop_people.", dropped.Count, s.Name)
+			return iam.Errorf(iam.Conflict, "This change removes %s from the site %q, and may remove people from the profile's other sites. "+
+				"To confirm, set drop_people to true.", countedPeople(dropped.Count), s.Name)
 		}
 		if err := ctx.Err(); err != nil {
 			return err

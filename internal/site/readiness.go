@@ -99,7 +99,7 @@ var advice = map[string]string{
 	api.NotReadyNeedsChosenPassword: "This person must open their account page at the center, and choose a password to use at sites.",
 	api.NotReadyWeakHash:            "The imported password hash is too weak to send to a site. This person must sign in at the center one time, so that Keystone can store a stronger hash.",
 	api.NotReadyNoPassword:          "This person has no password or passkey that works at the site. Create a reset link at the site.",
-	api.NotReadyNeedsSetupCode:      "This person needs a second factor at the site. At the site, create a setup code, with which the person can set up that factor.",
+	api.NotReadyNeedsSetupCode:      "This person must set up a second factor at the site. Create a setup code for them at the site.",
 	api.NotReadyNeedsFeed:           "The site does not have this account or its current password yet. Send the site a new feed.",
 	api.NotReadyFeedExpired:         "The site's feed has expired. Send it a new one.",
 }

@@ -153,7 +153,7 @@ func (c *Center) openReport(ctx context.Context, encrypted []byte) (reportBody, 
 }
 
 func errFalseReport() error {
-	return refuseFile("The report contains invalid data, which a Keystone site would never write.")
+	return refuseFile("The report contains invalid data, which a Keystone site would never write. Ask the site for a new report.")
 }
 
 // lastDate is the latest time that JSON can hold.

@@ -129,7 +129,7 @@ func (s *selection) findCandidates() error {
 		}
 	}
 	if len(people) >= most {
-		return iam.Errorf(iam.Conflict, "The site %s selects more than %d people, which is the limit.", s.site.Name, iam.MaxSitePeople)
+		return iam.Errorf(iam.Conflict, "Too many people are selected for the site %q: the limit is %d. Select fewer groups or roles.", s.site.Name, iam.MaxSitePeople)
 	}
 	s.candidates = people.sorted()
 	return nil

@@ -32,7 +32,7 @@ func ParsePlatformToken(text string) (a Assertion, ok bool) {
 func ParsePlatformKeys(text []byte) (keys []ForeignKey, err error) {
 	all, err := readKeySet(text)
 	if err != nil {
-		return nil, fmt.Errorf("the keys are not a JWK Set with at most %d public keys", maxKeys)
+		return nil, fmt.Errorf("the keys must be a JWK Set with at most %d keys, all of them public", maxKeys)
 	}
 	for _, k := range all {
 		public := k.openFor(WorkloadAlgorithms, suitsPlatformKey)

@@ -39,7 +39,7 @@ function described(loss: Schemas["AccessLoss"]): string {
 		...each(loss.applications, "could no longer use"),
 		...each(loss.providers, "could no longer sign in with"),
 		...each(loss.sites, "would be removed from the site"),
-		...(loss.site_losses ?? []).map(({ text, count, sites }) => `${text}, at ${count <= 3 ? sites.join(", ") : counted(count, "site")}`),
+		...(loss.site_losses ?? []).map(({ text, count, sites }) => `${text} (${count <= 3 ? sites.join(", ") : counted(count, "site")})`),
 		...each(loss.site_rights, "would lose a role, a scope or a group at the site").slice(0, 5),
 		loss.rights && `${people(loss.rights)} would lose a role, a scope or a group`,
 		loss.api_keys && `${counted(loss.api_keys, "API key")} would stop working`,

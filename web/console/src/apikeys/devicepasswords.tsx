@@ -11,7 +11,7 @@ import { Time, exactly } from "../ui/time";
 const createAction = (id: string): Action => ({
 	label: "Create a device password",
 	icon: Smartphone,
-	question: "Anybody who has the device password can sign in to one application as this person. You can't create a device password for a person who needs a second factor. That person must create it on their own account page.",
+	question: "Anybody who has the device password can sign in to one application as this person. If this person needs a second factor to sign in, only they can create a device password, on their own account page.",
 	fields: (
 		<>
 			<Field label="Name of the device" name="name" required placeholder="Phone" autoFocus />
@@ -57,7 +57,7 @@ export function DevicePasswords({ user }: { user: Schemas["User"] }) {
 									<li key={one.id}>
 										<span>
 											<bdi>{one.name}</bdi>{" "}
-											<span className="quiet">{[one.suspended && "suspended (to resume this password on the Backups page, you need all administrative scopes)", one.client_id, `until ${exactly(one.expires_at)}`].filter(Boolean).join(" · ")}</span>
+											<span className="quiet">{[one.suspended && "suspended (somebody with all administrative scopes can resume it on the Backups page)", one.client_id, `until ${exactly(one.expires_at)}`].filter(Boolean).join(" · ")}</span>
 										</span>
 										<Time at={one.last_used} empty="never used" />
 									</li>

@@ -53,7 +53,7 @@ export function AfterLockDown({ made }: { made?: Credential[] }) {
 	}
 	return (
 		<Note tone="warn">
-			<p>This user or client created the following credentials for other users or clients. Review each credential that still works.</p>
+			<p>The locked-down account had created these credentials for other users or clients. Review the ones that still work.</p>
 			<Lines all={made} detail={(one) => `for ${partyName(one.owner)} · ${one.ends_with_maker ? "ended" : "still works"}`} />
 		</Note>
 	);
