@@ -166,7 +166,7 @@ function Details({ hook }: { hook: Webhook }) {
 	return (
 		<>
 			{hook.state === "behind" && (
-				<Note tone="bad">Events could not be delivered for a week, and the oldest events have been deleted. Resume the webhook to send the remaining events.</Note>
+				<Note tone="bad">This webhook stopped after a week without deliveries, and its oldest events have been deleted. Resume it to send the remaining events.</Note>
 			)}
 			{hook.state === "active" && hook.failing_since && (
 				<Note tone="warn">
@@ -257,7 +257,7 @@ function WebhookActions({ hook, edit, close }: { hook: Webhook; edit: () => Prom
 			label: "Delete",
 			icon: Trash2,
 			danger: true,
-			question: `Delete ${nameOf(hook)}? It no longer receives events.`,
+			question: `Delete ${nameOf(hook)}? Keystone will stop sending events to its address.`,
 			run: async () => {
 				await must(call.DELETE("/api/v1/admin/webhooks/{id}", path));
 				close();
