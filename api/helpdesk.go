@@ -49,10 +49,10 @@ type Offboarding struct {
 	Roles        []string            `json:"roles"`    // The names of the roles that the person loses. The person keeps the default role.
 	Sessions     int                 `json:"sessions"` // How many sessions end, in applications and in browsers.
 	Consents     int                 `json:"consents"` // The number of applications for which the person's consent is revoked.
-	// The credentials that the person loses: the password, second factors, API keys, links and codes.
+	// The credentials that the person loses, such as their password, second factors, API keys, setup links and one-time codes.
 	Credentials []Credential `json:"credentials"`
-	// The person's connected accounts at identity providers. These accounts stay connected, so that the person cannot use them to sign up
-	// again.
+	// The person's accounts at identity providers. They stay connected to the disabled Keystone account, which prevents the person from
+	// using them to create a new one.
 	Kept []Credential `json:"kept"`
 	// Up to 1,000 credentials that the person created for others. Review these credentials, because the person may still know the secrets.
 	MadeForOthers []Credential `json:"made_for_others"`

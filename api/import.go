@@ -9,26 +9,25 @@ const (
 	ConflictFail   = "fail"   // refuse the whole batch, of which nothing is kept
 )
 
-// ImportRequest is a batch of rows from another system. Keystone saves the rows and the import's progress in one step. Rows refer to roles
-// and scopes by name, because a role or scope may have a different ID in this cluster. Each row replaces any existing resource with the
-// same ID.
+// ImportRequest is a batch of rows from another system. Each row replaces any existing resource with the same ID. To refer to a role or
+// scope, use its name, because its ID may be different in this cluster. Keystone saves the rows together with the import's progress.
 type ImportRequest struct {
 	// The name of the import. Keystone stores the import's cursor (its position in the source) under this name.
 	Source string `json:"source"`
-	// The import's position before this batch: the cursor that Keystone stored with the previous batch. If Keystone now has a different
-	// cursor, another run of the import is in progress.
+	// The value of `cursor` that you sent with the previous batch. Empty for the first batch. Keystone refuses the batch if it has stored a
+	// different cursor, for example because the same import is also running elsewhere.
 	After  string `json:"after"`
 	Cursor string `json:"cursor"` // The import's position after this batch. Keystone stores this cursor together with the rows.
 	// What to do with a row whose name is already in use. "skip" leaves the row out. "rename" imports the row under another name. "fail"
 	// refuses the whole batch.
 	OnConflict string `json:"on_conflict"`
-	// Set to true to report the changes without making them. A dry run ignores the cursor. Each batch is checked separately, without the
-	// rows from the dry runs of other batches.
+	// Set to true to report the changes without making them. A dry run ignores the cursor. Because nothing is saved, a batch can't refer to
+	// rows that you sent only in an earlier dry run.
 	DryRun bool `json:"dry_run,omitempty"`
 	// Whether to ignore the rate limit fields of the imported clients. Existing clients then keep their limits, and new clients get no
 	// limits of their own.
 	IgnoreRateLimits bool `json:"ignore_rate_limits,omitempty"`
-	// Set this field if you import only some of the users or only some of their fields, as from a file.
+	// Set this field if you import only some of the users or only some of their fields, for example from a CSV file.
 	Partial *ImportPartial `json:"partial,omitempty"`
 
 	Scopes   []ImportScope   `json:"scopes,omitempty"` // The scopes to import.
@@ -39,8 +38,8 @@ type ImportRequest struct {
 	Sessions []ImportSession `json:"sessions,omitempty"`
 	Deleted  []ImportDeleted `json:"deleted,omitempty"`
 
-	// The former Linux (POSIX) names and numeric IDs of users and groups in the other system. Keystone never assigns these values to
-	// anybody else.
+	// Linux names, UIDs and GIDs that users and groups used to have in the other system. Keystone never assigns these values to anybody
+	// else.
 	FormerPosix []ImportFormerPosix `json:"former_posix,omitempty"`
 }
 
@@ -87,8 +86,8 @@ type ImportUser struct {
 	// The user's authenticator apps, at most five. If the field is absent, existing apps stay. An empty list removes the apps that this
 	// import added.
 	Apps []ImportApp `json:"authenticator_apps,omitzero"`
-	// The user's accounts at other identity providers, at most ten. If the field is absent, existing accounts stay. An empty list removes the
-	// accounts that this import added.
+	// The user's accounts at other identity providers, at most ten. If the field is absent, accounts that are already linked stay linked. An
+	// empty list unlinks the accounts that this import added.
 	Identities []ImportIdentity `json:"linked_identities,omitzero"`
 	// The user's second factors other than authenticator apps. If this field is absent, the user keeps the existing factors. An empty list
 	// removes the factors that this import added.
@@ -96,8 +95,8 @@ type ImportUser struct {
 	// The names of the groups that the user is a direct member of. A later import updates the user's groups only if this list differs from
 	// the previous import's list.
 	Groups []string `json:"groups,omitzero"`
-	// Who assigned each of the user's roles and groups, and when each assignment ends. By default, Keystone records that the import made
-	// the assignment. If an identity provider manages the group, the default is that provider.
+	// Who assigned each of the user's roles and groups, and when each assignment ends. A role or group that you don't list here counts as
+	// assigned by the import, or by the identity provider if one manages the group.
 	Memberships []ImportMembership `json:"memberships,omitzero"`
 	// The user's SSH public keys in the other system. The import does not remove keys that were added in Keystone.
 	SSHKeys []ImportSSHKey `json:"ssh_keys,omitempty"`
@@ -107,13 +106,14 @@ type ImportUser struct {
 
 // ImportIdentity is the account of a user at an identity provider.
 type ImportIdentity struct {
-	// The name of the identity provider in Keystone. Alternatively, send the provider type from your old system, such as "google_oauth2".
-	// Keystone must then have exactly one provider of that type.
+	// The name of the identity provider in Keystone. If Keystone has exactly one provider of a type, you can instead send your old system's
+	// name for that type, such as "google_oauth2".
 	Provider string `json:"provider"`
 	Subject  string `json:"subject"` // The user's ID at the provider. For Microsoft, this is the object ID (oid).
 	// The account's name as the user sees it at the provider, such as an email address.
 	Account string `json:"account,omitempty"`
-	// Set to true if the fields `provider` and `subject` have exactly the values that Keystone stores, as in a Keystone export.
+	// Set to true for data from a Keystone export. Keystone then stores `subject` without converting it, and `provider` must be the
+	// provider's exact name.
 	Verbatim bool `json:"verbatim,omitempty"`
 }
 
@@ -165,8 +165,8 @@ type ImportClient struct {
 	ClientDetails
 }
 
-// ImportSession is a valid refresh token from your previous system. Keystone creates a session when the token is first used. Keystone must
-// be configured to accept that system's tokens.
+// ImportSession is a valid refresh token from your previous system. Keystone creates a session when the token is first used. The token
+// works only if you have configured Keystone to accept tokens from the previous system.
 type ImportSession struct {
 	ID        string    `json:"id"`
 	UserID    string    `json:"user_id"`

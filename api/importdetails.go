@@ -10,7 +10,7 @@ type RoleDetails struct {
 	// For a role that an external directory manages, the ID of the matching group in that directory.
 	ExternalID string `json:"external_id,omitempty"`
 	Protected  bool   `json:"protected,omitempty"` // Whether the role is protected: the help desk can't change the accounts of people who have it.
-	BuiltIn    bool   `json:"built_in,omitempty"`  // Whether this is one of Keystone's built-in roles, support or audit-reader.
+	BuiltIn    bool   `json:"built_in,omitempty"`  // Whether this is Keystone's built-in role "support" or "audit-reader".
 }
 
 // UserDetails are additional fields of an imported user. Keystone writes these fields in its own exports.
@@ -21,8 +21,8 @@ type UserDetails struct {
 	ConfirmedApart  time.Time `json:"confirmed_apart,omitzero"`
 	DirectoryName   string    `json:"directory_name,omitempty"`   // The userName in the directory that provisions the user.
 	OwningDirectory string    `json:"owning_directory,omitempty"` // The name of the LDAP provider that checks the account's password.
-	// The value is "disabled" or "locked_down" if an administrator disabled or locked down the account. SCIM and imports then cannot enable
-	// the account again.
+	// Present if an administrator has disabled the account ("disabled") or locked it down ("locked_down"). SCIM and imports can't enable
+	// such an account.
 	Hold string `json:"hold,omitempty"`
 
 	// Whether the person must choose a new password on the sign-in page.
@@ -43,8 +43,8 @@ type ClientDetails struct {
 	Registrant         string      `json:"registrant,omitempty"`
 	RegistrationDigest []byte      `json:"registration_token_digest,omitempty"` // The SHA-256 digest of the client's registration access token.
 	SAML               *ImportSAML `json:"saml,omitempty"`
-	// The value is "disabled" or "locked_down" if an administrator disabled or locked down the client. SCIM and imports then cannot enable
-	// the client again.
+	// Present if an administrator has disabled the client ("disabled") or locked it down ("locked_down"). SCIM and imports can't enable such
+	// a client.
 	Hold string `json:"hold,omitempty"`
 
 	// The names of the roles that may use the application. The client is not imported if one of the roles does not exist.
@@ -52,7 +52,7 @@ type ClientDetails struct {
 	// The names of the groups that may use the application. The client is not imported if one of the groups does not exist.
 	AllowedGroups []string         `json:"allowed_groups,omitempty"`
 	SecondFactor  bool             `json:"second_factor,omitempty"` // Whether people need a second factor to use the application.
-	Claims        map[string]Claim `json:"claims,omitempty"`        // Additional claims that the client gets about people, by name.
+	Claims        map[string]Claim `json:"claims,omitempty"`        // Additional claims about people that the client gets. Each key is a claim name.
 
 	AndroidApps    []AndroidApp `json:"android_apps,omitempty"`    // Android apps that can use passkeys.
 	AppleApps      []AppleApp   `json:"apple_apps,omitempty"`      // Apps for iOS and macOS that can use passkeys.
@@ -69,7 +69,8 @@ type ClientDetails struct {
 
 	// The value is "ldap" or "radius" for an application that uses one of these protocols instead of tokens.
 	Protocol string `json:"protocol,omitempty"`
-	// Which passwords an LDAP or RADIUS client accepts: "default", "device", "with-code" or "alone".
+	// Which passwords an LDAP or RADIUS client accepts: "default", "device", "with-code" or "alone". The values mean the same as when you
+	// create a client.
 	Passwords string `json:"passwords,omitempty"`
 
 	// Whether this client represents a set of Linux hosts.
@@ -80,8 +81,7 @@ type ClientDetails struct {
 	// The settings of a RADIUS client. The shared secret is never exported or imported.
 	RADIUS *RADIUSOptions `json:"radius,omitempty"`
 
-	// The Kubernetes pod or CI job that authenticates as this client. Exports and imports never include the bearer token with which
-	// Keystone fetches the issuer's keys.
+	// The Kubernetes pod or CI job that authenticates as this client. Its field `bearer_token` is never exported or imported.
 	Workload *Workload `json:"workload,omitempty"`
 
 	AllowWildcardRedirects bool     `json:"allow_wildcard_redirects,omitempty"` // Whether the client's redirect and logout URIs may end with /*.
@@ -138,8 +138,8 @@ type ImportFactor struct {
 	Model       []byte   `json:"aaguid,omitempty"`          // The AAGUID of a passkey.
 	CodeDigests [][]byte `json:"code_digests,omitempty"`    // SHA-256 of each unused recovery code
 	Phone       string   `json:"phone,omitempty"`           // The phone number to which codes are sent.
-	// Whether the user is temporarily unable to sign in with emailed codes. Emailed codes work again after the user signs in with another
-	// second factor.
+	// Whether emailed codes are suspended as a second factor, because the password was reset by email. The codes work again after the user
+	// signs in with another second factor.
 	Suspended bool      `json:"suspended,omitempty"`
 	CreatedAt time.Time `json:"created_at,omitzero"`
 	LastUsed  time.Time `json:"last_used,omitzero"` // When the factor was last used.

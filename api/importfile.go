@@ -20,18 +20,18 @@ const (
 	MaxImportFileRows  = 100_000
 )
 
-// ImportPartial marks an import as partial: the imported data has only some of the users or fields. Keystone then keeps all existing data
-// that the import does not mention. The batch can change a user or client only if this import created it. Other users and clients stay
-// unchanged, even if their IDs match. If a role or group with the same name (ignoring case) already exists, it stays unchanged too.
-// Imported users get the default role in addition to their own roles.
+// ImportPartial marks an import as partial: it has only some of the users or fields, and Keystone keeps all data that it does not mention.
+// A partial import updates only the users and clients that it created itself, even if others have matching IDs. It does not change an
+// existing role or group that has the same name as an imported one (ignoring case). Imported users get the default role in addition to
+// their own roles.
 type ImportPartial struct {
 	// The user fields that are present in the imported data, such as `email` or `attributes.NAME`. All other fields keep their values.
 	Fields []string `json:"fields"`
 	// Whether the imported data includes each group's roles and parent groups. If so, Keystone updates the groups that earlier runs of this
 	// import created.
 	DefinesGroups bool `json:"defines_groups,omitempty"`
-	// The number of source rows that were left out of this batch because they could not be read. Keystone adds this number to the import's
-	// count of refused rows.
+	// The number of rows that you left out of this batch because they were unreadable. Keystone adds this number to the import's count of
+	// refused rows.
 	Refused int `json:"refused,omitempty"`
 }
 
@@ -40,8 +40,8 @@ type ImportFileRequest struct {
 	FileName string `json:"file_name"` // The name of the file, such as people.csv. The format is detected from the content.
 	Content  []byte `json:"content"`   // The bytes of the file, in Base64. The file can have at most 16 MiB and 100,000 rows.
 	DryRun   bool   `json:"dry_run,omitempty"`
-	// The name of the import. To update people from an earlier import, use the same name again. A file never updates people from an import
-	// with another name. The default is derived from the field `file_name`, or from the name of the Keycloak realm.
+	// The name of the import. To update people whom you imported earlier, you must use the same name as before. The default is derived from
+	// the field `file_name`, or from the name of the Keycloak realm.
 	Name string `json:"name,omitempty"`
 	// What to do with a row whose name is already in use. "skip" (the default) leaves the row out. "rename" imports the row under another
 	// name. "fail" refuses the whole file.
@@ -51,13 +51,14 @@ type ImportFileRequest struct {
 	Encoding string `json:"encoding,omitempty"`
 	// Tells Keystone how to import CSV columns, and overrides the automatic detection. Each key is a column header. Each value is
 	// `attributes.NAME`, or one of the user fields that the import report lists in `fields`. An empty value makes Keystone ignore the
-	// column. For LDIF, JSON and YAML files, use this map to tell Keystone which fields mark an account as enabled.
+	// column. In LDIF, JSON and YAML files, you can map only fields that say whether an account is enabled, locked or expired.
 	Columns map[string]string `json:"columns,omitempty"`
-	// Set to true to import the file even if an unknown column or attribute might mark accounts as disabled, locked or expired. By default,
-	// Keystone refuses such a file. Instead of setting this option, you can map the column in the field `columns`.
+	// Set to true to ignore columns or attributes that look like an account status but that Keystone does not recognize. By default,
+	// Keystone refuses such a file, because disabled, locked or expired accounts could be imported as enabled. To import the status, map the
+	// column in the field `columns` instead.
 	IgnoreUnknownStatus bool `json:"ignore_unknown_status,omitempty"`
-	// Set to true to mark every email address in the file as verified, whatever the file says. Use this option if your organization has
-	// assigned these addresses.
+	// Set to true to mark every email address in the file as verified, whatever the file says. Use this option if these are work addresses
+	// that your organization gave to its people.
 	VerifyAddresses bool `json:"verify_addresses,omitempty"`
 }
 
@@ -70,8 +71,8 @@ type ImportFileReport struct {
 	// Whether this run continued an earlier, unfinished import of the file. This report does not count the rows that were imported earlier.
 	Resumed  bool `json:"resumed"`
 	Finished bool `json:"finished"`
-	// The name of an earlier import, if this file looks like a copy of that import's file. An example is "people (1).csv" after
-	// "people.csv". To update the people from the earlier import, import this file again and send this value in the field `name`.
+	// The name of an earlier import that seems to have used the same file. For example, you imported "people.csv" and now send "people
+	// (1).csv". To update the people who were imported earlier, repeat the request with this name in the field `name`.
 	EarlierImport string `json:"earlier_import,omitempty"`
 	// The columns of a CSV file. You can map each column to any user field in the list `fields`.
 	Columns []ImportColumn `json:"columns,omitempty"`

@@ -9,7 +9,7 @@ type Infrastructure struct {
 	// The certificate authorities that Keystone trusts for outgoing connections, in addition to the authorities that each node already
 	// trusts.
 	Authorities    []Authority `json:"authorities"`
-	AuthoritiesPEM string      `json:"authorities_pem"` // The certificates of these authorities, in PEM.
+	AuthoritiesPEM string      `json:"authorities_pem"` // The certificates of the authorities in the field `authorities`, in PEM.
 
 	Node           string `json:"node"`             // The node that answered.
 	NodeHasMail    bool   `json:"node_has_mail"`    // Whether the node's own configuration has mail settings, which override the cluster's.

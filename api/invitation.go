@@ -9,8 +9,8 @@ type GroupInvitationRequest struct {
 	Note string `json:"note,omitzero"`
 	// How many people can use the invitation, from 1 to 1000. The default is 1.
 	MaxUses int `json:"max_uses,omitzero"`
-	// The number of seconds until the invitation expires, from 60 seconds to 30 days. The default is 7 days. If the time in the field
-	// `until` is earlier, the invitation expires at that time instead.
+	// The number of seconds until the invitation expires, from 60 seconds to 30 days. The default is 7 days. If you set the field `until`,
+	// the invitation expires at that time at the latest.
 	ExpiresIn int64 `json:"expires_in,omitzero"`
 	// The time at which people who accepted this invitation lose their group memberships. Accounts that were created with the invitation
 	// expire at the same time. Absent if there is no end date.

@@ -19,7 +19,7 @@ type LDAPSettings struct {
 	// The certificate authority that the application must trust, in PEM. Absent if the node doesn't know which authority issued its
 	// certificate.
 	CACertificate string `json:"ca_certificate,omitzero"`
-	// The same settings for specific applications, using each application's own names for the settings.
+	// Ready-made LDAP settings for specific applications. Each setting has the name that the application uses for it.
 	Applications []LDAPApplication `json:"applications"`
 }
 

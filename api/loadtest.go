@@ -5,7 +5,7 @@ const LoadTestHeader = "Keystone-Load-Test"
 
 // LoadTestRequest creates a pass that exempts a load test from the rate limits.
 type LoadTestRequest struct {
-	Seconds int64 `json:"seconds"` // The number of seconds until the pass expires, from 1 to 86400.
+	Seconds int64 `json:"seconds"` // How many seconds the load test is exempt from the rate limits, from 1 to 86400.
 }
 
 // LoadTest is a pass that exempts a load test from the rate limits.

@@ -19,8 +19,9 @@ type MembershipTerms struct {
 	Provider string `json:"provider,omitzero"`
 	// When the membership ends. Absent if it has no end.
 	Until *time.Time `json:"until,omitzero"`
-	// The value is `active` if the membership is in effect. Otherwise it is `ended`, `provider_disabled` (the identity provider is
-	// disabled) or `not_linked` (the account is not linked to that provider).
+	// The state of the membership: `active`, `ended`, `provider_disabled` or `not_linked`. Only an active membership is in effect.
+	// `provider_disabled` means that the identity provider that assigned it is disabled. `not_linked` means that the user's account is not
+	// linked to that provider.
 	State string `json:"state"`
 }
 
@@ -41,7 +42,7 @@ type AccessPreviewRequest struct {
 	// preview changes to a group's members, use "members" and set the field `name` to the group's name. Then put the lists `add` and
 	// `remove` into the field `change`.
 	Kind string `json:"kind"`
-	// The ID or name of the resource, as in its API path. Not needed for the settings.
+	// The ID or name of the resource, as in its API path. Not needed if `kind` is "settings".
 	Name string `json:"name,omitzero"`
 	// Up to 1,000 IDs or names, to preview the same change for each of these resources. Send either this field or the field `name`.
 	Names []string `json:"names,omitzero"`
@@ -51,8 +52,8 @@ type AccessPreviewRequest struct {
 	// The body of the PATCH request to preview. For a user, the body can have the fields is_active, is_superuser, roles, groups,
 	// expires_at, add_roles and remove_roles.
 	Change map[string]any `json:"change,omitzero"`
-	// Set to true if you only want to know how the change affects sites and device passwords. If the cluster has no sites, LDAP clients or
-	// RADIUS clients, Keystone then skips the preview and reports no losses.
+	// Set to true to skip the preview if the cluster has no sites (remote clusters), no LDAP clients and no RADIUS clients. A skipped
+	// preview reports that nobody loses access. Use this option if you only need the effect on sites and device passwords.
 	SitesOnly bool `json:"sites_only,omitzero"`
 	// Whether to preview deleting the resource instead of changing it.
 	Delete bool `json:"delete,omitzero"`

@@ -15,7 +15,8 @@ type UpdateProfileRequest struct {
 // UpdateUserRequest changes a user's account. Fields that are absent stay as they are.
 type UpdateUserRequest struct {
 	Username *string `json:"username,omitzero"`
-	// The email address. A new address must be verified, unless you also set is_verified. An empty value removes the address.
+	// The email address. A new address is marked as unverified, unless you also set `is_verified` to true. An empty value removes the
+	// address.
 	Email *string `json:"email,omitzero"`
 	ProfileChange
 	IsActive   *bool `json:"is_active,omitzero"`
@@ -73,7 +74,7 @@ type ConfirmEmailRequest struct {
 
 // SetPasswordRequest sets a new password for a user.
 type SetPasswordRequest struct {
-	// The new password. If this field is absent, Keystone generates a value.
+	// The new password. If this field is absent, Keystone generates a password.
 	NewPassword string `json:"new_password,omitzero"`
 	// Set to true to make the password temporary. The person must then choose a new password on the sign-in page.
 	MustChangePassword bool `json:"must_change_password,omitzero"`

@@ -22,8 +22,8 @@ type PosixRequest struct {
 	GIDNumber *int64 `json:"gid_number,omitzero"`
 }
 
-// ImportFormerPosix holds the former Linux (POSIX) names and numeric IDs of a changed or deleted user or group. Keystone never assigns these
-// values to anybody else.
+// ImportFormerPosix holds the Linux names and numeric IDs that a user or group had before it was changed or deleted. Keystone never assigns
+// these values to anybody else.
 type ImportFormerPosix struct {
 	ID      string `json:"id"`                 // The ID of the user or group. That user or group does not have to exist.
 	IsGroup bool   `json:"is_group,omitempty"` // True if `id` refers to a group, and false if it refers to a user.

@@ -36,8 +36,8 @@ type Message struct {
 	Message string `json:"message"`
 }
 
-// Effective confirms that a revocation is in force on all nodes. The revocation is in force even on a node that has not confirmed it. Such
-// a node must check with the leader before answering any request.
+// Effective confirms that a revocation is in force on all nodes. This includes nodes that have not replied yet, because they must catch up
+// with the cluster's leader before they answer any request.
 type Effective struct {
 	Index    uint64  `json:"index"`     // The position of the change in the Raft log. Every later response reflects the change.
 	Nodes    string  `json:"nodes"`     // How many nodes have confirmed the change, out of all nodes, such as 3/3.

@@ -12,13 +12,13 @@ type Profile struct {
 	Attributes    map[string]string `json:"attributes,omitempty"` // Custom attributes. Absent if there are none.
 }
 
-// ProfileChange changes a person's profile. Fields that you leave out keep their values. In a new account, they are empty.
+// ProfileChange changes a person's profile. A field that you leave out keeps its value, or stays empty if the account is new.
 type ProfileChange struct {
 	FirstName     *string            `json:"first_name,omitzero"`
 	LastName      *string            `json:"last_name,omitzero"`
 	DisplayName   *string            `json:"display_name,omitzero"`
 	Bio           *string            `json:"bio,omitzero"`
-	Phone         *string            `json:"phone,omitzero"`          // The phone number. A new number must be verified again.
+	Phone         *string            `json:"phone,omitzero"`          // The phone number. A new number starts out as unverified.
 	PhoneVerified *bool              `json:"phone_verified,omitzero"` // Whether the phone number is verified. Only administrators can set this field.
 	Locale        *string            `json:"locale,omitzero"`
 	Attributes    *map[string]string `json:"attributes,omitzero"` // Replaces all of the user's attributes. Only administrators can set this field.

@@ -48,8 +48,8 @@ type PatchClientRequest struct {
 	WebhookURL           Patch[string]   `json:"webhook_url,omitzero"`
 
 	RedirectURIs Patch[[]string] `json:"redirect_uris,omitzero"`
-	// Whether the application is your own (first-party). Null restores the default. The default is true if the client has no redirect URI,
-	// or has a redirect URI that ends with `/.keystone/callback`. For other clients, the default is false.
+	// Whether the application is your own (first-party). Null restores the default. By default, a client is first-party only if it has no
+	// redirect URIs, or if one of them ends with `/.keystone/callback`.
 	FirstParty        Patch[*bool]    `json:"first_party,omitzero"`
 	RequestableScopes Patch[[]string] `json:"requestable_scopes,omitzero"`
 	// The grant types that the client can use. Null restores the default of a new client.
@@ -119,7 +119,7 @@ type Role struct {
 	// Whether the role is protected: the help desk can't change the accounts of people who have it. Roles with administrative scopes are
 	// always protected.
 	Protected bool `json:"protected"`
-	// Whether Keystone created the role. To delete a built-in role, you must rename it first.
+	// Whether Keystone created the role. A built-in role can't be deleted while it has its original name.
 	BuiltIn bool `json:"built_in,omitzero"`
 	// How many users have the role. Counting stops at 10000.
 	UserCount int `json:"user_count"`

@@ -29,7 +29,8 @@ type Provider struct {
 	Addresses []string `json:"addresses"`
 	// The base DN under which Keystone searches for people in an LDAP directory.
 	BaseDN string `json:"base_dn"`
-	// The base DN under which Keystone searches for groups in an LDAP directory. Empty means base_dn.
+	// The base DN under which Keystone searches for groups in an LDAP directory. If this field is empty, Keystone uses the value of
+	// `base_dn`.
 	GroupBaseDN string `json:"group_base_dn"`
 	// An additional LDAP filter that people must match.
 	UserFilter string `json:"user_filter"`
@@ -37,9 +38,9 @@ type Provider struct {
 	GroupRoles []string `json:"group_roles"`
 	// Whether Keystone copies each person's groups from the identity provider.
 	SyncGroups bool `json:"sync_groups"`
-	// Whether Keystone stores hashes of users' directory passwords, so that the users can sign in at sites.
+	// Whether Keystone stores hashes of users' LDAP passwords, so that the users can sign in at sites (remote clusters).
 	CachePasswords bool `json:"cache_passwords"`
-	// The claim or SAML attribute that lists a person's groups. If it is empty, Keystone reads "groups".
+	// The claim or SAML attribute that lists a person's groups. If this field is empty, Keystone uses the claim or attribute named "groups".
 	GroupsClaim string `json:"groups_claim"`
 	// The URL of Keystone's metadata, which you enter at a SAML identity provider.
 	MetadataURL string `json:"metadata_url"`
@@ -86,7 +87,8 @@ type ProviderSettings struct {
 	Addresses Patch[[]string] `json:"addresses,omitzero"`
 	// The base DN under which Keystone searches for people in an LDAP directory.
 	BaseDN Patch[string] `json:"base_dn,omitzero"`
-	// The base DN under which Keystone searches for groups in an LDAP directory. Null means base_dn.
+	// The base DN under which Keystone searches for groups in an LDAP directory. If this field is null, Keystone uses the value of
+	// `base_dn`.
 	GroupBaseDN Patch[string] `json:"group_base_dn,omitzero"`
 	// An additional LDAP filter that people must match.
 	UserFilter Patch[string] `json:"user_filter,omitzero"`
@@ -95,10 +97,10 @@ type ProviderSettings struct {
 	// Whether Keystone copies each person's groups from the identity provider. Missing groups are created, and the person's memberships are
 	// updated at each sign-in.
 	SyncGroups Patch[bool] `json:"sync_groups,omitzero"`
-	// Whether Keystone stores a hash of a user's directory password at each sign-in. Keystone does so only for users whose accounts are
-	// copied to a site. Only sites use the hash.
+	// Whether users can sign in with their LDAP password at sites (remote clusters), which can't reach the directory. If true, Keystone
+	// stores a hash of the password at each sign-in, but only for users whose accounts are copied to a site. Only sites use the hash.
 	CachePasswords Patch[bool] `json:"cache_passwords,omitzero"`
-	// The claim or SAML attribute that lists a person's groups. If it is null, Keystone reads "groups".
+	// The claim or SAML attribute that lists a person's groups. If this field is null, Keystone uses the claim or attribute named "groups".
 	GroupsClaim Patch[string] `json:"groups_claim,omitzero"`
 	// The metadata of a SAML identity provider, as a URL or as the XML document.
 	SAMLMetadata Patch[string] `json:"saml_metadata,omitzero"`
@@ -114,9 +116,10 @@ type ProviderSettings struct {
 
 // ProviderRequest adds an identity provider.
 type ProviderRequest struct {
-	// The kind of provider. The fields `issuer` and `title` have defaults, unless the kind is "oidc".
+	// The kind of provider: "oidc", "saml", "ldap", "google", "microsoft", "apple", "github" or "gitlab". For the last five kinds, the
+	// fields `issuer` and `title` have defaults.
 	Kind string `json:"kind"`
-	// The address of the provider. You can't change this field later. To change the servers of an LDAP directory, use the field
+	// The address of the provider. You can't change it later, except for an LDAP directory, whose servers you can change in the field
 	// `addresses`.
 	Issuer string `json:"issuer,omitempty"`
 	ProviderSettings
