@@ -3,8 +3,8 @@ package api
 // RADIUSOptions are the settings of a client whose protocol is radius.
 type RADIUSOptions struct {
 	// The attributes that Keystone sends to the device in an Access-Accept. If several VLANs apply to a person, Keystone sends the VLAN
-	// that is listed first. Other attributes follow the same rule. If several of a person's groups set the same attribute, Keystone uses
-	// the values of the group that is listed first.
+	// that is listed first. Likewise, if several of a person's groups set the same attribute, Keystone uses the values of the group that is
+	// listed first.
 	Attributes []RADIUSAttribute `json:"attributes,omitempty"`
 	// Whether to accept password requests that have no Message-Authenticator. Older versions of pam_radius send such requests. Accepting
 	// them weakens the protocol.
@@ -14,7 +14,7 @@ type RADIUSOptions struct {
 	// Set to true to send no Disconnect-Request when a person's access ends.
 	NoDisconnect bool `json:"no_disconnect,omitzero"`
 	// The SHA-256 fingerprints of the devices' certificates for RadSec (RADIUS over TLS). A device with one of these certificates may use
-	// the standard word "radsec" as its shared secret.
+	// "radsec" as its shared secret, which is the standard value for RadSec.
 	Certificates []string `json:"certificates,omitempty"`
 }
 
@@ -33,9 +33,9 @@ type RADIUSAttribute struct {
 // UnconfirmedDevice is an access point, gateway or switch to which a person may still be connected. The device has not confirmed the
 // disconnection.
 type UnconfirmedDevice struct {
-	// The client_id of the RADIUS client. Absent if this entry summarizes several connections, or reports unreachable nodes.
+	// The client_id of the RADIUS client. Absent if this entry only reports that the list is incomplete.
 	ClientID string `json:"client_id,omitzero"`
-	// The address of the device. Absent if this entry summarizes several connections, or reports unreachable nodes.
+	// The address of the device. Absent if this entry only reports that the list is incomplete.
 	Address string `json:"address,omitzero"`
 	// The ID of the person's phone or laptop, from the RADIUS attribute Calling-Station-Id.
 	Station string `json:"station,omitzero"`

@@ -9,8 +9,8 @@ type ClientMetadata struct {
 	RedirectURIs []string `json:"redirect_uris,omitzero"`
 	// How the client authenticates: "none", "client_secret_basic" (the default), "client_secret_post" or "private_key_jwt".
 	AuthMethod string `json:"token_endpoint_auth_method,omitzero"`
-	// The grant types that the client uses. The default is authorization_code. Keystone ignores grant types that only an administrator can
-	// allow.
+	// The grant types that the client uses. The default is authorization_code. Keystone accepts authorization_code, refresh_token and the
+	// device code grant (RFC 8628), and ignores all others.
 	GrantTypes    []string `json:"grant_types,omitzero"`
 	ResponseTypes []string `json:"response_types,omitzero"`
 	// The scopes that the application may request. Keystone chooses these scopes itself, and ignores the value in the request.

@@ -61,6 +61,6 @@ type SAMLCertificate struct {
 // RotateSAMLRequest publishes the next SAML certificate, and sets the time when Keystone starts signing with it.
 type RotateSAMLRequest struct {
 	// When Keystone starts signing with the next certificate's key. The time must be within a year, and defaults to 30 days from now. If
-	// the next certificate is already published, the request changes only this time.
+	// the next certificate is already published, Keystone keeps that certificate and only reschedules the switch to it.
 	SignFrom time.Time `json:"sign_from,omitzero"`
 }

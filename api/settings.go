@@ -13,8 +13,8 @@ type ClusterSetting struct {
 	Value       string `json:"value"`
 	Default     string `json:"default"`
 	Description string `json:"description"`
-	// The setting's value in the configuration of the answering node, if that configuration sets it. Keystone uses this value only when it
-	// creates a new cluster.
+	// The value in the local configuration of the node that answered this request. Absent if the setting is not configured there. Keystone
+	// uses this value only when it creates a new cluster.
 	Configured *string `json:"configured,omitzero"`
 }
 
@@ -30,7 +30,8 @@ type Look struct {
 type LookRequest struct {
 	// A PNG or SVG image of at most 64 KiB, in Base64.
 	Logo string `json:"logo,omitzero"`
-	// The color of buttons and links as #rrggbb, for one application. The default color is the setting KEYSTONE_BRAND_COLOR.
+	// The color of buttons and links as #rrggbb. You can set this field only for an application. To change the color for the whole
+	// organization, use the setting KEYSTONE_BRAND_COLOR.
 	Color string `json:"color,omitzero"`
 }
 

@@ -22,7 +22,7 @@ type SetupLinkRequest struct {
 type SetupLink struct {
 	Purpose  string `json:"purpose"`         // Either `invitation` or `reset`.
 	Username string `json:"username"`        // The username with which the person signs in afterwards.
-	URL      string `json:"url,omitzero"`    // The link. Absent if it was mailed.
+	URL      string `json:"url,omitzero"`    // The link. Absent if it was emailed.
 	QRCode   string `json:"qr_svg,omitzero"` // The link as a QR code in SVG format. Absent if the link was emailed.
 	// the email address to which the link is sent. The field `delivery` says whether the email was sent
 	SentTo    string    `json:"sent_to,omitzero"`
@@ -31,7 +31,7 @@ type SetupLink struct {
 	Delivery string `json:"delivery,omitzero"`
 	// Why the email is queued or has failed.
 	DeliveryProblem string `json:"delivery_problem,omitzero"`
-	// A short code that can be typed instead of opening the link. Absent if the link was mailed, or if some nodes are not upgraded yet.
+	// A short code that can be typed instead of opening the link. Absent if the link was emailed, or if some nodes are not upgraded yet.
 	Code string `json:"code,omitzero"`
 	// The URL of the page on which the person types the short code.
 	CodeURL string `json:"code_url,omitzero"`
@@ -50,7 +50,7 @@ type UnsentEmail struct {
 	Username string `json:"username"`
 	Email    string `json:"email"`
 	// The purpose of the email: "setup_link" (an invitation, or a reset by an administrator), "password_reset", "verification",
-	// "email_change" or "code".
+	// "email_change" or "code" (a code that serves as a second factor).
 	Purpose         string    `json:"purpose"`
 	Delivery        string    `json:"delivery"`                  // Either `queued` or `failed`.
 	DeliveryProblem string    `json:"delivery_problem,omitzero"` // why the email was not sent

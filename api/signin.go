@@ -29,7 +29,7 @@ type SignIn struct {
 	BackchannelLogoutURI     string   `json:"backchannel_logout_uri,omitzero"`
 	// Whether authorization requests must be pushed (RFC 9126).
 	RequirePushedRequests bool `json:"require_pushed_authorization_requests,omitzero"`
-	// Whether the client gets only access tokens that are bound to a key (RFC 9449).
+	// Whether all of the client's access tokens must be bound to a key with DPoP (RFC 9449).
 	BoundAccessTokens bool `json:"dpop_bound_access_tokens,omitzero"`
 	// The client's public signing keys, as a JWK Set. Alternatively, send the URL of a JWK Set in the field `jwks_uri`. A client with such
 	// keys authenticates by `private_key_jwt` and has no secret.
@@ -42,6 +42,6 @@ type SignIn struct {
 	// certificate. Examples: DNS:billing.internal, URI:spiffe://example.org/billing, IP:10.0.0.7, email:billing@example.org, or a subject
 	// such as CN=billing,O=Example.
 	CertName string `json:"tls_client_auth_name,omitzero"`
-	// Whether the client gets only access tokens that are bound to its certificate (RFC 8705).
+	// Whether all of the client's access tokens must be bound to its certificate (RFC 8705).
 	CertBoundAccessTokens bool `json:"tls_client_certificate_bound_access_tokens,omitzero"`
 }

@@ -8,38 +8,39 @@ type SiteSpec struct {
 	Name Patch[string] `json:"name,omitzero"`
 	// The output of the command `keystone site request`, which you run at the site. Send this field only when you add a site.
 	Request string `json:"request,omitzero"`
-	// The URL at which people sign in at the site. The default is the URL in the site's request.
+	// The URL at which people sign in at the site. The default is the URL contained in the field `request`.
 	URL Patch[string] `json:"url,omitzero"`
-	// The accounts of users with one of these roles are copied to the site. The accounts of Keystone administrators are never copied.
+	// The roles whose members are copied to the site. The accounts of Keystone administrators are never copied.
 	Roles Patch[[]string] `json:"roles,omitzero"`
-	// The accounts of these groups' members are copied to the site. The accounts of Keystone administrators are never copied.
+	// The groups whose members are copied to the site. The accounts of Keystone administrators are never copied.
 	Groups  Patch[[]string] `json:"groups,omitzero"`
 	Clients Patch[[]string] `json:"clients,omitzero"` // The client_id of each application that is sent to the site.
-	// Whether people keep all of their roles and groups at the site. By default, the site gets only the roles and groups that it needs.
-	// These are the ones that you selected for the site, and the ones that the site's applications use.
+	// Set to true to copy each account to the site with all of its roles and groups. By default, a role or group is copied only if you
+	// selected it for the site, or if one of the site's applications uses it.
 	AllRoles Patch[bool] `json:"all_roles,omitzero"`
 	// Set to true to send no password hashes to the site. People then sign in with a passkey, or with a password that is stored only at the
 	// site.
 	NoPasswords Patch[bool] `json:"no_passwords,omitzero"`
-	// How many seconds a feed (the site's copy of the center's data) is valid, from one hour to 365 days. The default is 14 days.
+	// How many seconds a feed (the site's copy of the center's data) is valid, from 3600 (one hour) to 31536000 (365 days). The default is
+	// 14 days.
 	MaxAge Patch[int64] `json:"max_age,omitzero"`
 	// The groups whose members become administrators of the site. Listing a group here does not copy its members' accounts to the site. To
-	// copy the accounts, also select the members in the field `roles` or `groups`.
+	// copy the accounts, also list the group in the field `groups`, or list a role of its members in the field `roles`.
 	AdminGroups Patch[[]string] `json:"admin_groups,omitzero"`
 	// The longest time, in seconds, by which an extension code can delay the expiry of the site's feed (its copy of the center's data). Use
-	// a value from one hour to 90 days. To allow no extension codes, send 0 or null. If you leave this field out for a new site, the limit
-	// is 14 days.
+	// a value from 3600 (one hour) to 7776000 (90 days). To allow no extension codes, send 0 or null. If you leave this field out for a new
+	// site, the limit is 14 days.
 	MaxExtension Patch[int64] `json:"max_extension,omitzero"`
-	// The length of an emergency extension, in seconds. With this extension, a site can keep using its expired feed (its copy of the
-	// center's data). Two site administrators must approve the extension. Use a value from one hour to 90 days, or 0 (the default) to allow
-	// no emergency extension.
+	// How many seconds a site can keep using its expired feed (its copy of the center's data) in an emergency. Two site administrators must
+	// approve this emergency extension. Use a value from 3600 (one hour) to 7776000 (90 days), or 0 (the default) to allow no emergency
+	// extension.
 	EmergencyExtension Patch[int64] `json:"emergency_extension,omitzero"`
 	// Security settings for the site, keyed by the setting's name. At the site, these values replace the values of the center (your main
 	// cluster).
 	Settings Patch[map[string]string] `json:"settings,omitzero"`
 	// The site's profile (a set of settings that several sites share). The site's fields `roles`, `groups`, `clients` and `admin_groups`
-	// add entries to the profile's lists. The site gets its other limits from the profile. If you remove the profile from a site, the site
-	// keeps its current values.
+	// add entries to the profile's lists. The profile alone sets `all_roles`, `no_passwords`, `max_age`, `max_extension`,
+	// `emergency_extension` and `settings`. If you remove the profile from a site, the site keeps its current values.
 	Profile Patch[string] `json:"profile,omitzero"`
 	// The site's variables. In a client's addresses, Keystone replaces `{site.NAME}` with the value of the variable NAME. Every site also
 	// has the built-in variables "name" and "host". If you send this field, it replaces all variables that you set before.
@@ -81,7 +82,8 @@ type SitePreview struct {
 	Groups         []string `json:"groups"`
 	Clients        []string `json:"clients"`
 	Scopes         []string `json:"scopes"`
-	// The applications and other items that the change removes from the site. People are not listed here.
+	// One sentence for each way in which the change removes or restricts access, such as removing an application from the site. Removed
+	// accounts are listed in the field `dropped`.
 	Losses []string `json:"losses"`
 	// Problems that the site would have. For example, an application might need a variable that is not set.
 	Warnings []string `json:"warnings"`
@@ -121,8 +123,8 @@ type Site struct {
 	AdminGroups []string `json:"admin_groups"`
 	// The maximum number of seconds by which an extension code can delay the expiry of a feed.
 	MaxExtension int64 `json:"max_extension"`
-	// The length of an emergency extension, in seconds. With this extension, a site can keep using its expired feed (its copy of the
-	// center's data). Two site administrators must approve the extension.
+	// How many seconds a site can keep using its expired feed (its copy of the center's data) in an emergency. Two site administrators must
+	// approve this emergency extension.
 	EmergencyExtension int64 `json:"emergency_extension"`
 	// Security settings for the site, keyed by the setting's name. At the site, these values replace the values of the center (your main
 	// cluster).
@@ -130,12 +132,14 @@ type Site struct {
 	// The site's variables, except for the built-in variables "name" and "host".
 	Variables map[string]string `json:"variables"`
 	Profile   string            `json:"profile"` // The name of the site's profile. Empty if it has none.
-	// The site's own selection of roles, groups and clients, without the entries from its profile. The site's fields `roles`, `groups`,
-	// `clients` and `admin_groups` combine both selections. Absent if the site has no profile.
+	// The roles, groups and clients that were selected for this site in addition to those of its profile. For the complete lists, see the
+	// site's fields `roles`, `groups`, `clients` and `admin_groups`. Absent if the site has no profile.
 	Added *SiteSelection `json:"added,omitzero"`
 
 	// The reasons why the site needs attention, with the most urgent reason first. The possible values are "paused", "expired",
-	// "unconfirmed", "audit_fork", "ending", "no_feed", "disabled_applications", "missing_secrets", "audit_gap" and "older_release".
+	// "unconfirmed", "audit_fork", "ending", "no_feed", "disabled_applications", "missing_secrets", "audit_gap" and "older_release". The
+	// value "ending" means that the site's feed is at least halfway to its expiry. "unconfirmed" means that the last feed that the site
+	// confirmed has expired, and the site has not confirmed a newer one.
 	Attention []string `json:"attention"`
 	// One warning for each setting from the center that does not work at this site.
 	Warnings []string `json:"warnings"`
@@ -155,8 +159,8 @@ type Site struct {
 	// When the site's last report arrived over the network. If the report came as a file, this is when the site wrote the file. Null if
 	// there is no report yet.
 	LastContact *time.Time `json:"last_contact"`
-	// When the center read the data for the site's feed (its copy of the center's data). The value is from the latest feed that the site
-	// has confirmed importing.
+	// When the site's feed (its copy of the center's data) was taken from the center. The value is from the latest feed that the site has
+	// confirmed importing.
 	FeedAsOf *time.Time `json:"feed_as_of"`
 	// When the site's feed (its copy of the center's data) expires. The value is from the latest feed that the site has confirmed
 	// importing.
@@ -188,8 +192,8 @@ type SiteBlock struct {
 	Username  string    `json:"username"` // The username. Empty if this cluster has no such account.
 	BlockedAt time.Time `json:"blocked_at"`
 	Reason    string    `json:"reason"`
-	// Whether the site blocked the person automatically. A site does so if the center (your main cluster) was restored from a backup, and
-	// the person got revoked access back.
+	// Whether the site blocked the person automatically. This happens when restoring the center (your main cluster) from a backup undoes a
+	// revocation of the person's access.
 	Review bool `json:"review"`
 	// Whether the caller may remove this block. Only the site itself returns this field.
 	MayLift bool `json:"may_lift,omitzero"`
@@ -203,7 +207,7 @@ type SiteFile struct {
 	AsOf     time.Time `json:"as_of"`
 	// When the feed expires, if the file is a feed.
 	ValidUntil time.Time `json:"valid_until,omitzero"`
-	People     int       `json:"people,omitzero"` // The number of people, if the file is a feed.
+	People     int       `json:"people,omitzero"` // How many people's accounts the file contains, if it is a feed.
 	// The fingerprint of the key that signed the feed.
 	Fingerprint string `json:"fingerprint,omitzero"`
 	AuditEvents int    `json:"audit_events,omitzero"` // The number of audit events, if the file is a report.
@@ -253,15 +257,15 @@ type ExposedPerson struct {
 // ExposedPeople is one page of the users whose password hashes were ever sent to a site. Deleted users are not listed.
 type ExposedPeople struct {
 	People []ExposedPerson `json:"people"`
-	// When this cluster was last restored from a backup. Present only if the site already existed at that time. If this field is present,
-	// the list `people` is incomplete. Accounts are missing from the list if they were first copied to the site after the backup was made.
+	// If this field is present, the list `people` is incomplete, because this cluster was restored from a backup while the site existed.
+	// The list lacks accounts that were first copied to the site after the backup was made. The value is the time of the last restore.
 	RestoredAt time.Time `json:"restored_at,omitzero"`
 	// The cursor for the next page, or null on the last page.
 	NextCursor *string `json:"next_cursor"`
 }
 
-// ResetExposedRequest resets users' passwords after you have retired a site. The request affects the users whose password hashes were sent
-// to that site. Each request handles the next 100 users.
+// ResetExposedRequest resets the passwords of users whose password hashes were sent to a site that is now retired. Each request handles up
+// to 100 users. To continue, repeat the request with the field `cursor`.
 type ResetExposedRequest struct {
 	Cursor string `json:"cursor,omitzero"` // The next_cursor of the previous response.
 }

@@ -25,8 +25,8 @@ type ExtensionCode struct {
 // PendingRevocation is a revocation that was made at the center but that a site has not confirmed. The revoked access may still work at
 // that site.
 type PendingRevocation struct {
-	// The kind of resource: "user", "local_account", "client", "group", "role" or "other". The value "other" means that the site's settings
-	// were changed at the center.
+	// The kind of resource: "user", "local_account", "client", "group", "role" or "other". A "local_account" is an account that was created
+	// at the site. The value "other" means that the site's settings were changed at the center.
 	Kind string `json:"kind"`
 	ID   string `json:"id"`
 	// The name of the user, client, group or role. For a deleted group or role, the name is empty. For other deleted resources, the name
@@ -49,8 +49,8 @@ type FeedExtensions struct {
 	MaxExtension int64 `json:"max_extension"`
 	// Whether an extension code has already been used for this feed.
 	CodeUsed bool `json:"code_used"`
-	// The length of an emergency extension, in seconds. With this extension, the site can keep using its expired feed (its copy of the
-	// center's data). Two site administrators must approve the extension. 0 if no emergency extension is allowed.
+	// How many seconds the site can keep using its expired feed (its copy of the center's data) in an emergency. Two site administrators
+	// must approve this emergency extension. 0 if no emergency extension is allowed.
 	EmergencyExtension int64 `json:"emergency_extension"`
 	// Whether the emergency extension has already been used for the current feed (the site's copy of the center's data).
 	EmergencyUsed bool `json:"emergency_used"`
@@ -64,7 +64,8 @@ type SiteAccounts struct {
 	// The accounts that were created at the site. The list also has accounts from the center (your main cluster) if the site gave them
 	// extra roles or groups. Administrators come first.
 	Accounts []SiteAccount `json:"accounts"`
-	// The total number of these accounts at the site. The list may be shorter, because a report has room for only several hundred accounts.
+	// The total number of accounts to which the site has given access. The list `accounts` may be shorter, because a report has room for
+	// only several hundred accounts.
 	Total int `json:"total"`
 	// The time of the site's report. Null if no report has listed accounts yet. Sites that run Keystone 0.3.0 do not report accounts.
 	ReportedAt *time.Time `json:"reported_at"`

@@ -33,7 +33,7 @@ type SiteReadiness struct {
 	NextCursor *string `json:"next_cursor"`
 }
 
-// UnreadyPerson is a person who would be unable to sign in at a site now.
+// UnreadyPerson is a person who currently can't sign in at a site.
 type UnreadyPerson struct {
 	ID       string `json:"id"`
 	Username string `json:"username"`
@@ -68,14 +68,14 @@ type PasswordForSitesRequest struct {
 	NewPassword string `json:"new_password"`
 }
 
-// SiteReview is the list of people who were blocked at sites after the center (your main cluster) was restored from a backup. The restore
-// gave these people back access that they had lost.
+// SiteReview is the list of people whom sites have blocked automatically. Their access had been revoked, but restoring the center (your
+// main cluster) from a backup undid the revocation.
 type SiteReview struct {
 	People []ReviewedPerson `json:"people"` // The people, sorted by username.
 }
 
-// ReviewedPerson is a user who was blocked at sites after the center (your main cluster) was restored from a backup. The block lasts until
-// an administrator reviews the user's access.
+// ReviewedPerson is a user whom sites have blocked automatically, because restoring the center (your main cluster) from a backup undid a
+// revocation of the user's access. The block lasts until an administrator reviews the user's access.
 type ReviewedPerson struct {
 	ID       string `json:"id"`
 	Username string `json:"username"` // The username. Empty if the account was deleted.
@@ -86,16 +86,15 @@ type ReviewedPerson struct {
 	Lifted bool `json:"lifted"`
 }
 
-// EndSiteReviewRequest removes automatic blocks from users. Sites set these blocks after the center (your main cluster) is restored from a
-// backup.
+// EndSiteReviewRequest unblocks users whom sites blocked automatically after the center (your main cluster) was restored from a backup.
 type EndSiteReviewRequest struct {
 	Users []string `json:"users,omitzero"` // up to 500 usernames or ids
 	// Set to true to unblock everybody. You then don't have to list the users.
 	Everybody bool `json:"everybody,omitzero"`
 }
 
-// SiteHoldings are the clients that were copied to a site. When you retire the site, Keystone removes some keys and addresses from these
-// clients. Each entry shows what Keystone would remove from one client.
+// SiteHoldings are the clients that were copied to a site. Each entry shows which keys and addresses Keystone would remove from the client
+// if you retired the site.
 type SiteHoldings struct {
 	Clients []HeldClient `json:"clients"` // The clients, sorted by client_id.
 }
@@ -109,7 +108,7 @@ type HeldClient struct {
 	// The client's redirect URIs, logout URIs and web origins that point to the site's host or its subdomains. Retiring the site removes
 	// these addresses from the client.
 	Addresses []string `json:"addresses"`
-	// The client's redirect URIs that do not use the site's host name. Keystone keeps these URIs when you retire the site. If such a URI
-	// leads to the site anyway, remove the URI yourself.
+	// The client's redirect URIs that do not use the site's host name. Keystone keeps these URIs when you retire the site. If one of them
+	// reaches the site under another name or address, remove that URI yourself.
 	OtherAddresses []string `json:"other_addresses"`
 }

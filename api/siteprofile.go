@@ -7,28 +7,28 @@ type SiteProfileSpec struct {
 	// The profile's name: 1 to 50 lowercase letters, digits, dots, hyphens and underscores.
 	Name        Patch[string] `json:"name,omitzero"`
 	Description Patch[string] `json:"description,omitzero"`
-	// The accounts of users with one of these roles are copied to every site that uses the profile. The accounts of Keystone
-	// administrators are never copied.
+	// The roles whose members are copied to every site that uses the profile. The accounts of Keystone administrators are never copied.
 	Roles Patch[[]string] `json:"roles,omitzero"`
-	// The accounts of these groups' members are copied to every site that uses the profile. The accounts of Keystone administrators are
-	// never copied.
+	// The groups whose members are copied to every site that uses the profile. The accounts of Keystone administrators are never copied.
 	Groups  Patch[[]string] `json:"groups,omitzero"`
 	Clients Patch[[]string] `json:"clients,omitzero"` // The client_id of each application that is sent to the sites.
 	// The groups whose members become administrators of the profile's sites. Listing a group here does not copy its members' accounts to
-	// the sites. To copy the accounts, also select the members in the field `roles` or `groups`.
+	// the sites. To copy the accounts, also list the group in the field `groups`, or list a role of its members in the field `roles`.
 	AdminGroups Patch[[]string] `json:"admin_groups,omitzero"`
-	// Whether people keep all of their roles and groups at the site. By default, the site gets only the roles and groups that it needs.
-	// These are the ones that you selected for the site, and the ones that the site's applications use.
+	// Set to true to copy each account to the site with all of its roles and groups. By default, a role or group is copied only if you
+	// selected it for the site, or if one of the site's applications uses it.
 	AllRoles Patch[bool] `json:"all_roles,omitzero"`
 	// Set to true to send no password hashes to the sites that use this profile.
 	NoPasswords Patch[bool] `json:"no_passwords,omitzero"`
-	// How many seconds a feed (the site's copy of the center's data) is valid, from one hour to 365 days. The default is 14 days.
+	// How many seconds a feed (the site's copy of the center's data) is valid, from 3600 (one hour) to 31536000 (365 days). The default is
+	// 14 days.
 	MaxAge Patch[int64] `json:"max_age,omitzero"`
-	// The maximum number of seconds by which an extension code can extend a feed: 0, or one hour to 90 days. The default is 14 days.
+	// The maximum number of seconds by which an extension code can extend a feed. Use a value from 3600 (one hour) to 7776000 (90 days), or
+	// 0 to allow no extension codes. The default is 14 days.
 	MaxExtension Patch[*int64] `json:"max_extension,omitzero"`
-	// The length of an emergency extension, in seconds. With this extension, a site can keep using its expired feed (its copy of the
-	// center's data). Two site administrators must approve the extension. Use a value from one hour to 90 days, or 0 (the default) to allow
-	// no emergency extension.
+	// How many seconds a site can keep using its expired feed (its copy of the center's data) in an emergency. Two site administrators must
+	// approve this emergency extension. Use a value from 3600 (one hour) to 7776000 (90 days), or 0 (the default) to allow no emergency
+	// extension.
 	EmergencyExtension Patch[int64] `json:"emergency_extension,omitzero"`
 	// Security settings for the profile's sites, keyed by the setting's name. At those sites, these values replace the values of the center
 	// (your main cluster).
@@ -58,8 +58,8 @@ type SiteProfile struct {
 	MaxAge      int64 `json:"max_age"` // How many seconds a feed (the site's copy of the center's data) is valid.
 	// The maximum number of seconds by which an extension code can delay the expiry of a feed.
 	MaxExtension int64 `json:"max_extension"`
-	// The length of an emergency extension, in seconds. With this extension, a site can keep using its expired feed (its copy of the
-	// center's data). Two site administrators must approve the extension.
+	// How many seconds a site can keep using its expired feed (its copy of the center's data) in an emergency. Two site administrators must
+	// approve this emergency extension.
 	EmergencyExtension int64 `json:"emergency_extension"`
 	// Security settings for the profile's sites, keyed by the setting's name. At those sites, these values replace the values of the center
 	// (your main cluster).
@@ -110,7 +110,8 @@ type SiteSettingDifference struct {
 	AtSite   string `json:"at_site"`  // The value at the site, according to the site's last report.
 }
 
-// SiteLoss is an item, such as an application, that sites would lose through a change. Lost user accounts are reported separately.
+// SiteLoss is one way in which a change would remove or restrict access at sites, such as removing an application. The user accounts that
+// would be removed are reported separately.
 type SiteLoss struct {
 	Text  string   `json:"text"`  // A sentence that describes the loss, such as "The application wiki is removed."
 	Count int      `json:"count"` // The number of affected sites.

@@ -20,14 +20,16 @@ type ClientOptions struct {
 	AllowedGroups Patch[[]string] `json:"allowed_groups,omitzero"`
 	// Whether people need a second factor to use the application.
 	SecondFactor Patch[bool] `json:"second_factor,omitzero"`
-	// Additional claims that the application gets about people, by name. If you send this field, it replaces all existing entries.
+	// Additional claims that the application gets about people, keyed by the claim's name. If you send this field, it replaces all existing
+	// entries.
 	Claims Patch[map[string]Claim] `json:"claims,omitzero"`
 	// Up to 5 Android apps in which users can sign in with their Keystone passkeys. To add an app, you need all administrative scopes.
 	AndroidApps Patch[[]AndroidApp] `json:"android_apps,omitzero"`
 	// Up to 5 apps for iOS and macOS in which users can sign in with their Keystone passkeys. To add an app, you need all administrative
 	// scopes.
 	AppleApps Patch[[]AppleApp] `json:"apple_apps,omitzero"`
-	// Up to 5 websites outside the passkey domain on which users can add passkeys. To add a website, you need all administrative scopes.
+	// The origins of up to 5 websites on which users can add passkeys. List only websites outside the domain in the setting
+	// KEYSTONE_PASSKEY_DOMAIN. To add a website, you need all administrative scopes.
 	PasskeyOrigins Patch[[]string] `json:"passkey_origins,omitzero"`
 	// Whether the client's redirect and logout URIs may use http:// with any host. Anybody who can read that traffic can sign in as the
 	// client's users.
@@ -47,34 +49,35 @@ type ClientOptions struct {
 	KeycloakTokens Patch[bool] `json:"keycloak_tokens,omitzero"`
 	// If true, the client's tokens contain only the roles in token_roles. If that list is empty, the tokens then contain no roles.
 	LimitRoles Patch[bool] `json:"limit_roles,omitzero"`
-	// The roles that may appear in the client's tokens and claims. An empty list normally allows all roles. If the field `limit_roles` is
-	// true, an empty list allows no roles.
+	// The roles that may appear in the client's tokens and claims. An empty list allows all roles if the field `limit_roles` is false, and
+	// no roles if it is true.
 	TokenRoles Patch[[]string] `json:"token_roles,omitzero"`
 	// The roles that appear in the client's own service tokens, if the option `keycloak_tokens` is on. The client gets no scopes from these
 	// roles.
 	ServiceRoles Patch[[]string] `json:"service_roles,omitzero"`
-	// Renames roles in the claims `realm_access` and `resource_access`. If a role is not listed here, Keystone uses the role's own name.
-	// For example, the Keystone role "shop:refund" then appears as the role "refund" of the client "shop".
+	// Renames roles in the claims `realm_access` and `resource_access`. By default, a role with a colon in its name, such as "shop:refund",
+	// appears in `resource_access` as the role "refund" of the client "shop". A role without a colon appears in `realm_access` under its
+	// own name.
 	RoleNames Patch[map[string]RoleName] `json:"role_names,omitzero"`
-	// Whether services that use this client may cache introspection results. Keystone then confirms a revocation only after these caches
+	// Whether services that use this client may cache introspection results. A request that revokes access then waits until these caches
 	// are updated. To turn this option on, you need the scope `admin:cluster`.
 	CacheLease Patch[bool] `json:"cache_lease,omitzero"`
 
 	// Set to `ldap` or `radius` for an application that sends users' passwords to Keystone instead of getting tokens. The protocol can't be
 	// changed later.
 	Protocol Patch[string] `json:"protocol,omitzero"`
-	// Which passwords an LDAP or RADIUS client accepts. With "device", only device passwords work. With "default", the account password
-	// works too, but only for users who neither have nor need a second factor. With "alone", device passwords and account passwords work
-	// for every user. With "with-code", users must send the account password together with a code from an authenticator app. To choose
-	// "alone", you need all administrative scopes.
+	// Which passwords an LDAP or RADIUS client accepts. With "device", only device passwords work. Keystone generates such a password for
+	// one device and one application. With "default", the account password works too, but only for users who neither have nor need a second
+	// factor. With "alone", device passwords and account passwords work for every user. With "with-code", users must send the account
+	// password together with a code from an authenticator app. To choose "alone", you need all administrative scopes.
 	Passwords Patch[string] `json:"passwords,omitzero"`
 	// The VLANs, attributes and other settings of a RADIUS client. If you send this field, it replaces the whole object.
 	RADIUS Patch[*RADIUSOptions] `json:"radius,omitzero"`
 	// Whether this client represents a set of Linux hosts. Such a client uses the protocol `ldap`. You can't change this field after you
 	// create the client.
 	Linux Patch[bool] `json:"linux,omitzero"`
-	// The group whose members may use sudo on these Linux hosts. The members also need permission to sign in to the hosts. If the field is
-	// empty, nobody may use sudo.
+	// The group whose members may use sudo on the Linux hosts that this client represents. The members also need permission to sign in to
+	// the hosts. If the field is empty, nobody may use sudo.
 	SudoGroup Patch[string] `json:"sudo_group,omitzero"`
 
 	// The Kubernetes pod or CI job that authenticates as this client. The pod or job sends a token from its own platform instead of a
@@ -85,11 +88,12 @@ type ClientOptions struct {
 // RoleName is the name under which a role appears in Keycloak-compatible claims.
 type RoleName struct {
 	Name string `json:"name"` // The name of the role in the claim.
-	// The client under which the role appears in resource_access. If it is absent, the role appears in realm_access.
+	// The client under which the role appears in the claim `resource_access`. Without this field, the role appears in the claim
+	// `realm_access`.
 	Client string `json:"client,omitzero"`
 }
 
-// RoleSpec holds the fields of a role that an administrator or a directory can set.
+// RoleSpec holds the fields of a role that an administrator or an external directory can set.
 type RoleSpec struct {
 	PatchRoleRequest
 	// For a role that an external directory manages, the name of the matching group in that directory.

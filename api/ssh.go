@@ -51,7 +51,7 @@ type SSHLoginRequest struct {
 	ClientID string `json:"client_id"` // The client_id of the client that represents the Linux hosts.
 }
 
-// SSHCertificateRequest gets an SSH certificate after the person has signed in.
+// SSHCertificateRequest requests an SSH certificate for a person who has completed the sign-in.
 type SSHCertificateRequest struct {
 	DeviceCode string `json:"device_code"` // The device code from the response that started the sign-in.
 	PublicKey  string `json:"public_key"`  // The public key to sign.
