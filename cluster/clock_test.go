@@ -39,7 +39,7 @@ func TestClockAhead(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		_, err := ahead.Propose(ctx, fsm.Origin{}, &fsm.PutScope{Scope: iam.Scope{ID: iam.NewID(), Name: "from.the.future"}})
-		return err != nil && strings.Contains(err.Error(), "The clock of node a is 1h0m0s ahead")
+		return err != nil && strings.Contains(err.Error(), `The clock of node "a" is 1h0m0s ahead`)
 	})
 	for _, n := range nodes[1:] {
 		n.put("after." + n.conf.Name)

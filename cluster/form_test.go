@@ -104,7 +104,7 @@ func TestTwoFoundersWithOneName(t *testing.T) {
 func TestNameOfALivingMember(t *testing.T) {
 	nodes := three(t, []int{0, 1, 2})
 	twin := start(t, cluster.Config{Name: "b", Bind: freeAddress(t), Join: []string{nodes[0].Address()}, Secret: clusterSecret})
-	if got := faultOf(t, twin); !strings.Contains(got, "Two nodes are called b") {
+	if got := faultOf(t, twin); !strings.Contains(got, `Two nodes are called "b"`) {
 		t.Errorf("it says %q", got)
 	}
 	for _, n := range nodes {
@@ -168,7 +168,7 @@ func TestRefusedFolders(t *testing.T) {
 		name, want string
 		spoil      func(dir string, c *cluster.Config)
 	}{
-		{"another name", "belongs to the node called solo", func(_ string, c *cluster.Config) { c.Name = "other" }},
+		{"another name", `belongs to the node called "solo"`, func(_ string, c *cluster.Config) { c.Name = "other" }},
 		{"newer format", "newer Keystone", func(dir string, _ *cluster.Config) {
 			write(t, filepath.Join(dir, "cluster.json"), `{"format":2,"node_id":"x"}`)
 		}},
@@ -209,10 +209,10 @@ func TestRefusedConfigurations(t *testing.T) {
 		"is not usable":              {Name: "no blanks"},
 		"no cluster secret":          {Name: "a"},
 		"does not contain that name": {Name: "a", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}}},
-		"the name b twice":           {Name: "b", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}, {Name: "b", Address: "h:2"}}},
+		`the name "b" twice`:         {Name: "b", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}, {Name: "b", Address: "h:2"}}},
 		"have the same address":      {Name: "b", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}, {Name: "c", Address: "h:1"}}},
-		"in --initial, node b has":   {Name: "b", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h"}}},
-		"to join is not host:port":   {Name: "b", Secret: clusterSecret, Join: []string{"h"}},
+		`in --initial, node "b" has`: {Name: "b", Secret: clusterSecret, Initial: []cluster.Peer{{Name: "b", Address: "h"}}},
+		"--join must have the form":  {Name: "b", Secret: clusterSecret, Join: []string{"h"}},
 		"that list votes":            {Name: "b", Secret: clusterSecret, NonVoter: true, Initial: []cluster.Peer{{Name: "b", Address: "h:1"}}},
 		"on all addresses":           {Name: "b", Secret: clusterSecret, Bind: ":0"},
 		"cannot be opened":           {Name: "b", Secret: clusterSecret, Bind: "192.0.2.1:1"},

@@ -54,7 +54,7 @@ func TestMixedVersions(t *testing.T) {
 			// The last one is down: it counts with what it said before.
 			eventually(t, "a leader of the others refuses", func() bool {
 				_, err := nodes[0].proposeNew("too.early")
-				return err != nil && strings.Contains(err.Error(), "c knows version 1")
+				return err != nil && strings.Contains(err.Error(), `node "c" supports only version 1`)
 			})
 		}
 		nodes[i] = startOf(t, nodes[i].conf, 2)
@@ -84,7 +84,7 @@ func TestMixedVersions(t *testing.T) {
 	}
 
 	old := startOf(t, cluster.Config{Name: "d", Bind: freeAddress(t), Join: []string{initial[0].Address}, Secret: clusterSecret}, 1)
-	if got := faultOf(t, old); !strings.Contains(got, "node d supports only version 1. Start that node with the same release as the other nodes") {
+	if got := faultOf(t, old); !strings.Contains(got, `"d" is too old to join: it supports only command version 1, but the cluster uses version 2. Start that node with the same release as the other nodes`) {
 		t.Errorf("a node that cannot apply the log gave up with %q", got)
 	}
 	nodes[2].stop()
@@ -112,7 +112,7 @@ func TestUnknownVersionHoldsTheGate(t *testing.T) {
 	for _, n := range two {
 		n.ready()
 	}
-	two[0].refusesNew("c does not answer")
+	two[0].refusesNew(`node "c" does not answer`)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	if err := two[0].Remove(ctx, "c"); err != nil {
@@ -145,7 +145,7 @@ func TestHeldVersion(t *testing.T) {
 		_, err := nodes[1].Propose(t.Context(), fsm.Origin{Actor: actor}, &fsm.Activate{Version: 2})
 		return err
 	}
-	const held = "KEYSTONE_HOLD_COMMAND_VERSION on c keeps the cluster on the older rules"
+	const held = `KEYSTONE_HOLD_COMMAND_VERSION on node "c" keeps the cluster on an older version`
 	eventually(t, "the leader has heard of the hold", func() bool {
 		err := activate(iam.ActorSystem)
 		return err != nil && strings.Contains(err.Error(), held)
@@ -155,7 +155,7 @@ func TestHeldVersion(t *testing.T) {
 	}
 	nodes[2].stop()
 	nodes[0].refusesNew(held)
-	if err := activate(iam.ActorOperator); err == nil || !strings.Contains(err.Error(), "c does not answer") {
+	if err := activate(iam.ActorOperator); err == nil || !strings.Contains(err.Error(), `node "c" does not answer`) {
 		t.Errorf("finishing without c gives %v", err)
 	}
 	nodes[2] = startOf(t, nodes[2].conf, 2)

@@ -53,7 +53,7 @@ var firstWordings = []struct{ today, first string }{
 		"This is the last active administrator: appoint another one first.",
 	},
 	{
-		"You can't remove Keystone's administrative scopes from the role admin.",
+		"You can't remove Keystone's administrative scopes from the role \"admin\".",
 		"The role admin keeps the scopes of Keystone's own administration.",
 	},
 	{

@@ -189,7 +189,7 @@ func TestOpenPathsOfAClient(t *testing.T) {
 	}
 	s.run([]scenario{
 		{"everything", change(`["/"]`), 422, []string{"whole website"}, nil},
-		{"a wildcard", change(`["/api/*"]`), 422, []string{"has no wildcards"}, nil},
+		{"a wildcard", change(`["/api/*"]`), 422, []string{"Wildcards are not allowed"}, nil},
 		{"a way up", change(`["/api/../"]`), 422, nil, nil},
 		{"closed", ask("&mode=forward"), 401, nil, nil},
 		{"opened", change(`["/health","/api/"]`), 200, []string{`"open_paths":["/api/","/health"]`}, nil},

@@ -66,7 +66,7 @@ func TestWhatStandsInTheWay(t *testing.T) {
 		{name: "no column", url: database(t, fill.Schema, "ALTER TABLE users RENAME password_hash TO secret"), want: "there is no column password_hash in the table users"},
 		{name: "no index", url: database(t, fill.Schema, "ALTER TABLE users DROP CONSTRAINT users_pkey CASCADE; DROP INDEX ix_users_id"), want: "has no unique index"},
 		{name: "mapped to nothing", url: good, mapping: Mapping{Tables: map[string]TableMapping{"users": {Columns: map[string]*string{"email": ptr("mail")}}}}, want: "there is no column mail in the table users"},
-		{name: "left out", url: good, mapping: Mapping{Tables: map[string]TableMapping{"users": {Table: ptr("")}}}, want: "leaves out the table users"},
+		{name: "left out", url: good, mapping: Mapping{Tables: map[string]TableMapping{"users": {Table: ptr("")}}}, want: `leaves out the table "users"`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := Open(t.Context(), c.url, c.mapping)

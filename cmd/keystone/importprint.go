@@ -17,6 +17,19 @@ import (
 // shownReasons is how many of them a person wants to read on a terminal.
 const shownReasons = 20
 
+// planNoteForPeople rewords why a table is left out. The notes themselves are part of the output for scripts.
+func planNoteForPeople(note string) string {
+	switch note {
+	case "left out, but there seem to be some: see keystone import mapping":
+		return "not imported; another table may hold this data. To see which, run keystone import mapping"
+	case "not there, and not needed":
+		return "not found (this table is optional)"
+	case "left out: --sessions brings them in":
+		return "not imported; add --sessions to import this table"
+	}
+	return note
+}
+
 func printPlan(out io.Writer, where string, plan []importer.PlannedTable) {
 	fmt.Fprintf(out, "From %s:\n", where)
 	t := table.NewWriter()
@@ -41,7 +54,7 @@ func printPlan(out io.Writer, where string, plan []importer.PlannedTable) {
 		}
 		ignored := strings.Join(p.Ignored, ", ")
 		if p.Note != "" {
-			ignored = p.Note
+			ignored = cli.Wording(out, p.Note, planNoteForPeople(p.Note))
 		}
 		t.AppendRow(table.Row{p.Name, there, rows, strings.Join(p.Used, ", "), strings.Join(p.Access, "; "), ignored, strings.Join(p.Missing, ", ")})
 	}

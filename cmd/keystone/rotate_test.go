@@ -79,7 +79,7 @@ func TestRotateTheClusterSecret(t *testing.T) {
 		}
 	}
 
-	refused("first run keystone secret rotate without flags", c.Nodes[0], "--use")
+	refused("First run keystone secret rotate without --use", c.Nodes[0], "--use")
 	said := step("", c.Nodes[0])
 	_, line, _ := strings.Cut(said, " echo ")
 	fresh, _, _ := strings.Cut(line, " |")

@@ -75,7 +75,7 @@ func TestDevSite(t *testing.T) {
 	eventually(t, "the link brings a change", atSite("user show linus", "disabled"))
 
 	keystone("dev link cut")
-	if said := keystone("user disable grace"); !strings.Contains(said, "Pending at these sites") {
+	if said := keystone("user disable grace"); !strings.Contains(said, "The change is pending at these sites") {
 		t.Errorf("the receipt does not name the site:\n%s", said)
 	}
 	eventually(t, "the site notices the cut", atSite("site status", "down: "))

@@ -72,9 +72,9 @@ func TestTerminalGetsSentences(t *testing.T) {
 	script("client create shop --name Shop", "shop")
 
 	person("group add Finance ada", "Added ada to Finance. All nodes have confirmed.")
-	person("group add Finance ada", "Nothing was changed, because Finance already includes ada. All nodes have confirmed.")
+	person("group add Finance ada", "Nothing was changed, because the group Finance already includes ada. All nodes have confirmed.")
 	person("group remove Finance ada", "Removed ada from Finance. All nodes have confirmed.")
-	person("group remove Finance ada grace", "Nothing was changed, because Finance has no direct member ada or grace. All nodes have confirmed.")
+	person("group remove Finance ada grace", "Nothing was changed, because the group Finance has no direct member named ada or grace. All nodes have confirmed.")
 	person("client update shop --name Store --scope read:orders", "Changed the client shop:\n  name: \"Shop\" → \"Store\"\n  scopes: added read:orders\nAll nodes have confirmed.")
 	person("client update shop --name Store", "Saved the client shop. No visible field has changed. All nodes have confirmed.")
 	person("group update Finance --protected", "Changed the group Finance:\n  protected: false → true\nAll nodes have confirmed.")

@@ -288,7 +288,7 @@ var commonDoc = map[string]string{ //nolint:gosec // words about secrets
 	"backchannel_logout_uri":                "Where logout tokens are sent (OpenID Connect Back-Channel Logout).",
 	"id_token_signed_response_alg":          "The algorithm that signs the client's ID tokens.",
 	"require_pushed_authorization_requests": "Whether authorization requests must be pushed (RFC 9126).",
-	"dpop_bound_access_tokens":              "Whether the client gets only access tokens that are bound to a key (RFC 9449).",
+	"dpop_bound_access_tokens":              "Whether all of the client's access tokens must be bound to a key with DPoP (RFC 9449).",
 	"jwks":                                  "The public keys with which the client signs, as a JWK Set. The client authenticates by private_key_jwt and has no secret.",
 	"last_used":                             "When the client last got a token, or null if it never did.", "total_requests": "How many tokens have been issued to the client.", "resource": "The resource that the scope applies to.", "action": "The action that the scope permits.",
 	"access_token": "The token to send in the Authorization header.", "refresh_token": "A single-use token that the client can exchange " +

@@ -159,7 +159,7 @@ webhooks:
 `, plain,
 		"file:3: scopes[has space].name ", "file:4: scopes[READ:orders] cannot be applied: A scope with this name already exists", "file:5: scopes[read:orders].name has the same value as",
 		"file:10: roles[typo].scopes names a scope that does not exist", "file:12: settings.ACCESS_TOKEN_EXPIRE_MINUTES must be a whole number",
-		"file:14: clients[0].client_id is missing", "file:16: clients[weak].client_secret must be a client secret from keystone secret generate client (ksc_", "file:18: clients[shop].redirect_uris ",
+		"file:14: clients[0].client_id is missing", "file:16: clients[weak].client_secret must be created with \"keystone secret generate client\" (such a secret is ksc_", "file:18: clients[shop].redirect_uris ",
 		"file:21: webhooks[0].secret must be whsec_")
 	s.apply(sample(t))
 	s.refused("providers:\n  - {name: google, kind: google, issuer: 'https://other.example.com'}", plain, "file:2: providers[google].issuer cannot be changed")
@@ -175,8 +175,8 @@ func TestRightsAreThoseOfTheRoutes(t *testing.T) {
 	ci.refused(scope+"roles: []", plain, "file:2: roles cannot be applied: Reading them needs the scope read:roles")
 	ci.refused(scope+"providers: []", plain, "file:2: providers cannot be applied: Changing them needs the scope admin:cluster")
 	ci.refused(scope+"settings: {KEYSTONE_BRAND_NAME: Mine}", dry, "file:2: settings cannot be applied: Changing settings needs the scope admin:cluster")
-	ci.refused(scope+"clients: [{client_id: mine, scopes: [admin:users]}]", plain, "file:2: clients[mine] cannot be applied: You can't create this client, because that gives the scope admin:users")
-	ci.refused("scopes: [{name: read:orders, description: Orders}]", prune, "file:1: scopes does not list write:orders, but that scope cannot be deleted: Deleting scopes needs the scope admin:scopes")
+	ci.refused(scope+"clients: [{client_id: mine, scopes: [admin:users]}]", plain, "file:2: clients[mine] cannot be applied: You can't create this client, because the client would have the scope admin:users")
+	ci.refused("scopes: [{name: read:orders, description: Orders}]", prune, "file:1: scopes can't be pruned, because the scope \"write:orders\" can't be deleted: Deleting scopes needs the scope admin:scopes")
 	ci.refused("clients: [{client_id: billing, scopes: [read:orders], grant_types: [client_credentials], access_token_lifetime: 120, client_secret: {env: CLIENT2}}]",
 		plain, "file:1: clients[billing] cannot be applied: You can't replace the secret of the client billing, because your token does not have the scope admin:clients")
 	ci.expect(scope, plain, "create scope new")
@@ -204,9 +204,9 @@ func TestPruneSparesWhatOthersOwn(t *testing.T) {
 
 	const nothing = "scopes: []\nroles: []\nproviders: []\nclients: []\nwebhooks: []"
 	holder := s.CreateUser("grace", "auditor")
-	s.refused(nothing, prune, "file:2: roles does not list auditor, but that role cannot be deleted: The role is still in use")
+	s.refused(nothing, prune, "file:2: roles can't be pruned, because the role \"auditor\" can't be deleted: The role is still in use")
 	must(t, s.caller.DeleteUser(t.Context(), holder.ID))
-	s.refused(nothing, prune, "file:1: scopes does not list read:orders, but that scope cannot be deleted: The scope is still in use")
+	s.refused(nothing, prune, "file:1: scopes can't be pruned, because the scope \"read:orders\" can't be deleted: The scope is still in use")
 	ci := s.as("ci", "admin:users", "admin:clients", "admin:roles", "admin:scopes", "admin:tokens", "admin:permissions", "admin:audit", "admin:keys", "admin:cluster", "admin:import", "admin:backup")
 	done := ci.expect(strings.Replace(nothing, "[]", "[{name: read:orders}]", 1), prune, "update scope read:orders description; delete webhook crm.invalid; delete webhook CRM; "+
 		"delete client wiki; delete client robot; delete client billing; delete provider office; delete provider google; delete role auditor; delete scope write:orders")

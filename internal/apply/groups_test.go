@@ -13,7 +13,7 @@ func TestGroupsInAnyOrder(t *testing.T) {
 	s := start(t)
 	s.expect("groups: [{name: C, parents: [b]}, {name: B, parents: [A]}, {name: A}]", plain, "create group A; create group B; create group C")
 	s.expect("groups: [{name: a, parents: [B]}, {name: B, parents: [C]}, {name: C}]", plain, "update group C parents; update group B parents; update group a name parents")
-	s.refused("groups:\n  - {name: X, parents: [Y]}\n  - {name: Y, parents: [X]}", plain, "file:2: groups[X].parents names a group that does not exist: Y")
+	s.refused("groups:\n  - {name: X, parents: [Y]}\n  - {name: Y, parents: [X]}", plain, "file:2: groups[X].parents contains a group that does not exist: Y")
 	s.refused("groups:\n  - {name: C, parents: [a]}", plain, "file:2: groups[C].parents ")
 	s.refused("groups:\n  - {name: Sales}\n  - {name: ' SALES'}", plain, "file:3: groups[1].name has the same value as")
 	s.apply("providers: [{kind: github, client_id: x}]\ngroups: [{name: upstream, provider: github, external_id: team}]")

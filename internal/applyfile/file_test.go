@@ -101,7 +101,7 @@ func TestProblemsNameLineAndCause(t *testing.T) {
 		entry + "client_secret: *hunter2":        "f:3: refers to a YAML anchor that does not exist",
 		entry + "client_secret: !hunter2":        "f:3: clients[a].client_secret has a YAML tag",
 		entry + "client_secret: {env: hunter2}":  "f:3: clients[a].client_secret refers to an environment variable that is empty or not set",
-		entry + "client_secret: {file: hunter2}": "f:3: clients[a].client_secret names a file that does not exist",
+		entry + "client_secret: {file: hunter2}": "f:3: clients[a].client_secret refers to a file that does not exist",
 	} {
 		_, err := applyfile.Parse("f", []byte(text), secrets)
 		if err == nil || !strings.HasPrefix(err.Error(), want) || strings.Contains(err.Error(), "hunter2") || strings.Contains(err.Error(), "\n") {

@@ -127,11 +127,12 @@ func (e *examination) reportSome(c code, scope string, count int, subjects []str
 		return
 	}
 	e.report(c, count)
+	f := e.found[c]
+	f.Summary = forCount(f.Summary, count)
 	if e.by.Grants(scope) {
-		f := e.found[c]
 		f.Subjects = slices.Sorted(slices.Values(subjects))[:min(len(subjects), maxSubjects)]
-		e.found[c] = f
 	}
+	e.found[c] = f
 }
 
 func date(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }

@@ -182,7 +182,7 @@ func TestEachFinding(t *testing.T) {
 	} {
 		var got []string
 		for _, f := range examine(t, s, c.change) {
-			if got = slices.Concat(got, []string{f.Code}, f.Subjects); strings.Contains(f.Summary, "%") {
+			if got = slices.Concat(got, []string{f.Code}, f.Subjects); strings.ContainsAny(f.Summary, "%{|}") {
 				t.Errorf("the summary is %s", f.Summary)
 			}
 		}

@@ -19,7 +19,7 @@ func expectFindings(t *testing.T, s *store.Store, want string, change func(*pati
 	t.Helper()
 	var got []string
 	for _, f := range examine(t, s, change) {
-		if got = slices.Concat(got, []string{f.Code}, f.Subjects); strings.Contains(f.Summary, "%") {
+		if got = slices.Concat(got, []string{f.Code}, f.Subjects); strings.ContainsAny(f.Summary, "%{|}") {
 			t.Errorf("the summary is %s", f.Summary)
 		}
 	}

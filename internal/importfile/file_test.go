@@ -189,7 +189,7 @@ func TestRows(t *testing.T) {
 		{"username,email\na\u202eda,\n", "refused in 2, username: contains"},
 		{"username,name\nada,\"Ada\nbob,Bob\n", "error: line 2: a quotation mark is never closed"},
 		{"username,name\nada,\"Ada\nbob,\"Bob\"\n", "error: line 2: a cell continues"},
-		{"email,mail\n", `error: line 1: the columns "email" and "mail" could both be email`},
+		{"email,mail\n", `error: line 1: the columns "email" and "mail" would both be imported as "email"`},
 		{"ada,ada@example.com\n", "error: the file is not LDIF"},
 		{"username\n", "error: the file was read as csv, but contains no users"},
 		{" \n", "error: the file is empty"},
@@ -201,7 +201,7 @@ func TestRows(t *testing.T) {
 		{"{\"email\":\"ada@example.com\"}\n{\"email\":", "error: line 2: the JSON ends too early"},
 		{"[{\"email\":\"ada@example.com\"},\n{secret}]", "error: line 2: this is not valid JSON"},
 		{"[{\"realm\":\"a\"},\n{\"realm\":\"b\"}]", "error: line 2: a second realm"},
-		{`{"realm":"a","groups":[{"name":"Dev"},{"name":"dev"}]}`, "error: line 1: two groups differ only in letter case"},
+		{`{"realm":"a","groups":[{"name":"Dev"},{"name":"dev"}]}`, "error: line 1: the groups \"/Dev\" and \"/dev\" differ only in letter case"},
 		{
 			`{"realm":"a","users":[{"username":"ada","enabled":true,"realmRoles":["x"]}]}{"realm":"a","roles":{"realm":[{"name":"x","composites":{"realm":["y"]}}]}}`,
 			"role x\nrole y\nuser ada roles=[x y]",
@@ -228,8 +228,8 @@ func TestOptions(t *testing.T) {
 		{encoded(t, japanese.ShiftJIS, "ユーザー名,姓\ntaro,山田\n"), Options{Encoding: "shift_jis"}, "user taro name=山田"},
 		{"Nr,Status,Site\n7,?,Oslo\n", Options{Columns: map[string]string{"nr": "username", "Status": "", "Site": "attributes.site"}}, "user 7 attributes=map[site:Oslo]"},
 		{"username\nada\n", Options{Columns: map[string]string{"Nr": "id"}}, `error: line 1: the header has no column "Nr"`},
-		{"username\nada\nbob\n", Options{MaxRows: 1}, "error: the file has more than 1 rows: import it with keystone import --from"},
-		{packed(strings.Repeat("\n", 1<<20+1)), Options{MaxBytes: 1 << 20}, "error: the file is larger than 1 MiB: import it with keystone import --from"},
+		{"username\nada\nbob\n", Options{MaxRows: 1}, "error: the file has more than 1 rows: import it with keystone import --from FILE"},
+		{packed(strings.Repeat("\n", 1<<20+1)), Options{MaxBytes: 1 << 20}, "error: the file is larger than 1 MiB: import it with keystone import --from FILE"},
 	} {
 		if got := read(c.text, c.o); got != c.want {
 			t.Errorf("%+v: %s, want %s", c.o, got, c.want)

@@ -36,7 +36,7 @@ func TestWhatOtherProgramsWrite(t *testing.T) {
 		},
 		{`{"_ID":{"$oid":"65a1"},"username":"ada"}`, "user ada external=auth0|65a1"},
 		{`[{"id":7,"username":"ada"}]`, "user ada external=7"},
-		{`{"users":[{"localId":"7","email":"ada@example.com"}]}`, "error: line 1: the file is JSON, but it is neither an export of Keycloak or Auth0"},
+		{`{"users":[{"localId":"7","email":"ada@example.com"}]}`, "error: line 1: the file is JSON, but not a Keycloak export, an Auth0 export"},
 	} {
 		checkOutcome(t, c.text, c.text, c.want)
 	}
@@ -116,7 +116,7 @@ func TestLimitsOfSizeAndDepth(t *testing.T) {
 		"line 1: a value is nested more than 64 levels":        nested(4000, "g"),
 		"line 2: a value is nested more than 64 levels":        "{\"email\":\"ada@example.com\"}\n" + strings.Repeat(`{"a":`, 20_000),
 		"line 1: the path of a group is longer":                nested(3, strings.Repeat("g", 1000)),
-		"line 1: a value has more than 500000 parts":           `{"realm":"a","groups":[{"subGroups":[{}` + strings.Repeat(",{}", 300_000) + "]}]}",
+		"line 1: a JSON object or list has more than 500000":   `{"realm":"a","groups":[{"subGroups":[{}` + strings.Repeat(",{}", 300_000) + "]}]}",
 		"the compressed file expands to more than 200 times":   packed("username\nada\n" + strings.Repeat("\n", 17<<20)),
 		"line 2: the file has more than a million empty lines": "username\n" + strings.Repeat("\n", 1_200_000),
 		"line 2: the row is longer":                            "username\n" + strings.Repeat(`"`+strings.Repeat("x", 999)+"\n\",", 1100),

@@ -206,7 +206,7 @@ func TestOtherFormatsKeepOut(t *testing.T) {
 		{`{"realm":"a","users":[{"username":"ada"}]}`, disabled},
 		{`{"realm":"a","users":[{"username":"ada","enabled":true}],"enabled":false}`, disabled + " note=is_active"},
 		{`{"realm":"a","users":[{"username":"ada","enabled":true,"enabled":false}]}`, disabled + " note=json"},
-		{`{"realm":"a","users":[{"username":"ada","enabled":true}],"users":[]}`, "error: line 1: the realm has the field users twice"},
+		{`{"realm":"a","users":[{"username":"ada","enabled":true}],"users":[]}`, "error: line 1: the realm has the field \"users\" twice"},
 		{`{"username":"ada","blocked":true}`, disabled},
 		{`{"username":"ada","blocked":true,"blocked":false}`, "refused in 1, blocked: occurs twice"},
 		{`{"username":"ada","app_metadata":{"disabled":true}}`, asks},

@@ -29,7 +29,7 @@ func TestNodesInSettings(t *testing.T) {
 	if !slices.Equal(s.LDAPURLs, []string{"ldaps://auth.example.org:636", "ldaps://10.0.0.1:636", "ldaps://10.0.0.2:636"}) {
 		t.Errorf("got %v", s.LDAPURLs)
 	}
-	if len(s.Warnings) != 2 || !strings.Contains(s.Warnings[0], "c does not answer") || !strings.Contains(s.Warnings[1], "d does not listen") {
+	if len(s.Warnings) != 2 || !strings.Contains(s.Warnings[0], `"c" does not answer`) || !strings.Contains(s.Warnings[1], `"d" does not listen`) {
 		t.Errorf("got %q", s.Warnings)
 	}
 	for public, want := range map[string]string{

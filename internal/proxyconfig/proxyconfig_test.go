@@ -96,7 +96,7 @@ func TestRefusals(t *testing.T) {
 		{"client", api.ProxyOptions{WebsitesOnly: true}, nil},
 		{"upstream", api.ProxyOptions{Upstreams: []string{"typo.example.com=web:80"}}, []iam.Client{app}},
 		{"upstream", api.ProxyOptions{Upstreams: []string{"web:80/path"}}, []iam.Client{app}},
-		{"not a website behind a proxy", api.ProxyOptions{}, []iam.Client{website("plain")}},
+		{"not set up as a website behind a proxy", api.ProxyOptions{}, []iam.Client{website("plain")}},
 		{"must be first-party", api.ProxyOptions{}, []iam.Client{foreign}},
 		{"shares the address", api.ProxyOptions{}, []iam.Client{app, website("twin", "https://APP.example.com:443")}},
 		{"shares the address", api.ProxyOptions{}, []iam.Client{website("twin", publicURL)}},

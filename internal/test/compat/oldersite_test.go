@@ -80,7 +80,7 @@ func testOlderSite(t *testing.T, old, today string) {
 		t.Errorf("the older site has %q, and must have disabled charts", wiki.RedirectURIs)
 	}
 	shown := f.exchange()
-	if shown.Format != 1 || !slices.Contains(shown.Attention, api.AttentionOlderRelease) || !strings.Contains(fmt.Sprint(shown.Warnings), "charts is disabled at the site") {
+	if shown.Format != 1 || !slices.Contains(shown.Attention, api.AttentionOlderRelease) || !strings.Contains(fmt.Sprint(shown.Warnings), `"charts" is disabled at the site`) {
 		t.Errorf("the center shows format %d, %q and %q", shown.Format, shown.Attention, shown.Warnings)
 	}
 

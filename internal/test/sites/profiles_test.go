@@ -80,8 +80,8 @@ func TestRulesOfProfiles(t *testing.T) {
 	t.Parallel()
 	ctx, f := t.Context(), startFleet(t, "mira")
 	ship, admin := f.startProfiledSite("ship7"), f.admin()
-	refused(t, second(admin.UpdateSite(ctx, "ship7", api.SiteSpec{MaxAge: api.To[int64](3600)})), "is set by the site's profile ships")
-	refused(t, second(admin.UpdateSite(ctx, "ship7", api.SiteSpec{MaxExtension: api.To[int64](0)})), "is set by the site's profile ships")
+	refused(t, second(admin.UpdateSite(ctx, "ship7", api.SiteSpec{MaxAge: api.To[int64](3600)})), `is set by the site's profile "ships"`)
+	refused(t, second(admin.UpdateSite(ctx, "ship7", api.SiteSpec{MaxExtension: api.To[int64](0)})), `is set by the site's profile "ships"`)
 	refused(t, second(admin.UpdateSite(ctx, "ship7", api.SiteSpec{Profile: api.To("boats")})), "does not exist")
 	refused(t, second(admin.UpdateSite(ctx, "ship7", api.SiteSpec{Variables: api.To(map[string]string{"domain": "a/b"})})), "has an invalid value for domain")
 	refused(t, second(admin.CreateSiteProfile(ctx, api.SiteProfileSpec{Name: api.To("Ships")})), "with this name already exists")
@@ -89,7 +89,7 @@ func TestRulesOfProfiles(t *testing.T) {
 	refused(t, second(admin.UpdateSiteProfile(ctx, "ships", api.SiteProfileSpec{Settings: api.To(map[string]string{"JWT_ISSUER": "x"})})), "security settings, which are sent to sites")
 	refused(t, second(ship.admin().CreateSiteProfile(ctx, api.SiteProfileSpec{Name: api.To("boats")})), "is a site itself")
 	refused(t, admin.DeleteSiteProfile(ctx, "ships"), "The site ship7 uses this profile")
-	refused(t, admin.DeleteGroup(ctx, "crew"), "The site profile ships uses this group")
+	refused(t, admin.DeleteGroup(ctx, "crew"), `The site profile "ships" uses this group`)
 
 	must(admin.CreateClient(ctx, wikiForSites()))(t)
 	lacking := must(admin.UpdateSite(ctx, "ship7", api.SiteSpec{Clients: list("wiki"), Variables: api.To(map[string]string{})}))(t)
@@ -188,9 +188,9 @@ func TestEveryLossIsShownAndPending(t *testing.T) {
 		{"role", "purser", change{"scopes": []string{"read:audit"}}, "ship7:1", func() error {
 			return second(c.PatchRole(ctx, "purser", api.PatchRoleRequest{Scopes: list("read:audit")}))
 		}},
-		{"site", "ship7", change{"variables": change{"domain": "new.example.com"}}, "wiki loses an address", func() error { return second(c.UpdateSite(ctx, "ship7", api.SiteSpec{Variables: domainOf("new")})) }},
-		{"site", "ship7", change{"clients": []string{}}, "wiki is removed", func() error { return second(c.UpdateSite(ctx, "ship7", api.SiteSpec{Clients: list()})) }},
-		{"site_profile", "ships", change{"clients": []string{}}, "log is removed", func() error { return second(c.UpdateSiteProfile(ctx, "ships", api.SiteProfileSpec{Clients: list()})) }},
+		{"site", "ship7", change{"variables": change{"domain": "new.example.com"}}, `"wiki" loses an address`, func() error { return second(c.UpdateSite(ctx, "ship7", api.SiteSpec{Variables: domainOf("new")})) }},
+		{"site", "ship7", change{"clients": []string{}}, `"wiki" is removed`, func() error { return second(c.UpdateSite(ctx, "ship7", api.SiteSpec{Clients: list()})) }},
+		{"site_profile", "ships", change{"clients": []string{}}, `"log" is removed`, func() error { return second(c.UpdateSiteProfile(ctx, "ships", api.SiteProfileSpec{Clients: list()})) }},
 		{"site_profile", "ships", change{"no_passwords": true}, "Passwords from the center", func() error {
 			return second(c.UpdateSiteProfile(ctx, "ships", api.SiteProfileSpec{NoPasswords: api.To(true)}))
 		}},

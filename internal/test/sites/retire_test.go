@@ -65,7 +65,7 @@ func TestClientKeysOfASiteNeverWorkAtTheCenter(t *testing.T) {
 	setKey(key)
 	before := must(f.tokenBy("sync", key))(t)
 	stolen, other := f.startSite("ship7", 1), f.startSite("ship8", 1)
-	const warning = "of sync to a site. These credentials then permanently stop working at the center"
+	const warning = `of the client "sync" to a site. These credentials then permanently stop working at the center`
 	sending := api.SiteSpec{Clients: list("log", "sync")}
 	if p := must(f.admin().PreviewSite(ctx, api.SitePreviewRequest{Site: "ship7", SiteSpec: sending}))(t); !strings.Contains(strings.Join(p.Losses, "\n"), warning) {
 		t.Errorf("the preview of the change has only %q", p.Losses)

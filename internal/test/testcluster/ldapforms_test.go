@@ -175,7 +175,7 @@ func TestDirectoryTestExplains(t *testing.T) {
 		return nil
 	})
 	for want, change := range map[string]api.ProviderSettings{
-		"shows no group":    {GroupRoles: api.To([]string{"editor=cn=editros" + suffix}), GroupBaseDN: api.To("")},
+		"was not found in":  {GroupRoles: api.To([]string{"editor=cn=editros" + suffix}), GroupBaseDN: api.To("")},
 		"base DN of groups": {GroupRoles: api.To([]string{"editor=cn=editors" + suffix}), GroupBaseDN: api.To("ou=missing" + suffix)},
 		"is not below":      {GroupRoles: api.To([]string{"editor=cn=editors" + suffix}), GroupBaseDN: api.To("uid=lena" + suffix)},
 	} {

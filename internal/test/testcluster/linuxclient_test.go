@@ -59,7 +59,7 @@ func checkLinuxFields(v *visitor) {
 	v.isRefusedWith("only for a group of Linux hosts", create("nas", api.ClientOptions{Protocol: api.To("ldap"), SudoGroup: api.To(v.name)}))
 	v.isRefusedWith("does not exist", errorOf(v.operator.PatchClient(ctx, hosts, sudoGroupChange("nobody"))))
 	v.isRefusedWith("linux", errorOf(v.operator.PatchClient(ctx, hosts, api.PatchClientRequest{ClientOptions: api.ClientOptions{Linux: api.To(false)}})))
-	v.isRefusedWith("not a group of Linux hosts", errorOf(v.operator.LinuxSettings(ctx, testldap.NewApp(v.t, v.operator, "nas", api.ClientOptions{}).Name)))
+	v.isRefusedWith("is not for Linux hosts", errorOf(v.operator.LinuxSettings(ctx, testldap.NewApp(v.t, v.operator, "nas", api.ClientOptions{}).Name)))
 }
 
 func checkSudoGroup(v *visitor) {

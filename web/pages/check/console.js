@@ -410,7 +410,7 @@ const tasks = {
 		for (const { pid } of cluster.nodes.slice(1)) {
 			process.kill(pid, "SIGKILL");
 		}
-		await page.getByText("No majority").waitFor();
+		await page.getByText("Nothing can be changed, because a majority of the nodes can't be reached").waitFor();
 		expect("what was known before is kept", await page.getByText("Revocations in force").isVisible(), true);
 		cluster.revive();
 		await page.getByText("All 3 nodes are running").waitFor();

@@ -169,7 +169,7 @@ const steps = {
 		await openTab(atCenter, "Blocks (1)");
 		await atCenter.getByRole("link", { name: "bruno" }).click();
 		await confirm(atCenter, "Disable");
-		await atCenter.getByText(/Pending at 1 site: ship7\. Each site applies the change when it gets its next update \(feed\)\. Even without an update, the change takes effect by \w+ \d/).waitFor();
+		await atCenter.getByText(/Pending at 1 site: ship7\. Each site applies the change when it gets its next update \(feed\)\. If a site gets no update, the revoked access still ends there by \w+ \d/).waitFor();
 		await go(atCenter, "Sites");
 		await atCenter.getByRole("row", { name: /ship7.* in 21 days 1 1 Active/ }).waitFor(); // the deadline includes 14 days for an extension code
 		await look("sites", atCenter);
@@ -178,7 +178,7 @@ const steps = {
 	async "the center sees who is ready and who administers the site, and extends its feed by a code"() {
 		await open(atCenter, "Sites", "ship7");
 		await openTab(atCenter, "Readiness");
-		await atCenter.getByText("Ready to sign in at this site").waitFor();
+		await atCenter.getByText(/\d+ of \d+ (person|people) (is|are) ready to sign in at this site/).waitFor();
 		await look("readiness", atCenter);
 		await openTab(atCenter, "Accounts");
 		await atCenter.getByText("Administrator without a second factor").waitFor();
@@ -197,7 +197,7 @@ const steps = {
 		await atCenter.getByText("The key is replaced").waitFor();
 		await open(atCenter, "Sites", "ship7");
 		await upload(atSite, "Import a feed", await saved(atCenter, "Download a feed"));
-		await atSite.getByText("0 added, 1 changed, 0 removed").waitFor();
+		await atSite.getByText("added 0, changed 1 and removed 0 records").waitFor();
 		await refused(atSite, "before the center replaced its key", () => upload(atSite, "Import a feed", feed));
 		await button(atSite, "Cancel").click();
 		await confirm(atSite, "Lift a block");
@@ -241,7 +241,7 @@ const steps = {
 		await card(atCenter, "Profiles").getByRole("link", { name: "ships" }).click();
 		await atCenter.getByRole("checkbox", { name: "Wiki", exact: true }).uncheck();
 		await button(atCenter, "Preview").click();
-		await atCenter.getByText("The application wiki is removed").waitFor();
+		await atCenter.getByText('The application "wiki" is removed').waitFor();
 		await atCenter.getByLabel("Remove the access listed above from the sites").check();
 		await look("profile", atCenter);
 		await button(atCenter, "Save").click();

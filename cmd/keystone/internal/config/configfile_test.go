@@ -88,7 +88,7 @@ func TestConfigFileRefusals(t *testing.T) {
 		}
 	}
 	f("keystone_naem: a", "FILE:1: keystone_naem is not a setting: did you mean keystone_name?")
-	f("\n\nwhatever: a", "FILE:3: whatever is not a setting: see keystone help environment")
+	f("\n\nwhatever: a", "FILE:3: whatever is not a setting: run \"keystone help environment\" to list all settings")
 	f("port: 1\nPORT: 2", "FILE:2: PORT is already set in line 1: remove one of the two lines")
 	f("keystone_config: x.yaml", "FILE:1: keystone_config is not a setting")
 	f("port: 1\nport: 2", "FILE:2: port is already set in line 1: remove one of the two lines")
@@ -109,11 +109,11 @@ func TestConfigFileRefusals(t *testing.T) {
 	f("keystone_secret: kss_hunter2", "FILE:1: keystone_secret is a secret")
 	f("database_url: postgresql://u:hunter2@db/auth", "FILE:1: database_url is a secret")
 	f("jwt_secret_key_file: /nowhere/to/be/found", "FILE:1: jwt_secret_key_file names a file that cannot be read")
-	f("jwt_secret_key_file: [a]", "FILE:1: jwt_secret_key_file must be a text, but it is a list")
+	f("jwt_secret_key_file: [a]", "FILE:1: jwt_secret_key_file must be a single value, but it is a list")
 	f("- port", "FILE:1: a settings file must have lines such as")
 	f("hunter", "FILE:1: a settings file must have lines such as")
 	f("? [a, b]\n: c", "FILE:1:  must be the name of a setting")
-	f("port: 1\n---\nport: 2", "FILE holds more than one document")
+	f("port: 1\n---\nport: 2", "FILE contains more than one YAML document")
 	f("port: [1", "FILE is not valid YAML: line 1: ")
 	f("\tport: 1", "FILE is not valid YAML: ")
 

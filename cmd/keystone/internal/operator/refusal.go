@@ -50,8 +50,8 @@ func rewordRefusal(ctx context.Context, cmd *cobra.Command, c *client.Client, er
 }
 
 var (
-	unknownName  = regexp.MustCompile(`^names a (scope|role|group) that does not exist`)
-	repeatedName = regexp.MustCompile(`^names an? ([a-z ]+) (?:that|who) does not exist: (.+)$`)
+	unknownName  = regexp.MustCompile(`^(?:names|contains) a (scope|role|group) that does not exist`)
+	repeatedName = regexp.MustCompile(`^(?:names|contains) an? ([a-z ]+) (?:that|who) does not exist: (.+)$`)
 )
 
 func describeProblem(ctx context.Context, cmd *cobra.Command, c *client.Client, problem api.FieldProblem) string {
