@@ -13,6 +13,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/plural"
 )
 
 func clusterCommand() *cobra.Command {
@@ -137,23 +138,15 @@ func printStatus(cmd *cobra.Command, status api.Cluster) error {
 	return nil
 }
 
-// withCount puts a number in front of the singular or the plural.
-func withCount[N int | int64](n N, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
-}
-
 // tellCallers says how many services cache token checks at each node, and names those that delay revocations.
 func tellCallers(cmd *cobra.Command, nodes []api.Node) {
 	for _, n := range nodes {
 		if n.Callers > 0 {
-			fmt.Fprintf(cmd.OutOrStdout(), "%s token checks from the node %q.\n", withCount(n.Callers, "service caches", "services cache"), n.Name)
+			fmt.Fprintf(cmd.OutOrStdout(), "%s token checks from the node %q.\n", plural.Count(n.Callers, "service caches", "services cache"), n.Name)
 		}
 		for _, slow := range n.SlowCallers {
 			fmt.Fprintf(cmd.OutOrStdout(), "The service %q (client %q, address %s) delayed %s on the node %q, because it was slow to confirm that its token cache was updated.",
-				slow.Caller, slow.ClientID, slow.Address, withCount(slow.Late, "revocation", "revocations"), n.Name)
+				slow.Caller, slow.ClientID, slow.Address, plural.Count(slow.Late, "revocation", "revocations"), n.Name)
 			if slow.Paused {
 				fmt.Fprint(cmd.OutOrStdout(), " For up to a minute, the service is not allowed to cache, and must introspect every token.")
 			}

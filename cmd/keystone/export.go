@@ -18,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 	"github.com/keystone-auth/keystone/importer"
 	"github.com/keystone-auth/keystone/internal/backup"
+	"github.com/keystone-auth/keystone/internal/plural"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -199,7 +200,7 @@ func inOneLine(r *importer.ExportReport) string {
 func printExport(cmd *cobra.Command, r *importer.ExportReport) error {
 	if r.LostApps > 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s not in the export. The cluster was restored with a different cluster secret, "+
-			"so app secrets from before the restore cannot be decrypted\n", withCount(r.LostApps, "authenticator app is", "authenticator apps are"))
+			"so app secrets from before the restore cannot be decrypted\n", plural.Count(r.LostApps, "authenticator app is", "authenticator apps are"))
 	}
 	var rows []table.Row
 	for _, t := range r.Tables {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/plural"
 )
 
 // previewedPeople are enough to see that columns and encoding are right.
@@ -58,12 +59,12 @@ func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
 	}
 	if r.UnverifiedAddresses > 0 {
 		fmt.Fprintf(out, "%s not marked as verified in the file. To mark all addresses as verified, add --verify-addresses. "+
-			"Do this only if they belong to your organization.\n", withCount(r.UnverifiedAddresses, "email address is", "email addresses are"))
+			"Do this only if they belong to your organization.\n", plural.Count(r.UnverifiedAddresses, "email address is", "email addresses are"))
 	}
 	if r.WithoutPassword > 0 {
 		fmt.Fprintln(out, cli.Wording(out,
 			fmt.Sprintf("People without a password in the file: %d. --invite FILE writes links for those who have none here.", r.WithoutPassword),
-			withCount(r.WithoutPassword, "person has", "people have")+" no usable password in the file. To create invitation links, add --invite FILE. "+
+			plural.Count(r.WithoutPassword, "person has", "people have")+" no usable password in the file. To create invitation links, add --invite FILE. "+
 				"People who already have a password in Keystone get no link."))
 	}
 	switch {

@@ -12,6 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/plural"
 	"github.com/keystone-auth/keystone/internal/textfile"
 )
 
@@ -91,7 +92,7 @@ func inviteImported(ctx context.Context, c *client.Client, source string, file *
 		}
 		if invited, request.After = invited+len(rows), page.Next; page.Next == "" {
 			fmt.Fprintf(tell, "Added %s to %s. Anybody who has a link can take over that account, so send each link privately.\n",
-				withCount(invited, "invitation link", "invitation links"), file.Name())
+				plural.Count(invited, "invitation link", "invitation links"), file.Name())
 			return nil
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/plural"
 	"github.com/keystone-auth/keystone/internal/resource"
 	"github.com/keystone-auth/keystone/internal/state"
 )
@@ -110,10 +111,7 @@ func (x *run) refusal() error {
 }
 
 func (x *run) interrupted() string {
-	made := fmt.Sprintf("%d changes", len(x.result.Changes))
-	if len(x.result.Changes) == 1 {
-		made = "1 change"
-	}
+	made := plural.Count(len(x.result.Changes), "change", "changes")
 	return "Keystone made " + made + " and then had to stop. Apply the configuration again to make the remaining changes."
 }
 

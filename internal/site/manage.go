@@ -3,11 +3,11 @@ package site
 import (
 	"cmp"
 	"context"
-	"strconv"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/plural"
 	"github.com/keystone-auth/keystone/internal/resource"
 	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/store"
@@ -16,13 +16,6 @@ import (
 // mayChoose refuses whoever could not set everybody's password: a site gets hashes, and sees passwords as they are typed.
 func mayChoose(by iam.Permissions) error {
 	return iam.OpensAccounts.Check(by, "Choosing the data that is sent to a site")
-}
-
-func countedPeople(n int) string {
-	if n == 1 {
-		return "1 person"
-	}
-	return strconv.Itoa(n) + " people"
 }
 
 // Preview returns who and what would travel to a site that exists, or with an empty ref to a new one.
@@ -44,7 +37,7 @@ func (c *Center) Save(ctx context.Context, e resource.Edit, ref string, spec api
 		return site, err
 	}
 	if preview.NeedsConfirmation && !spec.DropPeople {
-		return site, iam.Errorf(iam.Conflict, "This change removes %s from the site. To confirm, set drop_people to true.", countedPeople(preview.Dropped.Count))
+		return site, iam.Errorf(iam.Conflict, "This change removes %s from the site. To confirm, set drop_people to true.", plural.People(preview.Dropped.Count))
 	}
 	if ref == "" {
 		err = c.keepFeedKey(ctx, e.Origin)

@@ -9,6 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/plural"
 	"github.com/keystone-auth/keystone/internal/resource"
 	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/internal/typed"
@@ -99,7 +100,7 @@ func refuseManyDropped(ctx context.Context, r *store.Reader, old, p iam.SiteProf
 		dropped, had := droppedPeople(r, s, s.WithProfile(p))
 		if total += dropped.Count; total >= manyDropped || 2*dropped.Count > had {
 			return iam.Errorf(iam.Conflict, "This change removes %s from the site %q, and may remove people from the profile's other sites. "+
-				"To confirm, set drop_people to true.", countedPeople(dropped.Count), s.Name)
+				"To confirm, set drop_people to true.", plural.People(dropped.Count), s.Name)
 		}
 		if err := ctx.Err(); err != nil {
 			return err

@@ -54,6 +54,7 @@ var table = append([]rule{
 		libs: []string{"github.com/maypok86/otter/v2"},
 		why:  "counting requests needs a bounded memory and nothing else",
 	},
+	{name: "internal/plural", why: "servers and commands write counts in the same way"},
 	{
 		name: "internal/typed", libs: []string{"golang.org/x/text"},
 		why: "what people mean by what they type is the same at every entrance",
@@ -233,12 +234,12 @@ var table = append([]rule{
 		why: "it compares two states by the rules of package access, whoever has planned the change",
 	},
 	{
-		name: "internal/site", packages: append(useCases, "api", "internal/settings", "internal/loss", "internal/outbound", "internal/resource", "internal/vault"),
+		name: "internal/site", packages: append(useCases, "api", "internal/settings", "internal/loss", "internal/outbound", "internal/plural", "internal/resource", "internal/vault"),
 		libs: []string{"filippo.io/age", "github.com/klauspost/compress", "github.com/go-json-experiment/json"},
 		why:  "feeds and reports are the same bytes in a file and on a link, encrypted and compressed as backups are; a center refuses in JSON",
 	},
 	{
-		name: "internal/apply", packages: []string{"api", "internal/iam", "internal/access", "internal/accounts", "internal/loss", "internal/site", "internal/resource", "internal/state", "store", "fsm"},
+		name: "internal/apply", packages: []string{"api", "internal/iam", "internal/access", "internal/accounts", "internal/loss", "internal/plural", "internal/site", "internal/resource", "internal/state", "store", "fsm"},
 		libs: []string{"github.com/go-json-experiment/json"},
 		why:  "a whole configuration is many changes by the rules of package resource, whatever file it came from",
 	},

@@ -12,6 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/plural"
 )
 
 // maxShownValue is how many characters of a value are shown, so that a certificate does not hide the other changes.
@@ -110,15 +111,9 @@ func printLoss(out io.Writer, loss *api.AccessLoss) {
 	if later := loss.AfterGracePeriod; later != nil {
 		fmt.Fprintf(out, "With this change, the grace period for setting up a second factor would end at %s. Before that time, %s would have to set up a second factor.\n", moment(&later.At), people(later.SecondFactor))
 		fmt.Fprintln(out, "After the grace period, Keystone would end all sessions that were started without a second factor.")
-		stops := func(n int, what string) {
-			if n != 1 {
-				what += "s"
-			}
-			fmt.Fprintf(out, "%d %s would then stop working.\n", n, what)
-		}
-		stops(later.APIKeys, "API key")
+		fmt.Fprintln(out, plural.Count(later.APIKeys, "API key", "API keys"), "would then stop working.")
 		if later.DevicePasswords > 0 {
-			stops(later.DevicePasswords, "device password")
+			fmt.Fprintln(out, plural.Count(later.DevicePasswords, "device password", "device passwords"), "would then stop working.")
 		}
 	}
 }

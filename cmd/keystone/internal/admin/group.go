@@ -16,6 +16,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/plural"
 )
 
 func groupCommand() *cobra.Command {
@@ -192,7 +193,7 @@ func membersCommand(verb, short string, request func(people []string) api.Member
 				change.Until = until
 				done, err := c.ChangeMembers(ctx, args[0], change)
 				if err != nil && total != (api.MembersChanged{}) {
-					return fmt.Errorf("the command failed after it had changed the membership of %s: %w", countedPeople(total.Added+total.Removed+total.Updated), err)
+					return fmt.Errorf("the command failed after it had changed the membership of %s: %w", plural.People(total.Added+total.Removed+total.Updated), err)
 				} else if err != nil {
 					return err
 				}
@@ -231,10 +232,10 @@ func describeMembersChanged(verb, group string, people []string, done api.Member
 	}
 	text := fmt.Sprintf("The group %s now includes %s%s.", group, who, end)
 	if done.Added > 0 {
-		text += " Added " + countedPeople(done.Added) + "."
+		text += " Added " + plural.People(done.Added) + "."
 	}
 	if done.Updated > 0 {
-		text += " Changed the membership's end time for " + countedPeople(done.Updated) + "."
+		text += " Changed the membership's end time for " + plural.People(done.Updated) + "."
 	}
 	return text
 }

@@ -225,11 +225,3 @@ func shownTime(t *time.Time) string {
 	}
 	return cli.UTC(*t)
 }
-
-// countedPeople is a number of people in a sentence.
-func countedPeople(n int) string {
-	if n == 1 {
-		return "1 person"
-	}
-	return fmt.Sprintf("%d people", n)
-}

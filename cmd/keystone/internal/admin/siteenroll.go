@@ -12,6 +12,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/plural"
 	"github.com/keystone-auth/keystone/internal/site"
 	"github.com/keystone-auth/keystone/internal/textfile"
 )
@@ -119,7 +120,7 @@ func addSite(ctx context.Context, s siteCall) error {
 		return err
 	}
 	s.showForReview(s.previewRows(preview))
-	question := fmt.Sprintf("the site with this fingerprint will get the accounts of %s. If you later give somebody one of the chosen groups or roles, the site will get that account too", countedPeople(preview.People.Count))
+	question := fmt.Sprintf("the site with this fingerprint will get the accounts of %s. If you later give somebody one of the chosen groups or roles, the site will get that account too", plural.People(preview.People.Count))
 	if err := cli.Confirm(s.cmd, question); err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/plural"
 )
 
 func siteStatusCommand() *cobra.Command {
@@ -108,7 +109,7 @@ func (s siteCall) sayFeedEffects(ctx context.Context, status api.SiteStatus, ren
 		}
 	}
 	if more := status.BlockCount - s.status.BlockCount; more > 0 {
-		s.suggest("This site has blocked "+countedPeople(more)+", because restoring the center from a backup brought back access that had been revoked. "+
+		s.suggest("This site has blocked "+plural.People(more)+", because restoring the center from a backup brought back access that had been revoked. "+
 			"Each block remains until the center's administrator reviews it. To see who is blocked, run:", "keystone site blocks")
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/plural"
 )
 
 // forManySites lets a command about the site NAME run for all sites, or for those of a profile, instead.
@@ -89,11 +90,7 @@ func (s siteCall) eachSite(sites []api.Site, did string, do func(context.Context
 		}
 		outcomes, rows = append(outcomes, o), append(rows, table.Row{o.Name, o.Result + o.Problem})
 	}
-	noun := "sites"
-	if len(sites) == 1 {
-		noun = "site"
-	}
-	s.announce("%s %d of %d selected %s.", did, len(sites)-failed, len(sites), noun)
+	s.announce("%s %d of %s.", did, len(sites)-failed, plural.Count(len(sites), "selected site", "selected sites"))
 	err := cli.Present(s.cmd, map[string]any{"sites": outcomes}, table.Row{"site", "result"}, rows)
 	if failed > 0 {
 		err = errors.Join(err, fmt.Errorf("%d of %d sites failed", failed, len(sites)))
@@ -259,5 +256,5 @@ func lossLines(p api.SitePreview) []string {
 	if p.Dropped.Count == 0 {
 		return p.Losses
 	}
-	return append([]string{countedPeople(p.Dropped.Count) + " removed"}, p.Losses...)
+	return append([]string{plural.People(p.Dropped.Count) + " removed"}, p.Losses...)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/plural"
 )
 
 func siteReadinessCommand() *cobra.Command {
@@ -65,7 +66,7 @@ func showReadiness(s siteCall) error {
 		if site.Ready == 1 || site.Ready+site.NotReady == 1 {
 			verb = "is"
 		}
-		s.say("%d of %s %s ready to sign in at the site %q.", site.Ready, countedPeople(site.Ready+site.NotReady), verb, site.Site)
+		s.say("%d of %s %s ready to sign in at the site %q.", site.Ready, plural.People(site.Ready+site.NotReady), verb, site.Site)
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/plural"
 	"github.com/keystone-auth/keystone/internal/textfile"
 )
 
@@ -205,14 +206,14 @@ func endExposedPasswords(s siteCall, site api.Site) error {
 		s.say("Created no reset links. To create a link for a user, run keystone user reset-link USER.")
 	} else {
 		s.say("Created a reset link for %s. Anybody who has a link can take over that account, so pass each link on privately. "+
-			"To create another link, run keystone user reset-link USER.", countedPeople(links))
+			"To create another link, run keystone user reset-link USER.", plural.People(links))
 	}
 	if unlinked > 0 {
-		s.say("%s got no reset link. Their old passwords were revoked anyway. The column PROBLEM shows why each link is missing.", countedPeople(unlinked))
+		s.say("%s got no reset link. Their old passwords were revoked anyway. The column PROBLEM shows why each link is missing.", plural.People(unlinked))
 	}
 	s.warnOfRestore(list.all)
 	if failed > 0 {
-		return fmt.Errorf("%s can still use their old password, because the reset failed. The column PROBLEM shows why", countedPeople(failed))
+		return fmt.Errorf("%s can still use their old password, because the reset failed. The column PROBLEM shows why", plural.People(failed))
 	}
 	return nil
 }

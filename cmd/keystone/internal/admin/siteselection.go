@@ -12,6 +12,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/plural"
 )
 
 func (s siteCall) previewRows(p api.SitePreview) []table.Row {
@@ -142,7 +143,7 @@ func updateSite(ctx context.Context, s siteCall) error {
 	s.showForReview(s.previewRows(preview))
 	s.warnOfReplacedLists(valuesOfSite(site).SiteSelection, spec)
 	if spec.DropPeople = preview.NeedsConfirmation; spec.DropPeople {
-		err = cli.Confirm(s.cmd, fmt.Sprintf("this change will remove %s from the site", countedPeople(preview.Dropped.Count)))
+		err = cli.Confirm(s.cmd, fmt.Sprintf("this change will remove %s from the site", plural.People(preview.Dropped.Count)))
 	} else if len(lossLines(preview)) > 0 && cli.CanAsk(s.cmd) { // scripts could always do this without --yes
 		err = cli.Confirm(s.cmd, "the access listed above will be removed when the site gets its next feed")
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/plural"
 )
 
 func userVerifyAddressesCommand() *cobra.Command {
@@ -61,14 +62,11 @@ func verifyAddresses(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 		verified++
 		fmt.Fprintln(cmd.OutOrStdout(), printable(u.Email))
 	}
-	noun := "addresses"
-	if verified == 1 {
-		noun = "address"
-	}
+	addresses := plural.Count(verified, "address", "addresses")
 	if dryRun {
-		fmt.Fprintf(cmd.OutOrStdout(), "%d %s would be marked as verified. Nothing was changed.\n", verified, noun)
+		fmt.Fprintf(cmd.OutOrStdout(), "%s would be marked as verified. Nothing was changed.\n", addresses)
 	} else {
-		fmt.Fprintf(cmd.OutOrStdout(), "Marked %d %s as verified.\n", verified, noun)
+		fmt.Fprintf(cmd.OutOrStdout(), "Marked %s as verified.\n", addresses)
 	}
 	return errors.Join(failures...)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/plural"
 	"github.com/keystone-auth/keystone/internal/secret"
 )
 
@@ -152,11 +153,7 @@ func sessionEndCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			sessions := "sessions"
-			if ended == 1 {
-				sessions = "session"
-			}
-			if cli.Summarize(cmd, "Ended %d %s for %s.", ended, sessions, ref) {
+			if cli.Summarize(cmd, "Ended %s for %s.", plural.Count(ended, "session", "sessions"), ref) {
 				return nil
 			}
 			return cli.Present(cmd, api.SessionsEnded{Message: "Sessions terminated successfully", SessionsTerminated: ended}, table.Row{"sessions ended"}, []table.Row{{ended}})
