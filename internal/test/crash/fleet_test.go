@@ -19,6 +19,7 @@ import (
 
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/test/release"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -50,12 +51,12 @@ var (
 		}
 		return shipped()
 	})
-	shipped = sync.OnceValues(func() (string, error) { return build("shipped", "0", "-trimpath") })
+	shipped = sync.OnceValues(func() (string, error) { return build("shipped", "0") })
 )
 
 func build(name, cgo string, flags ...string) (path string, err error) {
 	path = filepath.Join(built, name)
-	cmd := exec.Command("go", slices.Concat([]string{"build", "-tags", "hashicorpmetrics", "-ldflags=-s -w", "-o", path}, flags, []string{"github.com/keystone-auth/keystone/cmd/keystone"})...)
+	cmd := exec.Command("go", release.BuildArgs(path, flags...)...)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED="+cgo)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("the program cannot be built: %w\n%s", err, out)

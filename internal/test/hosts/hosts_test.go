@@ -20,6 +20,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/test/hosts"
+	"github.com/keystone-auth/keystone/internal/test/release"
 )
 
 const (
@@ -38,9 +39,9 @@ func TestMain(m *testing.M) {
 		os.Exit(1)
 	}
 	program = filepath.Join(dir, "keystone")
-	args := []string{"build", "-tags", "hashicorpmetrics", "-ldflags=-s -w", "-o", program, "github.com/keystone-auth/keystone/cmd/keystone"}
+	args := release.BuildArgs(program)
 	if raced() { // as the rest of the run, whose packages are compiled already
-		args = slices.Insert(args, 1, "-race")
+		args = release.BuildArgs(program, "-race")
 	}
 	if out, err := exec.Command("go", args...).CombinedOutput(); err != nil {
 		fmt.Fprintf(os.Stderr, "the program cannot be built: %v\n%s", err, out)

@@ -80,14 +80,22 @@ const Unoptimized = "-gcflags=github.com/keystone-auth/keystone/...=-N -l -dwarf
 func Build(t testing.TB, source string, flags ...string) string {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "keystone")
-	Go(t, source, "build", slices.Concat(flags, []string{"-ldflags=-s -w", "-o", program, "./cmd/keystone"})...)
+	run(t, source, "go", BuildArgs(program, flags...)...)
 	return program
 }
+
+// BuildArgs are the arguments of a go command that writes the program to path. Unlike go build, go run keeps the linked program in the
+// build cache. So each program is linked only once, however many test packages need it.
+func BuildArgs(path string, flags ...string) []string {
+	return slices.Concat([]string{"run"}, sharedFlags, flags, []string{"-exec", "cp", "github.com/keystone-auth/keystone/cmd/keystone", path})
+}
+
+var sharedFlags = []string{"-trimpath", "-buildvcs=false", "-tags=hashicorpmetrics"}
 
 // Go runs a go command in a source folder, and returns its output.
 func Go(t testing.TB, source, command string, args ...string) string {
 	t.Helper()
-	return run(t, source, "go", append([]string{command, "-trimpath", "-buildvcs=false", "-tags=hashicorpmetrics"}, args...)...)
+	return run(t, source, "go", slices.Concat([]string{command}, sharedFlags, args)...)
 }
 
 func run(t testing.TB, folder, program string, args ...string) string {
