@@ -148,7 +148,7 @@ func (o *benchOptions) read(cmd *cobra.Command) (err error) {
 	o.site.ClientSecret = os.Getenv(benchSecretVariable)
 	if o.secretFile != "" {
 		if o.site.ClientSecret, err = cli.LineFrom(o.secretFile, cmd.InOrStdin()); err != nil {
-			return fmt.Errorf("can't use the file with the client's secret: %w", err)
+			return fmt.Errorf("can't use the client secret file: %w", err)
 		}
 	}
 	if !cmd.Flags().Changed("mix") { // no more than the endpoints that are named can do

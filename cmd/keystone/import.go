@@ -275,7 +275,9 @@ func testLogin(cmd *cobra.Command, username, password string) error {
 	form := cli.Wording(cmd.OutOrStdout(),
 		"its form at the source is not known, since no database is named",
 		"format unknown, because no source database was given with --from")
-	if from, _ := cmd.Flags().GetString("from"); from != "" || os.Getenv(databaseVariable) != "" {
+	from, _ := cmd.Flags().GetString("from")
+	hasSource := from != "" || os.Getenv(databaseVariable) != ""
+	if hasSource {
 		url, mapping, err := sourceOf(cmd)
 		if err != nil {
 			return err
@@ -286,6 +288,9 @@ func testLogin(cmd *cobra.Command, username, password string) error {
 	}
 	use := func(ctx context.Context, c *client.Client) error {
 		tokens, err := c.Login(ctx, api.TokenRequest{Username: username, Password: password})
+		if err != nil && !hasSource {
+			return fmt.Errorf("the login failed: %w. To check the format of the user's password hash, add --from with the source database", err)
+		}
 		if err != nil {
 			return fmt.Errorf("the login failed (password hash: %s): %w", form, err)
 		}

@@ -103,7 +103,7 @@ func printFileNotes(out io.Writer, r api.ImportFileReport, notesFile string) {
 		if others := alike[[2]string{n.Field, n.Reason}] - 1; others > 0 && n.Outcome != api.ImportRefused {
 			name += fmt.Sprintf(" and %d more", others)
 		}
-		rows = append(rows, table.Row{n.Line, name, n.Outcome, n.Field, n.Reason})
+		rows = append(rows, table.Row{n.Line, name, shownOutcome(out, n.Outcome), n.Field, n.Reason})
 	}
 	printRows(out, table.Row{"line", "", "outcome", "field", "reason"}, rows)
 	saved, shortened := notesFile != "" && len(rows) > 0, len(rows) < len(r.Notes)+r.NotesLeftOut

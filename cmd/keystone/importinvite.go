@@ -55,7 +55,7 @@ func openInvitations(path string) (*os.File, error) {
 	}
 	switch n, _ := file.ReadAt(make([]byte, 1), 0); {
 	case n > 0 && !beginsWith(file, invitationsHeader) && !beginsWith(file, invitationsHeaderNoCode):
-		err = fmt.Errorf("%s exists and is not a list of invitations: pass another file to --invite", path)
+		err = fmt.Errorf("can't write invitation links to %s, because that file already contains other data. Give --invite the name of a new file", path)
 	case n == 0:
 		_, err = file.WriteString(invitationsHeader)
 	}

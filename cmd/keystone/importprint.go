@@ -9,6 +9,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	wrapping "github.com/jedib0t/go-pretty/v6/text"
 
+	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/importer"
 	"github.com/keystone-auth/keystone/internal/secret"
@@ -21,7 +22,7 @@ const shownReasons = 20
 func planNoteForPeople(note string) string {
 	switch note {
 	case "left out, but there seem to be some: see keystone import mapping":
-		return "not imported; another table may hold this data. To see which, run keystone import mapping"
+		return `not found, so not imported. The source may have this table under another name: run "keystone import mapping" for a suggestion`
 	case "not there, and not needed":
 		return "not found (this table is optional)"
 	case "left out: --sessions brings them in":
@@ -90,10 +91,22 @@ func printNotes(out io.Writer, r *importer.Report, file string) {
 	t.AppendHeader(table.Row{"", "outcome", "field", "reason", "rows", cli.Wording(out, "such as", "example")})
 	t.SetColumnConfigs([]table.ColumnConfig{{Number: 4, WidthMax: 70, WidthMaxEnforcer: wrapping.WrapSoft}})
 	for _, n := range r.Reasons[:min(len(r.Reasons), shownReasons)] {
-		t.AppendRow(table.Row{n.Kind, n.Outcome, n.Field, n.Reason, n.Rows, n.First})
+		t.AppendRow(table.Row{n.Kind, shownOutcome(out, n.Outcome), n.Field, n.Reason, n.Rows, n.First})
 	}
 	t.Render()
 	tellWhereNotesAre(out, file)
+}
+
+// shownOutcome tells a person that the outcome is that of the whole row, and not of the field in the next column. It avoids
+// "imported", which would be false in a dry run and for a group that already exists.
+func shownOutcome(out io.Writer, outcome string) string {
+	switch outcome {
+	case api.ImportKept:
+		return cli.Wording(out, outcome, "row accepted")
+	case api.ImportRefused:
+		return cli.Wording(out, outcome, "row refused")
+	}
+	return outcome
 }
 
 // tellWhereNotesAre names the file of --report, or suggests that flag.

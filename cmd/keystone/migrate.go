@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -99,6 +100,11 @@ func migrate(cmd *cobra.Command, run func(ctx context.Context, url string) ([]im
 	if did != "" {
 		cli.Announce(cmd, "%s", did)
 	}
+	out := cmd.OutOrStdout()
+	header := table.Row{"step", "name", "state", cli.Wording(out, "since", "applied at")}
+	if did != "" && cli.IsTerminal(out) { // only the status has times
+		header = header[:3]
+	}
 	var rows []table.Row
 	for _, s := range steps {
 		state, at := "not applied", "-"
@@ -108,7 +114,14 @@ func migrate(cmd *cobra.Command, run func(ctx context.Context, url string) ([]im
 		if s.At != nil {
 			at = s.At.Local().Format(time.DateTime)
 		}
-		rows = append(rows, table.Row{s.Version, s.Name, state, at})
+		name := cli.Wording(out, s.Name, cmp.Or(migrationNamesForPeople[s.Name], s.Name))
+		rows = append(rows, table.Row{s.Version, name, state, at}[:len(header)])
 	}
-	return cli.Present(cmd, map[string]any{"migrations": steps}, table.Row{"step", "name", "state", "since"}, rows)
+	return cli.Present(cmd, map[string]any{"migrations": steps}, header, rows)
+}
+
+// migrationNamesForPeople says what each migration creates. The names themselves are part of the output for scripts.
+var migrationNamesForPeople = map[string]string{
+	"documented schema": "tables of the documented schema",
+	"beside it":         "additional tables (keystone_*)",
 }

@@ -20,7 +20,7 @@ func keycloakFlags(f *pflag.FlagSet) {
 	f.Bool("limit-roles", false, "include a role in the client's tokens and claims only if you list the role with --token-role. Without --token-role, the tokens and claims contain no roles")
 	f.StringSlice("token-role", nil, "role that may appear in the client's tokens and claims (default: all); can be repeated; replaces the current list")
 	f.StringSlice("service-role", nil, "role to put into the tokens that the client gets for itself (client credentials grant); works only with --keycloak-tokens; can be repeated; replaces the current list")
-	f.StringArray("role-name", nil, `name under which a role appears in Keycloak's claims, as ROLE=NAME, such as app-admin=admin. For a Keycloak client role, use JSON, such as 'refunds={"client":"shop","name":"refund"}'; can be repeated; replaces the current list`)
+	f.StringArray("role-name", nil, `name under which a role appears in Keycloak's claims, as ROLE=NAME, such as app-admin=admin; can be repeated; replaces the current list. For a Keycloak client role, use JSON, such as 'refunds={"client":"shop","name":"refund"}'`)
 }
 
 func readKeycloakFlags(f *pflag.FlagSet, o *api.ClientOptions) error {

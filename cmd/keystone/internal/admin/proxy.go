@@ -35,7 +35,7 @@ Run the command again after you change any hosts, claims or nodes. The configura
 	})
 	f := cmd.Flags()
 	f.StringArrayVar(&o.Clients, "client", nil, "client_id of a website to protect; can be repeated")
-	f.StringArrayVar(&o.Upstreams, "upstream", nil, "URL at which the proxy reaches the website. For several websites, write WEBSITE=URL, where WEBSITE is a client_id, a host, or a host with a path; can be repeated (default: http://127.0.0.1:3001)")
+	f.StringArrayVar(&o.Upstreams, "upstream", nil, "URL at which the proxy reaches the website; can be repeated. For several websites, write WEBSITE=URL, where WEBSITE is a client_id, a host, or a host with a path (default: http://127.0.0.1:3001)")
 	f.BoolVar(&o.WebsitesOnly, "websites-only", false, "configure only the websites, and not Keystone's own host; use this if another file or proxy already serves Keystone")
 	f.StringSliceVar(&o.Nodes, "node", nil, "address at which the proxy reaches a node; can be repeated (default: the addresses that the nodes announce)")
 	f.StringSliceVar(&o.Behind, "behind", nil, "address or network of a tunnel or CDN in front of the proxy; can be repeated")

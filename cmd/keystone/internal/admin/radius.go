@@ -26,7 +26,7 @@ import (
 var radiusFlagNames = []string{"vlan", "radius-attribute", "message-authenticator-optional", "disconnect-port", "radsec-certificate"}
 
 func radiusFlags(f *pflag.FlagSet) {
-	f.StringArray("vlan", nil, "RADIUS: VLAN for the members of a group, in the form GROUP=ID. An ID without a group applies to everybody. Can be repeated; a person gets the first VLAN that applies to them")
+	f.StringArray("vlan", nil, "RADIUS: VLAN for the members of a group, in the form GROUP=ID; can be repeated. An ID without a group applies to everybody. A person gets the first VLAN that applies to them")
 	f.StringArray("radius-attribute", nil, "RADIUS: attribute to send to the device when a person is accepted, as [GROUP=][VENDOR.]TYPE:text=TEXT or [GROUP=][VENDOR.]TYPE:integer=NUMBER, such as 6:integer=7; can be repeated")
 	f.Bool("message-authenticator-optional", false, "RADIUS: accept passwords without a Message-Authenticator, which weakens the protocol")
 	f.String("disconnect-port", "", "RADIUS: the devices' UDP port for Disconnect-Request, or \"none\" to send no disconnect requests (default: 3799)")

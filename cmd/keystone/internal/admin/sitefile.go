@@ -212,8 +212,10 @@ func siteReportCommand() *cobra.Command {
 
 func siteImportCommand() *cobra.Command {
 	return secretsFlag(siteSubcommand(&cobra.Command{
-		Use: "import FILE", Short: "Import a feed at a site, or a report at the center",
-		Long:    "Imports a feed at a site, or a report at the center. Use - for standard input. Nothing changes if the file is damaged, outdated, expired or meant for another cluster.",
+		Use: "import FILE", Short: "Import a file: the center's feed (if run at a site) or a site's report (if run at the center)",
+		Long: `At a site, this command imports a feed file, which contains users and applications from the center. At the center, it
+imports a report file from a site. Use - for standard input. Nothing changes if the file is damaged, outdated, expired
+or meant for another cluster.`,
 		Example: "  keystone site import ship7.feed\n  keystone site import ship7.report",
 	}, roleSite|roleCenter, func(ctx context.Context, s siteCall) error {
 		content, err := readCarried(s.cmd, s.args[0], api.MaxSiteFileBytes)

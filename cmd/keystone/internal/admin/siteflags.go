@@ -19,20 +19,20 @@ func definitionFlags(f *pflag.FlagSet) {
 	f.StringArray("group", nil, "members of this group can sign in at the site; can be repeated")
 	f.StringSlice("role", nil, "people with this role can sign in at the site; can be repeated")
 	f.StringSlice("client", nil, "client_id of an application to send to the site; can be repeated")
-	f.StringArray("admin-group", nil, "make the members of this group administrators at the site. A member becomes an administrator only if their account is copied to the site; can be repeated")
+	f.StringArray("admin-group", nil, "make the members of this group administrators at the site; can be repeated. A member becomes an administrator only if their account is copied to the site")
 	f.String("max-age", "", "how long a feed (the site's copy of users and applications) is valid, from 1h to 365d (default: 14d)")
 	f.String("max-extension", "", "maximum time that an extension code can add to a feed's validity. The center creates these codes. Give 1h to 90d, or 0 to allow no codes (default: 14d)")
 	f.String("emergency-extension", "", "how much time two administrators of the site can add to an expired feed, without a code from the center. Give 1h to 90d, or 0 to allow no emergency extension (default: 0)")
 	f.Bool("no-passwords", false, "send no password hashes to the site. People then sign in there with a passkey, or with a separate password that works only at the site")
 	f.Bool("all-roles", false, "send all roles and groups of the site's users. By default, a role or group is sent only if you chose it for the site, or if one of the site's applications uses it")
-	f.StringArray("setting", nil, "override one of the center's security settings at the site, in the form NAME=VALUE. To remove the override, pass \"NAME=\" without a value; can be repeated")
+	f.StringArray("setting", nil, "override one of the center's security settings at the site, in the form NAME=VALUE; can be repeated. To remove the override, pass \"NAME=\" without a value")
 }
 
 // selectionFlags are definitionFlags with those that only a site has.
 func selectionFlags(f *pflag.FlagSet) {
 	definitionFlags(f)
 	f.String("profile", "", "profile (shared site configuration) to use. The site keeps its own groups, roles and applications, and also gets those of the profile")
-	f.StringArray("var", nil, "set a variable for the site, in the form NAME=VALUE. The value replaces {site.NAME} in application addresses such as https://wiki.{site.NAME}/. To remove the variable, pass \"NAME=\" without a value; can be repeated")
+	f.StringArray("var", nil, "set a variable for the site, in the form NAME=VALUE; can be repeated. The value replaces {site.NAME} in application addresses such as https://wiki.{site.NAME}/. To remove the variable, pass \"NAME=\" without a value")
 	f.String("site-url", "", "address at which people sign in at the site (default: the address in the site's request)")
 }
 

@@ -28,9 +28,9 @@ func siteRetireCommand() *cobra.Command {
 from all clients. It then lists the people whose password hashes were sent to the site. With --stolen, it also
 revokes the passwords of these people, and prints a reset link for each person.
 
-If the site is still connected to the center, the site deletes all data that came from the center. If the site is not
-connected, use -o to write a last feed file. Importing that file at the site deletes the data. Until then, the site
-keeps signing people in, as long as its current feed is valid. It is safe to run the command again.
+A site that is connected to the center automatically deletes all data that came from the center. An offline site keeps
+that data, and keeps signing people in until its current feed expires. To make an offline site delete the data, write a
+file with -o, and import it at the site with "keystone site import". It is safe to run "keystone site retire" again.
 
 With --profile or --all, the command retires many sites, and -o must name a folder. You can use --stolen only with the
 name of a single site.`,

@@ -32,7 +32,7 @@ func secretFrom(path string, stdin io.Reader, orKey bool) (string, error) {
 		text, err = textfile.Read(path)
 	}
 	if err != nil {
-		return "", fmt.Errorf("can't read the file (check that it exists and that this user may read it): %w", err)
+		return "", fmt.Errorf("%w. Check that the file exists and that you may read it", err)
 	}
 	line := strings.TrimRight(string(text), "\r\n")
 	switch {

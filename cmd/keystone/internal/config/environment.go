@@ -21,8 +21,8 @@ func EnvironmentTopic() *cobra.Command {
 			page.WriteString("   (--" + s.Flag + ")")
 		}
 		page.WriteString("\n      " + s.Doc)
-		if s.Std != "" {
-			page.WriteString(" (" + s.Std + ")")
+		if s.Std != "" && !strings.Contains(s.Doc, "(default") {
+			page.WriteString(" (default: " + s.Std + ")")
 		}
 		page.WriteString("\n")
 	}

@@ -27,7 +27,7 @@ var Settings = []Setting{
 		Set: text(func(c *Config) *string { return &c.Node.DataDir }, nil),
 	},
 	{
-		Flag: "http", Env: "KEYSTONE_HTTP", Doc: "address of the API, as host:port (default 127.0.0.1:8000)",
+		Flag: "http", Env: "KEYSTONE_HTTP", Doc: "address of the API, as host:port (default: 127.0.0.1:8000)",
 		Want: "an address such as 127.0.0.1:8000 or :8000",
 		Set:  address(func(c *Config) *string { return &c.HTTP }),
 	},

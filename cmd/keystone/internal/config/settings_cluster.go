@@ -72,9 +72,9 @@ func maxClockJump() Setting {
 
 func holdCommandVersion() Setting {
 	return Setting{
-		Env: "KEYSTONE_HOLD_COMMAND_VERSION", Doc: "lets you go back to the previous release after an upgrade, until you run \"keystone upgrade finish\". " +
-			"Before the upgrade, set this to the command version that \"keystone cluster status\" shows. The command version is the format of " +
-			"replicated changes. The cluster does not switch automatically to a version above this number",
+		Env: "KEYSTONE_HOLD_COMMAND_VERSION", Doc: "lets you go back to the previous release after an upgrade. " +
+			"Nodes exchange changes in a numbered format, called the command version. Before the upgrade, set this to the command version " +
+			"that \"keystone cluster status\" shows. The cluster then does not switch to a newer format until you run \"keystone upgrade finish\"",
 		Want: "a command version such as 4 (see \"keystone cluster status\")",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.HoldCommands, err = strconv.ParseUint(v, 10, 16)

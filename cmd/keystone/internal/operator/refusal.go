@@ -52,18 +52,22 @@ func rewordRefusal(ctx context.Context, cmd *cobra.Command, c *client.Client, er
 var (
 	unknownName  = regexp.MustCompile(`^(?:names|contains) a (scope|role|group) that does not exist`)
 	repeatedName = regexp.MustCompile(`^(?:names|contains) an? ([a-z ]+) (?:that|who) does not exist: (.+)$`)
+	secondField  = regexp.MustCompile(`^and ([a-z_]+) (.+)$`)
 )
 
 func describeProblem(ctx context.Context, cmd *cobra.Command, c *client.Client, problem api.FieldProblem) string {
+	if match := secondField.FindStringSubmatch(problem.Message); match != nil {
+		first, second := strings.ReplaceAll(problem.Field, "_", "-"), strings.ReplaceAll(match[1], "_", "-")
+		if cmd.Flags().Lookup(first) != nil && cmd.Flags().Lookup(second) != nil {
+			return fmt.Sprintf("--%s and --%s %s", first, second, match[2])
+		}
+	}
 	flag := flagOfField(cmd, problem.Field)
 	if flag == nil {
 		if match := repeatedName.FindStringSubmatch(problem.Message); match != nil {
 			return fmt.Sprintf("there is no %s %q", match[1], match[2])
 		}
-		if args := cmd.Flags().Args(); len(args) == 1 && cmd.Name() == "create" && (problem.Field == "name" || problem.Field == "client_id") {
-			return fmt.Sprintf("the %s %q %s", problem.Field, args[0], problem.Message)
-		}
-		return problem.Field + " " + problem.Message
+		return describeArgument(cmd, problem.Field) + " " + problem.Message
 	}
 	if strings.HasSuffix(flag.Name, "-file") {
 		return fmt.Sprintf("the %s in %s %s", strings.ReplaceAll(problem.Field, "_", " "), cli.FlagWithValue(flag), problem.Message)
@@ -74,6 +78,20 @@ func describeProblem(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 		}
 	}
 	return cli.FlagWithValue(flag) + " " + problem.Message
+}
+
+// describeArgument names a field that no flag has set, with the argument that was typed for it if there is one.
+func describeArgument(cmd *cobra.Command, field string) string {
+	args := cmd.Flags().Args()
+	isCreated := len(args) == 1 && cmd.Name() == "create" && slices.Contains([]string{"name", "client_id", "application"}, field)
+	isAdded := len(args) > 0 && strings.HasPrefix(cmd.Use, "add NAME") && field == "name"
+	switch {
+	case isCreated || isAdded:
+		return fmt.Sprintf("the %s %q", field, args[0])
+	case field == "code": // a secret, so it is not repeated
+		return "the code"
+	}
+	return field
 }
 
 // otherFlagsOfField lists the flags whose name can't be derived from the name of the API field that they set.
