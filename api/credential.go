@@ -34,8 +34,8 @@ type CredentialParty struct {
 // `made_for_others`.
 type Credentials struct {
 	Credentials []Credential `json:"credentials"`
-	// Up to 1,000 credentials that this user or client created for others. The list begins with the credentials that would keep working if
-	// you locked down their creator.
+	// Up to 1,000 credentials that this user or client created for others. Locking down this user or client does not revoke all of them.
+	// Those that would keep working are listed first.
 	MadeForOthers []Credential `json:"made_for_others"`
 	// Whether the list `made_for_others` was cut off after 1,000 credentials.
 	Truncated bool `json:"truncated,omitzero"`

@@ -43,7 +43,7 @@ type ImportRequest struct {
 	FormerPosix []ImportFormerPosix `json:"former_posix,omitempty"`
 }
 
-// ImportScope is a scope of another system.
+// ImportScope is a scope to import into Keystone.
 type ImportScope struct {
 	ID          string    `json:"id"`
 	Name        string    `json:"name"`
@@ -54,7 +54,7 @@ type ImportScope struct {
 	UpdatedAt   time.Time `json:"updated_at,omitzero"`
 }
 
-// ImportRole is a role of another system.
+// ImportRole is a role to import into Keystone.
 type ImportRole struct {
 	ID          string    `json:"id"`
 	Name        string    `json:"name"`
@@ -65,7 +65,7 @@ type ImportRole struct {
 	RoleDetails
 }
 
-// ImportUser is a user of another system.
+// ImportUser is a user to import into Keystone.
 type ImportUser struct {
 	ID         string `json:"id"`
 	ExternalID string `json:"external_id,omitempty"` // The user's identifier in the other system. Only needed if that identifier is not a UUID.
@@ -138,7 +138,7 @@ type ExportedApp struct {
 	Lost bool `json:"lost,omitempty"`
 }
 
-// ImportClient is a service client of another system.
+// ImportClient is a service client to import into Keystone.
 type ImportClient struct {
 	ID              string    `json:"id"`
 	ClientID        string    `json:"client_id"`

@@ -18,7 +18,8 @@ type ExtensionCode struct {
 	// The first 1,000 revocations that the site has not confirmed. The affected people may still have access at the site, so the site's
 	// administrators should block them.
 	Revocations []PendingRevocation `json:"revocations"`
-	// The total number of revocations that the site has not confirmed.
+	// The total number of revocations that were made at your main cluster and may not have reached the site yet. The list "revocations"
+	// shows only the first 1,000.
 	RevocationCount int `json:"revocation_count"`
 }
 

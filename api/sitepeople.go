@@ -68,14 +68,14 @@ type PasswordForSitesRequest struct {
 	NewPassword string `json:"new_password"`
 }
 
-// SiteReview is the list of people whom sites have blocked automatically. Their access had been revoked, but restoring the center (your
-// main cluster) from a backup undid the revocation.
+// SiteReview is the list of people whom sites have blocked after a restore. First their access was revoked. Then the center (your main
+// cluster) was restored from an older backup, which gave the access back. The sites therefore blocked these people automatically.
 type SiteReview struct {
 	People []ReviewedPerson `json:"people"` // The people, sorted by username.
 }
 
-// ReviewedPerson is a user whom sites have blocked automatically, because restoring the center (your main cluster) from a backup undid a
-// revocation of the user's access. The block lasts until an administrator reviews the user's access.
+// ReviewedPerson is a user whose access was revoked, and then came back when the center (your main cluster) was restored from a backup.
+// Sites block this user automatically until an administrator reviews the user's access.
 type ReviewedPerson struct {
 	ID       string `json:"id"`
 	Username string `json:"username"` // The username. Empty if the account was deleted.

@@ -347,7 +347,7 @@ func (s *Source) tableOf(shape *tableSpec, found *relation) (*table, error) {
 		if len(t.columns) == 0 {
 			what = "the table " + found.name
 		}
-		return nil, fmt.Errorf("the user %s is not allowed to read %s. Connect as another user, or run this statement as the table's owner: %s", s.user, what, grant)
+		return nil, fmt.Errorf("the user %q is not allowed to read %s. Connect as another user, or run this statement as the table's owner: %s", s.user, what, grant)
 	}
 	if shape == usersShape && slices.Contains(t.missing, "username") && slices.Contains(t.missing, "email") {
 		return nil, fmt.Errorf("the table %s has no column called \"username\" or \"email\". People need a username or an email address to sign in. "+

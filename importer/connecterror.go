@@ -51,9 +51,9 @@ func tlsAdvice(err error) string {
 func accessAdvice(e *pgconn.PgError, user string) error {
 	switch e.Code {
 	case "28P01":
-		return fmt.Errorf("refuses the user %s: check the user and the password in the URL", user)
+		return fmt.Errorf("refuses the user %q: check the user and the password in the URL", user)
 	case "28000":
-		return fmt.Errorf("refuses the user %s (%s): check the user, sslmode and sslcert in the URL. Also check the server's pg_hba.conf", user, e.Message)
+		return fmt.Errorf("refuses the user %q (%s): check the user, sslmode and sslcert in the URL. Also check the server's pg_hba.conf", user, e.Message)
 	}
 	return rowSecurityAdvice(e, user)
 }

@@ -31,5 +31,6 @@ func rowSecurityAdvice(e *pgconn.PgError, user string) error {
 	if e.Routine != "check_enable_rls" {
 		return nil
 	}
-	return fmt.Errorf("may hide rows from the user %s by row-level security (%s): run ALTER ROLE %s BYPASSRLS, or connect as a user without row-level security policies", user, e.Message, quoted(user))
+	return fmt.Errorf("uses row-level security, which may hide rows from the user %q. Run ALTER ROLE %s BYPASSRLS, "+
+		"or connect as a user who can see all rows. PostgreSQL reported: %s", user, quoted(user), e.Message)
 }

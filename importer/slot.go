@@ -121,7 +121,7 @@ func (s *Source) fit(ctx context.Context, conn *pgx.Conn, sessions bool) (system
 	if err != nil {
 		var refused *pgconn.PgError
 		if errors.As(err, &refused) && !lost(err) {
-			return "", &unfit{fmt.Sprintf("the source accepts no replication connection from the user %s (%s): %s", s.user, refused.Message, replicationAdvice(s.user))}
+			return "", &unfit{fmt.Sprintf("the source accepts no replication connection from the user %q (%s): %s", s.user, refused.Message, replicationAdvice(s.user))}
 		}
 		return "", err
 	}

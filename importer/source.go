@@ -104,6 +104,11 @@ func (s *Source) Where() string {
 	return fmt.Sprintf("the database %s at %s", s.config.Database, s.config.Host)
 }
 
+// place is Where for error messages, which quote the name.
+func (s *Source) place() string {
+	return fmt.Sprintf("the database %q at %s", s.config.Database, s.config.Host)
+}
+
 // Name is under what the cluster remembers how far an import of the source has come, unless it is told another name:
 // two databases never have the same one.
 func (s *Source) Name() string {
@@ -148,11 +153,11 @@ func (s *Source) explain(ctx context.Context, err error) error {
 	case err == nil || ctx.Err() != nil:
 		return ctx.Err()
 	case errors.As(err, &refused):
-		return fmt.Errorf("%s %w", s.Where(), s.refusal(refused))
+		return fmt.Errorf("%s %w", s.place(), s.refusal(refused))
 	case errors.As(err, &unreachable):
-		return fmt.Errorf("%s %s", s.Where(), connectAdvice(err))
+		return fmt.Errorf("%s %s", s.place(), connectAdvice(err))
 	case lost(err):
-		return fmt.Errorf("the connection to %s was lost: run the command again when the database answers", s.Where())
+		return fmt.Errorf("the connection to %s was lost: run the command again when the database answers", s.place())
 	}
 	return err
 }
@@ -165,11 +170,11 @@ func (s *Source) refusal(e *pgconn.PgError) error {
 	case "3D000":
 		return errors.New("does not exist: correct the name in the URL")
 	case "42501":
-		return fmt.Errorf("does not let the user %s read everything (%s): grant the missing privilege, or connect as another user", s.user, e.Message)
+		return fmt.Errorf("does not let the user %q read everything (%s): grant the missing privilege, or connect as another user", s.user, e.Message)
 	case "53300":
 		return errors.New("has no free connection: close other connections, or raise max_connections")
 	case "57P01", "57P02", "57P03":
-		return errors.New("is being shut down or started: run the command again when the database answers")
+		return errors.New("is starting or shutting down: run the command again when it is running")
 	case "57014":
 		return errors.New("ended a query that took too long: raise statement_timeout for the user, or add options=-cstatement_timeout=0 to the URL")
 	}

@@ -85,7 +85,7 @@ func refusalOf(e *pgconn.PgError, user string) error {
 	case "3D000":
 		return errors.New("does not exist: create it, or correct the name in the URL")
 	case "42501":
-		return fmt.Errorf("refused a statement from the user %s (%s): grant the missing privilege, or connect as another user", user, e.Message)
+		return fmt.Errorf("refused a statement from the user %q (%s): grant the missing privilege, or connect as another user", user, e.Message)
 	case "25006":
 		return errors.New("is read-only: connect to the primary instead of a standby")
 	case "53100":
@@ -95,11 +95,12 @@ func refusalOf(e *pgconn.PgError, user string) error {
 	case "55P03":
 		return errors.New("has tables that another program has locked, so nothing was written. Try again when that program is done")
 	case "57P01", "57P02", "57P03":
-		return errors.New("is being shut down or started, so nothing was written. Try again when the database answers")
+		return errors.New("is starting or shutting down, so nothing was written. Try again when it is running")
 	case "KS001":
 		return fmt.Errorf("has rows in the table %s. This command would delete those rows, so it changed nothing. To delete the rows, add --drop-rows", e.Message)
 	case "23505", "23514", "23502", "23503":
-		return fmt.Errorf("rejected an exported row because of the constraint %s on the table %s. Nothing was written. Drop the constraint, or change the data in Keystone", e.ConstraintName, e.TableName)
+		return fmt.Errorf("rejected the export, because a row violates the constraint %q on the table %q. Nothing was written. "+
+			"Change the data in Keystone, or drop the constraint", e.ConstraintName, e.TableName)
 	case "22001":
 		return errors.New("has a column that is too short for one of the exported values, so nothing was written. Use an empty database, or a database with the documented schema")
 	}
@@ -126,13 +127,13 @@ func writable(ctx context.Context, conn *pgx.Conn) error {
 	case readOnly:
 		return fmt.Errorf("%s is read-only: connect to the primary instead of a standby", where)
 	case schema == "":
-		return fmt.Errorf("%s has no schema on the search path of the user %s: create a schema, or set search_path", where, conn.Config().User)
+		return fmt.Errorf("%s has no schema on the search path of the user %q: create a schema, or set search_path", where, conn.Config().User)
 	case !migrated && !allowed:
-		return fmt.Errorf("%s does not let the user %s create tables in the schema %s: grant the user CREATE on the schema, or connect as another user", where, conn.Config().User, schema)
+		return fmt.Errorf("%s does not let the user %q create tables in the schema %q: grant the user CREATE on the schema, or connect as another user", where, conn.Config().User, schema)
 	}
 	return nil
 }
 
 func place(config *pgx.ConnConfig) string {
-	return fmt.Sprintf("the database %s at %s", config.Database, config.Host)
+	return fmt.Sprintf("the database %q at %s", config.Database, config.Host)
 }

@@ -106,7 +106,8 @@ func cacheLeaseRefusal(client *iam.Client, now iam.Time) error {
 	case !client.CacheLease:
 		return iam.Errorf(iam.Forbidden, "This client does not have the option cache_lease. An administrator can turn it on with keystone client update --cache-lease.")
 	case !client.MayLeaseCache(now):
-		return iam.Errorf(iam.Forbidden, "The option cache_lease of this client is suspended until %s, because the client's services were slow to confirm revocations. To see those services, run keystone cluster status.",
+		return iam.Errorf(iam.Forbidden, "This client can't get a cache lease until %s. Its services were repeatedly too slow to confirm "+
+			"that they had removed revoked tokens from their caches. To see which services were slow, run keystone cluster status.",
 			client.CacheLeaseSuspendedUntil.Std().Format(time.RFC3339))
 	}
 	return nil

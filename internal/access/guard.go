@@ -81,7 +81,7 @@ func OfClientChange(old, next iam.Client, scopes []string) Target {
 	if old.ID.IsZero() {
 		return Target{name: "this client", nextClient: next, nextScopes: scopes}
 	}
-	return Target{kind: aClient, name: "the client " + old.ClientID, client: old, nextClient: next, nextScopes: scopes}
+	return Target{kind: aClient, name: "the client " + quoted(old.ClientID), client: old, nextClient: next, nextScopes: scopes}
 }
 
 // OfGroup returns a group as a target.
@@ -92,7 +92,7 @@ func OfGroupChange(old, next iam.Group) Target {
 	if old.ID.IsZero() {
 		return Target{name: "this group", nextGroup: next}
 	}
-	return Target{kind: aGroup, name: "the group " + old.Name, group: old, nextGroup: next}
+	return Target{kind: aGroup, name: "the group " + quoted(old.Name), group: old, nextGroup: next}
 }
 
 // OfMember returns the target of AddMembers or ChangeMembers for one person who joins or leaves the group.
@@ -101,6 +101,9 @@ func OfMember(g iam.Group, member iam.User) Target {
 	t.user = member
 	return t
 }
+
+// quoted keeps a name from reading as a word of the sentence around it.
+func quoted(name string) string { return `"` + name + `"` }
 
 func nameOf(u iam.User) string { return cmp.Or(u.Name(), u.Username) }
 
@@ -248,5 +251,5 @@ func (o *obstacle) refusal(target string) error {
 }
 
 func holdsEverything(a *Actor, _ Target) *obstacle {
-	return a.lacksAny("this action could be used to get any user's access")
+	return a.lacksAny("you do not have all administrative scopes. This action requires them, as it could be used to get any user's access")
 }

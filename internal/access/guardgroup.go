@@ -26,14 +26,14 @@ func (a *Actor) cannotGiveRoles(how string, roles []iam.ID) *obstacle {
 		if isDefault {
 			scopes = Filter(scopes, r.Administers)
 		}
-		if o := a.cannotGive(how+" the role "+role.Name+" with", scopes); o != nil {
-			return o
+		if scope := a.holds.Ungivable(scopes); scope != "" {
+			return forbidden(scope, "you do not have the scope %s, and %s the role %q, which has that scope", scope, how, role.Name)
 		}
 		if need := a.holds.MissingForRoleName(role.Name); need != "" && !isDefault {
-			return forbidden(need, "%s the role %s, which you do not have", how, role.Name)
+			return forbidden(need, "%s the role %q, which you do not have", how, role.Name)
 		}
 		if !isDefault && a.holdsOnlyForNow(id) {
-			return forbidden(iam.ScopeAdminRoles, "%s the role %s, which you have only for a limited time", how, role.Name)
+			return forbidden(iam.ScopeAdminRoles, "%s the role %q, and you have that role yourself only for a limited time", how, role.Name)
 		}
 	}
 	return nil
@@ -56,12 +56,12 @@ func (a *Actor) cannotGiveGroups(how string, groups []iam.ID) *obstacle {
 // cannotGiveGroup does not look at the group's parents. A group counts even without roles, because it opens applications.
 func (a *Actor) cannotGiveGroup(how string, g iam.Group) *obstacle {
 	if !a.holds.Grants(iam.ScopeAdminRoles) && !a.memberships().now[g.ID] {
-		return forbidden(iam.ScopeAdminRoles, "%s the group %s, which you are not in", how, g.Name)
+		return forbidden(iam.ScopeAdminRoles, "%s the group %q, which you are not in", how, g.Name)
 	}
 	if a.holdsOnlyForNow(g.ID) {
-		return forbidden(iam.ScopeAdminRoles, "%s the group %s, which you are in only for a limited time", how, g.Name)
+		return forbidden(iam.ScopeAdminRoles, "%s the group %q, and you are in that group yourself only for a limited time", how, g.Name)
 	}
-	return cmp.Or(a.cannotGiveRoles(how+" the group "+g.Name+", which gives", g.Roles), a.cannotGiveManagement(how, g))
+	return cmp.Or(a.cannotGiveRoles(how+" the group "+quoted(g.Name)+", which gives", g.Roles), a.cannotGiveManagement(how, g))
 }
 
 // ownMemberships are the ids of the actor's roles and groups.

@@ -70,13 +70,13 @@ func holdsAllOfDirectory(a *Actor, t Target) *obstacle {
 		return nil
 	}
 	if t.directory.SyncGroups {
-		return a.lacksAny("the directory " + t.directory.Name + " can add users to groups, and those groups may have any role")
+		return a.lacksAny("the directory " + quoted(t.directory.Name) + " can add users to groups, and those groups may have any role")
 	}
 	var roles []iam.ID
 	for _, g := range d.Groups {
 		roles = append(roles, g.Role)
 	}
-	return a.cannotGiveRoles("the directory "+t.directory.Name+" can give", roles)
+	return a.cannotGiveRoles("the directory "+quoted(t.directory.Name)+" can give", roles)
 }
 
 // userEffects classifies the changes of a user by their effect. What a change gives is checked by givenToUser.

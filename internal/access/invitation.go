@@ -62,7 +62,7 @@ func (a *Actor) checkManagesUntil(groups []iam.ID, until iam.Time) error {
 	for _, id := range groups {
 		g, _ := r.Group(id)
 		if a.self.ExpiredAt(last) || !slices.ContainsFunc(g.ManagedBy, func(managers iam.ID) bool { return held[managers] }) {
-			refusal := iam.Errorf(iam.Forbidden, "You manage the group %s only for a limited time. The invited person's membership must end before you stop managing the group.", g.Name)
+			refusal := iam.Errorf(iam.Forbidden, "You manage the group %q only for a limited time. The invited person's membership must end before you stop managing the group.", g.Name)
 			refusal.Cause = ErrOutlastsManager
 			return refusal
 		}

@@ -98,7 +98,7 @@ func (a *Actor) cannotGiveManagement(how string, g iam.Group) *obstacle {
 		return nil
 	}
 	for _, reached := range a.reachableGroups(g.ID) {
-		if o := a.cannotGiveRoles(how+" the group "+g.Name+", whose members can join "+reached.Name+", which gives", reached.Roles); o != nil {
+		if o := a.cannotGiveRoles(how+" the group "+quoted(g.Name)+", whose members can join "+quoted(reached.Name)+", which gives", reached.Roles); o != nil {
 			return o
 		}
 	}
@@ -154,7 +154,7 @@ func CheckManages(a *Actor, g iam.Group, scope string) error {
 	if !a.isManagerOf(g) {
 		return iam.Errorf(iam.InsufficientScope, "You must be a manager of this group, or use a token that has the scope %s.", scope)
 	}
-	return groupIsManageable(a, OfGroup(g)).within(actionRule{verb: "manage %s"}).refusal("the group " + g.Name)
+	return groupIsManageable(a, OfGroup(g)).within(actionRule{verb: "manage %s"}).refusal("the group " + quoted(g.Name))
 }
 
 // MayListMembers tells whether the actor may see the members, access requests and invitations of a group.

@@ -65,14 +65,15 @@ func lapsedWayIn(r *store.Reader, u iam.User, client *iam.Client) string {
 		if !one.Opens(client) {
 			continue
 		}
-		what := " Their membership of " + strings.Join(append(RoleNames(r, []iam.ID{id}), GroupNames(r, []iam.ID{id})...), "")
+		name := quoted(strings.Join(append(RoleNames(r, []iam.ID{id}), GroupNames(r, []iam.ID{id})...), ""))
+		what := " Their membership of " + name
 		switch p, _ := r.Provider(terms.Provider); state {
 		case MembershipEnded:
 			return what + " has ended."
 		case MembershipProviderDisabled:
-			return what + " gives no access while the identity provider " + p.Name + " is disabled."
+			return what + " gives no access while the identity provider " + quoted(p.Name) + " is disabled."
 		default:
-			return what + " has no effect. An identity provider created the membership, but the account is not linked to that provider now."
+			return " They no longer count as a member of " + name + ", because their account is not linked to the identity provider that added them."
 		}
 	}
 	return ""

@@ -54,7 +54,7 @@ func (w AccessWish) resolve(m access.Moment, user iam.ID) (group, client iam.ID,
 	groups := access.GroupsToRequest(m, u, &c)
 	switch {
 	case len(groups) == 0:
-		return group, client, iam.Invalid("application", "is not an application for which you can request access. The application may be unknown or disabled, you may already have access, or none of its groups may accept requests")
+		return group, client, iam.Invalid("application", "can't be requested. Either it is unknown or disabled, you already have access to it, or none of its groups accepts requests")
 	case w.Group == "" && len(groups) == 1:
 		return groups[0].ID, c.ID, nil
 	case slices.ContainsFunc(groups, func(g iam.Group) bool { return g.ID == named.ID }):

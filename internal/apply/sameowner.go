@@ -31,10 +31,11 @@ func checkGroupIdentity(r *store.Reader, file *api.Configuration, old iam.Group,
 	case !gains:
 		return nil
 	case filled:
-		return iam.Invalid("name", "is already used by a group from the identity provider %s, so that group's members would gain access. If you mean "+
+		return iam.Invalid("name", "is already used by a group from the identity provider %q. "+
+			"Its members would get the access that this file gives to the group. If you mean "+
 			"that group, add provider: %s and external_id: %q to the entry. Otherwise rename that group first", provider.Name, provider.Name, old.ExternalID)
 	}
-	return iam.Invalid("name", "is already used by a group from a SCIM directory, so that group's members would gain access. "+
+	return iam.Invalid("name", "is already used by a group from a SCIM directory. Its members would get the access that this file gives to the group. "+
 		"If you mean that group, add external_id: %q to the entry. Otherwise choose another name", old.ExternalID)
 }
 
@@ -51,7 +52,7 @@ func checkRoleIdentity(r *store.Reader, file *api.Configuration, old iam.Role, s
 	if len(iam.Without(spec.Scopes.Value, stored.Scopes.Value)) == 0 && !gainsClient(r, file, old.ID) {
 		return nil
 	}
-	return iam.Invalid("name", "is already used by a role from a SCIM directory, so everybody with that role would gain access. "+
+	return iam.Invalid("name", "is already used by a role from a SCIM directory. People with that role would get the access that this file gives to it. "+
 		"If you mean that role, add %s: %q to the entry. Otherwise choose another name", field, key)
 }
 

@@ -84,7 +84,7 @@ func (c Client) AtSite(s Site) (expanded Client, problem string) {
 			name := variable[len(siteVariableStart) : len(variable)-1]
 			value, defined := s.Variable(name)
 			if !defined {
-				problem = "the site has no variable " + name
+				problem = `its addresses use the variable "` + name + `", which is not set. At the center, add ` + name + "=VALUE to the site's variables"
 				return "undefined.invalid"
 			}
 			return value

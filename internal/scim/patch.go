@@ -72,7 +72,7 @@ func (t *resourceType) changes(operations []operation) (all []change, err error)
 			case err != nil:
 				return nil, err
 			case c.attr.readOnly && op.Path != "":
-				return nil, refuse(mutability, "The attribute %s cannot be changed here.", c.attr.name)
+				return nil, refuse(mutability, "The attribute %q cannot be changed here.", c.attr.name)
 			case c.attr.readOnly, c.attr.dropped: // Okta repeats the id beside what it changes
 				continue
 			}
@@ -80,7 +80,7 @@ func (t *resourceType) changes(operations []operation) (all []change, err error)
 				c.op = "remove" // null is no value (RFC 7643 §2.5)
 			}
 			if c.op == "remove" && c.attr.required && c.which == nil && c.part == "" {
-				return nil, refuse(mutability, "The attribute %s is required, so it cannot be removed.", c.attr.name)
+				return nil, refuse(mutability, "The attribute %q is required, so it cannot be removed.", c.attr.name)
 			}
 			all = append(all, c)
 		}
@@ -143,7 +143,7 @@ func (t *resourceType) target(text string) (c change, err error) {
 	if c.which != nil {
 		terms := 0
 		if !a.multi {
-			return c, refuse(invalidPath, "The attribute %s has only one value, so its path can't have a filter.", a.name)
+			return c, refuse(invalidPath, "The attribute %q has only one value, so its path can't have a filter.", a.name)
 		}
 		if err := t.check(a.sub, c.which, &terms); err != nil {
 			return c, err
@@ -154,7 +154,7 @@ func (t *resourceType) target(text string) (c change, err error) {
 	}
 	sub, known := find(a.sub, part)
 	if !known && (a.kind != complexed || !isHarmless(part)) {
-		return c, refuse(invalidPath, "The attribute %s has no sub-attribute of that name.", a.name)
+		return c, refuse(invalidPath, "The request names an unknown sub-attribute of %q.", a.name)
 	}
 	c.part, c.attr.dropped = sub.name, sub.dropped || !known
 	return c, nil

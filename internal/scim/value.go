@@ -43,7 +43,7 @@ func put(into object, a attribute, value any) error {
 		return err
 	}
 	if _, twice := into[a.name]; twice {
-		return refuse(invalidSyntax, "The attribute %s appears twice.", a.name)
+		return refuse(invalidSyntax, "The attribute %q appears twice.", a.name)
 	}
 	into[a.name] = typed
 	return nil
@@ -92,7 +92,7 @@ func (a attribute) single(value any) (any, error) {
 			return a.parts(v)
 		}
 	}
-	return nil, refuse(invalidValue, "The value of %s must be %s.", a.name, map[kind]string{
+	return nil, refuse(invalidValue, "The value of %q must be %s.", a.name, map[kind]string{
 		text: "a string", boolean: "true or false", instant: "a string", reference: "a string", complexed: "an object",
 	}[a.kind])
 }
@@ -104,7 +104,7 @@ func (a attribute) parts(sent object) (object, error) {
 		sub, known := find(a.sub, name)
 		switch {
 		case !known && !isHarmless(name):
-			return nil, refuse(invalidPath, "The attribute %s has no sub-attribute of that name.", a.name)
+			return nil, refuse(invalidPath, "The request names an unknown sub-attribute of %q.", a.name)
 		case !known, sub.dropped, sub.readOnly, value == nil:
 			continue
 		}

@@ -64,5 +64,6 @@ func (n *AuditSigner) Check(c iam.AuditCheckpoint) error {
 		}
 		return errors.New("its signature is not valid")
 	}
-	return fmt.Errorf("it is signed with the key %x, which was not derived from the current cluster secret. If the secret was rotated, set KEYSTONE_SECRET_PREVIOUS to the earlier secret", c.Key)
+	return fmt.Errorf("it was not signed with the current cluster secret. If the secret was rotated, set KEYSTONE_SECRET_PREVIOUS to the earlier secret. "+
+		"The checkpoint names the signing key %x", c.Key)
 }

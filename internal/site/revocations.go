@@ -65,7 +65,7 @@ func describeRevocation(rules *selection, status iam.SiteStatus, id iam.ID, now 
 	case rules.site.ID, rules.site.Profile:
 		return entry("other", "the data that is sent to "+rules.site.Name, "reduced")
 	case fsm.AllSites:
-		return entry("other", "a setting, role or provider that concerns all sites", "reduced")
+		return entry("other", "access at all sites, through a change to a setting, role or provider", "reduced")
 	}
 	deleted := r.Withdrawal(iam.DeletedNameID(id))
 	return entry(cmp.Or(deletedKinds[deleted.DeletedKind], "other"), deleted.DeletedName, "deleted")

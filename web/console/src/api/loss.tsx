@@ -55,11 +55,15 @@ function described(loss: Schemas["AccessLoss"]): string {
 	return parts.flatMap((part) => (part ? [`${part}.`] : [])).join(" ");
 }
 
+// The questions about these kinds describe a loss themselves, which "Nobody would lose access" would seem to contradict.
+const describesOwnLoss: string[] = ["client", "members", "provider", "user"];
+
 // WhoLoses completes the question before a change.
 export function WhoLoses(planned: Planned) {
 	// The query is static, or each event of the cluster would make the server rehearse the change again.
 	const query = useQuery({ queryKey: ["loss", planned], queryFn: async () => (await preview(planned)) ?? null, gcTime: 0, staleTime: "static" });
-	return <span aria-live="polite"> {query.isPending ? "Checking who would lose access…" : query.data && (described(query.data) || "Nobody would lose access.")}</span>;
+	const noLoss = describesOwnLoss.includes(planned.kind) ? "" : "Nobody would lose access.";
+	return <span aria-live="polite"> {query.isPending ? "Checking who would lose access…" : query.data && (described(query.data) || noLoss)}</span>;
 }
 
 const warningLasts = 5 * 60_000;

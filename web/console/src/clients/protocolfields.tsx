@@ -8,14 +8,14 @@ type Attribute = Schemas["RADIUSAttribute"];
 type RADIUS = Client["radius"];
 
 export function passwordModes(protocol?: string): [value: string, label: string][] {
-	const usual = "Device passwords. People who have no second factor can also use their account password";
+	const usual = "Device passwords, or the account password if the person has no second factor";
 	const others: [string, string][] = [
 		["device", "Device passwords only"],
 		["with-code", "The account password, followed by an authenticator code"],
 		["alone", "Everybody's account password, without a second factor (unsafe)"],
 	];
 	// Without a choice, a sign-in by EAP accepts only device passwords.
-	return protocol === "radius" ? [["", "Device passwords. People who have no second factor can also use their account password, but not on Wi-Fi"], ["default", usual], ...others] : [["", usual], ...others];
+	return protocol === "radius" ? [["", `${usual} (on Wi-Fi, device passwords only)`], ["default", usual], ...others] : [["", usual], ...others];
 }
 
 // modeOf is the value of passwordModes that a client has.

@@ -144,10 +144,10 @@ function Factors({ user }: { user: User }) {
 		},
 	};
 	const removeOne = (factors: Schemas["Factor"][]): Action => ({
-		label: "Remove one",
+		label: "Remove a factor",
 		icon: Trash2,
 		danger: true,
-		question: `Which second factor do you want to remove from the account of ${name}? Removing the factor also ends the sessions that were started with that factor.`,
+		question: `Which second factor do you want to remove for ${name}? They will be signed out wherever they signed in with it.`,
 		fields: <Select label="Factor" name="factor" options={factors.map((factor) => [factor.id, `${kinds[factor.kind] ?? factor.kind}: ${factor.name ?? factor.phone ?? `added ${exactly(factor.created_at)}`}`])} />,
 		run: async (entered) => {
 			const { effective } = await must(call.DELETE("/api/v1/admin/users/{id}/factors/{factor_id}", { params: { path: { id: user.id, factor_id: entered.text("factor") } } }));
