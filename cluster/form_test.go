@@ -90,12 +90,12 @@ func TestTwoFoundersWithOneName(t *testing.T) {
 	// The one that is wrong finds out by itself, for it meets itself under another name. Whether the others
 	// notice depends on who asks first: whoever gives up is gone at once, as a process is.
 	wrong := nodes[2]
-	if got := faultOf(t, wrong); !strings.Contains(got, "called b") {
+	if got := faultOf(t, wrong); !strings.Contains(got, `called "b"`) {
 		t.Errorf("the impostor says %q", got)
 	}
 	wrong.stop()
 	for _, n := range nodes[:2] {
-		if err := n.fault(); err != nil && !strings.Contains(err.Error(), "called b") {
+		if err := n.fault(); err != nil && !strings.Contains(err.Error(), `called "b"`) {
 			t.Errorf("%s says %q", n.conf.Name, err)
 		}
 	}

@@ -26,7 +26,7 @@ func TestSitesOfACenter(t *testing.T) {
 	m.refuse(stale, iam.TemporarilyUnavailable)
 	deletions := []Command{&DeleteRole{ID: crew}, &DeleteGroup{ID: deck}}
 	for _, cmd := range deletions {
-		if refusal := m.refuse(cmd, iam.Conflict); !strings.Contains(refusal.Message, "The site ship") {
+		if refusal := m.refuse(cmd, iam.Conflict); !strings.Contains(refusal.Message, `The site "ship"`) {
 			t.Errorf("%T: %s", cmd, refusal.Message)
 		}
 	}

@@ -161,11 +161,11 @@ func TestKeyNeedsWhatPasswordNeeds(t *testing.T) {
 	)
 	rows := []scenario{
 		{"the words", post("/admin/users/grace/reset-password", "").as(desk), 403, []string{
-			"t reset Grace Hill", "s password, because this person is in the group Finance, which you are not in. Ask an administrator who has admin:roles.",
+			"t reset Grace Hill", `s password, because this person is in the group \"Finance\", which you are not in. Ask an administrator who has admin:roles.`,
 		}, nil},
 		{"nothing to gain", post("/admin/users/plain/api-keys", `{"name":"script"}`).as(desk), 201, nil, nil},
 	}
-	for name, reason := range map[string]string{"grace": "group Finance", "paula": "read:payroll", "otto": "attribute policy", "desk": "your own account"} {
+	for name, reason := range map[string]string{"grace": `group \"Finance\"`, "paula": "read:payroll", "otto": `attribute \"policy\"`, "desk": "your own account"} {
 		at := "/admin/users/" + name
 		for _, c := range []call{
 			post(at+"/api-keys", `{"name":"script"}`), post(at+"/reset-password", ""), post(at+"/setup-code", ""), remove(at + "/factors"), patch(at, `{"email":"mine@example.com"}`),
@@ -173,7 +173,7 @@ func TestKeyNeedsWhatPasswordNeeds(t *testing.T) {
 			rows = append(rows, scenario{"by the help desk", c.as(desk), 403, []string{`"forbidden"`, reason}, nil})
 		}
 	}
-	s.run(append(rows, scenario{"lifting a block gives access back", remove("/admin/users/grace/block").as(desk), 403, []string{"group Finance"}, nil}))
+	s.run(append(rows, scenario{"lifting a block gives access back", remove("/admin/users/grace/block").as(desk), 403, []string{`group \"Finance\"`}, nil}))
 }
 
 func TestMappedAttributesAreRights(t *testing.T) {
@@ -187,13 +187,13 @@ func TestMappedAttributesAreRights(t *testing.T) {
 	set := func(name, attributes string) call {
 		return patch("/admin/users/"+name, `{"attributes":`+attributes+`}`)
 	}
-	policy := []string{"application minio", "attribute policy"}
+	policy := []string{`application \"minio\"`, `attribute \"policy\"`}
 	s.run([]scenario{
 		{"their own", set("desk", `{"policy":"consoleAdmin"}`).as(desk), 403, policy, nil},
 		{"removing their own", set("desk", `{}`).as(desk), 403, policy, nil},
 		{"somebody else's", set("bob", `{"policy":"consoleAdmin"}`).as(desk), 403, policy, nil},
 		{"a new user's", post("/admin/users", `{"username":"fresh","without_password":true,"attributes":{"policy":"consoleAdmin"}}`).as(desk), 403, policy, nil},
-		{"one that SAML maps", set("bob", `{"nickname":"Admins"}`).as(desk), 403, []string{"attribute nickname"}, nil},
+		{"one that SAML maps", set("bob", `{"nickname":"Admins"}`).as(desk), 403, []string{`attribute \"nickname\"`}, nil},
 		{"one that nobody maps", set("desk", `{"policy":"readonly","floor":"3"}`).as(desk), 200, nil, nil},
 		{"the value that they have", set("bob", `{"policy":"readonly"}`).as(desk), 200, nil, nil},
 		{"with admin:roles", set("bob", `{"policy":"consoleAdmin"}`).as(both), 200, nil, nil},

@@ -54,11 +54,11 @@ func TestWhatStandsInTheWay(t *testing.T) {
 		mapping         Mapping
 	}{
 		{name: "no URL", url: "postgres://u:hunter2@[::1", want: "the URL of the database cannot be read"},
-		{name: "nobody answers", url: "postgres://u:hunter2@127.0.0.1:1/app?connect_timeout=1", want: "the database app at 127.0.0.1 does not answer"},
+		{name: "nobody answers", url: "postgres://u:hunter2@127.0.0.1:1/app?connect_timeout=1", want: "the database \"app\" at 127.0.0.1 does not answer"},
 		{name: "no database", url: strings.Replace(good, "/test_", "/nope_", 1) + "&password=hunter2", want: "does not exist: correct the name"},
 		{name: "no user", url: as("hunter2x"), want: "refuses the user"},
-		{name: "no right", url: as("stranger"), want: "the user stranger is not allowed to read the table scopes. Connect as another user, or run this statement as the table's owner: GRANT SELECT ON"},
-		{name: "no right to some", url: as("reader"), want: "the user reader is not allowed to read first_name"},
+		{name: "no right", url: as("stranger"), want: "the user \"stranger\" is not allowed to read the table scopes. Connect as another user, or run this statement as the table's owner: GRANT SELECT ON"},
+		{name: "no right to some", url: as("reader"), want: "the user \"reader\" is not allowed to read first_name"},
 		{name: "empty", url: database(t), want: "there is no table users in the search path (public): put the table's name in a mapping"},
 		{name: "elsewhere", url: database(t, "CREATE SCHEMA auth; SET search_path = auth; "+fill.Schema), want: "but there is one in the schema auth: set --schema to that schema"},
 		{name: "no such schema", url: good, mapping: Mapping{Schema: "nope"}, want: "but there is one in the schema public"},

@@ -85,6 +85,8 @@ func TestTerminalGetsSentences(t *testing.T) {
 	person("client update shop --allowed-group Finanse", `keystone: the group "Finanse" in --allowed-group does not exist. Did you mean "Finance"?`)
 	person("client update shop --allowed-ip 10.0.0", `keystone: --allowed-ip "10.0.0" must be CIDR ranges such as 10.0.0.0/8 or 2001:db8::/32`)
 	person("group add Finance ada --for soon", `keystone: --for "soon" must be a length of time such as 30m, 4h, 1d12h or 2w`)
+	person("provider create apple --client-id shop --apple-team-id A1B2C3D4E5",
+		"keystone: the provider was not added: --apple-team-id and --apple-key-id must both be set. You can find both IDs on Apple's developer site")
 	person("user show nobody", `keystone: there is no user "nobody"`)
 	person("group add Finance nobody", `keystone: there is no user "nobody"`)
 	person("client show till", `keystone: there is no client "till"`)

@@ -104,6 +104,7 @@ var changesAtTerminal = []struct{ line, want string }{
 	{"settings authorities --off", `Removed the additional certificate authorities\.`},
 	{"apply -f scopes.yaml", `1 created, 0 updated`},
 	{"import --from people.csv", `The import is complete\.`},
+	{"import --from hashes.csv", `│ 2 +│ user omar +│ row accepted +│ password_hash `},
 
 	{"settings set KEYSTONE_PUBLIC_URL=https://ship7.example.test $SITE", ""},
 	{"admin create --username captain $SITE", ""},
@@ -220,6 +221,7 @@ func prepareChanges(t *testing.T, center *testcluster.Node) map[string]string {
 	writeFile(t, "id.pub", testssh.NewKey(t)+" laptop\n")
 	writeFile(t, "secret", "of the provider\n")
 	writeFile(t, "scopes.yaml", "scopes:\n  - name: read:maps\n")
+	writeFile(t, "hashes.csv", "username,email,password_hash\nomar,omar@example.org,$unknown$1234\n")
 	writeFile(t, "people.csv", "username,email\nnoor,noor@example.org\n")
 	url := center.Config().Settings.URL
 	return map[string]string{

@@ -178,7 +178,7 @@ func TestRightsAreThoseOfTheRoutes(t *testing.T) {
 	ci.refused(scope+"clients: [{client_id: mine, scopes: [admin:users]}]", plain, "file:2: clients[mine] cannot be applied: You can't create this client, because the client would have the scope admin:users")
 	ci.refused("scopes: [{name: read:orders, description: Orders}]", prune, "file:1: scopes can't be pruned, because the scope \"write:orders\" can't be deleted: Deleting scopes needs the scope admin:scopes")
 	ci.refused("clients: [{client_id: billing, scopes: [read:orders], grant_types: [client_credentials], access_token_lifetime: 120, client_secret: {env: CLIENT2}}]",
-		plain, "file:1: clients[billing] cannot be applied: You can't replace the secret of the client billing, because your token does not have the scope admin:clients")
+		plain, "file:1: clients[billing] cannot be applied: You can't replace the secret of the client \"billing\", because your token does not have the scope admin:clients")
 	ci.expect(scope, plain, "create scope new")
 	if _, err := ci.caller.Configuration(t.Context()); client.CodeOf(err) != "forbidden" {
 		t.Errorf("a dump without read:roles: %v", err)

@@ -47,7 +47,7 @@ looks:
 		"file:1: mail.password must be entered again", "file:2: authorities_pem must be complete certificates", "file:3: looks[shop].client_id must be the ID of an existing client", "file:3: looks[1].logo must be a PNG")
 	ci := first.as("ci", "admin:cluster", "read:clients")
 	ci.refused("mail: null", plain, "file:1: mail cannot be applied")
-	ci.refused("looks: [{client_id: wiki}]", plain, "file:1: looks[wiki] cannot be applied: You can't change the branding of the client wiki, because your token does not have the scope write:clients")
+	ci.refused("looks: [{client_id: wiki}]", plain, "file:1: looks[wiki] cannot be applied: You can't change the branding of the client \"wiki\", because your token does not have the scope write:clients")
 	first.expect("mail:\nlooks:", prune, "")
 	first.expect("mail: null\nbackups: null\nauthorities_pem: null\nlooks: [{client_id: wiki, color: '#000000'}]", prune,
 		"update settings mail; update settings backups; update settings authorities_pem; update look wiki color logo; delete look")

@@ -80,7 +80,7 @@ func TestClientKeysOfASiteNeverWorkAtTheCenter(t *testing.T) {
 		f.carry(s)
 		must(s.tokenBy("sync", key))(t)
 	}
-	refused(t, second(f.tokenBy("sync", key)), "sent to a site")
+	refused(t, second(f.tokenBy("sync", key)), "copied to one of this cluster's sites")
 	if f.active(before) {
 		t.Error("a token that the key got earlier still works at the center")
 	}
@@ -90,7 +90,7 @@ func TestClientKeysOfASiteNeverWorkAtTheCenter(t *testing.T) {
 	refused(t, second(other.tokenBy("sync", key)), "not known")
 	refused(t, second(f.node().Client().ServiceToken(ctx, api.ServiceTokenRequest{ClientID: "sync", ClientSecret: secret})), "invalid_client")
 	setKey(key) // as an old apply file would
-	refused(t, second(f.tokenBy("sync", key)), "sent to a site")
+	refused(t, second(f.tokenBy("sync", key)), "copied to one of this cluster's sites")
 
 	must(f.admin().UpdateSite(ctx, "ship8", api.SiteSpec{Clients: list("log")}))(t)
 	ashore := newClientKey(t)

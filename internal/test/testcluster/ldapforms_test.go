@@ -155,7 +155,7 @@ func TestDirectoryTestExplains(t *testing.T) {
 	d.addPerson(t, "uid=guest", "title: guest")
 	v.must(n.Operator().PatchProvider(t.Context(), "ldap", api.ProviderSettings{UserFilter: api.To("(!(title=guest))")}))
 	for name, want := range map[string]string{
-		"lena": "", "nobody": "no entry", "twin": `"uid=twin,`, "expired": "shadowExpire", "guest": "filter does not match", "bob": "the Keystone account bob",
+		"lena": "", "nobody": "no entry", "twin": `"uid=twin,`, "expired": "shadowExpire", "guest": "filter does not match", "bob": `the Keystone account "bob"`,
 	} {
 		result, err := n.Operator().TestProviderUser(t.Context(), "ldap", name)
 		if err != nil || !strings.Contains(result.Problem, want) || result.Works != (want == "") {

@@ -231,7 +231,7 @@ const steps = {
 		await openTab(atCenter, "Settings");
 		await atCenter.getByLabel("Profile", { exact: true }).selectOption("ships");
 		await button(atCenter, "Preview").click();
-		await card(atCenter, "Preview").getByText("the site has no variable domain").waitFor();
+		await card(atCenter, "Preview").getByText('the variable "domain", which is not set').waitFor();
 		await button(atCenter, "Save").click();
 		await atCenter.getByText("The site gets the change with its next update (feed)").waitFor();
 		await go(atCenter, "Sites");

@@ -23,7 +23,7 @@ const revokeCertificate = (id: string, certificates: Schemas["SSHCertificate"][]
 	label: "Revoke a certificate",
 	icon: Ban,
 	danger: true,
-	question: "Revoke an SSH certificate? Hosts refuse the certificate after they have fetched the revocation list. Open SSH sessions continue.",
+	question: "Revoke an SSH certificate? Each host will refuse the certificate as soon as it next downloads the list of revoked certificates. SSH sessions that are already open are not ended.",
 	fields: <Select label="Certificate" name="certificate" options={certificates.map((one) => [one.id, `Serial ${one.serial} for ${one.client_id}, issued ${exactly(one.created_at)}`])} />,
 	run: async (entered) => {
 		const path = { id, certificate_id: entered.text("certificate") };
