@@ -170,7 +170,7 @@ func populateOrganization(n *node, f *facts) {
 	hash := "$argon2id$v=19$m=64,t=1,p=1$" + encode(salt) + "$" + encode(argon2.IDKey([]byte("an old refresh token"), salt, 1, 64, 1, 32))
 	post("/import", fmt.Sprintf(`{"source":"old","after":"2","cursor":"3","on_conflict":"fail","sessions":[{"id":%q,"user_id":%q,
 		"token_hash":%q,"issued_at":%q,"expires_at":"2099-01-01T00:00:00Z"}]}`,
-		"0192f0c1-7a3e-7c44-9d6b-2f1e8a5b3c50", "0192f0c1-7a3e-7c44-9d6b-2f1e8a5b3c4e", hash, time.Now().Format(time.RFC3339)))
+		"0192f0c1-7a3e-7c44-9d6b-2f1e8a5b3c50", "0192f0c1-7a3e-7c44-9d6b-2f1e8a5b3c4e", hash, time.Now().Format(time.RFC3339Nano))) // whole seconds could precede the new epoch
 }
 
 // populateManagers stores a managed group with an invitation and an access request.
