@@ -104,7 +104,7 @@ var changesAtTerminal = []struct{ line, want string }{
 	{"settings authorities --off", `Removed the additional certificate authorities\.`},
 	{"apply -f scopes.yaml", `1 created, 0 updated`},
 	{"import --from people.csv", `The import is complete\.`},
-	{"import --from hashes.csv", `│ 2 +│ user omar +│ row accepted +│ password_hash `},
+	{"import --from hashes.csv", `│ +2 │ user omar +│ row accepted +│ password_hash `},
 
 	{"settings set KEYSTONE_PUBLIC_URL=https://ship7.example.test $SITE", ""},
 	{"admin create --username captain $SITE", ""},
