@@ -78,11 +78,11 @@ If some rows cannot be imported, the command reports them and imports the rest.`
 
 const rateLimitsUsage = "also import the rate limits of clients. Your previous system stored these limits, but never enforced them"
 
-const passwordInURLAdvice = "If the URL has a password, use the variable, because other users of this machine can see flags"
+const databaseVariableAdvice = "If the URL has a password, use the variable, because other users of this machine can see flags"
 
 // sourceFlags gives a command the flags that say which database it reads.
 func sourceFlags(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().String("from", "", "URL of the database (default: the variable "+databaseVariable+"). "+passwordInURLAdvice)
+	cmd.Flags().String("from", "", "URL of the database (default: the variable "+databaseVariable+"). "+databaseVariableAdvice)
 	cmd.Flags().String("schema", "", "schema of the tables (default: from the search path of the database)")
 	cmd.Flags().String("mapping", "", "file that maps the database's table and column names; see keystone import mapping")
 	return cmd

@@ -40,7 +40,7 @@ type fileImport struct {
 
 func (i *fileImport) addFlags(f *pflag.FlagSet) {
 	f.Lookup("from").Usage = "source of the import: a file, - for standard input, or the URL of the database (default: the variable " + databaseVariable + "). " +
-		passwordInURLAdvice
+		databaseVariableAdvice
 	f.StringVar(&i.encoding, "encoding", "", "encoding of the file, such as windows-1251; not needed for Unicode or Windows-1252")
 	f.StringArrayVar(&i.columns, "column", nil, `map a column or attribute to a user field, such as "Staff number=username"; can be repeated. To ignore it, put nothing after "="`)
 	f.BoolVar(&i.ignoreUnknownStatus, "ignore-unknown-status", false, "ignore unrecognized columns that look like an account status. "+
