@@ -22,6 +22,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/dev"
+	"github.com/keystone-auth/keystone/internal/test/testport"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -31,23 +32,48 @@ type devRun struct {
 	cmd    *exec.Cmd
 	stdout *lockedBuffer
 	stderr *lockedBuffer
+	ended  chan struct{}
+	result error // set before ended is closed
+}
+
+func (r *devRun) wait() error {
+	<-r.ended
+	return r.result
+}
+
+func (r *devRun) hasEnded() bool {
+	select {
+	case <-r.ended:
+		return true
+	default:
+		return false
+	}
 }
 
 // startDev starts the process and waits for its line.
 func startDev(t *testing.T, args ...string) *devRun {
 	t.Helper()
-	r := &devRun{stdout: new(lockedBuffer), stderr: new(lockedBuffer)}
+	r := &devRun{stdout: new(lockedBuffer), stderr: new(lockedBuffer), ended: make(chan struct{})}
 	r.cmd = exec.Command("keystone", append([]string{"dev", "--json"}, args...)...)
 	r.cmd.Env = append(os.Environ(), "KEYSTONE_ARGON2_MEMORY_KIB=64", "KEYSTONE_ARGON2_PASSES=1", "GORACE=atexit_sleep_ms=0")
 	r.cmd.Stdout, r.cmd.Stderr = r.stdout, r.stderr
 	if err := r.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
+	go func() {
+		r.result = r.cmd.Wait()
+		close(r.ended)
+	}()
 	t.Cleanup(func() {
 		_ = r.cmd.Process.Kill()
-		_ = r.cmd.Wait()
+		_ = r.wait()
 	})
-	eventually(t, "keystone dev says that it serves", func() bool { return strings.HasSuffix(r.stdout.String(), "\n") })
+	eventually(t, "keystone dev says that it serves", func() bool {
+		if r.hasEnded() {
+			t.Fatalf("keystone dev has ended: %v\n%s", r.wait(), r.stderr)
+		}
+		return strings.HasSuffix(r.stdout.String(), "\n")
+	})
 	if err := json.Unmarshal([]byte(r.stdout.String()), &r.Report); err != nil {
 		t.Fatalf("standard output is not one line of JSON: %v\n%s", err, r.stdout)
 	}
@@ -60,7 +86,7 @@ func (r *devRun) stop(t *testing.T) {
 	if err := r.cmd.Process.Signal(syscall.SIGINT); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.cmd.Wait(); err != nil {
+	if err := r.wait(); err != nil {
 		t.Errorf("keystone dev did not stop cleanly: %v\n%s", err, r.stderr)
 	}
 	for _, n := range r.Nodes {
@@ -81,27 +107,11 @@ func eventually(t *testing.T, what string, hope func() bool) {
 	}
 }
 
-// freePorts finds a row of ports that nobody has.
-func freePorts(t *testing.T, count int) (first int) {
-	t.Helper()
-	for first = 10_000 + os.Getpid()%8_000; first < 20_000; first += count {
-		taken := false
-		for i := range count {
-			taken = taken || !dev.PortIsFree(net.JoinHostPort("127.0.0.1", strconv.Itoa(first+i)))
-		}
-		if !taken {
-			return first
-		}
-	}
-	t.Fatal("no free ports")
-	return 0
-}
-
 // TestDev is the first quarter of an hour of a newcomer: log in on one node, verify on another,
 // revoke on the third; kill a node, go on, bring it back; stop, start again.
 func TestDev(t *testing.T) {
 	t.Setenv("KEYSTONE_PUBLIC_URL", "https://auth.example.com/")
-	data, port := filepath.Join(t.TempDir(), "cluster"), freePorts(t, 4)
+	data, port := filepath.Join(t.TempDir(), "cluster"), testport.Row(t, 4)
 	dev := startDev(t, "--data", data, "--port", strconv.Itoa(port), "--no-demo")
 	if len(dev.Nodes) != 3 || dev.URL != "https://auth.example.com" || dev.Demo != "" || dev.Admin.Username != "admin" || dev.Client.ID != "demo-service" {
 		t.Fatalf("keystone dev reports %s", dev.stdout)
@@ -160,7 +170,7 @@ func TestDev(t *testing.T) {
 // TestDevToken: the token of the banner is good for the service of the guides, and for the other lines of the banner.
 func TestDevToken(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "cluster")
-	dev := startDev(t, "--data", data, "--port", strconv.Itoa(freePorts(t, 2)), "--nodes", "1", "--no-demo")
+	dev := startDev(t, "--data", data, "--port", strconv.Itoa(testport.Row(t, 2)), "--nodes", "1", "--no-demo")
 	run := func(input string, args ...string) string {
 		t.Helper()
 		cmd := exec.Command("keystone", append(args, "--data", data)...)
@@ -191,12 +201,12 @@ func TestDevToken(t *testing.T) {
 
 // TestDevKilled lets keystone dev die without a chance to end its nodes.
 func TestDevKilled(t *testing.T) {
-	data, port := filepath.Join(t.TempDir(), "cluster"), strconv.Itoa(freePorts(t, 4))
+	data, port := filepath.Join(t.TempDir(), "cluster"), strconv.Itoa(testport.Row(t, 4))
 	dev := startDev(t, "--data", data, "--port", port)
 	if err := dev.cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	_ = dev.cmd.Wait()
+	_ = dev.wait()
 	for _, n := range dev.Nodes {
 		eventually(t, n.Name+" ends with keystone dev", func() bool { return !alive(n.PID) })
 	}
@@ -208,7 +218,7 @@ func TestDevKilled(t *testing.T) {
 
 // TestDevRefuses looks at what stops keystone dev before a node is started.
 func TestDevRefuses(t *testing.T) {
-	dev := startDev(t, "--nodes", "1", "--data", filepath.Join(t.TempDir(), "cluster"), "--port", strconv.Itoa(freePorts(t, 2)))
+	dev := startDev(t, "--nodes", "1", "--data", filepath.Join(t.TempDir(), "cluster"), "--port", strconv.Itoa(testport.Row(t, 2)))
 	data := dev.folder(t)
 	port := strings.TrimPrefix(dev.Nodes[0].HTTP, "http://127.0.0.1:")
 	f := func(want string, args ...string) {
@@ -223,7 +233,7 @@ func TestDevRefuses(t *testing.T) {
 	}
 	f("the data folder "+data+": in use by another Keystone process (pid "+strconv.Itoa(dev.cmd.Process.Pid)+")", "--data", data)
 	f("port "+port+" is in use: choose another one with --port", "--data", filepath.Join(t.TempDir(), "new"), "--port", port)
-	f("port "+port+", which is for the demo application, is in use", "--data", filepath.Join(t.TempDir(), "new"), "--port", strconv.Itoa(freePorts(t, 4)), "--demo-port", port)
+	f("port "+port+", which is for the demo application, is in use", "--data", filepath.Join(t.TempDir(), "new"), "--port", strconv.Itoa(testport.Row(t, 4)), "--demo-port", port)
 	dev.stop(t)
 	f("the data in "+data+" belongs to a cluster of 1 nodes", "--data", data, "--nodes", "3")
 }
@@ -360,7 +370,7 @@ func (b *lockedBuffer) String() string {
 
 // TestRevivedNodeThatDies: whoever asks for a node is told why it does not come.
 func TestRevivedNodeThatDies(t *testing.T) {
-	dev := startDev(t, "--nodes", "1", "--data", filepath.Join(t.TempDir(), "cluster"), "--port", strconv.Itoa(freePorts(t, 2)))
+	dev := startDev(t, "--nodes", "1", "--data", filepath.Join(t.TempDir(), "cluster"), "--port", strconv.Itoa(testport.Row(t, 2)))
 	if err := syscall.Kill(dev.Nodes[0].PID, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}

@@ -9,12 +9,13 @@ import (
 
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/dev"
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
+	"github.com/keystone-auth/keystone/internal/test/testport"
 )
 
 // TestDemo is the first two minutes of a newcomer: log in to the demo application, try its buttons, kill a node, go on, log out.
 func TestDemo(t *testing.T) {
 	t.Chdir(t.TempDir())
-	port := freePorts(t, 6)
+	port := testport.Row(t, 6)
 	run := startDev(t, "--port", strconv.Itoa(port), "--demo-port", strconv.Itoa(port+4))
 	if want := dev.LocalURL(port); run.URL != want || run.Demo != dev.LocalURL(port+4) {
 		t.Errorf("keystone dev reports %s", run.stdout)

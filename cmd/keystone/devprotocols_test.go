@@ -7,11 +7,13 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/keystone-auth/keystone/internal/test/testport"
 )
 
 func TestDevWithLDAPAndRADIUS(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "dev")
-	r := startDev(t, "--data", data, "--nodes", "1", "--no-demo", "--port", strconv.Itoa(freePorts(t, 2)), "--ldap", "--radius")
+	r := startDev(t, "--data", data, "--nodes", "1", "--no-demo", "--port", strconv.Itoa(testport.Row(t, 2)), "--ldap", "--radius")
 	defer r.stop(t)
 	saved, err := os.ReadFile(r.CAFile)
 	if err != nil {

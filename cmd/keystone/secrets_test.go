@@ -19,6 +19,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/dev"
+	"github.com/keystone-auth/keystone/internal/test/testport"
 )
 
 // TestSecretsStayInside has a cluster do what it is for, with everything logged, and looks for every
@@ -41,7 +42,7 @@ func TestSecretsStayInside(t *testing.T) {
 	t.Setenv("REDIS_URL", "redis://:redis-hunter2@127.0.0.1/0")
 	t.Setenv(cli.TokenVariable, "token-hunter2")
 	data := filepath.Join(dir, "cluster")
-	dev := startDev(t, "--data", data, "--nodes", "2", "--port", strconv.Itoa(freePorts(t, 2)))
+	dev := startDev(t, "--data", data, "--nodes", "2", "--port", strconv.Itoa(testport.Row(t, 2)))
 
 	secrets := map[string]string{
 		"the shared key": sharedKey, "the metrics token": metricsToken, "a wrong password": wrong,

@@ -16,6 +16,7 @@ import (
 
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/dev"
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
+	"github.com/keystone-auth/keystone/internal/test/testport"
 )
 
 // capture NAME PATTERN puts what the group of the pattern matches in standard output into the variable.
@@ -41,7 +42,7 @@ func mailedByWindows(ts *testscript.TestScript, _ bool, args []string) {
 // TestDevSite signs in at the site with and without its link, and after a restart with other ports.
 func TestDevSite(t *testing.T) {
 	t.Chdir(t.TempDir())
-	port := freePorts(t, 10)
+	port := testport.Row(t, 10)
 	run := startDev(t, "--site", "--nodes", "1", "--port", strconv.Itoa(port), "--demo-port", strconv.Itoa(port+4))
 	site := run.Site
 	if site == nil || site.URL != "http://127.0.0.1:"+strconv.Itoa(port+2) || site.Demo == "" || site.LinkCut || len(run.Nodes) != 1 {

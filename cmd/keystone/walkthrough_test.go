@@ -125,7 +125,7 @@ func (w *walkthrough) runLine(m *manualMachine, line string) {
 			w.t.Errorf("the Makefile has no target %s", target)
 		}
 		if target == "run" {
-			w.dev = startDev(w.t, "--data", filepath.Join(m.folder, "keystone-dev"), "--no-demo", "--port", strconv.Itoa(freePorts(w.t, 4)))
+			w.dev = startDev(w.t, "--data", filepath.Join(m.folder, "keystone-dev"), "--no-demo", "--port", strconv.Itoa(testport.Row(w.t, 4)))
 		}
 	case line == "systemctl enable --now keystone", line == "systemctl restart keystone":
 		w.stopNode(m)

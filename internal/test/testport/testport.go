@@ -57,6 +57,27 @@ func Find() (string, error) {
 	return "", errors.New("no port between 10000 and 20000 is free")
 }
 
+// Row returns the first of count consecutive ports that are free, for a program that derives its ports from one number.
+func Row(t testing.TB, count int) int {
+	t.Helper()
+	own.Lock()
+	defer own.Unlock()
+	for inRow := 0; own.next < len(own.ports) || takeBlock(); {
+		port := own.ports[own.next]
+		if inRow > 0 && own.ports[own.next-1] != port-1 {
+			inRow = 0
+		}
+		own.next++
+		if !isFree(fmt.Sprintf("127.0.0.1:%d", port)) {
+			inRow = 0
+		} else if inRow++; inRow == count {
+			return port - count + 1
+		}
+	}
+	t.Fatalf("no %d consecutive ports between 10000 and 20000 are free", count)
+	return 0
+}
+
 // takeBlock adds a block that no other process has.
 func takeBlock() bool {
 	for i := range blocks {

@@ -1,6 +1,7 @@
 package testport
 
 import (
+	"fmt"
 	"net"
 	"testing"
 )
@@ -21,6 +22,24 @@ func TestFind(t *testing.T) {
 	for _, lock := range own.locks {
 		if l, err := net.Listen("tcp", lock.Addr().String()); err == nil {
 			t.Errorf("another process can take the block of %s", l.Addr())
+		}
+	}
+}
+
+// TestRow: a row leaves out a port that is in use, and none of its ports is given out again.
+func TestRow(t *testing.T) {
+	before := Row(t, 1)
+	if l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", before+2)); err == nil { // otherwise it is in use already
+		defer l.Close()
+	}
+	seen := map[int]bool{before: true, before + 2: true}
+	for range blockSize / 5 {
+		first := Row(t, 10)
+		for port := first; port < first+10; port++ {
+			if seen[port] || !isFree(fmt.Sprintf("127.0.0.1:%d", port)) {
+				t.Fatalf("the row from %d includes %d, which is taken", first, port)
+			}
+			seen[port] = true
 		}
 	}
 }
