@@ -38,9 +38,13 @@ func (a *API) consoleToken(x *engine.Exchange) error {
 		return err
 	}
 	x.Reflects(answer.Index)
+	rules := a.Site.Login.Settings().Passwords
 	x.Encode(struct {
 		api.TokenResponse
 		Mail bool `json:"mail"` // whether this node can send email, which a help desk could not look up
-	}{tokenResponse(answer), a.Site.Login.Mailer.Configured()})
+		// The limits for passwords that the console generates.
+		PasswordMinLength int64 `json:"password_min_length"`
+		PasswordMaxLength int64 `json:"password_max_length"`
+	}{tokenResponse(answer), a.Site.Login.Mailer.Configured(), rules.MinLength, rules.MaxLength})
 	return nil
 }

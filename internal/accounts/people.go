@@ -8,7 +8,6 @@ import (
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/login"
-	"github.com/keystone-auth/keystone/internal/secret"
 	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/internal/typed"
 	"github.com/keystone-auth/keystone/store"
@@ -179,13 +178,13 @@ func (s *Service) EndSession(ctx context.Context, t Target, session iam.ID) (end
 // SetPassword gives a user another password, unlocks the account and ends its sessions. Without a
 // password one is made, which is returned only once.
 func (s *Service) SetPassword(ctx context.Context, t Target, password string, temporary bool) (made string, ended int, index uint64, err error) {
-	if password == "" {
-		made = s.generate()
-		password = made
-	}
 	var was iam.User
 	res, err := s.on(ctx, t, access.SetPassword, func(u iam.User) (fsm.Command, error) {
 		was = u
+		if password == "" {
+			made = s.policy().GeneratePassword(u.Username, u.Email)
+			password = made
+		}
 		hashed, err := s.newPassword(ctx, "new_password", u, password)
 		hashed.Temporary = temporary
 		return &fsm.SetPassword{ID: u.ID, New: hashed, IfVersion: u.Version}, err
@@ -196,15 +195,6 @@ func (s *Service) SetPassword(ctx context.Context, t Target, password string, te
 	s.Login.ForgetFailures(was)
 	err = res.Decode(&ended)
 	return made, ended, res.Index, err
-}
-
-// generate makes a password, as long as a policy asks for that wants more than usual.
-func (s *Service) generate() string {
-	password := secret.GeneratePassword()
-	for len(password) < s.policy().MinLength {
-		password += "-" + secret.GeneratePassword()
-	}
-	return password[:min(len(password), s.policy().MaxLength)]
 }
 
 // onAny is on for whoever may: people change their own account whatever they hold.

@@ -86,8 +86,12 @@ const tasks = {
 		await page.getByRole("link", { name: "Users", exact: true }).click();
 		await page.getByRole("button", { name: "New user" }).click();
 		await page.getByLabel("Email", { exact: true }).fill("olga@example.com");
-		await page.getByLabel("Username").fill("olga");
 		await page.getByLabel("With a password that you give them").check();
+		const proposal = page.getByLabel("Password", { exact: true });
+		const part = (await proposal.inputValue()).slice(0, 5);
+		await page.getByLabel("Username").fill(part);
+		expect("the generated password contains the username", (await proposal.inputValue()).includes(part), false);
+		await page.getByLabel("Username").fill("olga");
 		await page.getByLabel("They must choose another password").uncheck();
 		await page.getByRole("checkbox", { name: "storekeeper" }).check();
 		await page.getByRole("button", { name: "Create user" }).click();

@@ -12,9 +12,9 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/newpassword"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/secret"
 )
 
 func adminCommand() *cobra.Command {
@@ -79,7 +79,7 @@ func notMade(what string, generated bool, kind, made string, err error) error {
 func createAdmin(ctx context.Context, cmd *cobra.Command, c *client.Client, username, email, password string) error {
 	generated := password == ""
 	if generated {
-		password = secret.GeneratePassword()
+		password = newpassword.Generate(ctx, c, username, email)
 	}
 	user, err := c.CreateUser(ctx, api.CreateUserRequest{
 		Username: username, Email: email, Password: password, Roles: []string{iam.RoleAdmin},

@@ -15,8 +15,8 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/newpassword"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
-	"github.com/keystone-auth/keystone/internal/secret"
 )
 
 func userCommand() *cobra.Command {
@@ -257,7 +257,7 @@ func userCreateCommand() *cobra.Command {
 func createUser(ctx context.Context, cmd *cobra.Command, c *client.Client, r api.CreateUserRequest) error {
 	generated := r.Password == "" && !r.WithoutPassword
 	if generated {
-		r.Password = secret.GeneratePassword()
+		r.Password = newpassword.Generate(ctx, c, r.Username, r.Email)
 	}
 	u, err := c.CreateUser(ctx, r)
 	if err != nil {

@@ -13,9 +13,9 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/newpassword"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 	"github.com/keystone-auth/keystone/internal/plural"
-	"github.com/keystone-auth/keystone/internal/secret"
 )
 
 // changeRoles does what the flags say to the roles of a user.
@@ -68,7 +68,7 @@ func userPasswordCommand() *cobra.Command {
 			}
 			given := password != ""
 			if !given {
-				password = secret.GeneratePassword() // here, so that it is known whatever becomes of the answer
+				password = newpassword.GenerateForUser(ctx, c, ref)
 			}
 			set := c.SetPassword
 			if temporary {

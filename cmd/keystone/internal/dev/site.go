@@ -105,7 +105,7 @@ func (d *Cluster) prepareSite(o devOptions, known bool) error {
 	inUse := func(port int) error {
 		return fmt.Errorf("port %d, which the site needs, is in use: choose other ports with --port, such as --port %d", port, otherPort(d.Port))
 	}
-	if d.isClusterPort(s.node.Port) || !freeBy(patience, PortIsFree, s.node.address()) {
+	if d.isClusterPort(s.node.Port) || !freeBy(patience, portIsFree, s.node.address()) {
 		return inUse(s.node.Port)
 	}
 	var err error

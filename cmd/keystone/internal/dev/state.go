@@ -17,6 +17,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/newpassword"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/secret"
@@ -214,7 +215,7 @@ func (d *Cluster) claimPorts(known bool) error {
 		if d.isClusterPort(n.Port) {
 			return fmt.Errorf("port %d is reserved for traffic between the nodes, so %s cannot use it for HTTP: choose other ports with --port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
 		}
-		if !freeBy(patience, PortIsFree, n.address()) {
+		if !freeBy(patience, portIsFree, n.address()) {
 			return fmt.Errorf("port %d, which %s needs, is in use: choose other ports with --port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
 		}
 		if n.ClusterPort == 0 {
@@ -261,8 +262,8 @@ func freeBy(patience time.Time, free func(string) bool, address string) bool {
 	return true
 }
 
-// PortIsFree tells whether a node could listen on the address.
-func PortIsFree(address string) bool {
+// portIsFree tells whether a node could listen on the address.
+func portIsFree(address string) bool {
 	l, err := net.Listen("tcp", address)
 	if err != nil {
 		return false
@@ -276,7 +277,7 @@ func freeForCluster(address string) bool {
 	if err != nil {
 		return false
 	}
-	return c.Close() == nil && PortIsFree(address)
+	return c.Close() == nil && portIsFree(address)
 }
 
 // waitServing returns when every node is ready for traffic.
@@ -345,7 +346,8 @@ func (d *Cluster) makeAdmin(ctx context.Context, operator *client.Client, admin 
 		return nil
 	}
 	if admin.Password == "" {
-		*admin = devAdmin{Username: "admin", Password: secret.GeneratePassword()}
+		names := append([]string{"admin"}, crew...) // the crew gets the password of the site's administrator
+		*admin = devAdmin{Username: "admin", Password: newpassword.Generate(ctx, operator, names...)}
 		if err := d.save(); err != nil {
 			return err
 		}

@@ -1,5 +1,5 @@
 import { useQuery } from "@tanstack/react-query";
-import { grants, session } from "./session";
+import { type LengthLimits, defaultPasswordLength, grants, session } from "./session";
 
 // useMay returns a function that tells whether the person who is signed in holds a scope. The server decides all the same:
 // this only leaves out what would be refused.
@@ -10,6 +10,9 @@ export function useMay(): (scope: string) => boolean {
 
 // useMail tells whether Keystone can send email.
 export const useMail = (): boolean => useQuery({ queryKey: ["session"], queryFn: session }).data?.mail ?? false;
+
+// usePasswordLength returns the cluster's limits for the length of a new password.
+export const usePasswordLength = (): LengthLimits => useQuery({ queryKey: ["session"], queryFn: session }).data?.passwordLength ?? defaultPasswordLength;
 
 interface Guarded {
 	allowed_actions?: string[];

@@ -7,7 +7,16 @@ interface Session {
 	until: number;
 	scopes: string[];
 	mail: boolean; // whether Keystone can send email
+	passwordLength: LengthLimits;
 }
+
+export interface LengthLimits {
+	min: number;
+	max: number;
+}
+
+// The limits of a new cluster. A node of an older release does not report its own.
+export const defaultPasswordLength: LengthLimits = { min: 8, max: 128 };
 
 let held: Session | undefined;
 let asking: Promise<Session> | undefined;
@@ -40,7 +49,13 @@ async function ask(): Promise<Session> {
 	if (!answer.ok) {
 		throw body;
 	}
-	return { token: body.access_token, until: Date.now() + body.expires_in * 1000 - minute, scopes: body.scope.split(" "), mail: body.mail !== false };
+	return {
+		token: body.access_token,
+		until: Date.now() + body.expires_in * 1000 - minute,
+		scopes: body.scope.split(" "),
+		mail: body.mail !== false,
+		passwordLength: { min: body.password_min_length ?? defaultPasswordLength.min, max: body.password_max_length ?? defaultPasswordLength.max },
+	};
 }
 
 function leave(to: string): Promise<never> {

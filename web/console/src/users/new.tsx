@@ -9,16 +9,9 @@ import { Picker } from "../ui/picker";
 import { Sheet } from "../ui/sheet";
 import { Note, Trouble } from "../ui/state";
 import { Expiry, Temporary } from "./credentials";
+import { useGeneratedPassword } from "./generatedpassword";
 import { IssuedLink, issueLink } from "./links";
 import { type User, nameOf } from "./users";
-
-const letters = "abcdefghijkmnopqrstuvwxyzABCDEFGHJKLMNPQRSTUVWXYZ23456789";
-
-// newPassword makes one that is easy to read out: no letter looks like another. Its end has what most rules for passwords ask for.
-function newPassword(): string {
-	const group = () => Array.from(crypto.getRandomValues(new Uint8Array(5)), (n) => letters[n % letters.length]).join("");
-	return `${group()}-${group()}-${group()}-a7K`;
-}
 
 interface Made {
 	user: User;
@@ -96,9 +89,14 @@ function NewUserFields() {
 	const administers = useMay()("admin:users");
 	const mail = useMail();
 	const [invited, invite] = useState(administers);
-	const [password, setPassword] = useState(newPassword);
 	const [email, setEmail] = useState("");
 	const [username, setUsername] = useState<string>(); // once it is not taken from the email address any more
+	const [typedPassword, setTypedPassword] = useState<string>();
+	const [generatedPassword, generateAnother] = useGeneratedPassword([username ?? "", email]);
+	const replacePassword = () => {
+		setTypedPassword(undefined);
+		generateAnother();
+	};
 	return (
 		<>
 			<div className="pair">
@@ -117,8 +115,8 @@ function NewUserFields() {
 			{!invited && (
 				<>
 					<div className="with-button">
-						<Field label="Password" name="password" value={password} onChange={(event) => setPassword(event.target.value)} required />
-						<button type="button" onClick={() => setPassword(newPassword())}>
+						<Field label="Password" name="password" value={typedPassword ?? generatedPassword} onChange={(event) => setTypedPassword(event.target.value)} required />
+						<button type="button" onClick={replacePassword}>
 							Generate another
 						</button>
 					</div>
