@@ -30,9 +30,9 @@ export function SAMLCertificates() {
 			<Actions
 				actions={[
 					may("admin:keys") && {
-						label: "Announce the next certificate",
+						label: "Create and publish the next certificate",
 						icon: RefreshCw,
-						question: "Make sure that every SAML application has the next certificate before Keystone starts signing with that certificate.",
+						question: "Keystone creates the next certificate and publishes it in the SAML metadata. Make sure that every SAML application has the next certificate before Keystone starts signing with that certificate.",
 						fields: <Field label="It signs from" name="sign_from" type="datetime-local" hint="Empty: in 30 days." autoFocus />,
 						run: async (entered) => {
 							await must(call.POST("/api/v1/admin/saml/rotate", { body: { sign_from: entered.time("sign_from") } }));

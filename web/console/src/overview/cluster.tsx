@@ -104,7 +104,7 @@ function Nodes({ title, replication, cluster, at, old }: { title: string; replic
 						? `The node “${differs.name}” has different data than the other nodes. Remove that node from the cluster, and then add it again`
 						: replication && `${agree} ${agree === 1 ? "node has" : "nodes have"} the same data, compared at Raft log entry ${count.format(index)}`}
 				</span>
-				<span>{old || cluster.stale ? "May be out of date" : "Live"}</span>
+				<span>{old || cluster.stale ? "This display may be out of date" : "Live"}</span>
 			</footer>
 		</>
 	);

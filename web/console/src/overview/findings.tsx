@@ -40,7 +40,7 @@ const places: Record<string, [label: string, path: string]> = {
 	registration_grants_admin: setting("KEYSTONE_REGISTRATION"),
 	registration_open: setting("KEYSTONE_REGISTRATION"),
 	retired_sites_know_passwords: sites,
-	saml_certificate_expiring: ["Announce the next one", "/keys"],
+	saml_certificate_expiring: ["Create the next certificate", "/keys"],
 	settings_ignored: cluster,
 	site_logs_broken: sites,
 	site_restored: thisSite,

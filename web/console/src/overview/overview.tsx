@@ -41,7 +41,7 @@ function Figures() {
 						<Figure name="Users" value={stats.users} more={disabled ? `${count.format(disabled)} disabled` : "all active"} />
 						<Figure name="Sessions" value={stats.sessions} more="open now" />
 						<Figure name="Clients" value={stats.clients} more={`${count.format(stats.scopes)} scopes`} />
-						<Figure name="Revocations in force" value={stats.revocations} more="each is stored until its tokens expire" />
+						<Figure name="Token revocations" value={stats.revocations} more="stored until the revoked tokens expire" />
 					</dl>
 				);
 			}}

@@ -119,8 +119,8 @@ function Settings({ kind, title, provider }: { kind: Provider["kind"]; title: st
 				<Lines label="Organizations" name="organizations" values={provider?.organizations} hint={kind === "google" ? "Only people from these Google Workspace domains can sign in. Leave this empty to allow everybody." : "Enter tenant IDs. Only people from these tenants can sign in. Leave this empty to allow everybody."} />
 			)}
 			<SignUp provider={provider} own={kind === "oidc"} />
-			<Check label="Trust its second factor" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="Keystone accepts a second factor that a person used at the provider. If this option is off, Keystone still asks for the person's Keystone second factor." />
-			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email} hint="Turn this on only if the provider controls its users’ email addresses but doesn’t mark the addresses as verified." />
+			<Check label="Accept the provider's second factor instead of Keystone's" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="Keystone accepts a second factor that a person used at the provider. If this option is off, Keystone still asks for the person's Keystone second factor." />
+			<Check label="Treat the provider's email addresses as verified" name="trust_email" defaultChecked={provider?.trust_email} hint="Turn this on only if the provider controls its users’ email addresses but doesn’t mark the addresses as verified." />
 			<GroupSettings provider={provider} claim="Claim that lists the groups" />
 		</>
 	);
@@ -129,7 +129,7 @@ function Settings({ kind, title, provider }: { kind: Provider["kind"]; title: st
 function GroupSettings({ provider, claim }: { provider?: Provider; claim?: string }) {
 	return (
 		<>
-			<Check label="Take over people's groups" name="sync_groups" defaultChecked={provider?.sync_groups} hint="Keystone creates the groups as needed, and updates a person's memberships each time that person signs in." />
+			<Check label="Copy people's groups from the provider" name="sync_groups" defaultChecked={provider?.sync_groups} hint="Keystone creates the groups as needed, and updates a person's memberships each time that person signs in." />
 			{claim && <Field label={claim} name="groups_claim" defaultValue={provider?.groups_claim} placeholder="groups" />}
 		</>
 	);
@@ -148,7 +148,7 @@ function DirectorySettings({ title, provider }: { title: string; provider?: Prov
 			<Field label="Filter" name="user_filter" defaultValue={provider?.user_filter} placeholder="(objectClass=person)" hint="Only people who match this filter can sign in. Leave this empty to allow everybody." />
 			<Lines label="Roles for groups" name="group_roles" values={provider?.group_roles} hint="Gives a role to the members of a directory group. Write one ROLE=GROUP_DN per line, such as editor=cn=editors,dc=example,dc=org." />
 			<GroupSettings provider={provider} />
-			<Check label="Cache passwords for sites" name="cache_passwords" defaultChecked={provider?.cache_passwords} hint="Lets people sign in at sites with their directory password. Keystone stores a hash of the password each time the person signs in here. Hashes are stored only for accounts that are copied to a site, and are used only at sites." />
+			<Check label="Send hashes of directory passwords to remote sites" name="cache_passwords" defaultChecked={provider?.cache_passwords} hint="Lets people use their directory password at remote sites (separate clusters that can't reach the directory). Keystone stores a hash of the password each time the person signs in here. It does so only for accounts that are copied to a remote site, and only those sites use the hashes." />
 			<SignUp provider={provider} own />
 		</>
 	);
@@ -167,8 +167,8 @@ function SAMLSettings({ provider }: { provider?: Provider }) {
 			/>
 			<Lines label="Attributes" name="saml_attributes" values={provider?.saml_attributes} hint="Needed only if the provider's attributes have unusual names. Write one ATTRIBUTE=CLAIM per line, such as workEmail=email." />
 			<SignUp provider={provider} own />
-			<Check label="Trust its second factor" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="Keystone accepts a second factor that a person used at the provider. If this option is off, Keystone still asks for the person's Keystone second factor." />
-			<Check label="Trust its email addresses" name="trust_email" defaultChecked={provider?.trust_email ?? true} hint="Treats the provider’s email addresses as verified. Turn this on only if the provider controls its users’ addresses. If this is off, the provider’s users can’t get new accounts, and can’t sign in to accounts that SCIM created." />
+			<Check label="Accept the provider's second factor instead of Keystone's" name="trust_mfa" defaultChecked={provider?.trust_mfa} hint="Keystone accepts a second factor that a person used at the provider. If this option is off, Keystone still asks for the person's Keystone second factor." />
+			<Check label="Treat the provider's email addresses as verified" name="trust_email" defaultChecked={provider?.trust_email ?? true} hint="Turn this on only if the provider controls its users’ addresses. If this is off, the provider’s users can’t get new accounts, and can’t sign in to accounts that SCIM created." />
 			<Check label="Sign people out of the provider too" name="saml_sign_out" defaultChecked={provider?.saml_sign_out} hint="When people sign out of Keystone, they are also signed out of the provider. The provider may then sign them out of other applications too." />
 			<Check label="Encrypt assertions" name="saml_encryption" defaultChecked={provider?.saml_encryption} hint="After you turn this on, the provider must reload Keystone’s metadata. The provider must encrypt with AES-GCM." />
 			<GroupSettings provider={provider} claim="Attribute that lists the groups" />

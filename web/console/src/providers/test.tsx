@@ -7,7 +7,7 @@ export async function testProvider(id: string, user?: string) {
 	const result = (
 		<div tabIndex={0} role="group" aria-label="Result of the test" className="steps-tried">
 			<p>
-				<strong>{works ? "The provider accepts Keystone." : "It doesn’t work."}</strong>
+				<strong>{works ? "The test passed." : "The test failed."}</strong>
 			</p>
 			<ul>
 				{steps?.map(({ step, works, result }) => (

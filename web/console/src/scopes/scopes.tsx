@@ -80,8 +80,8 @@ function ScopeForm({ scope, close }: { scope?: Scope; close: () => void }) {
 			{!scope && <Field label="Name" name="name" required placeholder="read:orders" hint="No spaces. Use the form action:resource, such as read:orders." />}
 			<Field label="Description" name="description" defaultValue={scope?.description} hint="People see this description when an application asks for this scope." />
 			<div className="pair">
-				<Field label="Resource" name="resource" defaultValue={scope?.resource} placeholder="orders" hint="Optional. The resource that the scope applies to." />
-				<Field label="Action" name="action" defaultValue={scope?.action} placeholder="read" hint="Optional. What it allows." />
+				<Field label="Resource" name="resource" defaultValue={scope?.resource} placeholder="orders" hint="Optional. A word for the data that the scope protects, such as orders. It is only a label, and doesn't affect access." />
+				<Field label="Action" name="action" defaultValue={scope?.action} placeholder="read" hint="Optional. A verb for the action that the scope allows, such as read. It is only a label, and doesn't affect access." />
 			</div>
 		</Form>
 	);

@@ -36,7 +36,7 @@ export function Sessions() {
 				<h1>Sessions</h1>
 			</header>
 			<div className="filters" role="search">
-				<SearchField label="User, address or program" />
+				<SearchField label="Username, IP address or browser" />
 			</div>
 			{ends && <div className="stack">{<Actions actions={marked.length > 0 ? [{ label, icon: LogOut, danger: true, question: `Sign out ${people(marked)} in ${marked.length === 1 ? "this session" : "these sessions"}?`, run: end }] : []} />}</div>}
 			<Loaded query={query} size="30rem">

@@ -33,7 +33,7 @@ export function GracePeriod({ value, until }: { value: string; until: string }) 
 					name={from}
 					options={options}
 					defaultValue={running ? until : value === "required" ? "" : inDays(14)}
-					hint="Until this date, people can sign in as before, and Keystone asks them to set up a second factor."
+					hint="From this date on, everybody needs a second factor to sign in. Before that, Keystone only reminds people to set one up."
 				/>
 			)}
 			<p>

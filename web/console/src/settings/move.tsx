@@ -33,7 +33,7 @@ function Effects({ name, value }: { name: string; value: string }) {
 		<Loaded query={query}>
 			{({ effects }) =>
 				effects.length === 0 ? (
-					<Note tone="good">Nothing else is affected.</Note>
+					<Note tone="good">Keystone found no applications, identity providers or passkeys that this change would affect.</Note>
 				) : (
 					effects.map((effect) => (
 						<Note key={effect.code} tone={effect.blocks ? "bad" : "warn"}>

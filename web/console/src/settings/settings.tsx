@@ -180,7 +180,7 @@ function SettingSheet({ setting, all, changeable, close }: { setting: Setting; a
 				<p>{value || "Not set"}</p>
 			)}
 			{configured !== undefined && configured !== value && (
-				<Note>Keystone ignores {configured ? `the value “${configured}”` : "the empty value"} in a node's own configuration. That value applies only when the cluster starts for the first time.</Note>
+				<Note>The value saved on this page applies, although a node's own configuration has {configured ? `the value “${configured}”` : "an empty value"}. Keystone takes this setting from a node's configuration only when the cluster starts for the first time.</Note>
 			)}
 			{!fed && <p className="hint">On the command line: keystone settings set {name}=VALUE</p>}
 		</Sheet>

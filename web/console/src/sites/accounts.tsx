@@ -29,21 +29,21 @@ export function SiteAccounts({ site }: { site: Schemas["Site"] }) {
 		fields: choose(local),
 		run: async (entered) => {
 			const { effective } = await must(call.POST("/api/v1/admin/sites/{id}/accounts/disable", { params, body: { account: entered.text("account") } }));
-			return <Receipt effective={effective}>The site will disable the account when it imports its next update (feed).</Receipt>;
+			return <Receipt effective={effective}>Saved in this cluster. The remote site will disable the account when it imports its next data update (feed).</Receipt>;
 		},
 	};
 	const release: Action = {
-		label: "Release an account",
+		label: "Let the site enable an account again",
 		icon: UserCheck,
 		question: `Allow the administrators of ${site.name} to enable the account again? They can do so after the site has imported its next feed (its copy of users and applications).`,
 		fields: choose(disabled),
 		run: async (entered) => {
 			const { effective } = await must(call.POST("/api/v1/admin/sites/{id}/accounts/release", { params, body: { account: entered.text("account") } }));
-			return <Receipt effective={effective}>After the site imports its next update (feed), the site's administrators can enable the account.</Receipt>;
+			return <Receipt effective={effective}>Saved in this cluster. The remote site's administrators can enable the account again after the site imports its next data update (feed).</Receipt>;
 		},
 	};
 	return (
-		<Card title="Local accounts and additions">
+		<Card title="Accounts created at the site, and access granted there">
 			<Loaded query={query} size="6rem">
 				{({ accounts, total, reported_at: at }) => (
 					<>
@@ -70,7 +70,7 @@ function AccountLine({ account }: { account: Account }) {
 			<span>
 				<strong>{account.username || account.id}</strong> {account.local ? <Badge>Local</Badge> : <Badge tone="accent">Fed</Badge>}{" "}
 				{account.administrator && <Badge tone="warn">{account.has_second_factor ? "Administrator" : "Administrator without a second factor"}</Badge>}{" "}
-				{account.disabled_by_center ? <Badge tone="bad">{account.active ? "To be disabled" : "Disabled by the center"}</Badge> : !account.active && <Badge>Disabled</Badge>}
+				{account.disabled_by_center ? <Badge tone="bad">{account.active ? "To be disabled" : "Disabled by the main cluster"}</Badge> : !account.active && <Badge>Disabled</Badge>}
 			</span>
 			<span className="quiet">{[...direct, ...inherited.map((role) => `role ${role}`)].join(", ")}</span>
 		</li>

@@ -43,7 +43,7 @@ const columns: Column<Site>[] = [
 export const importReport: Action = {
 	label: "Import a report",
 	icon: Upload,
-	question: "A site's report says which feed the site has imported and which users the site has blocked. The report also contains the site's audit log. Importing a report does not change any account.",
+	question: "A report is a status file from a remote site. It says how recent the site's copy of users and applications is, and which users the site has blocked. The report also contains the site's audit log. Importing a report does not change any account.",
 	fields: <FileField label="Report file" />,
 	run: async (entered) => {
 		const site = await must(call.POST("/api/v1/admin/site-reports", { body: { content: await contentOf(entered) } }));
@@ -114,7 +114,7 @@ export function Center({ requested }: { requested: boolean }) {
 									<Actions actions={[importReport]} />
 								</Card>
 							)}
-							<Card title="Key that signs feeds">
+							<Card title="Key that signs the data sent to sites">
 								<Fingerprint of="center" text={fingerprint} />
 								{manages && <Actions actions={[rotateKey]} />}
 							</Card>
@@ -136,7 +136,7 @@ function Introduction({ manages, requested }: { manages: boolean; requested: boo
 			</header>
 			{requested && manages && (
 				<Note>
-					This cluster has asked to become a site. <Link href="/sites?open=join">Finish joining with the feed file from your main cluster</Link>
+					This cluster has asked to become a remote site of your main cluster. In reply, you get a file with users and applications (the feed). <Link href="/sites?open=join">Import that file to finish</Link>
 				</Note>
 			)}
 			<div className="card">
@@ -148,7 +148,7 @@ function Introduction({ manages, requested }: { manages: boolean; requested: boo
 						<div className="buttons">
 							{add}
 							<Link className="button" href="/sites?open=join">
-								Make this cluster a site
+								Make this cluster a site of another cluster
 							</Link>
 						</div>
 					)}

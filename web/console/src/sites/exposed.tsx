@@ -39,8 +39,8 @@ export function Exposed({ site }: { site: Site }) {
 							{listed.map((person) => (
 								<li key={person.id}>
 									<span>
-										<Link href={`/users?open=${person.id}&tab=credentials`}>{person.username}</Link> <span className="quiet">{person.has_second_factor ? "has a second factor" : "has no second factor"}
-											{person.directory && `; only the directory ${person.directory} can change the password`}</span>
+										<Link href={`/users?open=${person.id}&tab=credentials`}>{person.username}</Link> <span className="quiet">{person.has_second_factor ? "has a second factor, so a cracked password is not enough to sign in." : "has no second factor."}
+											{person.directory && ` Keystone can't change this password. Change it in the LDAP directory “${person.directory}”.`}</span>
 									</span>
 									{retired && (person.needs_reset ? <Badge tone="warn">Needs a reset</Badge> : <Badge tone="good">Old password revoked</Badge>)}
 								</li>
@@ -93,11 +93,11 @@ function ResetLinks({ site, touched }: { site: Site; touched: Person[] }) {
 		<>
 			{failed.length > 0 && (
 				<Note tone="bad">
-					<p>No link for {people(failed.length)}:</p>
+					<p>Keystone could not create a password reset link for {people(failed.length)}:</p>
 					<ul>
 						{failed.map(({ id, username, problem, needs_reset: stillWorks }) => (
 							<li key={id}>
-								{username}: {problem} {stillWorks ? "The old password still works." : "The old password no longer works."}
+								{username}: {problem} {stillWorks ? "The password was not reset, so anybody who cracks it can still use it." : "The old password is revoked, so this person still needs a way to choose a new one."}
 							</li>
 						))}
 					</ul>

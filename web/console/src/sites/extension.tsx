@@ -15,7 +15,7 @@ const hour = 3600;
 
 // extensionCode is the center's action. It shows the code with the revocations that the site has not confirmed.
 export const extensionCode = (site: Schemas["Site"]): Action => ({
-	label: "Create an extension code",
+	label: "Create a code to extend offline use",
 	icon: CalendarPlus,
 	question: `With this code, ${site.name} can keep using its current feed (its copy of users and applications) past the expiry date. The code works once, and you can read it out over the phone.`,
 	fields: <Field label="Days" name="days" type="number" min={1} step={1} hint={`Leave it empty for the maximum of ${duration(site.max_extension)}.`} autoFocus />,
@@ -34,15 +34,15 @@ export const extensionCode = (site: Schemas["Site"]): Action => ({
 	},
 });
 
-const changes: Record<string, string> = { disabled: "disabled", removed: "no longer at this site", deleted: "deleted", reduced: "lost a credential or permission" };
+const changes: Record<string, string> = { disabled: "disabled", removed: "access to the site was revoked", deleted: "deleted", reduced: "a credential or permission was revoked" };
 
 function Revocations({ made: { revocations, revocation_count: total } }: { made: Schemas["ExtensionCode"] }) {
 	if (total === 0) {
-		return <p>The site has confirmed every revocation.</p>;
+		return <p>The site already knows about all access that was revoked in this cluster, so nobody needs to be blocked there.</p>;
 	}
 	return (
 		<>
-			<p>The site has not confirmed these revocations. Give this list to the site's administrator together with the code. The administrator can then block these people at the site.</p>
+			<p>The access listed below was revoked in this cluster, but may still work at the site. The code would keep it working for longer. So give this list to the site's administrator together with the code, and ask them to block these people at the site.</p>
 			<ul className="lines">
 				{revocations.map(({ id, kind, name, change }) => (
 					<li key={id}>
@@ -54,14 +54,14 @@ function Revocations({ made: { revocations, revocation_count: total } }: { made:
 					</li>
 				))}
 			</ul>
-			{total > revocations.length && <p>There are {count.format(total - revocations.length)} more.</p>}
+			{total > revocations.length && <p>This list omits {count.format(total - revocations.length)} more cases of revoked access that may still work at the site.</p>}
 		</>
 	);
 }
 
 function extended(status: Status) {
 	forget(); // a token from after the deadline opens almost nothing
-	return <Note tone="good">This site's copy of users and applications (the feed) is now valid until {exactly(status.valid_until ?? "")}. Some people may have lost access at your main cluster after that copy was made. Block those people at this site.</Note>;
+	return <Note tone="good">This site's copy of users and applications (the feed) is now valid until {exactly(status.valid_until ?? "")}. Ask your main cluster's administrator who has lost access since that copy was made, and block those people at this site.</Note>;
 }
 
 const enterCode: Action = {
@@ -79,7 +79,7 @@ const emergency = ({ emergency_extension: seconds, emergency_requested_by: first
 	question: `Extend this site's expired feed (its copy of users and applications) by ${duration(seconds)}? Users from your main cluster can then sign in here again, even if they were disabled there after the feed was created. You need no extension code, but two administrators must confirm. Each feed can get only one emergency extension.`,
 	run: async () => {
 		const status = await must(call.POST("/api/v1/admin/center/emergency-extension"));
-		return status.extensions.emergency_used ? extended(status) : <Note>Within one hour, a second administrator must sign in and confirm the extension on this page.</Note>;
+		return status.extensions.emergency_used ? extended(status) : <Note>You have asked to keep using this site's expired copy of users and applications. Within one hour, a second administrator must sign in and confirm the extension on this page.</Note>;
 	},
 });
 
@@ -88,13 +88,14 @@ export function Extensions({ status, manages }: { status: Status; manages: boole
 	const left = status.extensions;
 	const takesCode = left.max_extension > 0 && !left.code_used;
 	const takesEmergency = left.emergency_extension > 0 && !left.emergency_used;
-	const without = (used: boolean) => (used ? "Used for this feed" : "Turned off by the center (your main cluster)");
+	const without = (used: boolean) => (used ? "Already used. Available again after the next data update" : "Turned off by the center (your main cluster)");
 	return (
-		<Card title="Extending the deadline">
+		<Card title="Extend this site's offline use">
+			<p>This site's copy of users and applications (its feed) expires unless the main cluster updates it. An extension postpones the expiry. You get extension codes from the main cluster's administrator.</p>
 			<Facts
 				facts={[
 					["Extension code", takesCode ? `Up to ${duration(left.max_extension)}` : without(left.code_used)],
-					["Emergency extension", takesEmergency ? `${duration(left.emergency_extension)}, available after the feed has expired` : without(left.emergency_used)],
+					["Emergency extension", takesEmergency ? `${duration(left.emergency_extension)}, available after this site's copy of users has expired` : without(left.emergency_used)],
 					["Requested by", left.emergency_requested_by],
 				]}
 			/>

@@ -45,7 +45,7 @@ export function SitePage({ id }: { id: string }) {
 								["overview", "Overview", <Overview key="overview" site={row} />],
 								may("admin:cluster") && row.state !== "retired" && ["settings", "Settings", <EditSite key="settings" latest={{ row, version }} />],
 								may("read:users") && row.state !== "retired" && ["readiness", "Readiness", <Readiness key="readiness" id={row.id} />],
-								may("read:users") && ["blocks", row.block_count > 0 ? `Blocks (${count.format(row.block_count)})` : "Blocks", <Blocks key="blocks" site={row} />],
+								may("read:users") && ["blocks", row.block_count > 0 ? `Blocked people (${count.format(row.block_count)})` : "Blocked people", <Blocks key="blocks" site={row} />],
 								may("read:users") && ["accounts", "Accounts", <SiteAccounts key="accounts" site={row} />],
 								may("read:audit") && ["audit", "Its audit log", <SiteEvents key="audit" site={row} />],
 								may("read:users") && ["passwords", "Passwords", <Exposed key="passwords" site={row} />],
@@ -85,7 +85,7 @@ function Concerns({ site }: { site: Site }) {
 }
 
 const downloadFeed = (site: Site): Action => ({
-	label: site.deadline ? "Download a feed" : "Download the first feed",
+	label: site.deadline ? "Download a feed" : "Download the site's users (first feed)",
 	icon: Download,
 	run: async () => {
 		const file = await must(call.POST("/api/v1/admin/sites/{id}/feed", pathOf(site.id)));
@@ -100,7 +100,7 @@ const downloadFeed = (site: Site): Action => ({
 				) : (
 					<>
 						<p>Send this file to the site's administrator. To finish joining, they upload it on their Sites page, or run: keystone site join {file.file_name}</p>
-						<p>Give this fingerprint to the site's administrator. Don't send the fingerprint together with the file.</p>
+						<p>The site's administrator needs this fingerprint to check that the file is genuine. Pass it on separately, for example by phone, so that nobody can replace both the file and the fingerprint.</p>
 						<Fingerprint of="center" text={file.fingerprint ?? ""} />
 					</>
 				)}
@@ -113,7 +113,7 @@ const resume = (site: Site): Action => ({
 	label: "Resume",
 	icon: CirclePlay,
 	question: `Send updates (feeds) to ${site.name} again? This cluster was restored from a backup, and has lost all changes made after the backup. Before you resume, repeat any revocations that were lost. Also check that nobody retired the site after the backup was made.`,
-	run: async () => <Receipt effective={(await must(call.POST("/api/v1/admin/sites/{id}/resume", pathOf(site.id)))).effective}>{site.name} gets feeds again.</Receipt>,
+	run: async () => <Receipt effective={(await must(call.POST("/api/v1/admin/sites/{id}/resume", pathOf(site.id)))).effective}>This cluster sends updates of users and applications to {site.name} again.</Receipt>,
 });
 
 const retire = (site: Site): Action => ({
@@ -156,9 +156,9 @@ function Overview({ site }: { site: Site }) {
 						["Version", site.version],
 					]}
 				/>
-				<p className="hint">Access that you revoke ends at the site with its next update (feed), or at the latest when its current feed expires. A revocation is shown as pending until the site confirms it in a report.</p>
+				<p className="hint">The site works from a copy of users and applications (its feed). Access that you revoke ends there when the site gets a new copy, or at the latest when the old copy expires. A revocation is shown as pending until the site confirms it.</p>
 			</Card>
-			<Card title="What travels">
+			<Card title="What the site gets">
 				<Facts
 					facts={[
 						["Profile", site.profile],
@@ -173,7 +173,7 @@ function Overview({ site }: { site: Site }) {
 						["Emergency extension", site.emergency_extension > 0 && duration(site.emergency_extension)],
 						["Variables", pairLines(site.variables).join(", ")],
 						["Security settings", pairLines(site.settings).join(", ")],
-						["Stricter at the site", site.stricter_settings.map((setting) => `${setting.name}=${setting.at_site} (required: ${setting.required})`).join(", ")],
+						["Made stricter by the site", site.stricter_settings.map((setting) => `${setting.name}=${setting.at_site} (this cluster asks only for ${setting.required})`).join(", ")],
 						["Fingerprint", site.fingerprint],
 						["Added", exactly(site.created_at)],
 					]}
@@ -185,10 +185,10 @@ function Overview({ site }: { site: Site }) {
 
 function Blocks({ site: { blocks = [], block_count: total } }: { site: Site }) {
 	return (
-		<Card title="Blocks">
+		<Card title="Blocked people">
 			<p>A blocked person can't sign in at this site, but can still sign in elsewhere. You can lift a block only at the site, not here. To stop a person from signing in anywhere, open the person's page and disable the account.</p>
 			<BlockList blocks={blocks} />
-			{total > blocks.length && <p className="quiet">The site has {count.format(total - blocks.length)} more.</p>}
+			{total > blocks.length && <p className="quiet">The site has also blocked {people(total - blocks.length)} not shown here. The full list is on the Sites page of the site's own console.</p>}
 		</Card>
 	);
 }

@@ -11,10 +11,11 @@ export const people = (n: number) => counted(n, "person", "people");
 export const dated = (time?: string | null) => time && `${exactly(time)} (${ago(time)})`;
 
 export function Fingerprint({ of, text }: { of: "center" | "site"; text: string }) {
+	const label = `Fingerprint of the ${of === "center" ? "main cluster" : "site"}`;
 	return (
 		<figure className="snippet">
-			<figcaption>Fingerprint of the {of}</figcaption>
-			<Secret text={text} label={`Fingerprint of the ${of}`} />
+			<figcaption>{label}</figcaption>
+			<Secret text={text} label={label} />
 		</figure>
 	);
 }
@@ -50,7 +51,7 @@ export function BlockList({ blocks }: { blocks: Schemas["SiteBlock"][] }) {
 				<li key={id}>
 					<span>
 						{username ? <Link href={`/users?open=${id}`}>{username}</Link> : `${id} (no account here)`} {review && <Badge tone="warn">To review</Badge>}{" "}
-						<span className="quiet">{review ? "The center (your main cluster) revoked this person's access. Later, the center was restored from a backup that did not contain this revocation." : reason}</span>
+						<span className="quiet">{review ? "Blocked automatically, because restoring the main cluster from a backup gave this person revoked access back. At the main cluster, revoke that access again, and then unblock the person on the Sites page." : reason}</span>
 					</span>
 					<Time at={at} />
 				</li>

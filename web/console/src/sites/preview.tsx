@@ -10,7 +10,7 @@ export function PreviewFacts({ preview }: { preview: Preview }) {
 	const some = (who: Schemas["SomePeople"], meaning: string) => who.count > 0 && <SomePeople who={who} meaning={meaning} />;
 	return (
 		<>
-			{preview.people.count === 0 && <Note tone="warn">Nobody would travel.</Note>}
+			{preview.people.count === 0 && <Note tone="warn">The site would get no users.</Note>}
 			{preview.losses.map((text) => (
 				<Note key={text} tone="warn">
 					{text}.
@@ -24,12 +24,12 @@ export function PreviewFacts({ preview }: { preview: Preview }) {
 			<Facts
 				facts={[
 					["Address", preview.url],
-					["People", some(preview.people, `${count.format(preview.password_hashes)} with a password hash.`)],
+					["People", some(preview.people, `The site gets the password hashes of ${count.format(preview.password_hashes)} of them.`)],
 					["Removed", some(preview.dropped, "If you save, these people will lose their account at the site.")],
-					["Stay behind", some(preview.administrators, "Administrators never travel.")],
-					["Need a reset link", some(preview.without_credentials, "These people have no password or passkey that works at the site.")],
-					["Need a setup code", some(preview.need_setup_code, "These people must add a second factor at the site. To do so, they need a setup code from the site's administrator.")],
-					["Passkeys", preview.shares_passkeys ? "Work at the site" : "Passkeys don't work at the site, because the site's address is outside the passkey domain"],
+					["Not copied", some(preview.administrators, "The accounts of administrators are never copied to a site.")],
+					["Can't sign in yet", some(preview.without_credentials, "The site gets no password hash or usable passkey for these people. The site's administrator can give each of them a link for choosing a password there.")],
+					["No second factor at the site", some(preview.need_setup_code, "These people need a second factor, but authenticator apps are not copied to sites. Once the site is running, its administrator can give each of them a setup code for adding an app there.")],
+					["Passkeys", preview.shares_passkeys ? "Work at the site" : "This cluster's passkeys don't work at the site, because the site's host name is outside the domain that they are bound to (the WebAuthn RP ID)"],
 					["Groups", <Badges key="groups" names={preview.groups} empty="none" />],
 					["Roles", <Badges key="roles" names={preview.roles} empty="none" />],
 					["Applications", <Badges key="clients" names={preview.clients} empty="none" />],

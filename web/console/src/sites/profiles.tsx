@@ -67,8 +67,8 @@ export function NewProfile() {
 		address.set({ id }, true);
 	};
 	return (
-		<Page list="Sites" title="Create a profile" about="Nothing is sent until a site uses the profile.">
-			<Card title="What travels">
+		<Page list="Sites" title="Create a profile" about="A profile says which users, applications and settings several remote sites get. It has no effect until you assign it to a site.">
+			<Card title="What the sites get">
 				<Form submit="Create the profile" send={create}>
 					<ProfileFields />
 				</Form>
@@ -102,7 +102,7 @@ export function ProfilePage({ id }: { id: string }) {
 						)}
 						{saved && (
 							<Outcome>
-								<Receipt effective={saved.effective}>Saved. Each site gets the change with its next update (feed).</Receipt>
+								<Receipt effective={saved.effective}>Saved in this cluster. Each site gets the change with its next update (feed).</Receipt>
 							</Outcome>
 						)}
 						{manages ? <EditProfile key={version} start={{ row, version }} done={setSaved} /> : <ProfileFacts profile={row} />}
@@ -136,7 +136,7 @@ function EditProfile({ start, done }: { start: Versioned<Profile>; done: (saved?
 	return (
 		<div className="columns">
 			<div className="fields" onChange={() => show(undefined)}>
-				<Card title="What travels">
+				<Card title="What the sites get">
 					<Form submit="Preview" send={preview}>
 						<ProfileFields profile={start.row} />
 					</Form>
@@ -150,7 +150,7 @@ function EditProfile({ start, done }: { start: Versioned<Profile>; done: (saved?
 							<p key={text}>{text}</p>
 						))}
 						<Form submit="Save" send={(entered) => save({ ...shown.spec, drop_people: entered.checked("drop_people") })}>
-							{shown.losses.length > 0 && <Check label="Remove the access listed above from the sites" name="drop_people" required />}
+							{shown.losses.length > 0 && <Check label="I confirm that the access listed above will be removed from the sites" name="drop_people" required />}
 						</Form>
 					</Outcome>
 				) : (
@@ -163,7 +163,7 @@ function EditProfile({ start, done }: { start: Versioned<Profile>; done: (saved?
 
 function ProfileFacts({ profile }: { profile: Profile }) {
 	return (
-		<Card title="What travels">
+		<Card title="What the sites get">
 			<Facts
 				facts={[
 					["Description", profile.description],

@@ -46,13 +46,13 @@ export function Readiness({ id }: { id: string }) {
 }
 
 const endCredentials = (user: User): Action => ({
-	label: "End credentials at sites",
+	label: "Revoke credentials for remote sites",
 	icon: KeyRound,
 	danger: true,
-	question: `Sign ${user.username} out at all sites, and revoke this person's site credentials? Site credentials are the passwords, second factors, API keys, device passwords and links that work only at sites. The person's credentials in this cluster keep working.`,
+	question: `Sign ${user.username} out at every remote site, and revoke the credentials that work only there? These include passwords, second factors, API keys, device passwords and password reset links. The person's credentials in this cluster keep working.`,
 	run: async () => {
 		await must(call.DELETE("/api/v1/admin/users/{id}/site-credentials", { params: { path: { id: user.id } } }));
-		return <Note tone="good">Each site will revoke these credentials when it imports its next update (feed).</Note>;
+		return <Note tone="good">With its next data update (feed), each remote site signs this person out. It also revokes the person's passwords, second factors and keys that work only at remote sites.</Note>;
 	},
 });
 
@@ -67,7 +67,9 @@ export function UserSites({ user }: { user: User }) {
 		<Card title="Sites">
 			{data.password_set_at && (
 				<p>
-					{data.may_choose_password ? "This person chose a separate password" : "Keystone saved a hash of this person's password"} on {exactly(data.password_set_at)}. It is used only for signing in at sites, not at this cluster.
+					{data.may_choose_password
+						? `On ${exactly(data.password_set_at)}, this person chose a separate password for remote sites (clusters that work offline). That password doesn't work at this cluster.`
+						: `On ${exactly(data.password_set_at)}, Keystone saved a hash of this person's password, so that remote sites can check the password while they are offline. This cluster doesn't use that hash.`}
 				</p>
 			)}
 			<ul className="lines roomy">

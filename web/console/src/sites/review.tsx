@@ -13,7 +13,7 @@ const lift = (label: string, question: string, body: { users?: string[]; everybo
 	question,
 	run: async () => {
 		await must(call.POST("/api/v1/admin/site-review/lift", { body }));
-		return <Note tone="good">Each site will lift the blocks when it imports its next update (feed).</Note>;
+		return <Note tone="good">Saved. Each remote site will end the sign-in blocks that you lifted when it imports its next data update (feed).</Note>;
 	},
 });
 
@@ -32,12 +32,12 @@ export function Review({ manages }: { manages: boolean }) {
 						<span>
 							{username ? <Link href={`/users?open=${id}`}>{username}</Link> : `${id} (no account here)`} <span className="quiet">{sites.join(", ")}</span>
 						</span>
-						{lifted ? <Badge tone="good">Block ends with each site's next update</Badge> : manages && username && <Actions actions={[lift("Lift", `Allow ${username} to sign in at all sites again?`, { users: [id] })]} />}
+						{lifted ? <Badge tone="good">Block ends with each site's next update</Badge> : manages && username && <Actions actions={[lift("Unblock", `Unblock ${username} at every remote site? The sites blocked this person because restoring the backup brought back access that had been revoked. Revoke that access again first.`, { users: [id] })]} />}
 					</li>
 				))}
 			</ul>
 			{manages && data.people.some((person) => !person.lifted) && (
-				<Actions actions={[lift("Lift for everybody", "Lift all blocks that were caused by the restore? This also unblocks people who are missing from this list because their site has not sent a report yet. Blocks that a site's administrator added stay in place.", { everybody: true })]} />
+				<Actions actions={[lift("Unblock everybody", "Restoring the backup gave some people revoked access back, so remote sites blocked them. Unblock all these people? This includes people who are not listed here, because their site has not told this cluster about them yet. Blocks that a site's administrator added stay in place.", { everybody: true })]} />
 			)}
 		</Card>
 	);

@@ -62,7 +62,7 @@ export function EditSite({ latest }: { latest: Versioned<Site> }) {
 		<div className="fields" onChange={() => setSaved(undefined)}>
 			{saved && (
 				<Outcome>
-					<Receipt effective={saved.effective}>Saved. The site gets the change with its next update (feed).</Receipt>
+					<Receipt effective={saved.effective}>Saved in this cluster. The site gets the change with its next update (feed).</Receipt>
 				</Outcome>
 			)}
 			{overtaken && (
@@ -99,7 +99,7 @@ function Selection({ site, save }: { site?: Site; save: (spec: Spec) => Promise<
 	return (
 		<div className="columns">
 			<div className="fields" onChange={edited}>
-				<Card title="What travels">
+				<Card title="What the site gets">
 					<Form submit="Preview" send={ask}>
 						{!site && <RequestFields />}
 						<SelectionFields site={site} />
@@ -118,7 +118,7 @@ function Selection({ site, save }: { site?: Site; save: (spec: Spec) => Promise<
 								</>
 							)}
 							{shown.preview.needs_confirmation && (
-								<Check label={`Remove ${people(shown.preview.dropped.count)} from the site`} name="drop_people" required hint="Their sessions at the site end when the site imports its next update (feed)." />
+								<Check label={`I confirm that ${people(shown.preview.dropped.count)} will lose their account at the site`} name="drop_people" required hint="Their sessions at the site end when the site imports its next update (feed)." />
 							)}
 						</Form>
 					</Outcome>
@@ -139,8 +139,8 @@ function RequestFields() {
 	};
 	return (
 		<>
-			<Lines label="Request of the site" name="request" placeholder="keystone-site-request.…" hint="The site's administrator creates the request on the Sites page of the site's console, or runs: keystone site request" />
-			<Field label="Or choose its file" name="request_file" type="file" onChange={load} />
+			<Lines label="Join request from the site's administrator" name="request" placeholder="keystone-site-request.…" hint="The site's administrator creates the request on the Sites page of the site's console, or runs: keystone site request" />
+			<Field label="Or upload the join request as a file" name="request_file" type="file" onChange={load} />
 		</>
 	);
 }
@@ -165,7 +165,7 @@ function SelectionFields({ site }: { site?: Site }) {
 			)}
 			<SelectedFields key={String(own === site)} chosen={own} />
 			{!profile && <LimitFields limits={site} />}
-			<Lines label="Variables" name="variables" values={pairLines(site?.variables)} placeholder="domain=ship7.example.com" hint="One variable per line. You can use variables in application addresses, such as https://wiki.{site.domain}/callback." />
+			<Lines label="Variables" name="variables" values={pairLines(site?.variables)} placeholder="domain=ship7.example.com" hint="Write one NAME=VALUE per line. Keystone replaces {site.NAME} in an application's URLs with the value. For example, domain=ship7.example.com fills in https://wiki.{site.domain}/callback." />
 		</>
 	);
 }

@@ -40,7 +40,7 @@ export function ThisSite({ status }: { status: Status }) {
 			</Note>
 			{status.restored && (
 				<Note tone="warn">
-					<strong>This site was restored from a backup.</strong> Import a new feed. If you blocked people after the backup was made, block them again.
+					<strong>This site was restored from a backup.</strong> Its copy of users and applications (the feed) may be out of date, so import a new one from your main cluster. If you blocked people after the backup was made, block them again.
 				</Note>
 			)}
 			{status.clients_without_secret.length > 0 && <AwaitingSecrets clients={status.clients_without_secret} />}
@@ -66,7 +66,7 @@ export function ThisSite({ status }: { status: Status }) {
 
 export function FeedOutcome({ feed }: { feed: Schemas["FeedImport"] }) {
 	return feed.repeated ? (
-		<Note>This site has that feed already. Nothing was changed.</Note>
+		<Note>This site has already imported this copy of users and applications. Nothing was changed.</Note>
 	) : (
 		<Note tone="good">
 			The feed was imported. It added {count.format(feed.added)}, changed {count.format(feed.changed)} and removed {counted(feed.removed, "record")} (people, applications, groups, roles and scopes). The feed contains {people(feed.people)} and is valid until {exactly(feed.valid_until)}.
@@ -78,7 +78,7 @@ const importFeed: Action = {
 	label: "Import a feed",
 	icon: Upload,
 	question: "Get the feed file from an administrator of the center (your main cluster). In the center's console, the administrator can download the file from this site's page. The administrator can also run: keystone site feed",
-	fields: <FileField label="Feed file" hint="If the file is damaged, outdated or meant for another site, Keystone doesn't import it." />,
+	fields: <FileField label="Feed file" hint="The file from your main cluster with this site's users and applications. Keystone refuses a file that is damaged, outdated or meant for another site." />,
 	run: async (entered) => {
 		const feed = await must(call.POST("/api/v1/admin/center/feed", { body: { content: await contentOf(entered) } }));
 		forget(); // a token from after the deadline opens almost nothing
@@ -95,9 +95,9 @@ const downloadReport: Action = {
 		return (
 			<Note tone="good">
 				<p>
-					Your browser saves {file.file_name}. This report tells the center which feed the site has and which users are blocked here. The report also contains {counted(file.audit_events ?? 0, "audit entry", "audit entries")}. Only the center can read the report.
+					Your browser saves {file.file_name}. Take this report to your main cluster, which alone can read it. The report says how recent this site's copy of users is, and which users are blocked here. It also contains {counted(file.audit_events ?? 0, "audit entry", "audit entries")}.
 				</p>
-				<p>At the center, import the file on the Sites page, or run: keystone site import {file.file_name}</p>
+				<p>At your main cluster, import the file on the Sites page, or run: keystone site import {file.file_name}</p>
 			</Note>
 		);
 	},
@@ -107,19 +107,19 @@ const setLink = (link: string) => must(call.PUT("/api/v1/admin/center/link", { b
 
 function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 	const change: Action = {
-		label: status.link ? "Change the link" : "Turn the link on",
+		label: status.link ? "Change the URL for syncing" : "Sync with the main cluster automatically",
 		icon: Link2,
-		question: "The site fetches feeds from this address, and sends its reports to the same address.",
-		fields: <Field label="Address of the center" name="link" type="url" required defaultValue={status.link || status.center_url} autoFocus />,
-		run: async (entered) => <Note tone="good">The site now asks {(await setLink(entered.text("link"))).link}.</Note>,
+		question: "This site fetches updates of users and applications (feeds) from this URL, and sends its status reports to the same URL.",
+		fields: <Field label="URL of the main cluster" name="link" type="url" required defaultValue={status.link || status.center_url} autoFocus />,
+		run: async (entered) => <Note tone="good">This site now fetches updates of users and applications from {(await setLink(entered.text("link"))).link}.</Note>,
 	};
 	const turnOff: Action = {
-		label: "Turn the link off",
+		label: "Stop syncing with the main cluster",
 		icon: Link2Off,
-		question: "Stop fetching feeds from the center? Revocations will then reach this site only when somebody imports a feed file. Without a new feed, people whose access was revoked can sign in here until the current feed expires.",
+		question: "Stop fetching updates of users and applications from your main cluster? You must then import each update as a file. People whose access was revoked can still sign in here until you do so, or until this site's copy of users expires.",
 		run: async () => {
 			await setLink("");
-			return <Note tone="good">The link is off.</Note>;
+			return <Note tone="good">This site no longer syncs with the main cluster. From now on, transfer data updates (feeds) and status reports as files.</Note>;
 		},
 	};
 	return (
@@ -132,7 +132,7 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 			<Facts
 				facts={[
 					["Address", status.center_url],
-					["Link", status.link || "Off. You transfer feeds and reports as files"],
+					["Link for syncing", status.link || "Off. You transfer feeds and reports as files"],
 					["Center's fingerprint", status.center_fingerprint],
 					["Site's fingerprint", status.fingerprint],
 				]}
@@ -151,7 +151,7 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 
 function AwaitingSecrets({ clients }: { clients: string[] }) {
 	return (
-		<Card title="Applications that need a client secret">
+		<Card title="Applications with no client secret at this site yet">
 			<p>The center (your main cluster) never sends client secrets to sites. Open each application, and create a secret that works at this site.</p>
 			<ul className="lines roomy">
 				{clients.map((id) => (

@@ -55,7 +55,7 @@ export function UserActions({ user, close }: { user: User; close: () => void }) 
 			loss: { kind: "user", name: user.id, action: "end_sessions" },
 			run: async () => {
 				const ended = await endSessions(user);
-				return <Receipt effective={ended.effective}>{sessionsEnded(ended.sessions_terminated)}</Receipt>;
+				return <Receipt effective={ended.effective}>{name} is signed out everywhere. {sessionsEnded(ended.sessions_terminated)}</Receipt>;
 			},
 		},
 		user.blocked ? may("unblock_user") && liftAction(user) : atSite && may("block_user") && blockAction(user),
@@ -78,7 +78,7 @@ export function UserActions({ user, close }: { user: User; close: () => void }) 
 				const ended = await must(call.POST("/api/v1/admin/users/{id}/lock-down", pathOf(user)));
 				return (
 					<>
-						<Receipt effective={ended.effective}>{name} is locked out. {sessionsEnded(ended.sessions_terminated)}</Receipt>
+						<Receipt effective={ended.effective}>The account of {name} is disabled, and its tokens and keys are revoked. {sessionsEnded(ended.sessions_terminated)}</Receipt>
 						<AfterLockDown made={ended.made_for_others?.credentials} />
 						<UnconfirmedDevices devices={ended.unconfirmed_devices} />
 					</>

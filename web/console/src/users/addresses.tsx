@@ -14,7 +14,7 @@ export function verifyAction(selected: User[]): Action | false {
 	const leftOut = registered > 0 ? ` Keystone skips ${counted(registered, "self-registered account")}.` : "";
 	return (
 		users.length > 0 && {
-			label: "These addresses are ours",
+			label: "Mark email addresses as confirmed",
 			icon: MailCheck,
 			question: `Mark ${counted(users.length, "address", "addresses")} at ${listed(domains)} as confirmed? Applications then trust that each address belongs to its user.${leftOut}`,
 			run: () => eachRow(users, ({ email }) => email, "Confirmed", ({ id }) => must(call.PATCH("/api/v1/admin/users/{id}", { params: { path: { id } }, body: { is_verified: true } }))),

@@ -40,7 +40,7 @@ export const blockAction = (user: User): Action => ({
 export const setupCodeAction = (user: User): Action => ({
 	label: "Create a setup code",
 	icon: Ticket,
-	question: `Make sure that the request really comes from ${nameOf(user)}. The new code replaces any earlier code.`,
+	question: `A setup code lets ${nameOf(user)} set up a second factor at this site. Check the person's identity before you hand over the code. The new code replaces any earlier code.`,
 	run: async () => {
 		const { code, expires_at: until } = await must(call.POST("/api/v1/admin/users/{id}/setup-code", { params: { path: { id: user.id } } }));
 		return (

@@ -111,8 +111,8 @@ function Password({ user }: { user: User }) {
 			<p>
 				{directory ? `The directory ${directory} checks the password.` : `${name} has ${user.no_password ? "no" : user.site_password ? "a site" : "a"} password.`}{" "}
 				{user.fed && `${user.site_password ? "That password" : "A password that you set here"} works only at this site. It stops working when the person's password changes at the center (your main cluster). `}
-				{linked ? `An unused invitation or reset link is valid until ${exactly(linked)}.` : !directory && allows(user, "create_setup_link") && "You can create a link that lets this person choose a password."}
-				{user.setup_link_delivery && (user.setup_link_delivery === "failed" ? " The email with the link was not sent. Create a new link." : " The email with the link has not been sent yet.")}
+				{linked ? `A link for choosing a password was created for this person, and is valid until ${exactly(linked)}.` : !directory && allows(user, "create_setup_link") && "You can create a link that lets this person choose a password."}
+				{user.setup_link_delivery && (user.setup_link_delivery === "failed" ? " But the email with the link was not sent, so the person doesn't have the link. Create a new link." : " The email with the link has not been sent yet.")}
 			</p>
 			{!directory && !allows(user, "set_password") && !allows(user, "create_setup_link") && (
 				<p className="quiet">
@@ -151,7 +151,7 @@ function Factors({ user }: { user: User }) {
 		fields: <Select label="Factor" name="factor" options={factors.map((factor) => [factor.id, `${kinds[factor.kind] ?? factor.kind}: ${factor.name ?? factor.phone ?? `added ${exactly(factor.created_at)}`}`])} />,
 		run: async (entered) => {
 			const { effective } = await must(call.DELETE("/api/v1/admin/users/{id}/factors/{factor_id}", { params: { path: { id: user.id, factor_id: entered.text("factor") } } }));
-			return <Receipt effective={effective}>The factor is removed.</Receipt>;
+			return <Receipt effective={effective}>The second factor is removed.</Receipt>;
 		},
 	});
 	return (
@@ -173,7 +173,7 @@ function Factors({ user }: { user: User }) {
 						) : (
 							<p className="quiet">None.</p>
 						)}
-						{user.needs_setup_code && <Note tone="warn">{name} needs a second factor. To set up a second factor at this site, the person needs a setup code.</Note>}
+						{user.needs_setup_code && <Note tone="warn">{name} needs a second factor. To set one up at this site, the person must enter a setup code. An administrator creates that code on this page.</Note>}
 						<Actions
 							actions={[
 								user.needs_setup_code && user.is_active && !user.blocked && allows(user, "create_setup_code") && setupCodeAction(user),

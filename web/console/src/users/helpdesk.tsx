@@ -52,7 +52,7 @@ export const offboardAction = (user: User): Action => ({
 		const ended = await must(call.POST("/api/v1/admin/users/{id}/offboard", pathOf(user)));
 		return (
 			<div className="fields">
-				<Receipt effective={ended.effective}>{nameOf(user)} is off-boarded. Keystone removed these items:</Receipt>
+				<Receipt effective={ended.effective}>{nameOf(user)} is off-boarded. The items that Keystone removed are listed below.</Receipt>
 				<Ended of={ended} />
 				<UnconfirmedDevices devices={ended.unconfirmed_devices} />
 			</div>

@@ -27,7 +27,7 @@ export async function issueLink(user: User, entered?: Entered): Promise<Issued> 
 export const Lifetime = ({ invitation }: { invitation: boolean }) => <Select label="Valid for" name="expires_in" options={lifetimes} defaultValue={invitation ? 7 * 24 * hour : 24 * hour} autoFocus />;
 
 function SendByEmail() {
-	return useMail() ? <Check label="Send it by email" name="send_email" hint="If you leave this off, you can copy or print the link instead." /> : <p className="hint">No mail server is set up, so you copy or print the link.</p>;
+	return useMail() ? <Check label="Send it by email" name="send_email" hint="If you leave this off, you can copy or print the link instead." /> : <p className="hint">Keystone can't email the link for choosing a password, because no mail server is set up. Copy or print the link in the next step, and pass it on yourself.</p>;
 }
 
 const linkFields = (users: User[]) => (
@@ -79,7 +79,7 @@ export const inviteAction = (users: User[]): Action => ({
 // LinkTable has a line for each person, to be pasted into a spreadsheet.
 export function LinkTable({ links }: { links: { username: string; url?: string; code?: string }[] }) {
 	const asText = (name: string) => name.replace(/^[=+@-]/, "'$&"); // a spreadsheet would run it
-	return <Snippet label={`${counted(links.length, "link")}, shown only now`} text={links.map(({ username, url, code }) => [asText(username), url, code].filter(Boolean).join("\t")).join("\n")} />;
+	return <Snippet label={`${counted(links.length, "link")} for choosing a password, to copy and pass on (shown only now)`} text={links.map(({ username, url, code }) => [asText(username), url, code].filter(Boolean).join("\t")).join("\n")} />;
 }
 
 const titleOf = (link: Issued) => (link.purpose === "invitation" ? "Set up your account" : "Choose a new password");

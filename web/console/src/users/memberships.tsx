@@ -11,17 +11,18 @@ import type { User } from "./users";
 
 type Membership = Schemas["Membership"];
 
-const sources: Record<string, string> = { administrator: "an administrator", scim: "SCIM", import: "an import", provider: "a deleted identity provider", center: "the center" };
+const sources: Record<string, string> = { administrator: "an administrator", scim: "SCIM", import: "an import", provider: "a deleted identity provider", center: "the main cluster" };
 
 const suspended: Record<string, string> = {
-	ended: "has ended",
-	provider_disabled: "has no effect, because the identity provider is turned off",
-	not_linked: "has no effect, because the account is not linked to the identity provider",
+	ended: "This membership has ended.",
+	provider_disabled: "This membership has no effect, because the identity provider is turned off.",
+	not_linked: "This membership has no effect, because the account is not linked to that identity provider.",
 };
 
 // termsOf says who gave a membership, until when, and why it does not count.
 export function termsOf({ source, provider, until, state }: Membership): string {
-	return [`from ${provider ?? sources[source] ?? source}`, until && `until ${exactly(until)}`, suspended[state]].filter(Boolean).join(", ");
+	const terms = [`from ${provider ?? sources[source] ?? source}`, until && `until ${exactly(until)}`].filter(Boolean).join(", ");
+	return [terms, suspended[state]].filter(Boolean).join(". ");
 }
 
 const labelOf = ({ group, role }: Membership) => (group ? `Group ${group}` : `Role ${role}`);

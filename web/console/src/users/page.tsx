@@ -46,7 +46,7 @@ export function UserPage({ id, close }: { id: string; close: () => void }) {
 					};
 					return (
 						<>
-							{user.fed && <FedNote what="account" path={`/users?open=${user.id}`}>At this site, you can manage the user's blocks, sessions, site password and second factors.</FedNote>}
+							{user.fed && <FedNote what="account" path={`/users?open=${user.id}`}>At this remote site, you can block the user and end their sessions. You can also manage the password and second factors that they use here.</FedNote>}
 							{may("support:users") && !may("admin:users") && user.protected_because && (
 								<Note tone="warn">
 									The help desk can't change the account of {nameOf(user)}, because this person {user.protected_because}. Ask an administrator.

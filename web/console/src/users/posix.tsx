@@ -9,7 +9,7 @@ import { Receipt } from "../ui/state";
 import type { User } from "./users";
 
 const changeAction = (user: User): Action => ({
-	label: "Change name or numbers",
+	label: "Change name, UID or GID",
 	icon: SquareTerminal,
 	question: "Check whether your Linux hosts already use the new name, UID or GID. If they do, this person gets access to the matching files and sudo rules. The person's existing files keep the old UID and GID. A new name also changes the home directory.",
 	fields: (

@@ -10,7 +10,7 @@ import type { User } from "./users";
 export function UserSessions({ user }: { user: User }) {
 	const query = api.useQuery("get", "/api/v1/admin/users/{id}/sessions", { params: { path: { id: user.id }, query: { per_page: 50 } } });
 	return (
-		<Card title="Sessions" aside={allows(user, "end_sessions") && <Link href={`/sessions?search=${encodeURIComponent(user.username)}`}>End one of them</Link>}>
+		<Card title="Sessions" aside={allows(user, "end_sessions") && <Link href={`/sessions?search=${encodeURIComponent(user.username)}`}>Choose sessions to end</Link>}>
 			<Loaded query={query} size="2.5rem">
 				{({ sessions, total }) =>
 					sessions.length > 0 ? (

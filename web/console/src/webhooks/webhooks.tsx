@@ -166,7 +166,7 @@ function Details({ hook }: { hook: Webhook }) {
 	return (
 		<>
 			{hook.state === "behind" && (
-				<Note tone="bad">This webhook stopped after a week without deliveries, and its oldest events have been deleted. Resume it to send the remaining events.</Note>
+				<Note tone="bad">This webhook has stopped. Its events waited for more than a week without being delivered, and the oldest have been deleted. Resume the webhook to send the remaining events.</Note>
 			)}
 			{hook.state === "active" && hook.failing_since && (
 				<Note tone="warn">
@@ -241,7 +241,7 @@ function WebhookActions({ hook, edit, close }: { hook: Webhook; edit: () => Prom
 			icon: active ? CirclePause : CirclePlay,
 			run: async () => {
 				await must(call.PATCH("/api/v1/admin/webhooks/{id}", { ...path, body: { enabled: !active } }));
-				return active ? <Note>Paused. Events are kept for a week.</Note> : <Note tone="good">Keystone sends events again.</Note>;
+				return active ? <Note>Paused. Events are kept for a week.</Note> : <Note tone="good">Resumed. Keystone now sends the waiting events, and then new ones.</Note>;
 			},
 		},
 		!isSyslog(hook) && {
