@@ -46,9 +46,9 @@ func rootCommand() *cobra.Command {
 		Long: `Keystone is an authentication server: it signs users in, and issues and checks tokens.
 All nodes of a cluster answer all requests. No other database or cache is needed.
 
-To try it:      keystone dev       three nodes on this machine, and an application to sign in to To run a node:
-keystone serve     a single node on 127.0.0.1:8000 by default For a cluster:  keystone init      prepares this machine,
-and prints how other machines join`,
+To try it:      keystone dev       starts three nodes on this machine, and a demo application
+To run a node:  keystone serve     starts a single node, on 127.0.0.1:8000 by default
+For a cluster:  keystone init      prepares this machine, and prints how other machines join`,
 		Args: cli.KnownCommand, RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 		SilenceUsage:  true, // an error is one sentence; the help is for those who ask
 		SilenceErrors: true,

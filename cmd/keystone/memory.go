@@ -62,7 +62,7 @@ func giveBack(ctx context.Context, n *node.Node, log *slog.Logger) {
 	var r rest
 	releaseStartupPages := sync.OnceFunc(func() {
 		if err := unmapProgram(); err != nil {
-			log.Debug("cannot release the pages of the program that only its start needed", "error", err)
+			log.Debug("cannot free the memory that the program needed only during startup", "error", err)
 		}
 	})
 	percent, pacedFor := 100, uint64(0)

@@ -30,14 +30,16 @@ func migrateUpCommand() *cobra.Command {
 	cmd := databaseFlag(cli.JSONFlag(&cobra.Command{
 		Use:   "up",
 		Short: "Apply the missing migrations",
-		Long: `Creates the tables that are described on the page "PostgreSQL schema" in the documentation. For all other data, the
-command creates tables whose names begin with "keystone_". If a table already exists and has the columns that an export
-needs, Keystone uses that table unchanged. "keystone export" runs this command automatically.`,
+		Long: `Creates the PostgreSQL tables into which "keystone export" copies Keystone's data. These are basic tables such as
+"users" and "roles", and additional tables whose names begin with "keystone_". The page "PostgreSQL schema" in the
+documentation describes them. If a table already exists and has the required columns, Keystone uses that table
+unchanged. "keystone export" runs this command automatically.`,
 		Example: `  keystone migrate up --to postgres://keystone@db.example.org/reports`,
 		Args:    cobra.NoArgs,
 	}), "to", "the database")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return migrate(cmd, importer.MigrateUp, "the tables were up to date", "Applied these migrations to the database:")
+		nothing := cli.Wording(cmd.OutOrStdout(), "the tables were up to date", "Keystone's tables in the PostgreSQL database are already up to date. Nothing was changed.")
+		return migrate(cmd, importer.MigrateUp, nothing, "Applied these migrations to the database:")
 	}
 	return cmd
 }

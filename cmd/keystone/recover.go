@@ -57,7 +57,7 @@ The old data is kept in a subfolder of the data folder. Protect that subfolder a
 		if inspect {
 			return ""
 		}
-		return "the other nodes will be removed from the cluster, and everybody will have to sign in again (to check this node without changing it, use --inspect)"
+		return "you can check this node first with --inspect, which changes nothing. If you run the recovery now, the other nodes will be removed from the cluster, and everybody will have to sign in again"
 	})
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c, err := config.OfNode(cmd.Flags())
@@ -125,7 +125,7 @@ func printRecovered(cmd *cobra.Command, out backup.Recovered, kept string) error
 		{"cluster", out.NewClusterID},
 		{cli.Wording(w, "was cluster", "previous cluster"), out.ClusterID},
 		{cli.Wording(w, "left behind", "removed nodes"), dropped},
-		{"epoch", out.NewEpoch},
+		{cli.Wording(w, "epoch", "new token epoch (older tokens are invalid)"), out.NewEpoch},
 		{"sessions ended", out.Sessions},
 		{cli.Wording(w, "data of before", "previous data saved in"), kept},
 	})

@@ -19,7 +19,7 @@ import (
 
 func siteRequestCommand() *cobra.Command {
 	return outputFlag(siteSubcommand(&cobra.Command{
-		Use: "request", Short: "Run on a new site to write the request file that your main cluster needs to add the site",
+		Use: "request", Short: "Write a request file that asks your main cluster to add this cluster as a remote site",
 		Long: `Writes an enrollment request to a file, and prints the request. The center (your main cluster) needs this request before
 it can add this cluster as a site. The request is one line of text. It contains no secret, and is the same each time you
 run the command. Before you run the command, set KEYSTONE_PUBLIC_URL for this cluster. This cluster also needs its own
@@ -56,7 +56,7 @@ func requestEnrollment(ctx context.Context, s siteCall) error {
 
 func siteAddCommand() *cobra.Command {
 	cmd := outputFlag(siteSubcommand(&cobra.Command{
-		Use: "add NAME REQUEST-FILE", Short: "Add a site, and write its first feed",
+		Use: "add NAME REQUEST-FILE", Short: "Add a remote site, and write a feed file with its users and applications",
 		Long: `Shows which user accounts and applications will be copied to the site, and asks for confirmation. The command then adds
 the site and writes its first feed, which is the encrypted file with those copies. The site gets every user who is in
 one of the chosen groups or has one of the chosen roles. The accounts of Keystone's administrators are never copied to a
@@ -138,10 +138,10 @@ func addConfirmedSite(s siteCall, spec api.SiteSpec, out siteOutput) error {
 	defer cancel()
 	feed, err := out.keep(s.SiteFeed(ctx, added.ID))
 	if err != nil {
-		s.suggest("The site was added. To write its first feed:", "keystone site feed "+added.Name)
+		s.suggest("The site was added, but the feed file with its users and applications was not written. The site needs that file to join. To write the file, run:", "keystone site feed "+added.Name)
 		return err
 	}
-	s.announce("Added the site %s, and wrote its first feed to %s.", added.Name, feed.File)
+	s.announce("Added the site %s, and wrote its users and applications to the feed file %s.", added.Name, feed.File)
 	defer s.say("\nSend the feed file to the site's administrator. Give them the center's fingerprint separately, such as by phone. Next, at the site:\n"+
 		"  keystone site join %s --fingerprint %s", wordAtOtherEnd(feed.File), feed.Fingerprint)
 	return describe(s.cmd, struct {
@@ -153,14 +153,17 @@ func addConfirmedSite(s siteCall, spec api.SiteSpec, out siteOutput) error {
 func siteJoinCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "join FILE", Short: "Make this cluster a site, by importing the first feed file from the center",
-		Long: `Shows which center signed the feed, and asks for confirmation. From then on, that center decides who can sign in here.
-The site fetches new feeds from the center, unless you add --offline. Joining also turns off self-registration at this
-site.`,
+		Long: `Makes this cluster a remote site of your main cluster (the center). FILE is the feed file that "keystone site add" wrote
+at the main cluster. It contains the site's users and applications. The command shows which cluster signed the file, and
+asks for confirmation. From then on, that cluster decides who can sign in here.
+
+The site fetches later updates from the main cluster, unless you add --offline. Joining also turns off self-registration
+at this site.`,
 		Example: `  keystone site join ship7.feed
   keystone site join ship7.feed --offline --fingerprint 5b1e-07c4-9a2d-e3f0-48b6-c17a-2d95-80ef`,
 	}, roleRequested|roleSite, joinCenter)
-	cmd.Flags().String("fingerprint", "", "the center's fingerprint, which you get from its administrator; required in scripts")
-	cmd.Flags().Bool("offline", false, "never connect to the center: import feeds from files instead")
+	cmd.Flags().String("fingerprint", "", "fingerprint of the main cluster's key, to check who signed the file. Get it from that cluster's administrator; required in scripts")
+	cmd.Flags().Bool("offline", false, "never connect to the main cluster; import its data updates (feeds) from files instead")
 	return secretsFlag(cmd)
 }
 
@@ -187,12 +190,12 @@ func joinCenter(ctx context.Context, s siteCall) (err error) {
 		return err
 	}
 	if done.Trusted {
-		s.say("\nThis site already belongs to that center, so the site's connection settings were not changed.")
+		s.say("\nThe file was imported. This site had already joined the main cluster that signed the file, so the way the site gets its updates was not changed.")
 	} else {
 		s.say("\nThis cluster is now the site %q.", printable(done.Name))
 	}
 	if s.role == roleRequested {
-		s.say("Self-registration is now turned off at this site, to keep strangers out of the applications that come from the center.")
+		s.say("Self-registration is now turned off at this site, so that strangers can't create an account here and use the applications copied from the main cluster.")
 	}
 	if err := s.writeSecretsIfAsked(ctx); err != nil {
 		return err
@@ -224,13 +227,14 @@ func confirmCenter(ctx context.Context, s siteCall, feed []byte) (string, error)
 
 func (s siteCall) suggestAfterJoining(status api.SiteStatus) {
 	if !status.SharesPasskeys {
-		s.say("Passkeys that people created at the center do not work here, because this site does not use the center's passkey domain.")
+		s.say("Passkeys that people created at the main cluster do not work here, because this site uses a different domain for passkeys (WebAuthn relying party ID).")
 	}
 	s.suggestSecrets(status)
-	s.suggest("If a user needs a second factor and has none that works at this site, give them a code to set one up. To create the code, run:", "keystone site setup-code USER")
+	s.suggest("Authenticator apps that users set up at the main cluster do not work here. To set up an app at this site, a user needs a setup code. To create the code, run:", "keystone site setup-code USER")
 	if status.Link == "" {
-		s.suggest("This site does not connect to the center, so you must bring each feed here as a file. Import the next feed before "+shownTime(status.ValidUntil)+":", "keystone site import FILE")
+		s.suggest("This site does not connect to the main cluster, so you must bring data updates here as files (feeds). Users from the main cluster can sign in here until "+
+			shownTime(status.ValidUntil)+". Before then, import a new feed file:", "keystone site import FILE")
 	} else {
-		s.suggest("The site will fetch new feeds from "+printable(status.Link)+". To check the connection, run:", "keystone site status")
+		s.suggest("The site will fetch updates of its users and applications from "+printable(status.Link)+". To check the connection, run:", "keystone site status")
 	}
 }

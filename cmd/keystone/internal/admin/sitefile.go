@@ -25,19 +25,20 @@ import (
 
 // carriedKind is a kind of file that people carry between a site and its center.
 type carriedKind struct {
-	name   string
-	begins string
-	binary bool
+	name    string
+	begins  string
+	binary  bool
+	content string // for the help of -o
 }
 
 var (
-	requestFile = carriedKind{"request", "keystone-site-request.", false}
-	feedFile    = carriedKind{"feed", "keystone-feed ", true}
-	reportFile  = carriedKind{"report", "keystone-report ", true}
+	requestFile = carriedKind{"request", "keystone-site-request.", false, "the request"}
+	feedFile    = carriedKind{"feed", "keystone-feed ", true, "the site's copy of users and applications"}
+	reportFile  = carriedKind{"report", "keystone-report ", true, "the report"}
 )
 
 func outputFlag(cmd *cobra.Command, kind carriedKind) *cobra.Command {
-	cmd.Flags().StringP("output", "o", "", "file or folder for the "+kind.name+", or - for standard output (default: a new file in the current folder)")
+	cmd.Flags().StringP("output", "o", "", "file or folder in which to save "+kind.content+", or - for standard output (default: a new file in the current folder)")
 	return cmd
 }
 
@@ -192,8 +193,9 @@ func siteFeedCommand() *cobra.Command {
 
 func siteReportCommand() *cobra.Command {
 	return outputFlag(siteSubcommand(&cobra.Command{
-		Use: "report", Short: "Write a report file to carry to the center",
-		Long:    "Writes a report file that only the center can read. The report says which feed this site has and which people are blocked here. It also contains the site's new audit events.",
+		Use: "report", Short: "Write this site's status and audit events to a report file for the main cluster",
+		Long: "Writes a report file that only the main cluster can read. " +
+			"The report says which data update (feed) this site imported last, and which people are blocked here. It also contains the site's new audit events.",
 		Example: "  keystone site report -o /media/stick",
 	}, roleSite, func(ctx context.Context, s siteCall) error {
 		out, err := prepareOutput(s.cmd, reportFile)
@@ -204,15 +206,15 @@ func siteReportCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		s.announce("Wrote a report for the center to %s.", written.File)
-		defer s.say("\nNext, at the center:\n  keystone site import %s", wordAtOtherEnd(written.File))
+		s.announce("Wrote this site's status report to %s.", written.File)
+		defer s.say("\nNext, take the report file to the main cluster, and run this command there:\n  keystone site import %s", wordAtOtherEnd(written.File))
 		return describe(s.cmd, written, table.Row{"report", written.File}, table.Row{"as of", written.AsOf}, table.Row{"audit events", written.AuditEvents})
 	}), reportFile)
 }
 
 func siteImportCommand() *cobra.Command {
 	return secretsFlag(siteSubcommand(&cobra.Command{
-		Use: "import FILE", Short: "Import a file: the center's feed (if run at a site) or a site's report (if run at the center)",
+		Use: "import FILE", Short: "Import users and applications at a remote site, or a site's status report at the main cluster",
 		Long: `At a site, this command imports a feed file, which contains users and applications from the center. At the center, it
 imports a report file from a site. Use - for standard input. Nothing changes if the file is damaged, outdated, expired
 or meant for another cluster.`,
@@ -239,7 +241,7 @@ or meant for another cluster.`,
 		if done.Repeated {
 			s.say("This site has that feed already. Nothing was changed.")
 		} else {
-			s.announce("Imported the feed, which is valid until %s.", cli.UTC(done.ValidUntil))
+			s.announce("Imported the users and applications from the main cluster. These users can sign in here until %s, so import a newer file before then.", cli.UTC(done.ValidUntil))
 		}
 		if err := describe(s.cmd, done, importedRows(done)...); err != nil {
 			return err

@@ -21,8 +21,10 @@ func definitionFlags(f *pflag.FlagSet) {
 	f.StringSlice("client", nil, "client_id of an application to send to the site; can be repeated")
 	f.StringArray("admin-group", nil, "make the members of this group administrators at the site; can be repeated. A member becomes an administrator only if their account is copied to the site")
 	f.String("max-age", "", "how long a feed (the site's copy of users and applications) is valid, from 1h to 365d (default: 14d)")
-	f.String("max-extension", "", "maximum time that an extension code can add to a feed's validity. The center creates these codes. Give 1h to 90d, or 0 to allow no codes (default: 14d)")
-	f.String("emergency-extension", "", "how much time two administrators of the site can add to an expired feed, without a code from the center. Give 1h to 90d, or 0 to allow no emergency extension (default: 0)")
+	f.String("max-extension", "", "how much longer the site can keep signing people in after its copy of the users expires, if it is given a code from \"keystone site extension-code\". "+
+		"Give 1h to 90d, or 0 to allow no codes (default: 14d)")
+	f.String("emergency-extension", "", "how much longer the site can keep signing people in after its copy of the users expires, if two of its administrators approve. "+
+		"They need no contact with the main cluster. Give 1h to 90d, or 0 to allow no emergency extension (default: 0)")
 	f.Bool("no-passwords", false, "send no password hashes to the site. People then sign in there with a passkey, or with a separate password that works only at the site")
 	f.Bool("all-roles", false, "send all roles and groups of the site's users. By default, a role or group is sent only if you chose it for the site, or if one of the site's applications uses it")
 	f.StringArray("setting", nil, "override one of the center's security settings at the site, in the form NAME=VALUE; can be repeated. To remove the override, pass \"NAME=\" without a value")
@@ -38,9 +40,14 @@ func selectionFlags(f *pflag.FlagSet) {
 
 // listEditFlags change a list without naming all of it.
 func listEditFlags(f *pflag.FlagSet) {
+	selected := map[string]string{
+		"group":  "groups whose members can sign in at the site",
+		"role":   "roles whose holders can sign in at the site",
+		"client": "applications that are copied to the site",
+	}
 	for _, list := range []string{"group", "role", "client"} {
-		f.StringArray("add-"+list, nil, "add a "+list+" to the current list; can be repeated")
-		f.StringArray("remove-"+list, nil, "remove a "+list+" from the current list; can be repeated")
+		f.StringArray("add-"+list, nil, "add a "+list+" to the "+selected[list]+"; can be repeated")
+		f.StringArray("remove-"+list, nil, "remove a "+list+" from the "+selected[list]+"; can be repeated")
 	}
 }
 
@@ -117,7 +124,8 @@ func editList(f *pflag.FlagSet, list string, now []string, into *api.Patch[[]str
 	for _, name := range removed {
 		isIt := func(has string) bool { return has == name || (list == "group" && iam.Fold(has) == iam.Fold(name)) }
 		if all, _ := f.GetBool("all"); !all && !slices.ContainsFunc(kept, isIt) {
-			return fmt.Errorf("can't remove the %s %q, because it is not in the list. If the site gets this %[1]s from a profile, change the profile instead", list, name)
+			return fmt.Errorf("can't remove the %s %q, because it is not one of the selected %[1]ss. "+
+				"If the site gets this %[1]s from a profile (a configuration that sites share), use \"keystone site profile update\" instead", list, name)
 		}
 		kept = slices.DeleteFunc(kept, isIt)
 	}

@@ -19,7 +19,7 @@ import (
 
 func siteStatusCommand() *cobra.Command {
 	return siteSubcommand(&cobra.Command{
-		Use: "status", Short: "Show the state of this site's feed and of its connection to the center", Example: "  keystone site status",
+		Use: "status", Short: "Show whether this site's copy of the users is current, and whether it reaches the main cluster", Example: "  keystone site status",
 	}, anyRole, func(ctx context.Context, s siteCall) error {
 		status, err := s.SiteStatus(ctx)
 		if err != nil {
@@ -31,13 +31,16 @@ func siteStatusCommand() *cobra.Command {
 
 // feedAdvice says what the states of a site mean that somebody has to act on.
 var feedAdvice = map[string]string{
-	api.FeedNone:        "This cluster is not a site. To enroll it as a site, first run \"keystone site request\".",
-	api.FeedRequested:   "This cluster has not joined a center yet. At the center, run \"keystone site add\" with this cluster's request file. That command writes a feed file. Then run \"keystone site join\" here with the feed file.",
-	api.FeedApplying:    "The first feed is being applied.",
-	api.FeedEnding:      "More than half of the feed's lifetime has passed. Reconnect the site to the center, or import a new feed with keystone site import.",
-	api.FeedExpired:     "The feed has expired, so only local accounts can use applications. Reconnect the site to the center, import a new feed with keystone site import, or extend the expired feed with keystone site extend.",
-	api.FeedClockBehind: "According to this site's clock, the feed was created in the future. Only local accounts can sign in until you correct the clock.",
-	api.FeedRetired:     "The center has retired this site, so only local accounts can sign in.",
+	api.FeedNone:      "This cluster is not a site. To enroll it as a site, first run \"keystone site request\".",
+	api.FeedRequested: "This cluster has not joined a center yet. At the center, run \"keystone site add\" with this cluster's request file. That command writes a feed file. Then run \"keystone site join\" here with the feed file.",
+	api.FeedApplying:  "This site is still importing its first copy of the users and applications from the main cluster.",
+	api.FeedEnding: "This site's copy of users and applications (its feed) is more than halfway to expiring. When it expires, users from the main cluster can't sign in here. " +
+		"Reconnect the site to the main cluster, or import a new feed file with \"keystone site import\".",
+	api.FeedExpired: "This site's copy of users and applications (its feed) has expired, so only accounts that were created at this site can use applications. " +
+		"Reconnect the site to the main cluster, import a new feed with keystone site import, or extend the expired feed with keystone site extend.",
+	api.FeedClockBehind: "This site's clock seems to be behind: the last data update from the main cluster is dated in the future. " +
+		"Until you correct the clock, only accounts that were created at this site can sign in.",
+	api.FeedRetired: "The main cluster has permanently taken this site out of service. Only accounts that were created at this site can sign in.",
 }
 
 func (s siteCall) printStatus(status api.SiteStatus) error {
@@ -48,9 +51,10 @@ func (s siteCall) printStatus(status api.SiteStatus) error {
 	if status.CenterFingerprint != "" {
 		rows = append(rows,
 			table.Row{"name", status.Name}, table.Row{"center", status.CenterURL}, table.Row{"center's fingerprint", status.CenterFingerprint},
-			table.Row{"link", shownLink(status)}, table.Row{"feed as of", shownTime(status.AsOf)}, table.Row{"valid until", shownTime(status.ValidUntil)},
+			table.Row{cli.Wording(s.cmd.OutOrStdout(), "link", "link to the main cluster"), shownLink(s.cmd.OutOrStdout(), status)},
+			table.Row{"feed as of", shownTime(status.AsOf)}, table.Row{"valid until", shownTime(status.ValidUntil)},
 			table.Row{cli.Wording(s.cmd.OutOrStdout(), "fed people", "people from the center"), status.People}, table.Row{"local people", status.LocalPeople}, table.Row{"blocks", status.BlockCount},
-			table.Row{cli.Wording(s.cmd.OutOrStdout(), "passkeys of the center", "center's passkeys work here"), yes(status.SharesPasskeys)})
+			table.Row{cli.Wording(s.cmd.OutOrStdout(), "passkeys of the center", "accepts passkeys from the main cluster"), yes(status.SharesPasskeys)})
 		rows = append(rows, extensionRows(status.Extensions)...)
 	}
 	if err := describe(s.cmd, status, rows...); err != nil {
@@ -62,17 +66,18 @@ func (s siteCall) printStatus(status api.SiteStatus) error {
 		s.say("%s", advice)
 	}
 	if status.Restored {
-		s.say("This site was restored from a backup. Import the newest feed. If you blocked people after the backup was made, block them again.")
+		s.say("This site was restored from a backup, so its users and applications may be out of date. Write a new feed file at the main cluster with \"keystone site feed\", " +
+			"and import it here with \"keystone site import\". If you blocked people after the backup was made, block them again.")
 	}
 	s.suggestSecrets(status)
 	return nil
 }
 
-func shownLink(status api.SiteStatus) string {
+func shownLink(out io.Writer, status api.SiteStatus) string {
 	if status.LinkProblem != "" {
 		return status.Link + "\ndown: " + status.LinkProblem
 	}
-	return cmp.Or(status.Link, "none: feeds come as files")
+	return cmp.Or(status.Link, cli.Wording(out, "none: feeds come as files", "none: data updates are imported from files"))
 }
 
 func (s siteCall) suggestSecrets(status api.SiteStatus) {
@@ -101,23 +106,23 @@ func (s siteCall) sayFeedEffects(ctx context.Context, status api.SiteStatus, ren
 		}
 		was, is, _ := strings.Cut(strings.TrimPrefix(e.Reason, "-"), " +")
 		if was == "posix" && is == "posix" {
-			s.say("Changed the Linux name or ID number of the local user or group %q, because one from the center uses the same value.", printable(e.TargetName))
+			s.say("This site's own user or group %q got a new Linux name or ID number. The old value is now used by a user or group that was copied from the main cluster.", printable(e.TargetName))
 		} else if was == is { // of a person, the audit log has only the name of the field
-			s.say("Changed the %[2]s of the local account %[1]s, because an account from the center has the same %[2]s.", printable(e.TargetName), printable(was))
+			s.say("Changed the %[2]s of the local account %[1]s, because an account from the main cluster has the same %[2]s.", printable(e.TargetName), printable(was))
 		} else {
-			s.say("Renamed the local role, group or client %q to %q, because one from the center has the same name.", printable(was), printable(is))
+			s.say("The main cluster sent a role, group or client named %q, but this site already used that name. Keystone renamed this site's %[1]q to %[2]q.", printable(was), printable(is))
 		}
 	}
 	if more := status.BlockCount - s.status.BlockCount; more > 0 {
-		s.suggest("This site has blocked "+plural.People(more)+", because restoring the center from a backup brought back access that had been revoked. "+
-			"Each block remains until the center's administrator reviews it. To see who is blocked, run:", "keystone site blocks")
+		s.suggest("The main cluster was restored from a backup, which gave some people back access that they had lost. As a precaution, this site has blocked "+plural.People(more)+". "+
+			"They can't sign in here until the main cluster's administrator reviews and unblocks them. To see who is blocked, run:", "keystone site blocks")
 	}
 }
 
 func siteLinkCommand() *cobra.Command {
 	off := false
 	cmd := siteSubcommand(&cobra.Command{
-		Use: "link [URL]", Short: "Set the URL from which this site fetches feeds, or switch to feed files",
+		Use: "link [URL]", Short: "Set the URL from which this site fetches its users and applications, or switch to importing files",
 		Example:           "  keystone site link https://auth.example.com\n  keystone site link --off",
 		ValidArgsFunction: cobra.NoFileCompletions,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -132,14 +137,14 @@ func siteLinkCommand() *cobra.Command {
 			return err
 		}
 		if off {
-			s.announce("Turned off the link to the center. This site now gets its feeds only from files.")
+			s.announce("This site no longer connects to the main cluster. To update its users and applications, import files with \"keystone site import\".")
 		} else {
-			s.announce("This site now fetches its feeds from %s.", status.Link)
+			s.announce("This site now fetches updates of its users and applications from %s.", status.Link)
 			defer s.suggest("To check the connection, wait a moment and run:", "keystone site status")
 		}
 		return s.printStatus(status)
 	})
-	cmd.Flags().BoolVar(&off, "off", false, "never connect to the center: import feeds from files instead")
+	cmd.Flags().BoolVar(&off, "off", false, "never connect to the main cluster; import its data updates (feeds) from files instead")
 	return cmd
 }
 
@@ -154,7 +159,8 @@ func siteBlockCommand() *cobra.Command {
 	reason := ""
 	cmd := aboutUserAtSite(&cobra.Command{
 		Use: "block USER", Short: "Immediately block a user at this site",
-		Long:    "Ends all of a person's sessions at this site, and stops the person from signing in. New feeds do not remove the block. The center sees the block in the site's next report.",
+		Long: "Ends all of a person's sessions at this site, and stops the person from signing in. Data updates from the main cluster do not remove the block. " +
+			"The main cluster learns of the block when this site next reports its status.",
 		Example: `  keystone site block ada --reason "lost her phone"`,
 	}, func(ctx context.Context, s siteCall) error {
 		done, err := s.BlockUser(ctx, s.args[0], reason)
@@ -167,14 +173,14 @@ func siteBlockCommand() *cobra.Command {
 		}
 		return describe(s.cmd, done, table.Row{"blocked", s.args[0]}, table.Row{"sessions ended", done.SessionsTerminated})
 	})
-	cmd.Flags().StringVar(&reason, "reason", "", "reason for the block, at most 200 bytes; the site reports this reason to the center")
+	cmd.Flags().StringVar(&reason, "reason", "", "reason for the block, at most 200 bytes; the site reports this reason to the main cluster")
 	return cmd
 }
 
 func siteUnblockCommand() *cobra.Command {
 	return aboutUserAtSite(&cobra.Command{
 		Use: "unblock USER", Short: "Unblock a user at this site",
-		Long:    "Removes a user's block at this site, so that the user can sign in again. If the center has disabled the user, the user still can't sign in.",
+		Long:    "Removes a user's block at this site, so that the user can sign in again. A user who is disabled at the main cluster still can't sign in.",
 		Example: "  keystone site unblock ada",
 	}, func(ctx context.Context, s siteCall) error {
 		was, unknown := s.User(ctx, s.args[0]) // a block outlasts its account
@@ -220,15 +226,17 @@ func blockReason(out io.Writer, b api.SiteBlock) string {
 	if b.Review {
 		return cli.Wording(out,
 			"to review: a restore of the center has undone something that was revoked",
-			"needs review: restoring the center brought back revoked access")
+			"regained revoked access when the main cluster was restored\nfrom a backup; its administrator must review this user")
 	}
 	return Dash(b.Reason)
 }
 
 func siteSetupCodeCommand() *cobra.Command {
 	return aboutUserAtSite(&cobra.Command{
-		Use: "setup-code USER", Short: "Create a code that lets a user from the center set up a second factor at this site",
-		Long:    "Creates a code for a user who comes from the center and has no second factor. With the code, the user sets up an authenticator app for this site. The user enters the code on the sign-in page, after their password. The code works once, and replaces any earlier code.",
+		Use: "setup-code USER", Short: "Create the code that a user from the main cluster needs to set up an authenticator app here",
+		Long: "Creates a code for a user who was copied from the main cluster and has no second factor at this site. " +
+			"Authenticator apps are not copied to sites, so the user needs this code to set up an app here. " +
+			"The user enters the code on the sign-in page, after their password. The code works once, and replaces any earlier code.",
 		Example: "  keystone site setup-code ada",
 	}, func(ctx context.Context, s siteCall) error {
 		code, err := s.CreateSetupCode(ctx, s.args[0])

@@ -130,8 +130,9 @@ func resumeManySites(_ context.Context, s siteCall) error {
 	}
 	sites = slices.DeleteFunc(sites, func(site api.Site) bool { return site.State != api.SitePaused })
 	if len(sites) > 0 {
-		s.say("The feeds of these sites are paused: %s", wrapped(siteNames(sites)))
-		if err := cli.Confirm(s.cmd, "all of these sites will get feeds again, even sites that you retired after the backup was made"); err != nil {
+		s.say("You are about to resume data updates (feeds) for these paused sites: %s", wrapped(siteNames(sites)))
+		if err := cli.Confirm(s.cmd, "updates were paused because this cluster was restored from a backup. "+
+			"All of these sites will get users and applications again, even sites that you retired after that backup was made"); err != nil {
 			return err
 		}
 	}
@@ -143,7 +144,7 @@ func resumeManySites(_ context.Context, s siteCall) error {
 
 func retireManySites(_ context.Context, s siteCall) (err error) {
 	if stolen, _ := s.cmd.Flags().GetBool("stolen"); stolen {
-		return errors.New("--stolen can't be combined with --all or --profile. Name a single site, so that the command can print the password reset links for that site's users")
+		return errors.New("--stolen can't be combined with --all or --profile. The flag resets the passwords of a site's users and prints their reset links, so run the command for one site at a time")
 	}
 	var last siteOutput
 	writesFeeds := s.cmd.Flags().Changed("output")
@@ -168,7 +169,8 @@ func retireManySites(_ context.Context, s siteCall) (err error) {
 		}
 		written, err := last.keep(s.LastSiteFeed(ctx, site.ID))
 		if err != nil {
-			return "", fmt.Errorf("the site is retired, but its last feed was not written. To write the feed, run \"keystone site retire %s -o FOLDER\". The error was: %w", site.Name, err)
+			return "", fmt.Errorf("the site is retired, but the file that tells the site to delete its copied users and applications was not written. "+
+				"To write the file, run \"keystone site retire %s -o FOLDER\". The error was: %w", site.Name, err)
 		}
 		return "retired; last feed: " + written.File, nil
 	})
@@ -184,10 +186,11 @@ func (s siteCall) confirmRetiring(sites []api.Site) error {
 		})
 		s.say("You are about to retire the site %s.", site.Name)
 		if s.sayHoldings(held); err != nil {
-			s.say("Can't list the keys and addresses that will be removed from the site's clients: %v", err)
+			s.say("Retiring the site %s also removes client keys that were sent to it, and redirect URIs that point to it. Keystone can't show you which ones: %v", site.Name, err)
 		}
 	}
-	return cli.Confirm(s.cmd, "these sites will get no more feeds from the center. To use one of these sites again, you will have to set up that site from scratch, with an empty data folder")
+	return cli.Confirm(s.cmd, "these sites will get no more data updates from this cluster, and will stop signing in this cluster's users. "+
+		"To use one of these sites again, you will have to set up that site from scratch, with an empty data folder")
 }
 
 func siteNames(sites []api.Site) (names []string) {
@@ -225,7 +228,7 @@ func updateManySites(ctx context.Context, s siteCall) error {
 		specs[site.ID] = spec
 	}
 	if loses {
-		if err := cli.Confirm(s.cmd, "the access listed above will be removed when each site gets its next feed"); err != nil {
+		if err := cli.Confirm(s.cmd, "the access listed above will be removed when each site gets its next data update from this cluster. Connected sites get the update within seconds"); err != nil {
 			return err
 		}
 	}

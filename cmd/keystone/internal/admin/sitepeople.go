@@ -16,9 +16,10 @@ import (
 func siteReadinessCommand() *cobra.Command {
 	cmd := aboutSite(&cobra.Command{
 		Use: "readiness [NAME]", Short: "Check whether a site's users are ready to sign in, and list any problems", Args: cobra.MaximumNArgs(1),
-		Long: `Checks whether each user of a site is ready to sign in at that site today. The command lists the users who are not
-ready, and says how to fix each problem. If you name no site, the command checks all sites. Run the command before the
-site loses its connection to the center. Most fixes take effect only when the site gets its next feed.`,
+		Long: `Checks whether each user of a remote site is ready to sign in at that site today. The command lists the users who are
+not ready, and says how to fix each problem. If you name no site, the command checks all sites. Run the command before
+the site loses its connection to the main cluster, because most fixes take effect only with the site's next data update
+(feed).`,
 		Example: "  keystone site readiness ship7\n  keystone site readiness\n  keystone site readiness --user mira",
 	}, func(ctx context.Context, s siteCall) error {
 		if user, _ := s.cmd.Flags().GetString("user"); user != "" {
@@ -92,13 +93,15 @@ func showSitesOfUser(ctx context.Context, s siteCall, user string) error {
 func siteEndCredentialsCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "end-credentials USER", Short: "Revoke a person's passwords, second factors and API keys at all sites",
-		Long: `Revokes the credentials that were created for a person at any site: passwords, second factors, sessions, API keys,
-device passwords and links. If the person has a separate password that works only at sites, that password is revoked
-too. Each site applies the change with its next feed. The person can still sign in at the center as before.`,
+		Long: `Revokes the credentials that were created for a person at any remote site: passwords, second factors, sessions, API
+keys, device passwords and password reset links. If the person has a separate password that works only at sites, that
+password is revoked too. Each site applies the change when it gets its next data update (feed) from the main cluster.
+The person can still sign in at the main cluster as before.`,
 		Example: "  keystone site end-credentials mira",
 	}, roleCenter, func(_ context.Context, s siteCall) error {
 		user := printable(s.args[0])
-		if err := cli.Confirm(s.cmd, "the user \""+user+"\" will be signed out at all sites, and will lose the passwords and second factors that work only at sites"); err != nil {
+		if err := cli.Confirm(s.cmd, "the user \""+user+"\" will be signed out at all remote sites, and will lose the passwords and second factors that they set up for those sites. "+
+			"Signing in at the main cluster is not affected"); err != nil {
 			return err
 		}
 		ctx, cancel := s.renewed()
@@ -106,7 +109,7 @@ too. Each site applies the change with its next feed. The person can still sign 
 		if err := s.EndSiteCredentials(ctx, s.args[0]); err != nil {
 			return err
 		}
-		s.say("Each site will revoke the credentials of %s when the site gets its next feed.", user)
+		s.say("The passwords, second factors, sessions and API keys that %s set up for remote sites will stop working when each site gets its next data update from this cluster.", user)
 		return showSitesOfUser(ctx, siteCall{Client: s.Client, cmd: s.cmd}, s.args[0])
 	})
 	cmd.Flags().Bool("yes", false, cli.YesUsage)
@@ -115,18 +118,19 @@ too. Each site applies the change with its next feed. The person can still sign 
 
 func siteReviewCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
-		Use: "review", Short: "List or unblock the people who are blocked at sites because the center was restored from a backup",
-		Long: `Lists the people whom the sites have reported as blocked after the center was restored from a backup. A restore brings
-back access that was revoked after the backup was made, so the sites block the affected people until you review them.
+		Use: "review", Short: "List or unblock people whom sites blocked because restoring a backup gave them back revoked access",
+		Long: `When you restore the main cluster from a backup, people get back any access that was revoked after the backup was made.
+As a precaution, remote sites block these people until you review them. This command lists the blocked people that the
+sites have reported so far.
 
-To unblock people at all sites, use --lift or --lift-all. Each site applies the change with its next feed.
-These flags don't remove blocks that a site's own administrators have set.`,
+To unblock people at all sites, use --lift or --lift-all. Each site applies the change when it gets its next data update
+(feed) from the main cluster. These flags don't remove blocks that a site's own administrators have set.`,
 		Example: "  keystone site review\n  keystone site review --lift mira --lift noor\n  keystone site review --lift-all",
 	}, roleCenter, reviewSites)
 	f := cmd.Flags()
-	f.StringArray("lift", nil, "unblock this user at all sites; can be repeated")
-	f.Bool("lift-all", false, "unblock everybody who was blocked because of the restore, even if the site has not reported the block yet")
-	f.Bool("yes", false, "with --lift-all, do not ask for confirmation; required in scripts")
+	f.StringArray("lift", nil, "unblock this user at all sites that blocked them after the main cluster was restored from a backup; can be repeated")
+	f.Bool("lift-all", false, "unblock everybody whom sites blocked as a precaution after the main cluster was restored from a backup, including people who are not listed yet")
+	f.Bool("yes", false, "do not ask for confirmation before --lift-all unblocks everybody; required in scripts")
 	cmd.MarkFlagsMutuallyExclusive("lift", "lift-all")
 	return cmd
 }
@@ -135,7 +139,8 @@ func reviewSites(_ context.Context, s siteCall) (err error) {
 	var request api.EndSiteReviewRequest
 	request.Users, _ = s.cmd.Flags().GetStringArray("lift")
 	if request.Everybody, _ = s.cmd.Flags().GetBool("lift-all"); request.Everybody {
-		if err := cli.Confirm(s.cmd, "the sites will unblock everybody who was blocked because of the restore. These people will regain access at the sites, even if their access was revoked after the backup"); err != nil {
+		if err := cli.Confirm(s.cmd, "when this cluster was restored from a backup, some people got back access that had been revoked, so the sites blocked them. "+
+			"All of these people will be unblocked, and can then use that access unless you have revoked it again"); err != nil {
 			return err
 		}
 	}
@@ -145,7 +150,7 @@ func reviewSites(_ context.Context, s siteCall) (err error) {
 	if !request.Everybody && len(request.Users) == 0 {
 		review, err = s.SiteReview(ctx)
 	} else if review, err = s.EndSiteReview(ctx, request); err == nil {
-		s.say("Each site will unblock these people when the site gets its next feed.")
+		s.say("Each site will unblock these people when it gets its next data update from this cluster. Connected sites get the update within seconds.")
 	}
 	if err != nil {
 		return err
@@ -155,7 +160,7 @@ func reviewSites(_ context.Context, s siteCall) (err error) {
 		rows = append(rows, table.Row{p.Username, p.ID, strings.Join(p.Sites, ", "), yes(p.Lifted)})
 	}
 	if len(rows) == 0 {
-		s.say("No site has reported a block that needs your review.")
+		s.say("There is nobody to review. No site has reported blocking a user because this cluster was restored from a backup.")
 	}
 	return cli.Present(s.cmd, review, table.Row{"username", "id", "blocked at", "lifted here"}, rows)
 }
@@ -165,7 +170,8 @@ func (s siteCall) sayHoldings(held api.SiteHoldings) {
 	for _, c := range held.Clients {
 		name := printable(c.ClientID)
 		if c.Keys {
-			s.say("The client %s will lose its keys and certificates, because they were sent to the site that you are retiring. To use the client at other sites, give the client new keys or certificates.", name)
+			s.say("Retiring the site removes the keys and certificates of the client %s, because somebody at that site could misuse them. "+
+				"The client then stops working at your other sites too, until you give it new keys or certificates.", name)
 		}
 		if len(c.Addresses) > 0 {
 			s.say("The client %s will lose these addresses, which point to the site: %s", name, strings.Join(c.Addresses, ", "))
@@ -180,7 +186,9 @@ func (s siteCall) sayHoldings(held api.SiteHoldings) {
 func (s siteCall) warnOfHoldings(left api.SiteHoldings) {
 	for _, c := range left.Clients {
 		if c.Keys || len(c.Addresses) > 0 {
-			s.say("Keystone could not remove the site's keys or addresses from the client %s, because some nodes are not upgraded yet. Remove the keys and addresses yourself with \"keystone client update\".", printable(c.ClientID))
+			s.say("The client %s still has keys that were sent to the retired site, or URLs that point to that site. "+
+				"Keystone could not remove them, because the upgrade of the cluster is not finished. "+
+				"Somebody at the site could misuse them, so remove them yourself with \"keystone client update\".", printable(c.ClientID))
 		}
 	}
 }

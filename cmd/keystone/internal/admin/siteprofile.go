@@ -137,7 +137,7 @@ func updateProfile(ctx context.Context, s siteCall, name string) error {
 		return describe(s.cmd, loss, table.Row{"sites lose something", yes(spec.DropPeople)})
 	}
 	if spec.DropPeople {
-		if err := cli.Confirm(s.cmd, "the access listed above will be removed when each site gets its next feed"); err != nil {
+		if err := cli.Confirm(s.cmd, "the access listed above will be removed when each site gets its next data update from this cluster. Connected sites get the update within seconds"); err != nil {
 			return err
 		}
 	}
@@ -145,7 +145,8 @@ func updateProfile(ctx context.Context, s siteCall, name string) error {
 	defer cancel()
 	changed, err := s.UpdateSiteProfile(ctx, now.ID, spec)
 	if err == nil && changed.SiteCount > 0 {
-		defer s.suggest("Sites that are connected to the center get the change within seconds. To write feeds for the other sites:", "keystone site feed --profile "+changed.Name+" -o FOLDER")
+		defer s.suggest("Sites that are connected to this cluster get the change within seconds. Each offline site must import a file with the update (a feed). "+
+			"To write these files, run:", "keystone site feed --profile "+changed.Name+" -o FOLDER")
 	}
 	if err == nil && announceChange(s.cmd, "the profile "+now.Name, now, changed) {
 		return nil

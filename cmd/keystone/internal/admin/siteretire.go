@@ -23,22 +23,25 @@ import (
 
 func siteRetireCommand() *cobra.Command {
 	cmd := forManySites(&cobra.Command{
-		Use: "retire [NAME]", Short: "Retire a site permanently. With --stolen, also revoke its users' passwords",
-		Long: `Permanently stops sending feeds to a site, and refuses the site's reports. The command removes the site's keys and redirect URIs
-from all clients. It then lists the people whose password hashes were sent to the site. With --stolen, it also
-revokes the passwords of these people, and prints a reset link for each person.
+		Use: "retire [NAME]", Short: "Take a remote site out of service permanently",
+		Long: `Takes a remote site out of service permanently. The main cluster stops sending data updates (feeds) to the site, and no
+longer accepts status reports from it. Client keys that were sent to the site, and redirect URIs that point to it, are
+removed from all clients. The command then lists the people whose password hashes were sent to the site. If the site's
+machines were stolen, add --stolen. The command then also revokes these people's passwords, and prints a reset link for
+each person.
 
-A site that is connected to the center automatically deletes all data that came from the center. An offline site keeps
-that data, and keeps signing people in until its current feed expires. To make an offline site delete the data, write a
-file with -o, and import it at the site with "keystone site import". It is safe to run "keystone site retire" again.
+If the site is connected, it deletes all data that came from the main cluster. An offline site keeps that data, and
+keeps signing people in until the data expires. To make an offline site delete the data, write a file with -o, and
+import it at the site with "keystone site import". It is safe to run "keystone site retire" again.
 
-With --profile or --all, the command retires many sites, and -o must name a folder. You can use --stolen only with the
-name of a single site.`,
+To retire many sites, use --all, or use --profile for the sites that share one configuration profile. In both cases, -o
+must name a folder, and you can't use --stolen.`,
 		Example: "  keystone site retire ship7\n  keystone site retire ship7 -o /media/stick\n  keystone site retire ship7 --stolen --yes",
 	}, retireSite, retireManySites)
 	cmd.Flags().Bool("yes", false, cli.YesUsage)
 	cmd.Flags().Bool("stolen", false, "also reset the passwords whose hashes were sent to the site, and print reset links")
-	cmd.Flags().StringP("output", "o", "", "file or folder for a last feed that retires an offline site. When you import the feed there, the site deletes its copy of the center's data")
+	cmd.Flags().StringP("output", "o", "", "where to save a file that tells an offline site to delete the users and applications it got from the main cluster. "+
+		"Give a file or folder name. Import the file at the site with \"keystone site import\"")
 	return cmd
 }
 
@@ -56,7 +59,8 @@ func retireSite(ctx context.Context, s siteCall) error {
 	}
 	held, unlisted := s.SiteHoldings(ctx, site.ID) // an older node or a caller without read:clients must still be able to retire
 	s.sayHoldings(held)
-	question := "the site " + site.Name + " will get no more feeds from the center. To use the site again, you will have to set it up from scratch, with an empty data folder"
+	question := "the site " + site.Name + " will get no more data updates from this cluster, and will stop signing in this cluster's users. " +
+		"To use the site again, you will have to set it up from scratch, with an empty data folder"
 	stolen, _ := s.cmd.Flags().GetBool("stolen")
 	if stolen {
 		question += ". Every user whose password hash was sent to the site will be signed out, and will need a new password"
@@ -71,19 +75,20 @@ func retireSite(ctx context.Context, s siteCall) error {
 	}
 	s.say("The site %s is retired.", site.Name)
 	if site.Deadline != nil {
-		s.say("If the site is not connected to the center, it still signs people in until %s.", shownTime(site.Deadline))
+		s.say("If the site is offline, it does not know that it is retired, and keeps signing people in until %s.", shownTime(site.Deadline))
 	}
 	if left, _ := s.SiteHoldings(ctx, site.ID); unlisted != nil {
-		s.say("Can't list the keys and addresses of the site's clients: %v", unlisted)
+		s.say("Can't list the client keys that were sent to the site, or the redirect URIs that point to it: %v", unlisted)
 	} else {
 		s.warnOfHoldings(left)
 	}
 	if writesFeed {
 		written, err := last.keep(s.LastSiteFeed(ctx, site.ID))
 		if err != nil {
-			return fmt.Errorf("the site is retired, but its last feed was not written. Fix this problem and run the command again: %w", err)
+			return fmt.Errorf("the site is retired, but the file that tells the site to delete its copied users and applications was not written. Fix this problem and run the command again: %w", err)
 		}
-		s.say("\nTo delete the center's data from the site, run this command at the site:\n  keystone site import %s", wordAtOtherEnd(written.File))
+		s.say("\nWrote a file that tells the site to delete the users and applications it got from this cluster. "+
+			"Take the file to the site, and run this command there:\n  keystone site import %s", wordAtOtherEnd(written.File))
 	}
 	if stolen {
 		return endExposedPasswords(s, site)
@@ -94,7 +99,7 @@ func retireSite(ctx context.Context, s siteCall) error {
 func listExposedOfRetired(ctx context.Context, s siteCall, site api.Site, held api.SiteHoldings) error {
 	exposed, err := s.ExposedPeople(ctx, site.ID, "")
 	if err != nil {
-		return fmt.Errorf("the site is retired, but Keystone can't list the people whose passwords need a reset: %w", err)
+		return fmt.Errorf("the site is retired, but Keystone can't list the people whose password hashes were sent to it. To try again, run \"keystone site exposed %s\". The error was: %w", site.Name, err)
 	}
 	header, rows := exposedTable(exposed.People, false)
 	if err := cli.Present(s.cmd, map[string]any{"site": site, "exposed": exposed, "clients": held.Clients}, header, rows); err != nil {
@@ -107,7 +112,8 @@ func listExposedOfRetired(ctx context.Context, s siteCall, site api.Site, held a
 	if len(rows) == 0 {
 		s.say("The site never received the password hash of any current user.")
 	} else {
-		s.suggest("If the site was stolen, revoke these passwords and get a reset link for each person:", "keystone site exposed "+site.Name+" --reset")
+		s.suggest("These people's password hashes were sent to the site. "+
+			"If the site's machines or disks were stolen, revoke the passwords and get a reset link for each person:", "keystone site exposed "+site.Name+" --reset")
 	}
 	return nil
 }
@@ -121,16 +127,19 @@ func (s siteCall) warnOfRestore(list api.ExposedPeople) {
 		}
 	}
 	if len(inDirectory) > 0 {
-		s.say("If the site was stolen, these people must change their passwords in their LDAP directory: %s", strings.Join(inDirectory, ", "))
+		s.say("Hashes of some LDAP passwords were sent to the site, and Keystone can't change those passwords. "+
+			"If the site's machines or disks were stolen, these people must change their passwords in the LDAP directory: %s", strings.Join(inDirectory, ", "))
 	}
 	if !list.RestoredAt.IsZero() {
-		s.say("This list may be incomplete, because this center was restored on %s. The list omits accounts that the site first received after the backup was made. Reset the passwords of those accounts yourself.", cli.UTC(list.RestoredAt))
+		s.say("This list may be incomplete, because this cluster was restored from a backup on %s. "+
+			"Keystone has no record of accounts that were first copied to the site after that backup was made. "+
+			"Use your own records to find those accounts, and reset their passwords yourself.", cli.UTC(list.RestoredAt))
 	}
 }
 
 func siteExposedCommand() *cobra.Command {
 	cmd := aboutSite(&cobra.Command{
-		Use: "exposed NAME", Short: "List the users whose password hashes were sent to a site, or reset their passwords",
+		Use: "exposed NAME", Short: "List the users whose password hashes were copied to a remote site, or reset their passwords after a theft",
 		Long: `Lists every user whose password hash was ever sent to a site. If the site is retired, --reset revokes the passwords of
 these users and ends their sessions. It also prints a password reset link for each user. The links are shown only once.
 If the reset is interrupted, run the command again, and it continues with the remaining users.`,
@@ -154,7 +163,7 @@ If the reset is interrupted, run the command again, and it continues with the re
 		return list.print()
 	})
 	f := cmd.Flags()
-	f.Bool("reset", false, "reset the listed people's passwords, end their sessions, and print reset links")
+	f.Bool("reset", false, "revoke the passwords of all users whose password hashes were sent to the site, end their sessions, and print reset links")
 	f.Bool("csv", false, "print CSV, for spreadsheets")
 	f.Bool("yes", false, "with --reset, do not ask for confirmation; required in scripts")
 	cmd.MarkFlagsMutuallyExclusive("csv", "json")
@@ -203,10 +212,14 @@ func endExposedPasswords(s siteCall, site api.Site) error {
 		s.announce("Revoked all passwords whose hashes were sent to the site %s.", site.Name)
 	}
 	if links == 0 {
-		s.say("Created no reset links. To create a link for a user, run keystone user reset-link USER.")
+		why := ""
+		if failed+unlinked == 0 {
+			why = ", because no Keystone password was left to reset"
+		}
+		s.say("Created no reset links%s. To create a link for a user, run keystone user reset-link USER.", why)
 	} else {
-		s.say("Created a reset link for %s. Anybody who has a link can take over that account, so pass each link on privately. "+
-			"To create another link, run keystone user reset-link USER.", plural.People(links))
+		s.say("Created %s, shown in the column LINK. Anybody who has a link can take over that account, so pass each link on privately. "+
+			"To create another link, run keystone user reset-link USER.", plural.Count(links, "reset link", "reset links"))
 	}
 	if unlinked > 0 {
 		s.say("%s got no reset link. Their old passwords were revoked anyway. The column PROBLEM shows why each link is missing.", plural.People(unlinked))

@@ -18,11 +18,11 @@ import (
 
 func siteSecretsCommand() *cobra.Command {
 	return siteSubcommand(&cobra.Command{
-		Use: "secrets FOLDER", Short: "Create the missing secrets of applications from the center, and write them to files",
-		Long: `The center never sends client secrets to a site. This command finds the applications that came from the center and have
-no secret at this site, and creates a secret for each. It writes each secret to FOLDER/CLIENT_ID.secret, which only you
-can read. Existing secrets are not changed, so you can run the command after every feed. Applications that you have
-locked down at this site stay locked down.`,
+		Use: "secrets FOLDER", Short: "Create this site's own client secrets for applications that were copied from the main cluster",
+		Long: `The main cluster copies applications to a site, but never their client secrets. This command creates a secret for each
+copied application that has none at this site. It writes each secret to FOLDER/CLIENT_ID.secret, which only you can
+read. Existing secrets are not changed, so you can run the command after every data update. The command skips
+applications that you have disabled here with "keystone client lock-down", because a new secret would enable them again.`,
 		Example: "  keystone site secrets /etc/keystone/clients",
 	}, roleSite, func(ctx context.Context, s siteCall) error {
 		written, err := s.writeSecrets(ctx, s.args[0])

@@ -19,7 +19,7 @@ func (s siteCall) previewRows(p api.SitePreview) []table.Row {
 	out := s.cmd.OutOrStdout()
 	passkeys := cli.Wording(out,
 		"do not work there: its address is not below the passkey domain",
-		"do not work at the site, because the site's address\nis outside the center's passkey domain")
+		"passkeys from the main cluster do not work at the site,\nbecause the site's host name is outside the domain\nfor which they were created")
 	if p.SharesPasskeys {
 		passkeys = cli.Wording(out, "work there", "work at the site")
 	}
@@ -34,10 +34,10 @@ func (s siteCall) previewRows(p api.SitePreview) []table.Row {
 		title string
 		who   api.SomePeople
 	}{
-		{cli.Wording(out, "need a reset link there", "need a reset link at the site"), p.WithoutCredentials},
-		{cli.Wording(out, "need a setup code there", "need a setup code at the site"), p.NeedSetupCode},
+		{cli.Wording(out, "need a reset link there", "people with no password or passkey\nat the site (need a reset link)"), p.WithoutCredentials},
+		{cli.Wording(out, "need a setup code there", "people who need a code from the site\nto set up a second factor there"), p.NeedSetupCode},
 		{cli.Wording(out, "administrators, who stay here", "administrators (not copied)"), p.Administrators},
-		{"removed from the site", p.Dropped},
+		{cli.Wording(out, "removed from the site", "people removed from the site"), p.Dropped},
 	} {
 		if some.who.Count > 0 {
 			rows = append(rows, table.Row{some.title, shownPeople(some.who)})
@@ -118,8 +118,9 @@ clears the list. To change single entries, use flags such as --add-group and --r
 lose access at the site. At a terminal, the command then asks for confirmation. A script needs --yes for a large change.
 A change is large if it removes at least 20 people, or more than half of the site's people.
 
-To assign a profile to sites, pass --profile together with NAME or --all. If you pass --profile without NAME or --all,
-the command changes the profile itself, as "keystone site profile update" does.`,
+A profile is a configuration that many sites share. The flag --profile has two uses:
+  with NAME or --all:  assigns the profile to that site, or to all sites
+  without either:      changes the profile itself, like "keystone site profile update"`,
 		Example: `  keystone site update ship7 --add-client logbook --max-age 30d
   keystone site update ship7 --profile ships --var domain=ship7.example.com
   keystone site update --all --profile ships`,
@@ -145,7 +146,7 @@ func updateSite(ctx context.Context, s siteCall) error {
 	if spec.DropPeople = preview.NeedsConfirmation; spec.DropPeople {
 		err = cli.Confirm(s.cmd, fmt.Sprintf("this change will remove %s from the site", plural.People(preview.Dropped.Count)))
 	} else if len(lossLines(preview)) > 0 && cli.CanAsk(s.cmd) { // scripts could always do this without --yes
-		err = cli.Confirm(s.cmd, "the access listed above will be removed when the site gets its next feed")
+		err = cli.Confirm(s.cmd, "the access listed above will be removed when the site gets its next data update from this cluster. A connected site gets the update within seconds")
 	}
 	if err != nil {
 		return err
@@ -156,7 +157,8 @@ func updateSite(ctx context.Context, s siteCall) error {
 	if err != nil {
 		return err
 	}
-	defer s.suggest("The change takes effect at the site with its next feed. If the site is not connected to the center, carry a feed file to it:", "keystone site feed "+changed.Name)
+	defer s.suggest("If the site is connected to this cluster, it gets the change within seconds. "+
+		"An offline site must import a file with the update (a feed). To write that file, run:", "keystone site feed "+changed.Name)
 	if announceChange(s.cmd, "the site "+site.Name, site, changed) {
 		return nil
 	}

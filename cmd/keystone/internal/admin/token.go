@@ -36,7 +36,8 @@ of a command.`,
 			return nil
 		},
 	}))
-	clientID := cmd.Flags().String("client", "", "client_id of the service that received the token (default: a client that may introspect every token)")
+	clientID := cmd.Flags().String("client", "", "show the introspection result that the service with this client_id would get. "+
+		"Without this flag, the command ignores limits on which tokens a client may introspect")
 	file := cmd.Flags().String("file", "-", "file with the token, or - for standard input")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		token, err := readToken(cmd, *file)

@@ -190,10 +190,11 @@ func showUser(cmd *cobra.Command, u api.User) error {
 		rows = append(rows, table.Row{"expires", shownExpiry(*u.ExpiresAt)})
 	}
 	if u.SetupLinkExpiresAt != nil {
-		rows = append(rows, table.Row{"link works until", moment(u.SetupLinkExpiresAt)})
+		rows = append(rows, table.Row{cli.Wording(cmd.OutOrStdout(), "link works until", "invitation or reset link expires"), moment(u.SetupLinkExpiresAt)})
 	}
 	if u.SetupLinkDelivery != "" {
-		rows = append(rows, table.Row{"email with the link", "not sent: " + u.SetupLinkDelivery})
+		states := map[string]string{api.DeliveryQueued: "waiting to be sent", api.DeliveryFailed: "could not be sent"}
+		rows = append(rows, table.Row{"email with the link", cmp.Or(states[u.SetupLinkDelivery], u.SetupLinkDelivery)})
 	}
 	if u.LastLogin != nil {
 		rows = append(rows, table.Row{"last login", moment(u.LastLogin)})

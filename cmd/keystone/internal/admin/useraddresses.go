@@ -20,8 +20,10 @@ func userVerifyAddressesCommand() *cobra.Command {
 	cmd := operator.Command(&cobra.Command{
 		Use:   "verify-addresses DOMAIN...",
 		Short: "Mark the email addresses at your own domains as verified",
-		Long: `Marks the email addresses at your own domains as verified, so that applications receive these addresses. The command
-skips people who registered themselves, because anybody can register with any address.`,
+		Long: `Marks users' email addresses as verified if they are at one of the domains that you name. Name only domains whose
+addresses your organization assigns. Keystone does not send unverified addresses to websites behind a proxy, and many
+applications refuse users with an unverified address. The command skips people who registered themselves, because
+anybody can register with any address.`,
 		Example: `  keystone user verify-addresses example.com --dry-run
   keystone user verify-addresses example.com example.org`,
 		Args: cobra.MinimumNArgs(1),

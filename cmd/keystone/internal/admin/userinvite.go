@@ -41,7 +41,7 @@ func userInviteCommand() *cobra.Command {
 	f.Bool("send", false, "send the link to the user's email address instead of showing it")
 	f.Bool("qr", false, "also draw the link as a QR code, on standard error")
 	f.String("print", "", "also write a printable page with the QR code to this HTML file, which must not exist yet")
-	f.Bool("withdraw", false, "withdraw the user's link")
+	f.Bool("withdraw", false, "cancel the user's unused invitation or password reset link, and create no new link")
 	cmd.MarkFlagsMutuallyExclusive("send", "qr", "withdraw")
 	cmd.MarkFlagsMutuallyExclusive("send", "print", "withdraw")
 	return cmd
@@ -66,9 +66,9 @@ func inviteUser(ctx context.Context, cmd *cobra.Command, c *client.Client, ref s
 	}
 	switch {
 	case link.Delivery == api.DeliveryQueued:
-		rows[0] = table.Row{"not sent yet, queued for", link.SentTo}
+		rows[0] = table.Row{"email", "waiting to be sent to " + link.SentTo}
 	case link.Delivery == api.DeliveryFailed:
-		rows[0] = table.Row{"could not be mailed", link.SentTo}
+		rows[0] = table.Row{"email", "could not be sent to " + link.SentTo}
 	case send:
 		rows[0] = table.Row{"sent to", link.SentTo}
 	}

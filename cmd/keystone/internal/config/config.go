@@ -192,7 +192,8 @@ var consequences = []struct {
 	}},
 	{[]string{"KEYSTONE_ARGON2_MEMORY_KIB", "KEYSTONE_ARGON2_PASSES", "KEYSTONE_ARGON2_LANES"}, func(c *Config) error {
 		if err := c.Node.Hasher.Params.Check(); err != nil {
-			return fmt.Errorf("KEYSTONE_ARGON2_MEMORY_KIB, _PASSES and _LANES conflict with each other: %w", err)
+			return fmt.Errorf("KEYSTONE_ARGON2_MEMORY_KIB, KEYSTONE_ARGON2_PASSES or KEYSTONE_ARGON2_LANES is outside the limits for password hashing: %s",
+				strings.TrimPrefix(err.Error(), "password hashing: "))
 		}
 		return nil
 	}},
@@ -206,7 +207,7 @@ var consequences = []struct {
 		[]string{"JWT_ISSUER", "JWT_ALGORITHM", "ACCESS_TOKEN_EXPIRE_MINUTES", "REFRESH_TOKEN_EXPIRE_DAYS", "SERVICE_TOKEN_EXPIRE_MINUTES", "DEFAULT_USER_ROLE"},
 		func(c *Config) error {
 			if err := c.Node.Settings.First().Check(); err != nil {
-				return fmt.Errorf("the settings conflict with each other: %s", Sentence(err))
+				return fmt.Errorf("a setting has an invalid value: %s. Check JWT_ISSUER, JWT_ALGORITHM, DEFAULT_USER_ROLE and the settings with TOKEN_EXPIRE in their names", Sentence(err))
 			}
 			return nil
 		},
@@ -263,7 +264,7 @@ func (c *Config) finishCluster() error {
 		}
 		n.Advertise = either(n.Advertise, n.Initial[own].Address)
 	case n.Bind == "" && n.Advertise == "":
-		return errors.New("--join needs --cluster: give the address at which the other nodes reach this node, such as 10.0.0.7:7400")
+		return errors.New("--join also needs this node's own address, at which the other nodes can reach it: add that address with --cluster, such as --cluster 10.0.0.7:7400")
 	}
 	n.Bind, n.Advertise = either(n.Bind, n.Advertise), either(n.Advertise, n.Bind)
 	host, _, err := net.SplitHostPort(n.Advertise)

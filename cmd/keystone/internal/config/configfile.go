@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -87,7 +88,7 @@ func entriesOf(path string, top *yaml.Node) (configFile, []error) {
 	seen := map[string]int{}
 	for i := 0; i < len(top.Content); i += 2 {
 		key, content := top.Content[i], top.Content[i+1]
-		name := fmt.Sprintf("%s:%d: %s", path, key.Line, key.Value)
+		name := fmt.Sprintf("%s:%d: %s", path, key.Line, cmp.Or(key.Value, "the key in this line"))
 		s, err := settingOf(key)
 		if before := seen[strings.ToLower(key.Value)]; before != 0 && key.Kind == yaml.ScalarNode {
 			err = fmt.Errorf("is already set in line %d: remove one of the two lines", before)

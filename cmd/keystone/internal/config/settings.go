@@ -57,7 +57,7 @@ var Settings = []Setting{
 		Set:  clusterAddress,
 	},
 	{
-		Flag: "advertise", Env: "KEYSTONE_ADVERTISE", Doc: "address at which the other nodes reach this node, if it differs from --cluster",
+		Flag: "advertise", Env: "KEYSTONE_ADVERTISE", Doc: "address at which the other nodes reach this node, if it differs from the listening address in --cluster",
 		Want: "an address such as 10.0.0.7:7400",
 		Set:  address(func(c *Config) *string { return &c.Node.Advertise }),
 	},

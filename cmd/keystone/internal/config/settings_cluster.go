@@ -25,7 +25,8 @@ func leaseLength() Setting {
 
 func leaseMargin() Setting {
 	return Setting{
-		Env: "KEYSTONE_LEASE_MARGIN", Std: "5%", Doc: "maximum difference in speed between the clocks of two nodes; must be the same on every node",
+		Env: "KEYSTONE_LEASE_MARGIN", Std: "5%", Doc: "safety margin for clock drift. Nodes answer requests under short, timed permissions called leases. " +
+			"Keystone assumes that the speeds of the nodes' clocks differ by no more than this percentage. Use the same value on every node",
 		Want: "a percentage from 1% to 50%",
 		Set: func(c *Config, v string) error {
 			percent, err := strconv.ParseFloat(strings.TrimSuffix(v, "%"), 64)
@@ -73,9 +74,9 @@ func maxClockJump() Setting {
 func holdCommandVersion() Setting {
 	return Setting{
 		Env: "KEYSTONE_HOLD_COMMAND_VERSION", Doc: "lets you go back to the previous release after an upgrade. " +
-			"Nodes exchange changes in a numbered format, called the command version. Before the upgrade, set this to the command version " +
-			"that \"keystone cluster status\" shows. The cluster then does not switch to a newer format until you run \"keystone upgrade finish\"",
-		Want: "a command version such as 4 (see \"keystone cluster status\")",
+			"It keeps the cluster's data in the format that the previous release can read, until you run \"keystone upgrade finish\". " +
+			"Before you upgrade, set it to the number that \"keystone cluster status\" shows as \"command version\"",
+		Want: "the whole number that \"keystone cluster status\" shows as \"command version\", such as 4",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.HoldCommands, err = strconv.ParseUint(v, 10, 16)
 			return cmp.Or(err, refuse(c.Node.HoldCommands == 0))

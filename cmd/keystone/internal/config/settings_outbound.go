@@ -12,9 +12,9 @@ import (
 func outboundAllow() Setting {
 	return Setting{
 		Env: "KEYSTONE_OUTBOUND_ALLOW", list: true,
-		Doc: "additional addresses that Keystone may connect to. By default, Keystone does not connect to its own machine, to link-local " +
-			"addresses or to the cluster port. List exceptions as host names, IP addresses or networks, comma-separated. A host name or IP address can include a port " +
-			"(default: none; private networks are always allowed)",
+		Doc: "exceptions to the block on outgoing connections. Keystone blocks connections to its own machine, to link-local addresses " +
+			"and to the cluster port. Other hosts on public and private networks need no exception. List host names, IP addresses or networks, " +
+			"comma-separated. A host name or IP address can include a port (default: no exceptions)",
 		Want: "a list such as localhost:3000,apps.example.com,169.254.7.0/24",
 		Set: func(c *Config, v string) error {
 			c.Node.Outbound.Allow = nil

@@ -121,7 +121,7 @@ func acmeBindingKey() Setting {
 
 func acmeHTTP() Setting {
 	return Setting{
-		Env: "KEYSTONE_ACME_HTTP", Doc: "extra address on which the node answers only ACME challenges, over HTTP (default: the API answers challenges over TLS, and must be reachable on port 443)",
+		Env: "KEYSTONE_ACME_HTTP", Doc: "extra address on which the node answers only ACME challenges, over HTTP. If this is not set, the API answers the challenges over TLS, and must be reachable on port 443",
 		Want: "an address such as :80",
 		Set:  address(func(c *Config) *string { return &c.Node.TLS.ACME.HTTP }),
 	}

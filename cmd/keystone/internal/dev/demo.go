@@ -47,7 +47,7 @@ func (d *Cluster) claimDemoPorts(o devOptions) error {
 	if next == 0 {
 		return fmt.Errorf("the site's demo application found no free port just above %d: choose another port with --demo-port, or add --no-demo to start without the demo", port)
 	}
-	app.clientID, app.name, app.url = "site-demo-app", "Demo application at the site", d.site.urlOf(next)
+	app.clientID, app.name, app.url = "site-demo-app", "Demo application (remote site)", d.site.urlOf(next)
 	return nil
 }
 

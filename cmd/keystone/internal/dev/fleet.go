@@ -203,7 +203,7 @@ func (f *fleet) ended(e exit) {
 		return
 	}
 	f.running[e.index] = nil
-	fmt.Fprintf(f.progress, "%s (pid %d) is down: %s; to start the node again, run kill -HUP %d\n",
+	fmt.Fprintf(f.progress, "%s (pid %d) is down: %s. To start the node again, send SIGHUP to the \"keystone dev\" process: kill -HUP %d\n",
 		f.dev.allNodes()[e.index].Name, e.cmd.Process.Pid, f.how(e), os.Getpid())
 }
 

@@ -84,7 +84,7 @@ func (l *siteLink) pass(to, from net.Conn) {
 
 func linkCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "link cut|restore", Short: "Disconnect or reconnect the test cluster and its site",
+		Use: "link cut|restore", Short: "Cut or restore the connection to the remote test site that \"keystone dev --site\" starts",
 		Long:      "Cuts or restores the connection between the main test cluster and its site. A site is a separate cluster that gets its users from the main cluster. To start both clusters, run \"keystone dev --site\". A cut connection stays cut, even after a restart, until you restore it.",
 		Example:   "  keystone dev link cut\n  keystone dev link restore --data ./my-cluster",
 		ValidArgs: []string{"cut", "restore"},
@@ -106,19 +106,19 @@ func linkCommand() *cobra.Command {
 		marker := filepath.Join(*data, cutFile)
 		if args[0] == "cut" {
 			if err := os.WriteFile(marker, nil, 0o600); err != nil {
-				return fmt.Errorf("the link was not cut: %w", err)
+				return fmt.Errorf("can't disconnect the remote site from the main cluster, because the file %s can't be written: %w", marker, errors.Unwrap(err))
 			}
 			fmt.Fprintln(cmd.OutOrStdout(), cli.Wording(cmd.OutOrStdout(),
 				"The link is cut. The site goes on with the feed that it has.",
-				"The link to the center is cut. The site keeps working with the data that it has already received."))
+				"The remote site is now disconnected from the main cluster. The site keeps working with the data that it has already received."))
 			return nil
 		}
 		if err := os.Remove(marker); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("the link was not restored: %w", err)
+			return fmt.Errorf("can't reconnect the remote site to the main cluster, because the file %s can't be deleted: %w", marker, errors.Unwrap(err))
 		}
 		fmt.Fprintln(cmd.OutOrStdout(), cli.Wording(cmd.OutOrStdout(),
 			"The link is restored. The site tries it again within 20 seconds.",
-			"The link is restored. The site reconnects within 20 seconds."))
+			"The link is restored. The remote site reconnects to the main cluster within 20 seconds."))
 		return nil
 	}
 	return cmd

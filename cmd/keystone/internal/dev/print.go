@@ -51,7 +51,7 @@ func (f *fleet) print(out io.Writer) error {
 	if len(d.Nodes) > 1 {
 		fmt.Fprintf(&b, cli.Wording(out,
 			"\nStop a node, and stay signed in. kill -HUP %d starts it again:\n\n",
-			"\nTry stopping a node with one of these commands. You stay signed in. To restart the node, run kill -HUP %d.\n\n"), os.Getpid())
+			"\nTry stopping a node with one of these commands. You stay signed in.\nTo restart the node, send SIGHUP to this \"keystone dev\" process: kill -HUP %d\n\n"), os.Getpid())
 	} else {
 		b.WriteString(cli.Wording(out, "\nThe node:\n\n", "\nTo stop the node:\n\n"))
 	}

@@ -153,7 +153,7 @@ func (d *Cluster) setUpSite(ctx context.Context, progress io.Writer) error {
 		return fmt.Errorf("the site was not set up: %w", err)
 	}
 	if err := u.enroll(ctx); err != nil {
-		return fmt.Errorf("the site was not enrolled: %w", err)
+		return fmt.Errorf("can't add the remote test site to the main test cluster: %w", err)
 	}
 	if err := u.followPorts(ctx); err != nil {
 		return fmt.Errorf("the site's addresses were not updated: %w", err)
@@ -202,7 +202,7 @@ func (u siteSetup) enroll(ctx context.Context) error {
 }
 
 func (u siteSetup) makeCrew(ctx context.Context) error {
-	_, err := u.atCenter.CreateGroup(ctx, api.GroupSpec{Name: api.To(crewGroup), Description: api.To("Signs in at the site")})
+	_, err := u.atCenter.CreateGroup(ctx, api.GroupSpec{Name: api.To(crewGroup), Description: api.To("Members can sign in at the remote test site")})
 	if err != nil && client.CodeOf(err) != string(iam.Conflict) {
 		return err
 	}
@@ -326,20 +326,20 @@ func (f *fleet) siteLines(out io.Writer) string {
 	var b strings.Builder
 	b.WriteString(cli.Wording(out,
 		"\nA site follows this cluster, and signs people in without it:\n\n",
-		"\nA site is running too. It is a separate cluster that gets its users from the cluster above (the center).\nPeople can sign in at the site even if the center is unreachable:\n\n"))
+		"\nA site is running too. It is a separate cluster that gets its users from the main cluster above.\nPeople can sign in at the site even if the main cluster is unreachable:\n\n"))
 	if r.Demo != "" {
 		fmt.Fprintf(&b, cli.Wording(out, "  %s   its demo application\n", "  %s   the site's demo application\n"), r.Demo)
 	}
 	fmt.Fprintf(&b, cli.Wording(out, "  %s/console   its console\n", "  %s/console   the site's console\n"), r.URL)
 	fmt.Fprintf(&b, cli.Wording(out,
 		"\n  usernames  %s, who come from the center, and its own %s\n  password   %s\n",
-		"\n  usernames  %s (users from the center), and %s (the site's own administrator)\n  password   %s\n"), strings.Join(r.People, ", "), r.Admin.Username, r.Admin.Password)
+		"\n  usernames  %s (copied from the main cluster), and %s (the site's own administrator)\n  password   %s   for all of these users\n"), strings.Join(r.People, ", "), r.Admin.Username, r.Admin.Password)
 	if r.LinkCut {
-		b.WriteString(cli.Wording(out, "\nIts link is still cut.", "\nThe site's link to the center is still cut."))
+		b.WriteString(cli.Wording(out, "\nIts link is still cut.", "\nThe site is still disconnected from the main cluster. To reconnect it, run \"keystone dev link restore\"."))
 	}
 	b.WriteString(cli.Wording(out,
 		"\nCut the link, change something at the center, and see when it arrives:\n\n",
-		"\nTry cutting the link to the center and disabling a user. The site gets the change after you restore the link:\n\n"))
+		"\nTry cutting the link to the main cluster and disabling a user. The site gets the change after you restore the link:\n\n"))
 	for _, line := range []string{
 		"dev link cut" + atCenter, "user disable " + crew[0] + atCenter, "site status" + atSite, "dev link restore" + atCenter, "site list" + atCenter,
 	} {
@@ -347,6 +347,6 @@ func (f *fleet) siteLines(out io.Writer) string {
 	}
 	fmt.Fprintf(&b, cli.Wording(out,
 		"  kill -9 %-7d   # the site; kill -HUP %d starts it again\n",
-		"  kill -9 %-7d   # stops the site; to restart it, run kill -HUP %d\n"), r.PID, os.Getpid())
+		"  kill -9 %-7d   # stops the site; to restart it, send SIGHUP to \"keystone dev\": kill -HUP %d\n"), r.PID, os.Getpid())
 	return b.String()
 }

@@ -213,7 +213,8 @@ func (d *Cluster) claimPorts(known bool) error {
 	for i := range d.Nodes {
 		n := &d.Nodes[i]
 		if d.isClusterPort(n.Port) {
-			return fmt.Errorf("port %d is reserved for traffic between the nodes, so %s cannot use it for HTTP: choose other ports with --port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
+			return fmt.Errorf("port %d is reserved for traffic between the nodes, but %s would need it for HTTP. "+
+				"The nodes use the ports just above the value of --port, so choose a value far from the reserved port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
 		}
 		if !freeBy(patience, portIsFree, n.address()) {
 			return fmt.Errorf("port %d, which %s needs, is in use: choose other ports with --port, such as --port %d", n.Port, n.Name, otherPort(n.Port))

@@ -39,7 +39,7 @@ func confirmation(done api.Effective) string {
 // printCachesAndSites names the services that have confirmed a revocation too, and the sites that have not.
 func printCachesAndSites(w io.Writer, done api.Effective) {
 	if done.Callers > 0 {
-		fmt.Fprintf(w, "Services that cache token checks have also confirmed the change (%d in total).\n", done.Callers)
+		fmt.Fprintf(w, "Your services that cache token introspection results (%d in total) now refuse the revoked tokens too.\n", done.Callers)
 	}
 	pending := done.PendingSites
 	if pending == nil {
@@ -51,6 +51,6 @@ func printCachesAndSites(w io.Writer, done api.Effective) {
 		fmt.Fprintf(w, "  %s  %s\n", cli.UTC(site.Deadline), site.Name)
 	}
 	if more := pending.Count - len(pending.First); more > 0 {
-		fmt.Fprintf(w, "  and %d more, with the same or an earlier deadline. To see all sites, run: keystone site list\n", more)
+		fmt.Fprintf(w, "  and %d more, which will apply the change by these times or earlier. To see all sites, run: keystone site list\n", more)
 	}
 }

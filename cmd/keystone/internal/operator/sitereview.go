@@ -60,7 +60,7 @@ func printLastingLoss(w io.Writer, loss api.AccessLoss) (question string) {
 		question = "the owners of these device passwords will have to create new ones"
 	}
 	if PrintSiteLoss(w, loss) {
-		question = "the access listed above will be removed when each site gets its next update from this cluster"
+		question = "the change applies to this cluster immediately. Each remote site removes the access listed above when it gets its next data update from this cluster"
 	}
 	return question
 }
@@ -121,8 +121,8 @@ func PrintSiteLoss(w io.Writer, loss api.AccessLoss) bool {
 	if len(loss.Sites)+len(loss.SiteRights)+len(loss.SiteLosses) == 0 {
 		return false
 	}
-	fmt.Fprintln(w, "This change removes access at sites:")
-	printPeopleAtSites(w, loss.Sites, "1 person is", "people are", "removed from")
+	fmt.Fprintln(w, "This change removes access at remote sites, which get their users and applications from this cluster:")
+	printPeopleAtSites(w, loss.Sites, "1 person loses", "people lose", "all access to")
 	printPeopleAtSites(w, loss.SiteRights, "1 person loses", "people lose", "a role, a scope or a group at")
 	PrintSiteLosses(w, loss.SiteLosses)
 	if loss.Partial {
@@ -138,7 +138,7 @@ func printPeopleAtSites(w io.Writer, counts map[string]int, one, many, what stri
 		if counts[name] == 1 {
 			people = one
 		}
-		fmt.Fprintf(w, "    %s %s %s\n", people, what, name)
+		fmt.Fprintf(w, "    %s %s the site %s\n", people, what, name)
 	}
 	if more := len(names) - maxShownSites; more > 0 {
 		fmt.Fprintf(w, "    More %s %s %d further sites\n", many, what, more)

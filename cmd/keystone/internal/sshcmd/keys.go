@@ -46,12 +46,12 @@ func keyListCommand() *cobra.Command {
 func printKeys(cmd *cobra.Command, answer any, keys ...api.SSHKey) error {
 	var rows []table.Row
 	for _, k := range keys {
-		state := "added with a second factor"
+		state := "active (added with a second factor)"
 		switch {
 		case k.Suspended:
 			state = "suspended: added without the required second factor"
 		case !k.SecondFactor:
-			state = "added without a second factor"
+			state = "active, except on hosts that require a second factor"
 		}
 		rows = append(rows, table.Row{k.ID, k.Name, k.Fingerprint, cli.UTC(k.CreatedAt), state})
 	}
