@@ -57,7 +57,8 @@ func (c *PutACME) apply(tx *store.Tx, m Meta) (any, error) {
 		}
 	}
 	if !exists && len(tx.ACMEItems("", maxACMEItems)) == maxACMEItems {
-		return nil, iam.Errorf(iam.Conflict, "The cluster's storage for TLS certificates is full. Request fewer certificates.")
+		return nil, iam.Errorf(iam.Conflict, "The cluster's storage for TLS certificates is full. Keystone automatically requests certificates for the host names in the setting KEYSTONE_ACME_DOMAINS. "+
+			"List fewer names there.")
 	}
 	tx.PutACMEItem(iam.ACMEItem{Key: c.Key, Sealed: c.Sealed, ModifiedAt: m.At})
 	return nil, nil

@@ -8,7 +8,8 @@ import (
 // checkAssociationRoom bounds the files that list the apps of all clients. old is the zero client for a new one.
 func checkAssociationRoom(tx *store.Tx, old, c iam.Client) error {
 	if c.HasAssociations() && !old.HasAssociations() && len(tx.AssociatedClients()) >= iam.MaxAssociatedClients {
-		return iam.Errorf(iam.Conflict, "At most %d clients can use the fields android_apps, apple_apps or passkey_origins.", iam.MaxAssociatedClients)
+		return iam.Errorf(iam.Conflict, "The cluster already has %d clients that use the fields android_apps, apple_apps or passkey_origins, which is the limit. "+
+			"Clear these fields on another client first.", iam.MaxAssociatedClients)
 	}
 	return nil
 }
@@ -27,7 +28,7 @@ func (b *importing) refusesAssociations(old, c iam.Client) bool {
 	case c.CheckAssociations(c.Registrant) != nil:
 		b.refuse(iam.ImportClient, c.ID, "registrant", "a client that registered itself cannot have apps or passkey origins")
 	case checkAssociationRoom(b.tx, old, c) != nil:
-		b.refuse(iam.ImportClient, c.ID, "android_apps", "the maximum number of clients with apps or passkey origins has been reached")
+		b.refuse(iam.ImportClient, c.ID, "android_apps", "too many clients already use the fields android_apps, apple_apps or passkey_origins. Clear these fields on another client first")
 	default:
 		return false
 	}

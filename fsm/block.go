@@ -107,7 +107,7 @@ func (c *IssueFactorCode) apply(tx *store.Tx, m Meta) (any, error) {
 	case m.Version < 5 && (unusable != nil || u.Blocked):
 		return nil, iam.Errorf(iam.Conflict, "The account is disabled or blocked.")
 	case unusable != nil:
-		return nil, iam.Errorf(iam.Conflict, "This person can't sign in, so they can't use a code. %s", access.Usable(momentOf(tx, m), u).Reason(nil))
+		return nil, iam.Errorf(iam.Conflict, "%s Keystone creates no code for a person who can't sign in.", access.Usable(momentOf(tx, m), u).Reason(nil))
 	case !access.NeedsFactorCode(&tx.Reader, u):
 		return nil, iam.Errorf(iam.Conflict, "This person already has a second factor at this site, and does not need a setup code. They can sign in and add more factors themselves. If they have lost their second factor, reset their second factors first.")
 	case tx.HasTicket(c.Digest):

@@ -80,7 +80,8 @@ func (*RestoreBlocks) event() Event { return Event{} }
 func (c *RestoreBlocks) Validate() error {
 	wrong := func(b iam.Block) bool { return b.User.IsZero() || len(b.Reason) > iam.MaxBlockReason }
 	if len(c.Reported.Blocks) > MaxRestoredBlocks || slices.ContainsFunc(c.Reported.Blocks, wrong) {
-		return iam.Errorf(iam.InvalidRequest, "The feed's list of blocked users is not valid. The list is too long, an entry names no user, or an entry's reason is too long.")
+		return iam.Errorf(iam.InvalidRequest, "The data update (feed) from the main cluster has an invalid list of blocked users. "+
+			"The list is too long, or one of its entries has no user or an overlong reason. Report this to the main cluster's administrator.")
 	}
 	return nil
 }

@@ -195,8 +195,8 @@ func (f *FSM) Check(entry []byte) (at iam.Time, needs uint64, err error) {
 	}
 	switch {
 	case e.MinVersion > f.Version:
-		return 0, 0, iam.Errorf(iam.Conflict, "This change is not possible until all nodes run the newer Keystone. "+
-			"Upgrade the remaining nodes, including the leader. (The change needs command version %d, and the leader supports only version %d.)", e.MinVersion, f.Version)
+		return 0, 0, iam.Errorf(iam.Conflict, "This change is not possible until all nodes run the newer Keystone. Upgrade the remaining nodes, including the leader. "+
+			"(The change needs version %d of Keystone's internal command set, and the leader supports only version %d.)", e.MinVersion, f.Version)
 	case err != nil:
 		return 0, 0, iam.Errorf(iam.InternalError, "The cluster's leader can't make this change, because it runs a different version of Keystone "+
 			"than the node that received your request. Try again when all nodes run the same version.")
@@ -208,7 +208,7 @@ func (f *FSM) Check(entry []byte) (at iam.Time, needs uint64, err error) {
 func decode(entry []byte, known uint64) (envelope, Command, error) {
 	var e envelope
 	if err := store.DecodeStrict(entry, &e); err != nil {
-		return e, nil, fmt.Errorf("a log entry cannot be read: %w", err)
+		return e, nil, fmt.Errorf("the entry cannot be read (%w). It is damaged, or a newer Keystone wrote it. Check the disk, and check that this node runs the same release as the other nodes", err)
 	}
 	if e.Format != envelopeFormat || e.MinVersion > known {
 		return e, nil, fmt.Errorf("a newer Keystone wrote an entry in the Raft log, and this release can't read it: start the newer version on this node too "+
@@ -221,7 +221,8 @@ func decode(entry []byte, known uint64) (envelope, Command, error) {
 	}
 	cmd := build()
 	if err := store.DecodeStrict(e.Payload, cmd); err != nil {
-		return e, nil, fmt.Errorf("a command of kind %d cannot be read: %w", e.Kind, err)
+		return e, nil, fmt.Errorf("the change in this entry cannot be read (type %d: %w). It is damaged, or a newer Keystone wrote it. "+
+			"Check the disk, and check that this node runs the same release as the other nodes", e.Kind, err)
 	}
 	return e, cmd, nil
 }

@@ -54,7 +54,7 @@ func (c *IssueEmailToken) apply(tx *store.Tx, m Meta) (any, error) {
 	case unusable != nil:
 		return nil, unusable
 	case iam.Fold(u.Email) != iam.Fold(c.Email):
-		return nil, iam.Errorf(iam.PreconditionFailed, "The user's e-mail address was changed in the meantime.")
+		return nil, iam.Errorf(iam.PreconditionFailed, "No link was sent, because the user's e-mail address changed while Keystone was handling the request. Try again.")
 	case c.Purpose == iam.VerifyEmail && u.Verified:
 		return nil, iam.Errorf(iam.Conflict, "The e-mail address is already confirmed.")
 	}

@@ -43,9 +43,10 @@ func (c *ExtendFeed) apply(tx *store.Tx, m Meta) (any, error) {
 	case !center.Joined():
 		err = NotJoined()
 	case center.Intake.Applying:
-		err = iam.Errorf(iam.Conflict, "The feed can't be extended now, because this site is importing a new feed, which has its own expiry time. To check, run: keystone site status")
+		err = iam.Errorf(iam.Conflict, "This site is importing a new copy of its users and applications (a feed), which has its own expiry time. The old copy can't be extended now. "+
+			"Run \"keystone site status\" to check the import.")
 	case center.Applied.Retired:
-		err = iam.Errorf(iam.Conflict, "The center has retired this site, so its feed can't be extended.")
+		err = iam.Errorf(iam.Conflict, "The main cluster has retired this site, which takes the site out of service for good. The site's copy of users and applications (its feed) can't be extended.")
 	case c.Administrator.IsZero():
 		err = c.extendByCode(tx, m, center.Applied, &term)
 	default:
@@ -67,9 +68,10 @@ func (c *ExtendFeed) extendByCode(tx *store.Tx, m Meta, head iam.FeedHead, term 
 	case c.CodeIssuedAt == term.LastCode:
 		return iam.Errorf(iam.Conflict, "This code has been used already.")
 	case term.Extensions.ByCode:
-		return iam.Errorf(iam.Conflict, "This feed has already been extended with a code, and a feed can be extended with a code only once. Import a new feed.")
+		return iam.Errorf(iam.Conflict, "This site's copy of users and applications (its feed) has already been extended with a code, which is possible only once. "+
+			"Get a new feed from the main cluster, and import it.")
 	case c.CodeIssuedAt < head.Mark.AsOf:
-		return iam.Errorf(iam.Conflict, "This code was made for an earlier feed. Ask the center for a new code.")
+		return iam.Errorf(iam.Conflict, "This code was made for an earlier copy of the site's users and applications (an earlier feed). Ask the main cluster's administrator for a new code.")
 	case until <= m.At:
 		return errExtensionTooShort(until, m.At)
 	}
@@ -81,28 +83,32 @@ func (c *ExtendFeed) extendByCode(tx *store.Tx, m Meta, head iam.FeedHead, term 
 
 // NoExtensionAllowed is the refusal of a code at a site whose feed allows none.
 func NoExtensionAllowed() *iam.Error {
-	return iam.Errorf(iam.Conflict, "This site's feed does not allow extension codes. "+
-		"To allow them, run \"keystone site update NAME --max-extension 14d\" at the center. Then import a new feed here.")
+	return iam.Errorf(iam.Conflict, "This site does not allow extension codes, which delay the expiry of its copy of users and applications (its feed). "+
+		"To allow them, run \"keystone site update NAME --max-extension 14d\" at the main cluster. Then import a new feed here.")
 }
 
 func errExtensionTooShort(until, now iam.Time) error {
-	return iam.Errorf(iam.Conflict, "The extension would end on %s, but the clock of this site already shows %s. Nothing was changed. Import a new feed, or set the clock if it is wrong.", feedDate(until), feedDate(now))
+	return iam.Errorf(iam.Conflict, "Even with the extension, this site's copy of users and applications (its feed) would expire on %s. The site's clock already shows %s. Nothing was changed. "+
+		"Import a new feed from the main cluster, or set the clock if it is wrong.", feedDate(until), feedDate(now))
 }
 
 func (c *ExtendFeed) extendInEmergency(tx *store.Tx, m Meta, head iam.FeedHead, term *iam.FeedTerm) error {
 	until, request := term.ValidUntil.Add(head.Allowance.Emergency()), term.Extensions
 	switch {
 	case head.Allowance.Emergency() == 0:
-		return iam.Errorf(iam.Conflict, "This site's feed does not allow an emergency extension. "+
-			"To allow one, run \"keystone site update NAME --emergency-extension 7d\" at the center. Then import a new feed here.")
+		return iam.Errorf(iam.Conflict, "This site does not allow an emergency extension, which delays the expiry of its copy of users and applications (its feed). "+
+			"To allow one, run \"keystone site update NAME --emergency-extension 7d\" at the main cluster. Then import a new feed here.")
 	case request.Emergency:
-		return iam.Errorf(iam.Conflict, "The emergency extension has already been used for this feed, and it can be used only once. Import a new feed.")
+		return iam.Errorf(iam.Conflict, "This site's copy of users and applications (its feed) has already had an emergency extension, which is possible only once. "+
+			"Get a new feed from the main cluster, and import it.")
 	case !term.Expired(m.At):
-		return iam.Errorf(iam.Conflict, "The feed is still valid until %s. An emergency extension is possible only after the feed has expired.", feedDate(term.ValidUntil))
+		return iam.Errorf(iam.Conflict, "This site's copy of users and applications (its feed) is still valid until %s. An emergency extension is possible only after that time.", feedDate(term.ValidUntil))
 	case until <= m.At:
 		return errExtensionTooShort(until, m.At)
 	case !countsInEmergency(tx, m, c.Administrator, *term):
-		return iam.Errorf(iam.Forbidden, "An emergency extension needs two administrators with the role admin. Both accounts must have been created before the feed expired.")
+		return iam.Errorf(iam.Forbidden, "Your account can't request an emergency extension. "+
+			"The account must have the role admin, and must have been created before the site's copy of users and applications (its feed) expired. "+
+			"The extension needs two administrators with such accounts, who each request it.")
 	}
 	waiting := request.AwaitsConfirmation(m.At) && countsInEmergency(tx, m, request.RequestedBy, *term)
 	switch {

@@ -268,7 +268,7 @@ func (c *PutDataKey) Validate() error {
 
 func (c *PutDataKey) apply(tx *store.Tx, _ Meta) (any, error) {
 	if is, exists := tx.DataKey(c.Key.Name); exists && !equal(is.Sealed, c.Was) {
-		return nil, iam.Errorf(iam.Conflict, "The request collided with another one that was saving an encryption key at the same time. Try again.")
+		return nil, iam.Errorf(iam.Conflict, "Keystone was saving one of its internal encryption keys, but another request saved that key first. Try again.")
 	}
 	tx.PutDataKey(c.Key)
 	return nil, nil

@@ -64,7 +64,7 @@ func (c *PutCenter) apply(tx *store.Tx, _ Meta) (any, error) {
 	case tx.SiteCount() > 0:
 		return nil, errIsCenter()
 	case !equal(center.Keys.ReportKey, c.Was):
-		return nil, iam.Errorf(iam.PreconditionFailed, "Somebody else created the keys of this site in the meantime: try again.")
+		return nil, iam.Errorf(iam.PreconditionFailed, "Keystone was creating the keys that identify this site to the main cluster, but another request created them first. To use those keys, try again.")
 	default:
 		center.Keys = *c.Keys
 	}
@@ -74,7 +74,8 @@ func (c *PutCenter) apply(tx *store.Tx, _ Meta) (any, error) {
 
 // NotJoined is the refusal of what only a site can do.
 func NotJoined() *iam.Error {
-	return iam.Errorf(iam.Conflict, "This cluster is not a site yet. Run keystone site request here, add the site at the center, and then run keystone site join here.")
+	return iam.Errorf(iam.Conflict, "This cluster is not a site yet, because it has not joined a main cluster. First run \"keystone site request\" here. "+
+		"Then run \"keystone site add\" at the main cluster, and \"keystone site join\" here.")
 }
 
 func errIsCenter() error {
@@ -137,7 +138,8 @@ func centerWithUpload(tx *store.Tx, version uint64, upload iam.ID, parts int) (i
 	case !requested:
 		return center, NotJoined()
 	case in.Applying || center.Version != version || parts > 0 && (in.Upload != upload || in.Parts != parts):
-		return center, iam.Errorf(iam.PreconditionFailed, "Another feed arrived at the same time. Nothing was changed: try again.")
+		return center, iam.Errorf(iam.PreconditionFailed, "This data update (feed) was not imported, because the site was receiving another update from the main cluster at the same time. "+
+			"Nothing was changed: try again.")
 	}
 	return center, nil
 }
@@ -180,7 +182,8 @@ func (c *BeginFeed) Validate() error {
 	h := c.Head
 	dated := h.Mark.AsOf > 0 && h.ValidUntil > h.Mark.AsOf && h.ValidUntil.IsDate() && h.ValidUntil <= h.Mark.AsOf.Add(iam.MaxFeedAge)
 	if len(c.FeedKey) != ed25519.PublicKeySize || !dated || len(h.Name) > 255 || c.Parts < 0 || len(h.DisabledAccounts) > iam.MaxDisabledLocalAccounts {
-		return iam.Errorf(iam.InvalidRequest, "The feed's header is not valid. One of these values is missing or out of range: the key, the name, the validity period, or the list of disabled accounts.")
+		return iam.Errorf(iam.InvalidRequest, "The data update (feed) from the main cluster has an invalid header. "+
+			"Its signing key, site name, validity period or list of disabled accounts is missing or out of range. Report this to the main cluster's administrator.")
 	}
 	return iam.CheckURL("link", c.Link)
 }
@@ -195,13 +198,16 @@ func CheckFeed(r *store.Reader, now iam.Time, h iam.FeedHead, join bool) error {
 	case r.HasSites():
 		return errIsCenter()
 	case h.Site != iam.SiteID(center.Keys.ReportKey):
-		return iam.Errorf(iam.InvalidRequest, "The feed is for another site. Nothing was changed.")
+		return iam.Errorf(iam.InvalidRequest, "This data update (feed) is for another site. Nothing was changed.")
 	case (!join || h.Recipient == center.Begun.Recipient) && h.Mark.Compare(center.Begun.Mark) < 0:
-		return iam.Errorf(iam.Conflict, "This feed was made on %s, so it is older than the site's current feed, which was made on %s. Nothing was changed.", feedDate(h.Mark.AsOf), feedDate(center.Begun.Mark.AsOf))
+		return iam.Errorf(iam.Conflict, "This data update (feed) was made on %s, so it is older than the site's current feed, which was made on %s. "+
+			"Nothing was changed.", feedDate(h.Mark.AsOf), feedDate(center.Begun.Mark.AsOf))
 	case h.ValidUntil <= now:
-		return iam.Errorf(iam.Conflict, "The feed expired on %s, and the clock of this site shows %s. Get a new feed from the center, or set the clock if it is wrong. Nothing was changed.", feedDate(h.ValidUntil), feedDate(now))
+		return iam.Errorf(iam.Conflict, "This data update (feed) expired on %s, and the clock of this site shows %s. Get a new feed from the main cluster, or set the clock if it is wrong. "+
+			"Nothing was changed.", feedDate(h.ValidUntil), feedDate(now))
 	case r.RulesVersion() >= 5 && !h.Retired && (iam.FeedTerm{AsOf: h.Mark.AsOf}).ClockBehind(now):
-		return iam.Errorf(iam.Conflict, "The feed was made on %s, but the clock of this site shows %s. Correct the clock here or at the center, and try again. Nothing was changed.", feedDate(h.Mark.AsOf), feedDate(now))
+		return iam.Errorf(iam.Conflict, "This data update (feed) was made on %s, but the clock of this site shows %s. "+
+			"Correct the clock here or at the main cluster, and try again. Nothing was changed.", feedDate(h.Mark.AsOf), feedDate(now))
 	case settings.Algorithm == "HS256":
 		return errSharedKeyAtSite()
 	case settings.Version == 0:
@@ -223,9 +229,10 @@ func (c *BeginFeed) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, err
 	case c.Join && !hasAdmin(tx, iam.ID{}):
 		return nil, iam.Errorf(iam.Conflict, "This cluster needs its own administrator before it can become a site. Run keystone admin create first. "+
-			"That administrator can still sign in if the accounts copied from the center expire.")
+			"Accounts that are copied from the main cluster expire if no updates arrive, but the site's own administrator can still sign in.")
 	case c.SharesPasskeys != settings.SharesPasskeysWith(c.Head.PasskeyDomain, tx.HasPasskeys()):
-		return nil, iam.Errorf(iam.PreconditionFailed, "The passkey domain of this site changed in the meantime. Nothing was changed: try again.")
+		return nil, iam.Errorf(iam.PreconditionFailed, "The data update (feed) from the main cluster was not imported, because this site's passkeys or passkey settings changed during the import. "+
+			"Try again.")
 	}
 	c.takeSettings(tx, m, settings, center)
 	center.Intake = iam.FeedIntake{Upload: c.Upload, Parts: c.Parts, Applying: true}

@@ -104,7 +104,7 @@ func checkGroup(tx *store.Tx, old, g iam.Group) error {
 		return iam.Errorf(iam.Conflict, "There are %d groups, which is the limit: delete some first.", iam.MaxGroups)
 	}
 	if old.ID.IsZero() && isUsedID(tx, g.ID) {
-		return iam.Errorf(iam.Conflict, "A new group can't have this id, because the id belongs to a role or to a deleted group.")
+		return iam.Errorf(iam.Conflict, "A new group can't have this id, because a role has the same id or a deleted group had it. Roles and groups must all have different ids.")
 	}
 	if err := checkRoles(tx, g.Roles); err != nil || !lacks(old.Parents, g.Parents) {
 		return err

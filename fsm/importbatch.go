@@ -167,7 +167,7 @@ func (c *ImportBatch) apply(tx *store.Tx, m Meta) (any, error) {
 	state, known := tx.Import(c.Source)
 	if state.Cursor != c.After && !c.Rehearsal {
 		refusal := iam.Errorf(iam.Conflict, "%s", m.wording("The import is at another place than this batch follows: read how far it has come and go on from there.",
-			"The field \"after\" does not match the import's stored position (cursor). Read the cursor, and continue from there."))
+			"The field \"after\" does not match the position (cursor) at which the import's last batch ended. Get the cursor with GET /api/v1/admin/imports/NAME, and continue from there."))
 		refusal.Fields = []iam.FieldError{{Field: "after", Message: "the cursor is " + state.Cursor}}
 		return nil, refusal
 	}

@@ -142,7 +142,7 @@ func (b *importing) role(row ImportedRole) {
 		return
 	case exists && here.Name != r.Name && (fixed(b.tx, here.Name) || !known || rec.Adopted):
 		b.refuse(iam.ImportRole, r.ID, "name", b.m.wording("the role keeps the name that it has here",
-			"the import can't rename this role, so the role keeps its current name in Keystone"))
+			"the row was not applied, because it would rename the role. An import can't rename a built-in role, the default role, or a role that the import did not create"))
 		return
 	}
 	n := r
@@ -369,7 +369,7 @@ func (b *importing) takesSecret(here, source iam.Client, changed bool) bool {
 			"the secret was not imported, because the client has a secret that was created in Keystone"))
 	case b.unusable(source.SecretHash):
 		b.note("client_secret_hash", b.m.wording("the secret that is set here stays",
-			"Keystone can't check secrets against this hash, so the client keeps its current secret"))
+			"the secret was not imported, because Keystone can't check secrets against this hash. The client keeps the secret that it already has in Keystone"))
 	default:
 		return true
 	}
@@ -384,7 +384,8 @@ func (b *importing) dropLeakedSecrets(old iam.Client, c *iam.Client) {
 	if secret := currentSecret(*c); bytes.Equal(secret, currentSecret(old)) || !b.tx.IsLeakedSecret(secret) {
 		return
 	}
-	b.note("client_secret_hash", "the secret was not imported, because it may have leaked. The client had this secret before the client was locked down")
+	b.note("client_secret_hash", "the secret was not imported, because it may have leaked. "+
+		"The client had this secret before an administrator blocked the client with \"keystone client lock-down\", which is meant for stolen credentials")
 	if c.SecretDigest, c.SecretHash = old.SecretDigest, old.SecretHash; currentSecret(old) == nil {
 		c.SecretDigest, c.SecretHash = nil, iam.UnusableHash // which the next secret of the source replaces
 	}

@@ -16,7 +16,7 @@ func (b *importing) delete(key ImportedKey) {
 	if !known || rec.Source != b.batch.Source {
 		if b.exists(key) {
 			b.refuse(key.Kind, key.ID, "id", b.m.wording("this import has not brought it",
-				"it was not created by this import"))
+				"this row was deleted in the source, but Keystone keeps it, because it was not created by this import or sync"))
 		} else {
 			b.done(key.Kind, key.ID, iam.ImportUnchanged)
 		}
@@ -27,7 +27,7 @@ func (b *importing) delete(key ImportedKey) {
 	switch {
 	case rec.Adopted:
 		b.note("id", b.m.wording("it was here before the import and stays",
-			"it existed in Keystone before the import, so it is not deleted"))
+			"this row was deleted in the source, but Keystone keeps it, because it existed in Keystone before the import"))
 	case b.exists(local):
 		outcome, reason = iam.ImportDeleted, b.remove(local)
 	}
@@ -69,7 +69,8 @@ func (b *importing) remove(key ImportedKey) (reason string) {
 		reason = b.removeRole(key.ID)
 	case iam.ImportGroup:
 		if removeGroup(b.tx, b.m, key.ID) != nil {
-			return "the group is still in use. Check whether a client or a site refers to the group, and whether the group contains other groups. Also check whether the last administrator depends on the group for the role \"admin\""
+			return "this group was deleted in the source, but Keystone keeps it, because it is still in use. " +
+				"A client or a site refers to it, it contains other groups, or it gives the last administrator the role \"admin\""
 		}
 	case iam.ImportUser:
 		u, _ := b.tx.User(key.ID)
@@ -81,7 +82,7 @@ func (b *importing) remove(key ImportedKey) (reason string) {
 		}
 		if removeUser(b.tx, b.m, u) != nil {
 			return b.m.wording("this is the last active administrator here: appoint another one first",
-				"this user is Keystone's last active administrator: create another administrator first")
+				"this user was deleted in the source, but Keystone keeps the user, who is its last active administrator: create another administrator first")
 		}
 	case iam.ImportClient:
 		c, _ := b.tx.Client(key.ID)
@@ -97,7 +98,7 @@ func (b *importing) remove(key ImportedKey) (reason string) {
 }
 
 // tooMuchAtOnce is why a row stays that others refer to, after a batch has changed thousands of rows.
-const tooMuchAtOnce = "this row was not deleted, because the batch has already changed too many rows. The next run of the import will delete the row"
+const tooMuchAtOnce = "this row was deleted in the source, but not yet in Keystone, because too many rows changed at once. The next run of \"keystone import\" will delete it"
 
 func (b *importing) removeScope(id iam.ID) (reason string) {
 	s, _ := b.tx.Scope(id)
@@ -105,12 +106,12 @@ func (b *importing) removeScope(id iam.ID) (reason string) {
 	switch {
 	case administered(b.m, s.Name):
 		return b.m.wording("it is a scope of Keystone's own administration",
-			"Keystone's administrative scopes can't be deleted")
+			"this scope was deleted in the source, but Keystone keeps it, because Keystone's administrative scopes can't be deleted")
 	case b.m.later && len(roles)+len(clients) > 0:
 		return tooMuchAtOnce
 	case len(roles) > maxDetached || len(clients) > maxDetached:
 		return b.m.wording("it is held by more than 100 roles or clients: take it from them first",
-			"more than 100 roles or clients have this scope: remove the scope from them first")
+			"this scope was deleted in the source, but Keystone keeps it, because more than 100 roles or clients have this scope: remove the scope from them first")
 	}
 	for _, r := range roles {
 		r.Scopes = without(r.Scopes, id)
@@ -135,12 +136,12 @@ func (b *importing) removeRole(id iam.ID) (reason string) {
 		return b.m.wording("it is a role that Keystone needs",
 			"the roles \"admin\", \"user\" and \"service\", and the default role for new users, can't be deleted")
 	case checkRoleUnused(b.tx, id) != nil:
-		return "the role is still in use by a group, a client or a site"
+		return "this role was deleted in the source, but Keystone keeps it, because a group, a client or a site still uses it"
 	case b.m.later && len(holders) > 0:
 		return tooMuchAtOnce
 	case len(holders) > maxDetached:
 		return b.m.wording("it is held by more than 100 users: take it from them first",
-			"more than 100 users have this role: remove the role from these users first")
+			"this role was deleted in the source, but Keystone keeps it, because more than 100 users have this role: remove the role from these users first")
 	}
 	for _, u := range holders {
 		if b.m.Version < 2 { // see demoted

@@ -11,7 +11,7 @@ import (
 
 const (
 	fedHere    = "this row comes from the center (your main cluster), so you must change the row there"
-	heldByFeed = "this row is still used by data that comes from the center (your main cluster)"
+	heldByFeed = "this row was deleted in the source, but Keystone keeps it, because users, roles or clients that come from the center (your main cluster) still use it"
 )
 
 // refusesFed leaves the row at hand out if the one that it would change is fed.

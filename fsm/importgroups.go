@@ -131,7 +131,7 @@ func (b *importing) mergedGroup(row ImportedGroup, g iam.Group, p *columnGroups,
 	if takes(groupSourcePart, row.Provider+theirs.ExternalID != "") {
 		provider, found := b.tx.ProviderByName(row.Provider)
 		if g.Provider, g.ExternalID = provider.ID, theirs.ExternalID; !found && row.Provider != "" {
-			b.note("provider", "there is no identity provider with this name")
+			b.note("provider", "there is no identity provider with this name, so the group was imported without a provider")
 			p.forget(groupSourcePart)
 		}
 	}
@@ -191,7 +191,7 @@ func (b *importing) bindAccessRules(row *ImportedClient) (missing string) {
 		b.note("allowed_groups", missing)
 		return ""
 	case missing == "" && row.Client.HasAccessRules() && checkAccessRules(b.tx, old, row.Client) != nil:
-		return "the maximum number of clients with allowed_roles or allowed_groups has been reached"
+		return "too many clients already limit access with the fields allowed_roles or allowed_groups. Delete one of those clients first"
 	}
 	return missing
 }

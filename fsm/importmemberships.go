@@ -28,9 +28,9 @@ func checkImportedMemberships(r ImportedUser) error {
 		case (t.Role == "") == (t.Group == ""):
 			return iam.Invalid("memberships", "must each name either a role or a group")
 		case t.Source > iam.SourceProvider:
-			return iam.Invalid("memberships", "must each have one of these sources: \"administrator\", \"scim\", \"import\" or \"provider\"")
+			return iam.Invalid("memberships", "must each have \"administrator\", \"scim\", \"import\" or \"provider\" in the field \"source\", which says who assigned the role or group")
 		case (t.Source == iam.SourceProvider) != (t.Provider != ""):
-			return iam.Invalid("memberships", "must specify a provider if the source is \"provider\". For any other source, leave the provider out")
+			return iam.Invalid("memberships", "must set the field \"provider\" if the field \"source\" has the value \"provider\". For any other value, leave the field \"provider\" out")
 		case !t.Until.IsDate():
 			return iam.Invalid("memberships", "must have an end time between the years 1970 and 9998")
 		}
@@ -71,7 +71,7 @@ func (b *importing) takeMemberships(u *iam.User, old iam.User, row ImportedUser,
 			continue
 		}
 		if _, exists := b.tx.Provider(t.Provider); !t.Provider.IsZero() && !exists {
-			b.note("memberships", "one of the user's memberships grants no access, because its identity provider does not exist in Keystone")
+			b.note("memberships", "the user got a role or group from an identity provider that does not exist in Keystone, so that membership grants no access")
 		}
 		*u = u.WithTerms(t)
 	}

@@ -94,7 +94,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	}
 	if exists && keepAnAdmin(b.tx, old, u) != nil {
 		return refuse("is_active", b.m.wording("this is the last active administrator here: appoint another one first",
-			"this user is Keystone's last active administrator: create another administrator first"))
+			"the row would disable Keystone's last active administrator, give their account an expiry date, or remove their rights: create another administrator first"))
 	}
 	outcome := b.putUser(old, u, exists)
 	if !row.Posix.IsZero() {
@@ -217,7 +217,7 @@ func (b *importing) password(u *iam.User, source, old iam.User, changed bool, re
 			"the password was not imported, because the user has a newer password in Keystone"))
 	case b.unusable(theirs):
 		b.note("password_hash", b.m.wording("the password that is set here stays",
-			"Keystone can't check passwords against this hash, so the user keeps their current password"))
+			"the password was not imported, because Keystone can't check passwords against this hash. The user keeps the password that they already have in Keystone"))
 	default:
 		if u.PasswordChangedAt = when; rec.PasswordSet != 0 {
 			rec.PasswordSet = when

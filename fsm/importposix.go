@@ -40,10 +40,10 @@ func (b *importing) takePosix(owner posixOwner, theirs iam.PosixChoice, outcome 
 
 func checkFormerPosix(f iam.FormerPosix) error {
 	if len(f.Names) > iam.MaxFormerPosix || slices.Contains(f.Names, iam.ID{}) {
-		return iam.Invalid("name_digests", "must list at most %d digests, each in the format of a UUID", iam.MaxFormerPosix)
+		return iam.Invalid("name_digests", "must list at most %d hashes of Linux names that the user or group had earlier, each in the format of a UUID", iam.MaxFormerPosix)
 	}
 	if len(f.Numbers) > iam.MaxFormerPosix || slices.Contains(f.Numbers, 0) {
-		return iam.Invalid("numbers", "must list at most %d UIDs or GIDs, and must not include 0", iam.MaxFormerPosix)
+		return iam.Invalid("numbers", "must list at most %d Linux ID numbers (UIDs or GIDs) that the user or group had earlier, and must not include 0", iam.MaxFormerPosix)
 	}
 	return nil
 }
@@ -56,7 +56,7 @@ func (b *importing) formerPosix(theirs iam.FormerPosix) {
 	}
 	p, usable := owner.row(tx)
 	if !usable {
-		b.refuse(iam.ImportFormerPosix, theirs.Owner, "is_group", "does not match Keystone's data: set the field to true for a group's id, and to false for a user's id")
+		b.refuse(iam.ImportFormerPosix, theirs.Owner, "is_group", "must be true if the row lists the earlier Linux names and ID numbers of a group, and false if it lists those of a user")
 		return
 	}
 	names := reserveFormer(b, "name_digests", owner, &p.FormerNames, theirs.Names, tx.PosixDigestHolder)
@@ -84,11 +84,12 @@ func reserveFormer[T comparable](b *importing, field string, owner posixOwner, f
 		}
 	}
 	if taken {
-		b.note(field, "another "+owner.kind()+" in Keystone has or had a Linux name or ID number that this "+owner.kind()+" once used. "+
-			"The import did not reserve that name or number. Check file ownership and access rules on your Linux hosts")
+		b.note(field, "this "+owner.kind()+" once had a Linux name or ID number that another "+owner.kind()+" in Keystone has or had. "+
+			"The name or number stays with the other "+owner.kind()+". Check file ownership and access rules on your Linux hosts")
 	}
 	if full {
-		b.note(field, "this "+owner.kind()+" has used more Linux names or ID numbers than Keystone can store, so some of the old ones were not imported")
+		b.note(field, "this "+owner.kind()+" has more earlier Linux names or ID numbers than Keystone can store. "+
+			"Some were not imported, so Keystone can't prevent their reuse by another "+owner.kind())
 	}
 	return added
 }

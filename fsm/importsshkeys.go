@@ -47,7 +47,7 @@ func (b *importing) sshKeys(row ImportedUser, rec *iam.Imported) (changed bool) 
 		switch {
 		case isHere || slices.Contains(rec.SSHKeys, k.ID):
 		case u.Hold == iam.HoldLockedDown:
-			b.note(fieldSSHKeys, "an SSH key was left out, because the account is locked down")
+			b.note(fieldSSHKeys, "an SSH key was left out, because an administrator has blocked the account with \"keystone user lock-down\". An import adds no keys to such an account")
 		case len(here) >= iam.MaxSSHKeys:
 			b.note(fieldSSHKeys, "an SSH key was left out, because the user has too many keys")
 		default:

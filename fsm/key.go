@@ -46,7 +46,7 @@ func (c *AddKey) apply(tx *store.Tx, m Meta) (any, error) {
 	k.CreatedAt, k.VerifyUntil = m.At, 0
 	same, exists := tx.Key(k.ID)
 	if exists && (same.VerifyUntil == 0 || same.Algorithm != "HS256" || k.Algorithm != "HS256") {
-		return nil, iam.Errorf(iam.Conflict, "A key with this id exists.")
+		return nil, iam.Errorf(iam.Conflict, "The new signing key was not added, because Keystone already has a key with the same id. Run \"keystone key list\" to see the current keys.")
 	}
 	old := slices.DeleteFunc(tx.Keys(), func(other iam.Key) bool { return other.ID == k.ID })
 	if c.RevokeOthers {

@@ -49,7 +49,7 @@ func (c *IssueOneTimeCode) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	switch usable := access.Usable(momentOf(tx, m), u); {
 	case usable != access.Admitted:
-		return nil, iam.Errorf(iam.Conflict, "This person can't sign in, so they can't use a code. %s", usable.Reason(nil))
+		return nil, iam.Errorf(iam.Conflict, "%s Keystone creates no code for a person who can't sign in.", usable.Reason(nil))
 	case !access.HasSecondFactor(&tx.Reader, u.ID):
 		return nil, iam.Errorf(iam.Conflict, "This person has no second factor in this cluster. A one-time code can only be used in place of an existing second factor.")
 	case iam.Unusable(u.PasswordHash) && len(tx.LinksOf(u.ID)) == 0:

@@ -184,7 +184,7 @@ func checkPosixChoice(tx *store.Tx, owner posixOwner, choice iam.PosixChoice) er
 	}
 	old, usable := owner.row(tx)
 	if !usable {
-		return iam.Errorf(iam.Conflict, "This id belongs to both a user and a group. Only one of them can have a POSIX name for Linux hosts.")
+		return iam.Errorf(iam.Conflict, "A user and a group have the same Keystone id (UUID). Only one of them can have a name and number for Linux hosts, and the other one got them first.")
 	}
 	p, field := withPosixChoice(old, choice), iam.PosixNumberField(owner.isGroup)
 	taken := func(field, what string, isCurrent bool) error {
@@ -209,10 +209,10 @@ func checkPosixChoice(tx *store.Tx, owner posixOwner, choice iam.PosixChoice) er
 	case isNew && tx.SiteCount() > 0 && isOfSites:
 		return iam.Invalid(field, "must be below %d, because the higher numbers are reserved for this cluster's sites", iam.FirstSitePosixNumber)
 	case choice.Name != "" && len(p.FormerNames) > iam.MaxPosixChanges:
-		return iam.Invalid("posix_name", "can't be a new name, because this %s has reached the limit of %d name changes. Choose one of its earlier names",
+		return iam.Invalid("posix_name", "must be a name that this %s has had before, because the limit of %d name changes has been reached",
 			owner.kind(), iam.MaxPosixChanges)
 	case len(p.FormerNumbers) > iam.MaxPosixChanges:
-		return iam.Invalid(field, "can't be a new number, because this %s has reached the limit of %d number changes. Choose one of its earlier numbers",
+		return iam.Invalid(field, "must be a number that this %s has had before, because the limit of %d number changes has been reached",
 			owner.kind(), iam.MaxPosixChanges)
 	}
 	return nil

@@ -188,7 +188,7 @@ func (c *UnlinkIdentity) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Errorf(iam.NotFound, "The account is not linked to this provider.")
 	}
 	if ownerOf(tx, m, u).Provider.ID == c.Provider {
-		return nil, iam.Errorf(iam.Conflict, "This directory checks the account's password, so only an administrator can remove the link to the directory.")
+		return nil, iam.Errorf(iam.Conflict, "Only an administrator can disconnect this provider, because it is the LDAP directory that checks the account's password.")
 	}
 	another := func(l iam.Link) bool { return l.Provider != c.Provider && enabled(tx, l.Provider) }
 	passkey := func(f iam.Factor) bool { return f.Kind == iam.FactorPasskey }

@@ -46,7 +46,7 @@ func (c *IssueCode) apply(tx *store.Tx, m Meta) (any, error) {
 	case unusable != nil:
 		return nil, unusable
 	case c.Purpose == iam.EmailCode && iam.Fold(u.Email) != iam.Fold(c.To):
-		return nil, iam.Errorf(iam.PreconditionFailed, "The user's e-mail address was changed in the meantime.")
+		return nil, iam.Errorf(iam.PreconditionFailed, "No code was sent, because the user's e-mail address changed while Keystone was handling the request. Try again.")
 	}
 	for _, f := range tx.FactorsOf(u.ID) {
 		if c.Purpose == iam.EmailCode && f.Suspended {

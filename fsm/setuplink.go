@@ -166,7 +166,8 @@ func (c *RedeemSetupLink) fits(tx *store.Tx, m Meta, u iam.User) error {
 		return c.Password.fits(u)
 	}
 	if !access.SetupLinkAddsPasskey(momentOf(tx, m), u) {
-		return iam.Errorf(iam.Forbidden, "You can't add a passkey with this link, because the account has a second factor. Choose a password, and add the passkey after signing in.")
+		return iam.Errorf(iam.Forbidden, "You can't add a passkey with this link, because a passkey would bypass the account's second factor. Use the link to choose a password instead. "+
+			"Then sign in, and add the passkey.")
 	}
 	if _, taken := tx.FactorByCredential(c.Passkey.Credential); taken {
 		return iam.Errorf(iam.Conflict, "This passkey is set up already.")

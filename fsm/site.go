@@ -81,7 +81,7 @@ func CheckSitePlace(r *store.Reader, s iam.Site, isNew bool) error {
 func checkRoomForSite(tx *store.Tx, exists bool) error {
 	switch _, hasKeys := tx.FeedSource(); {
 	case !hasKeys:
-		return iam.Errorf(iam.Conflict, "This cluster has no key to sign feeds with.")
+		return iam.Errorf(iam.Conflict, "This cluster does not yet have the key that signs data updates (feeds) for its sites. Keystone creates the key when you add a site. Try again.")
 	case !exists && tx.SiteCount() >= iam.MaxSites:
 		return iam.Errorf(iam.Conflict, "You can't add another site, because the limit of %d sites has been reached. Retired sites count toward this limit.", iam.MaxSites)
 	}
@@ -136,7 +136,8 @@ func (*PutFeedSource) event() Event { return Event{"site.feed_key_added", ""} }
 func (c *PutFeedSource) Validate() error {
 	s := c.Source
 	if len(s.Keys) > iam.MaxFeedKeys {
-		return iam.Errorf(iam.Conflict, "The key that signs feeds can't be replaced again. It has been replaced %d times, which is the limit.", iam.MaxFeedKeys-1)
+		return iam.Errorf(iam.Conflict, "The key that signs data updates (feeds) for remote sites has been replaced %d times, which is the limit. "+
+			"It can't be replaced again, so the current key stays in use.", iam.MaxFeedKeys-1)
 	}
 	if len(s.Keys) == 0 || s.Recipient == "" || len(s.Sealed) == 0 ||
 		slices.ContainsFunc(s.Keys, func(k iam.FeedKey) bool { return len(k.Public) != ed25519.PublicKeySize }) {

@@ -65,18 +65,21 @@ func (c *DisableSiteAccount) checkAccount(s iam.Site, status iam.SiteStatus) err
 	case i < 0:
 		return NoSiteAccount()
 	case reported.First[i].Fed:
-		return iam.Errorf(iam.Conflict, "This account is not a local account of the site. Disable the account here at the center, with: keystone user disable")
+		return iam.Errorf(iam.Conflict, "This account was not created at the site. It is a copy of an account in this cluster, so disable it here with \"keystone user disable\".")
 	case reported.IsLastFullAdministrator(c.Account, status.DisabledAccounts):
-		return iam.Errorf(iam.Conflict, "This account is the last local administrator of the site %s. Ask the site's staff to create another administrator and to send a new report to the center. Then try again.", s.Name)
+		return iam.Errorf(iam.Conflict, "This account is the last local administrator of the site %s, according to the site's last status report. "+
+			"Ask the site's staff to create another administrator, and to send you a new report with \"keystone site report\". Then try again.", s.Name)
 	case len(status.DisabledAccounts) >= iam.MaxDisabledLocalAccounts:
-		return iam.Errorf(iam.Conflict, "The center has already disabled %d local accounts of the site %s, which is the limit. To make room, find disabled accounts that the site has since deleted, and release each with: keystone site release-account", iam.MaxDisabledLocalAccounts, s.Name)
+		return iam.Errorf(iam.Conflict, "You can disable at most %d accounts that were created at the site %s, and that limit has been reached. Accounts that the site has since deleted still count. "+
+			"Take them off the list of disabled accounts with \"keystone site release-account\".", iam.MaxDisabledLocalAccounts, s.Name)
 	}
 	return nil
 }
 
 // NoSiteAccount is the refusal of an account that a site has not reported.
 func NoSiteAccount() *iam.Error {
-	return iam.Errorf(iam.NotFound, "The site's last report does not list this account. Import a newer report. If the site runs Keystone 0.3.0, its reports never list accounts.")
+	return iam.Errorf(iam.NotFound, "The last status report from the site does not list this account. "+
+		"For a newer report, run \"keystone site report\" at the site, and import the file here with \"keystone site import\". If the site runs Keystone 0.3.0, its reports never list accounts.")
 }
 
 // maxDisabledInStep bounds the local accounts that one step of a feed disables.
@@ -113,7 +116,8 @@ func checkStaysDisabled(before *store.Reader, old, u iam.User) error {
 		return nil
 	}
 	if center, _ := before.Center(); slices.Contains(center.Begun.DisabledAccounts, u.ID) {
-		return iam.Errorf(iam.Conflict, "The center has disabled this account. To enable it, first run keystone site release-account at the center.")
+		return iam.Errorf(iam.Conflict, "The center (the main cluster) has disabled this account. "+
+			"Before you can enable it at this site, an administrator must run \"keystone site release-account\" at the center.")
 	}
 	return nil
 }
@@ -165,8 +169,8 @@ func checkFedUser(before *store.Reader, m Meta, old, u iam.User) error {
 			return iam.Errorf(iam.Conflict, "This account comes from the center, so only the center can give the account administrative rights. "+
 				"At the center, add the account to one of this site's admin groups. To set those groups, run: keystone site update SITE --admin-group GROUP")
 		case t.Until == 0 && len(g.ManagedBy) == 0:
-			return iam.Errorf(iam.Conflict, "This account comes from the center. At this site, it can become a permanent member only of groups that have managers. "+
-				"Give the membership an end time, or add the membership at the center.")
+			return iam.Errorf(iam.Conflict, "This account comes from the center (the main cluster), so a membership that you add at this site needs an end time. "+
+				"Set an end time, or add the membership at the center. Only a group that has managers can get permanent members here.")
 		}
 	}
 	return nil

@@ -59,7 +59,8 @@ func checkNotFed(before *store.Reader, m Meta, c store.Change) error {
 		}
 	case iam.Client:
 		if old, _ := before.Client(row.ID); old.Fed && (c.Deleted || !sameRow(old, row.WithLocalPart(old))) {
-			return iam.Errorf(iam.Conflict, "This application comes from the center: change it there. At this site, you can only replace the application's secret, or remove the secret by locking the application down.")
+			return iam.Errorf(iam.Conflict, "This application comes from the center (the main cluster): change it there. "+
+				"At this site, you can only replace the application's secret, or remove the secret with \"keystone client lock-down\".")
 		}
 	case iam.Role:
 		old, _ := before.Role(row.ID)
@@ -89,7 +90,7 @@ func refuseIfFed(fed bool, what string) error {
 	if !fed {
 		return nil
 	}
-	return iam.Errorf(iam.Conflict, "This %s comes from the center: change it there.", what)
+	return iam.Errorf(iam.Conflict, "This %s comes from the center (the main cluster): change it there.", what)
 }
 
 func errSharedKeyAtSite() error {

@@ -160,10 +160,10 @@ func (c *ChoosePasswordForSites) apply(tx *store.Tx, m Meta) (any, error) {
 func CheckPasswordForSites(r *store.Reader, u iam.User) error {
 	switch {
 	case !access.SendsPasswordToSites(r, u):
-		return iam.Errorf(iam.Conflict, "You don't need a password for sites, because your account is not copied to any site that uses passwords.")
+		return iam.Errorf(iam.Conflict, "You don't need a password for your organization's remote sites, because Keystone doesn't send your password to any of them.")
 	case !access.ChoosesPasswordForSites(r, u):
-		return iam.Errorf(iam.Conflict, "You can choose a separate password for sites only if you have no Keystone password "+
-			"and sign in through an OpenID Connect or SAML provider.")
+		return iam.Errorf(iam.Conflict, "You can't choose a password for your organization's remote sites. "+
+			"Such a password is only for people who sign in through an OpenID Connect or SAML provider and have no Keystone password.")
 	}
 	return nil
 }

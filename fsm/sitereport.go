@@ -56,7 +56,7 @@ func (c *RecordFeed) apply(tx *store.Tx, _ Meta) (any, error) {
 		return nil, err
 	}
 	if s.Version != c.IfVersion {
-		return nil, iam.Unavailable(time.Second, "The site was changed while Keystone was creating the site's feed. Try again.")
+		return nil, iam.Unavailable(time.Second, "The site's configuration was changed while Keystone was creating the data update (feed) for the site. Try again.")
 	}
 	var rows, hashes [256][]iam.ID
 	for _, id := range c.Rows.List() {
@@ -91,7 +91,8 @@ func CheckFed(r *store.Reader, s iam.Site) error {
 	case s.Retired():
 		return retiredSite()
 	case source.Pauses(s):
-		return iam.Errorf(iam.Conflict, "The center has stopped creating updates (feeds) for this site, because the center was restored from a backup. At the center, repeat all revocations that were made after that backup. Then run: keystone site resume %s", s.Name)
+		return iam.Errorf(iam.Conflict, "The main cluster was restored from a backup, so it has paused the data updates (feeds) for this site. "+
+			"The restore may have brought back access that you had removed. Remove that access again, for example by disabling people at the main cluster. Then run: keystone site resume %s", s.Name)
 	}
 	return nil
 }
@@ -134,7 +135,8 @@ func (c *RecordSiteReport) Validate() error {
 	}
 	long := func(b iam.Block) bool { return len(b.Reason) > iam.MaxBlockReason }
 	if r := c.Report; r != nil && (len(r.Version) > 100 || len(r.Blocks) > iam.MaxReportedBlocks || slices.ContainsFunc(r.Blocks, long)) {
-		return iam.Errorf(iam.InvalidRequest, "The site's report is not valid: it lists too many blocked users, or contains a text that is too long.")
+		return iam.Errorf(iam.InvalidRequest, "The site's report is not valid, because it exceeds a limit. It can list at most %d blocked users, each with a reason of at most %d bytes. "+
+			"Its version text can have at most 100 bytes. Ask the site's staff for a new report.", iam.MaxReportedBlocks, iam.MaxBlockReason)
 	}
 	return nil
 }

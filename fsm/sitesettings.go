@@ -39,15 +39,16 @@ func checkNotLooser(before *store.Reader, next iam.Settings) error {
 	old, _ := before.Settings()
 	least := center.Begun.Security
 	if len(least) == 0 && old.Passwords != next.Passwords {
-		return iam.Errorf(iam.Conflict, "The password rules come from the center: change them there.")
+		return iam.Errorf(iam.Conflict, "The password rules come from the center (the main cluster): change them there.")
 	}
 	if old.Passwords.MaxLength != next.Passwords.MaxLength {
-		return iam.Errorf(iam.Conflict, "PASSWORD_MAX_LENGTH comes from the center: change it there.")
+		return iam.Errorf(iam.Conflict, "The setting PASSWORD_MAX_LENGTH comes from the center (the main cluster): change it there.")
 	}
 	loosened := old.Security().StricterThan(next.Security())
 	for _, name := range least.StricterThan(next.Security()).Names() {
 		if _, byThisChange := loosened[name]; byThisChange {
-			return iam.Errorf(iam.Conflict, "%s comes from the center. At this site, you can only make the setting stricter. To make the setting less strict, change it at the center.", name)
+			return iam.Errorf(iam.Conflict, "The setting %s comes from the center (the main cluster). At this site, you can only make the setting stricter. "+
+				"To make the setting less strict, change it at the center.", name)
 		}
 	}
 	return nil

@@ -201,7 +201,7 @@ func checkTrailer(file *os.File) error {
 	}
 	size := end - sha256.Size
 	if size <= 0 {
-		return errors.New("the snapshot is too short")
+		return errors.New("the file is incomplete")
 	}
 	sum, want := sha256.New(), make([]byte, sha256.Size)
 	if _, err := io.Copy(sum, io.NewSectionReader(file, 0, size)); err != nil {

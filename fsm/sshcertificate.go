@@ -78,7 +78,8 @@ func (c *IssueSSHCertificate) admitted(tx *store.Tx, m Meta, request iam.DeviceR
 	b, _ := tx.Browser(request.Browser)
 	identity, _ := tx.Posix(c.User)
 	if identity.Name == "" {
-		return k, iam.Errorf(iam.AccessDenied, "This account has no POSIX name yet. Try again in a minute, or ask an administrator.")
+		return k, iam.Errorf(iam.AccessDenied, "This account has no login name for Linux hosts (POSIX name) yet. Keystone assigns these names automatically, which can take a moment. "+
+			"Try again in a minute, or ask an administrator.")
 	}
 	digest := sha256.Sum256(c.ID[:])
 	k = access.WithRemainingFactors(moment, iam.APIKey{

@@ -32,7 +32,7 @@ func (c *PutStream) needsVersion() uint64 { return withField(c.Stream.IsSyslog()
 // Validate implements Command.
 func (c *PutStream) Validate() error {
 	if c.Stream.ID.IsZero() || len(c.Stream.Secret) > 4<<10 || len(c.Stream.OldSecret) > 4<<10 {
-		return iam.Errorf(iam.InternalError, "A stream needs an id, and its secrets must not be larger than 4 KiB each.")
+		return iam.Errorf(iam.InternalError, "The webhook or Shared Signals stream can't be saved, because it has no id, or one of its secrets is larger than 4 KiB.")
 	}
 	return c.Stream.Check()
 }

@@ -191,7 +191,7 @@ func (f *FSM) understands(meta store.Meta) error {
 	if meta.Needs <= f.Version {
 		return nil
 	}
-	return fmt.Errorf("the data in %s was written by a newer Keystone release: start the newer version. Nothing was changed "+
-		"(the data needs command version %d, but this Keystone release supports only version %d)",
+	return fmt.Errorf("the data in %s was written by a newer Keystone release: start the newer version. "+
+		"Nothing was changed (the data needs version %d of Keystone's internal command set, but this release supports only version %d)",
 		f.Store.Path(), meta.Needs, f.Version)
 }

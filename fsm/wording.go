@@ -18,6 +18,10 @@ var firstWordings = []struct{ today, first string }{
 	},
 	{"Another node or task already holds this lock.", "Somebody else holds the lock."},
 	{
+		"No link was sent, because the user's e-mail address changed while Keystone was handling the request. Try again.",
+		"The user has another e-mail address meanwhile.",
+	},
+	{
 		"Somebody else changed this item in the meantime. Read the item again, then repeat your change.",
 		"It was changed by somebody else meanwhile: read it again.",
 	},
@@ -25,7 +29,7 @@ var firstWordings = []struct{ today, first string }{
 	{"The client_id is already taken.", "The client_id is taken."},
 	{"The cluster is already initialized.", "The cluster is initialized."},
 	{
-		"The cluster's storage for TLS certificates is full. Request fewer certificates.",
+		"The cluster's storage for TLS certificates is full. Keystone automatically requests certificates for the host names in the setting KEYSTONE_ACME_DOMAINS. List fewer names there.",
 		"The cluster keeps too much for certificates already: obtain fewer of them.",
 	},
 	{"The e-mail address is already confirmed.", "The e-mail address is verified."},
@@ -33,6 +37,10 @@ var firstWordings = []struct{ today, first string }{
 	{
 		"The link or code is not valid, has already been used, or has expired. Ask for a new one.",
 		"The token is not valid, was used before or has expired: ask for a new one.",
+	},
+	{
+		"The new signing key was not added, because Keystone already has a key with the same id. Run \"keystone key list\" to see the current keys.",
+		"A key with this id exists.",
 	},
 	{
 		"The old audit entries were not removed, because the audit log has changed in the meantime.",
@@ -46,7 +54,6 @@ var firstWordings = []struct{ today, first string }{
 	},
 	{"The scope is still in use. Remove the scope from all roles and clients first.", "The scope is in use."},
 	{"The token's id (jti) is missing or too long.", "The token has no usable id."},
-	{"The user's e-mail address was changed in the meantime.", "The user has another e-mail address meanwhile."},
 	{"The username is already taken.", "The username is taken."},
 	{
 		"This is the last active administrator: first create another administrator whose account does not expire.",

@@ -111,7 +111,7 @@ func (r *Reader) followAudit(chain *iam.AuditChain, meta Meta) error {
 	err := r.bucket(checkpoints.bucket).each(func(k, data []byte) error {
 		var c iam.AuditCheckpoint
 		if Decode(data, &c) != nil || !bytes.Equal(Encode(c), data) || !bytes.Equal(sequenceKey(c.Sequence), k) {
-			return &iam.AuditBreak{Sequence: sequenceOf(k), What: "its checkpoint was changed and cannot be read"}
+			return &iam.AuditBreak{Sequence: sequenceOf(k), What: "the signed record (checkpoint) of this entry's hash was changed and cannot be read"}
 		}
 		chain.Checkpoints = append(chain.Checkpoints, c)
 		return nil
@@ -125,9 +125,9 @@ func (r *Reader) followAudit(chain *iam.AuditChain, meta Meta) error {
 		case Decode(data, &e) != nil || !bytes.Equal(Encode(e), data):
 			return &iam.AuditBreak{Sequence: sequenceOf(k), What: "it was changed and cannot be read"}
 		case e.NotesSum != sumOfNotes(e.Notes):
-			return &iam.AuditBreak{Sequence: sequenceOf(k), What: "its notes were changed"}
+			return &iam.AuditBreak{Sequence: sequenceOf(k), What: "the entry's additional details, such as the client or the cause of a refusal, were changed"}
 		case !bytes.Equal(sequenceKey(e.Sequence), k):
-			return &iam.AuditBreak{Sequence: sequenceOf(k), What: fmt.Sprintf("entry %d is stored in its place", e.Sequence)}
+			return &iam.AuditBreak{Sequence: sequenceOf(k), What: fmt.Sprintf("this entry was overwritten by an entry with the number %d", e.Sequence)}
 		}
 		return chain.Follow(e)
 	})

@@ -185,7 +185,7 @@ func loadBacklog(file *boltfile.Tx) (*backlog, error) {
 	for key, chunk := c.First(); key != nil; key, chunk = c.Next() {
 		name, records, _ := bytes.Cut(chunk, []byte{0})
 		if len(key) != 8 || b.runs != nil && binary.BigEndian.Uint64(key) != b.end {
-			return nil, errors.New("some of the pending index changes are missing")
+			return nil, errors.New("part of its index data is missing")
 		}
 		if b.runs == nil {
 			b.first = binary.BigEndian.Uint64(key)

@@ -21,7 +21,8 @@ func openMigratedCopy(old *Store) (*Store, error) {
 		err = errors.Join(err, file.Close())
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s is from an earlier Keystone and must be copied before it can be read. The copy needs free space in the same folder, or in TMPDIR if that folder is read-only: %w", old.Path(), err)
+		return nil, fmt.Errorf("%s is from an earlier Keystone, so Keystone reads it through a temporary copy. That copy could not be created: %w. "+
+			"It needs free space in the same folder, or in TMPDIR if that folder is read-only", old.Path(), err)
 	}
 	migrated, err := Open(file.Name())
 	if err == nil {

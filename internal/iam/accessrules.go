@@ -180,7 +180,8 @@ func (a AccessRules) checkAccessRules() error {
 	if err := cmp.Or(
 		when(len(a.AllowedRoles) > MaxAllowed, "allowed_roles", "must have at most %d entries", MaxAllowed),
 		when(len(a.AllowedGroups) > MaxAllowed, "allowed_groups", "must have at most %d entries", MaxAllowed),
-		when(len(a.Claims) > MaxClaims || cases > maxClaimCases, "claims", "must have at most %d claims, and their \"when\" lists must have at most %d entries in total", MaxClaims, maxClaimCases),
+		when(len(a.Claims) > MaxClaims || cases > maxClaimCases, "claims", "must have at most %d entries. "+
+			"All entries together can have at most %d conditions in their \"when\" lists", MaxClaims, maxClaimCases),
 	); err != nil {
 		return err
 	}
@@ -197,15 +198,16 @@ func (c Claim) check() error {
 	case slices.Contains(reservedClaims, Fold(c.Name)):
 		return Invalid(field, "is reserved: choose another name")
 	case c.From == "" && c.Value == "" && len(c.When) == 0:
-		return Invalid(field, "must have one of the fields \"from\", \"when\" or \"value\"")
+		return Invalid(field, "must set at least one of these fields: \"from\" to copy user data, \"when\" to choose a value by role or group, or \"value\" for a fixed value")
 	case c.From != "" && !slices.Contains(ClaimSources, c.From) && !c.hasKeycloakSource() && !(isAttribute && attributeForm.MatchString(attribute)):
-		return Invalid(field, `must come from attributes.NAME, client_roles.CLIENT or one of %s. For a fixed value, write {"value": "…"}`, strings.Join(ClaimSources, ", "))
+		return Invalid(field, "has an unknown source (the field \"from\"). Use attributes.NAME, client_roles.CLIENT, or one of these values: %s. "+
+			"For a fixed value, write {\"value\": \"…\"}", strings.Join(ClaimSources, ", "))
 	case !slices.Contains([]string{"", ClaimString, ClaimList, ClaimBoolean, ClaimNumber}, c.Type):
 		return Invalid(field, "must have the type \"string\", \"list\", \"boolean\" or \"number\"")
 	}
 	for _, one := range c.When {
 		if one.Role.IsZero() == one.Group.IsZero() || one.Value == "" {
-			return Invalid(field, "must have a value and either a role or a group in each entry of the list \"when\"")
+			return Invalid(field, "has an invalid entry in the list \"when\". Each entry needs the field \"value\", and exactly one of the fields \"role\" and \"group\"")
 		}
 		if err := c.checkValue(field, one.Value); err != nil {
 			return err

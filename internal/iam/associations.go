@@ -187,7 +187,7 @@ func (a Associations) CheckAssociations(registrant Registrant) error {
 	}
 	for _, app := range a.AppleApps {
 		wrong = append(wrong,
-			when(!appleTeamForm.MatchString(app.Team), "apple_apps", "must have a team ID of 10 letters and digits, such as ABCDE12345"),
+			when(!appleTeamForm.MatchString(app.Team), "apple_apps", "must have a team ID in each entry (the field \"team_id\"). A team ID has 10 letters and digits, such as ABCDE12345"),
 			when(len(app.Bundle) > maxAppName || !appleBundleForm.MatchString(app.Bundle), "apple_apps", "must have a bundle ID such as com.example.app, of at most %d characters and without wildcards", maxAppName))
 	}
 	for _, origin := range a.PasskeyOrigins {

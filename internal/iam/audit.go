@@ -104,7 +104,7 @@ func (e AuditEntry) ByOther(person string) bool { return e.Actor != "" && !e.IsA
 // CheckNewID says what is wrong with the client_id of a new client. Those that exist keep theirs.
 func (c Client) CheckNewID() error {
 	if reservedActor(c.ClientID) {
-		return Invalid("client_id", "must not be %s or %s or begin with %s, which are reserved", ActorOperator, ActorSystem, clientActor)
+		return Invalid("client_id", "is reserved. It must not be %q or %q, and must not begin with %q", ActorOperator, ActorSystem, clientActor)
 	}
 	return c.checkClientID()
 }

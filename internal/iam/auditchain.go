@@ -70,12 +70,12 @@ func (c *AuditChain) begin(e AuditEntry) error {
 	removed := c.passed < len(c.Checkpoints) && c.Checkpoints[c.passed].Removed
 	switch {
 	case e.Sequence == 0:
-		return &AuditBreak{0, "entries are numbered from 1"}
+		return &AuditBreak{0, "the log contains an entry with the number 0, but entries are numbered from 1"}
 	case !removed && (e.Sequence == 1 || e.SkipsFrom(0)):
 		return nil
 	case !removed:
 		c.First = 1
-		return &AuditBreak{1, fmt.Sprintf("the entry is missing. The log begins with entry %d, but no checkpoint explains the removal of the earlier entries", e.Sequence)}
+		return &AuditBreak{1, fmt.Sprintf("the entry is missing. The log begins with entry %d, but has no signed record (checkpoint) that Keystone removed the earlier entries", e.Sequence)}
 	}
 	base := c.Checkpoints[c.passed]
 	if !e.SkipsFrom(base.Sequence) {
@@ -93,9 +93,9 @@ func (c *AuditChain) pass() error {
 	next := c.Checkpoints[c.passed]
 	switch {
 	case next.Sequence < c.Last:
-		return &AuditBreak{next.Sequence, "a checkpoint refers to an entry that does not exist"}
+		return &AuditBreak{next.Sequence, "the entry does not exist, although the log has a signed record (checkpoint) of it"}
 	case next.Removed:
-		return &AuditBreak{next.Sequence, "the entry exists, although a checkpoint says that it was removed"}
+		return &AuditBreak{next.Sequence, "the entry exists, although a signed record (checkpoint) says that it was removed when Keystone cleaned up old entries"}
 	case next.Hash != c.Head:
 		return &AuditBreak{next.Sequence, fmt.Sprintf("the log was rewritten. The entry has the hash %s, but a checkpoint recorded the hash %s", c.Head, next.Hash)}
 	}
@@ -108,7 +108,7 @@ func (c *AuditChain) met(checkpoint AuditCheckpoint) error {
 		return nil
 	}
 	if err := c.Signed(checkpoint); err != nil {
-		return &AuditBreak{checkpoint.Sequence, "the entry's checkpoint is not valid: " + err.Error()}
+		return &AuditBreak{checkpoint.Sequence, "the signed record (checkpoint) of this entry's hash is not valid: " + err.Error()}
 	}
 	return nil
 }
@@ -123,7 +123,7 @@ func (c *AuditChain) End(sequence uint64, head AuditHash) error {
 	case c.Head != head:
 		return &AuditBreak{sequence, fmt.Sprintf("this last entry has the hash %s, but the log should end with the hash %s", c.Head, head)}
 	case c.passed < len(c.Checkpoints):
-		return &AuditBreak{c.Last + 1, fmt.Sprintf("the entry is missing, although a checkpoint refers to entry %d", c.Checkpoints[c.passed].Sequence)}
+		return &AuditBreak{c.Last + 1, fmt.Sprintf("the entry is missing, although a signed record (checkpoint) shows that the log had already reached entry %d", c.Checkpoints[c.passed].Sequence)}
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ type DelegationRole struct {
 
 // DelegationRoles are created in every cluster that has no role of the same name.
 var DelegationRoles = []DelegationRole{
-	{RoleSupport, "Help desk: helps users with sign-in problems, except those in protected groups or roles", []string{ScopeSupportUsers}},
+	{RoleSupport, "Help desk: helps users with sign-in problems. Can't manage users whose group or role is marked as protected", []string{ScopeSupportUsers}},
 	{RoleAuditReader, "Auditor: reads people, access reports and the audit log", []string{ScopeReadAudit, ScopeReadClients, ScopeReadRoles, ScopeReadUsers}},
 }
 
@@ -73,7 +73,7 @@ func BuiltInScope(name string) (Scope, bool) {
 	i := slices.IndexFunc(OwnScopes, func(own OwnScope) bool { return Grants([]string{own.Name}, name) })
 	switch {
 	case name == ScopeSupportUsers:
-		scope.Description = "Help users with sign-in problems, except those in protected groups or roles"
+		scope.Description = "Help users with sign-in problems. Does not cover users whose group or role is marked as protected"
 	case i < 0:
 		return Scope{}, false
 	case OwnScopes[i].Name == name:

@@ -40,7 +40,7 @@ func (p Provider) Addresses() []string {
 func checkDirectoryAddress(field, address string) error {
 	u, err := url.Parse(address)
 	valid := err == nil && (u.Scheme == "ldaps" || u.Scheme == "ldap") && u.Hostname() != "" && u.Path == "" && u.User == nil && u.RawQuery == "" && u.Fragment == ""
-	return when(!valid, field, "must be ldaps://host, or ldap://host for a directory that supports StartTLS")
+	return when(!valid, field, "must be the address of the LDAP server: ldaps://host, or ldap://host for a directory that supports StartTLS")
 }
 
 // CheckDirectoryAddresses says what is wrong with the addresses of a directory's servers.

@@ -12,7 +12,8 @@ var RoleFields = Fields[Role]{
 		Go: "Scopes", Name: "scopes", Needs: Need{ScopeAdminRoles, "takes access away", InsufficientScope}, Audit: "role.scopes_changed",
 		When: func(old, next *Role) bool { return losesAny(old.Scopes, next.Scopes) },
 	},
-	{Go: "SecondFactor", Name: "second_factor", Needs: Need{ScopeAdminRoles, "can weaken the sign-in of the users who have the role, or sign them out", InsufficientScope}},
+	{Go: "SecondFactor", Name: "second_factor", Needs: Need{ScopeAdminRoles, "decides whether users with the role need a second factor. " +
+		"A change can weaken their sign-in or sign them out", InsufficientScope}},
 	{Go: "Protected", Name: "protected", Needs: decidesOnHelpDesk},
 	{Go: "BuiltIn"},
 	{Go: "DirectoryName", Name: "displayName"},

@@ -75,7 +75,7 @@ func (g Group) Check() error {
 		when(len(g.Roles) > MaxGroupRoles, "roles", "must have at most %d entries", MaxGroupRoles),
 		when(len(g.Parents) > MaxGroupParents, "parents", "must have at most %d entries", MaxGroupParents),
 		when(len(g.ManagedBy) > MaxGroupManagers, "managed_by", "must have at most %d entries", MaxGroupManagers),
-		when(!g.Provider.IsZero() && g.ExternalID == "", "external_id", "must be the name or ID that the identity provider uses for the group"),
+		when(!g.Provider.IsZero() && g.ExternalID == "", "external_id", "must be set for a group that comes from an identity provider. Use the name or ID that the identity provider uses for the group"),
 	)
 }
 
@@ -83,7 +83,7 @@ var changesMembers = Need{ScopeAdminRoles, "changes the permissions of the group
 
 // GroupFields classifies the fields of a group that exists. What a change gives or takes is checked by package resource.
 var GroupFields = Fields[Group]{
-	{Go: "Name", Name: "name", Needs: Need{ScopeAdminRoles, "changes the name that applications use to recognize the role", InsufficientScope}},
+	{Go: "Name", Name: "name", Needs: Need{ScopeAdminRoles, "changes the name that applications use to recognize the group", InsufficientScope}},
 	{Go: "Description", Name: "description"},
 	{Go: "Roles", Name: "roles", Needs: changesMembers, Audit: "group.roles_changed"},
 	{Go: "Parents", Name: "parents", Needs: changesMembers, Audit: "group.parents_changed"},

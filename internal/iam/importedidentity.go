@@ -55,7 +55,7 @@ func (p Provider) ImportedSubject(theirs string) (subject, problem string) {
 	case theirs == "" || len(theirs) > MaxSubject:
 		return "", "must be 1 to 255 bytes"
 	case p.Kind == ProviderLDAP:
-		return "", "is not needed, because users of an LDAP directory sign in with their directory password"
+		return "", "was left out, because that provider is an LDAP directory. Its users sign in with their directory password, so the ID is not needed"
 	case p.Kind != ProviderOIDC && p.Kind != ProviderSAML && strings.Contains(theirs, "@"):
 		return "", "is an e-mail address, which can't identify the user because it may be given to somebody else later"
 	case p.Kind != ProviderMicrosoft:

@@ -126,13 +126,14 @@ func (c Client) checkKeycloakOptions() error {
 	isWrongOrigin := func(origin string) bool { return !IsWebOrigin(origin) }
 	return cmp.Or(
 		when(c.WildcardRedirects && !c.mayHaveWildcards(), "allow_wildcard_redirects",
-			"must be false for self-registered clients and SAML clients. It must also be false if the client requires pushed authorization requests or bound tokens"),
+			"must be false, because this client needs exact redirect URIs. "+
+				"That applies to self-registered clients, SAML clients, and clients that require pushed authorization requests, DPoP or certificate-bound tokens"),
 		when(len(c.WebOrigins) > maxURIs || slices.ContainsFunc(c.WebOrigins, isWrongOrigin), "web_origins",
 			"must be at most %d origins such as https://shop.example, in lower case and without a path, a wildcard or the default port", maxURIs),
 		when(len(Without(c.DefaultScopes, DefaultableScopes)) > 0, "default_scopes", "may contain only these values: %s", strings.Join(DefaultableScopes, ", ")),
 		when(len(c.TokenRoles) > MaxListedRoles, "token_roles", "must have at most %d entries", MaxListedRoles),
 		when(len(c.ServiceRoles) > MaxListedRoles, "service_roles", "must have at most %d entries", MaxListedRoles),
 		when(len(c.RoleNames) > MaxListedRoles, "role_names", "must have at most %d entries", MaxListedRoles),
-		when(slices.ContainsFunc(c.RoleNames, isWrongName), "role_names", "must each have a name of 1 to %d characters", maxClaimValue),
+		when(slices.ContainsFunc(c.RoleNames, isWrongName), "role_names", "must map each role to a name of 1 to %d characters, as in {\"app-admin\": {\"name\": \"admin\"}}", maxClaimValue),
 	)
 }

@@ -19,7 +19,8 @@ func (c Client) checkOpenPaths() error {
 		case path == "/":
 			return Invalid("open_paths", "must not list the path \"/\", because that would make the whole website public")
 		case len(path) > 255 || !openPathForm.MatchString(path):
-			return Invalid("open_paths", "must be paths such as /health, or /api/ to include everything below /api/. Wildcards are not allowed. A path can have up to 255 letters, digits and . _ ~ @ : + , = -")
+			return Invalid("open_paths", "contains an invalid path. Wildcards are not allowed: to include everything below /api, write /api/ with a final slash. "+
+				"A path begins with / and can have up to 255 letters, digits and . _ ~ @ : + , = -")
 		case strings.Contains(path+"/", "/./"), strings.Contains(path+"/", "/../"), strings.Contains(path+"/", "/.keystone/"):
 			return Invalid("open_paths", "must not have \".\", \"..\" or \".keystone\" as a segment of a path")
 		}

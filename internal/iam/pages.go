@@ -43,7 +43,7 @@ func orUsual(seconds int64, usual time.Duration) time.Duration {
 func (t SignInTimes) check() error {
 	const year = 366 * 86400
 	if t.Idle < 0 || t.Idle > year || t.Longest < 0 || t.Longest > year || t.Remember > year {
-		return Invalid("sign_in", "must end within a year")
+		return Invalid("sign_in", "has a duration that is negative or longer than a year. Check the settings KEYSTONE_SIGN_IN_IDLE_MINUTES, KEYSTONE_SIGN_IN_HOURS and KEYSTONE_SIGN_IN_REMEMBER_DAYS")
 	}
 	return nil
 }
@@ -94,7 +94,7 @@ func (l Look) Check() error {
 		return Invalid("logo", "must be a PNG or SVG image of at most 64 KiB")
 	}
 	if l.Client.IsZero() && l.Colour != "" {
-		return Invalid("color", "can't be set here for the whole organization: use the setting KEYSTONE_BRAND_COLOR")
+		return Invalid("color", "needs the client_id of an application. To change the color for everybody, use the setting KEYSTONE_BRAND_COLOR")
 	}
 	return CheckColour(l.Colour)
 }

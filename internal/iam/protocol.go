@@ -66,20 +66,22 @@ func (c *Client) WaivesSecondFactor() bool {
 
 func (c Client) checkProtocol() error {
 	if c.Protocol == "" {
-		return when(c.Passwords != "", "passwords", "is only for clients whose protocol is \"ldap\" or \"radius\"")
+		return when(c.Passwords != "", "passwords", "can be set only for a client that uses LDAP or RADIUS. This option chooses which kinds of passwords such a client accepts")
 	}
 	const unlessOAuth = "must be empty for a client that uses LDAP or RADIUS, because such a client gets no tokens"
 	return cmp.Or(
 		when(c.Protocol != ProtocolLDAP && c.Protocol != ProtocolRADIUS, "protocol", "must be \"ldap\" or \"radius\", or be left empty"),
 		when(c.Passwords != "" && !slices.Contains(PasswordModes, c.Passwords), "passwords", "must be \"default\", \"device\", \"with-code\" or \"alone\""),
-		when(c.Passwords == PasswordsAlone && c.SecondFactor, "passwords", "can't be set to \"alone\" (password only) if the client requires a second factor"),
+		when(c.Passwords == PasswordsAlone && c.SecondFactor, "passwords", "conflicts with the client's requirement of a second factor. The value \"alone\" lets people sign in with only a password"),
 		when(c.Type != Confidential, "client_type", "must be \"confidential\" for a client that uses LDAP or RADIUS"),
-		when(c.ThirdParty || c.Registrant != "", "first_party", "must be true for a client that uses LDAP or RADIUS, because such a client sees people's passwords"),
+		when(c.ThirdParty || c.Registrant != "", "first_party", "must be true for a client that uses LDAP or RADIUS. "+
+			"Such a client sees people's passwords, so it must be your own application, not a third party's"),
 		when(len(c.RedirectURIs) > 0, "redirect_uris", unlessOAuth),
 		when(len(c.Grants) > 0, "grant_types", unlessOAuth),
 		when(len(c.Scopes) > 0, "scopes", unlessOAuth),
 		when(c.SAML != nil, "saml", unlessOAuth),
-		when(c.Trusted || c.CacheLease, "is_trusted", "and cache_lease must be false for a client that uses LDAP or RADIUS"),
-		when(c.AuthMethod() != AuthBasic, "protocol", "must be empty for a client that authenticates with keys, a certificate or a workload identity"),
+		when(c.Trusted || c.CacheLease, "is_trusted", "must be false for a client that uses LDAP or RADIUS. The field \"cache_lease\" (--cache-lease), which allows caching token checks, must be false too"),
+		when(c.AuthMethod() != AuthBasic, "protocol", "can't be \"ldap\" or \"radius\" (--ldap, --radius) for a client that authenticates with keys, a certificate or a workload identity. "+
+			"LDAP and RADIUS clients use a secret"),
 	)
 }

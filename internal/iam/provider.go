@@ -156,7 +156,7 @@ func (p Provider) Check() error {
 		when(!ldap && p.CachePasswords, "cache_passwords", "is only for providers of the kind \"ldap\", because Keystone never sees the passwords of other providers"),
 		when(!ldap && p.Directory != nil, "base_dn", "is only for providers of the kind \"ldap\""),
 		when(p.Kind != ProviderSAML && p.SAML != nil, "saml_metadata", "is only for providers of the kind \"saml\""),
-		when(p.ClientID == "", "client_id", "must be the client ID that the identity provider gave you"),
+		when(p.ClientID == "", "client_id", "is missing (--client-id). Use the client ID that the identity provider gave you"),
 		CheckText("client_id", p.ClientID, 255),
 		when(apple && (p.AppleTeam == "" || p.AppleKey == ""), "apple_team_id", "and apple_key_id must both be set. You can find both IDs on Apple's developer site"),
 		when(!apple && p.AppleTeam+p.AppleKey != "", "apple_team_id", "is only for providers of the kind \"apple\""),

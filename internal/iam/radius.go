@@ -124,7 +124,7 @@ func (c Client) checkRADIUS() error {
 	}
 	return cmp.Or(
 		when(len(c.AllowedIPs) == 0, "allowed_ips", "is required for a RADIUS client, because its devices are recognized by their address"),
-		when(len(c.Claims) > 0, "claims", "must be empty for a RADIUS client: use radius.attributes"),
+		when(len(c.Claims) > 0, "claims", "can't be used with a RADIUS client, which gets no tokens. Send RADIUS attributes instead, with --radius-attribute or the field \"radius.attributes\""),
 		when(len(o.Attributes) > maxRADIUSAttributes || size > maxRADIUSReplyBytes, "radius.attributes", "must have at most %d entries, with at most %d bytes in total", maxRADIUSAttributes, maxRADIUSReplyBytes),
 		when(o.DisconnectPort < 0 || o.DisconnectPort > 65535, "radius.disconnect_port", "must be between 1 and 65535"),
 		when(len(o.Certificates) > maxRadSecCertificates, "radius.certificates", "must have at most %d entries", maxRadSecCertificates),
@@ -147,7 +147,7 @@ func (a RADIUSAttribute) check() error {
 		when(!radiusAttributeForm.MatchString(a.Attribute) || kind > 255 || vendor >= 1<<24, field, "must identify each attribute by its number, written as TYPE or VENDOR.TYPE, such as 11 or 9.1"),
 		when((vendor == 0 && slices.Contains(ownRADIUSAttributes, kind)) || isSessionKey, field, "must not set attribute %d, because Keystone sets that attribute itself", kind),
 		when((a.Text == "") == (a.Integer == nil), field, "must have either \"text\" or \"integer\" in each entry that has \"attribute\""),
-		when(a.Integer != nil && (*a.Integer < 0 || *a.Integer >= 1<<32), field, "must have integers between 0 and 4294967295"),
+		when(a.Integer != nil && (*a.Integer < 0 || *a.Integer >= 1<<32), field, "must have a value between 0 and 4294967295 in each \"integer\" field"),
 		when(len(a.Text) > maxRADIUSText, field, "must have at most %d bytes in each \"text\" field", maxRADIUSText),
 		CheckText(field, a.Text, maxRADIUSText),
 	)

@@ -134,7 +134,7 @@ func (c Client) checkSAML() error {
 	case len(c.RedirectURIs) == 0:
 		return Invalid("redirect_uris", "must include the URL of the application's assertion consumer service, where users return after signing in")
 	case !all(c.RedirectURIs, web):
-		return Invalid("redirect_uris", "must be web addresses for an application that uses SAML")
+		return Invalid("redirect_uris", "must use only https:// or http:// URLs, because the application uses SAML")
 	case problem(c.SAML.LogoutURI) != "":
 		return Invalid("saml.logout_uri", "%s", problem(c.SAML.LogoutURI))
 	case problem(c.SAML.LogoutResponseURI) != "":
@@ -207,7 +207,7 @@ func (s *SAMLSource) check(entityID string) error {
 	}
 	for _, address := range []string{s.MetadataURI, s.SignOn, s.Logout, s.LogoutResponse} {
 		if u, err := url.Parse(address); address != "" && (err != nil || redirectProblem(address) != "" || u.Host == "") {
-			return Invalid("saml_metadata", "must have addresses that begin with https://")
+			return Invalid("saml_metadata", "must use https://, both in the metadata's own URL and in the sign-on and logout URLs inside the metadata")
 		}
 	}
 	switch {

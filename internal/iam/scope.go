@@ -68,7 +68,7 @@ func ParseScopes(s string) ([]string, error) {
 	names := strings.FieldsFunc(s, func(r rune) bool { return r == ' ' }) // no other white space separates
 	for _, name := range names {
 		if err := CheckScopeName(name); err != nil {
-			return nil, Errorf(InvalidScope, "The scope has a character that is not allowed, or a name of over 100 characters.")
+			return nil, Errorf(InvalidScope, "One of the scopes has a character that is not allowed, or is longer than 100 characters.")
 		}
 	}
 	slices.Sort(names)

@@ -213,7 +213,7 @@ func (s Settings) Check() error {
 	case !slices.Contains(Algorithms, s.Algorithm):
 		return Invalid("algorithm", "must be one of %s", strings.Join(Algorithms, ", "))
 	case s.RetrySeconds < 0 || s.RetrySeconds > 10*365*86400:
-		return Invalid("refresh_retry", "must be between 0 and ten years")
+		return Invalid("refresh_retry", "must be between 0 and ten years. It is how long a client can repeat a refresh request, in minutes (the setting KEYSTONE_REFRESH_RETRY_MINUTES)")
 	case s.TokenFormat != "" && !slices.Contains(TokenFormats, s.TokenFormat):
 		return Invalid("token_format", "must be one of %s", strings.Join(TokenFormats, ", "))
 	case s.AccessSeconds < 1 || s.AccessSeconds > longest || s.ServiceSeconds < 1 || s.ServiceSeconds > longest:
@@ -221,7 +221,7 @@ func (s Settings) Check() error {
 	case s.RefreshSeconds < 1 || s.RefreshSeconds > 10*365*86400:
 		return Invalid("lifetime", "of refresh tokens must be between 1 second and ten years")
 	case s.AuditKeepDays < 0 || s.AuditKeepDays > MaxAuditDays || s.AuditKeepCount < 0 || s.AuditKeepCount > MaxAuditCount:
-		return Invalid("audit", "must have a retention time of 0 to %d days, and a limit of 0 to %d entries", MaxAuditDays, MaxAuditCount)
+		return Invalid("audit", "has a limit that is out of range. The setting KEYSTONE_AUDIT_KEEP_DAYS must be 0 to %d, and KEYSTONE_AUDIT_KEEP_COUNT must be 0 to %d", MaxAuditDays, MaxAuditCount)
 	}
 	return CheckRoleName(s.DefaultRole)
 }
@@ -239,19 +239,20 @@ func (s Settings) CheckAll() error {
 	case s.KeyPublishSeconds < 0 || s.KeyPublishSeconds > int64(MaxKeyPublish.Seconds()):
 		return Invalid("key_publish", "must be at most 30 days")
 	case p.MinLength < 1 || p.MaxLength < p.MinLength || p.MaxLength > 1024:
-		return Invalid("password_length", "must have a minimum of at least 1 character, and a maximum between that minimum and 1024")
+		return Invalid("password_length", "is out of range. The setting PASSWORD_MIN_LENGTH must be at least 1, and PASSWORD_MAX_LENGTH must be between that minimum and 1024")
 	case p.PreventReuse < 0 || p.PreventReuse > MaxPreviousHashes+1 || p.MaxAgeDays < 0 || p.MaxAgeDays > 3650:
 		return Invalid("password", "history must be at most %d passwords, and the maximum password age must be at most 3650 days", MaxPreviousHashes+1)
 	case s.SecondFactor != "" && s.SecondFactor != PolicyOptional && s.SecondFactor != PolicyRequired:
 		return Invalid("second_factor", "must be \"optional\" or \"required\"")
 	case s.SecondFactorFrom < 0:
-		return Invalid("second_factor_from", "must be a time after 1970")
+		return Invalid("second_factor_from", "must be a date after 1970. It is the date from which a second factor is enforced (the setting KEYSTONE_SECOND_FACTOR_FROM)")
 	case p.PassphraseLength != 0 && (p.PassphraseLength < MinPassphraseLength || p.PassphraseLength > 1024):
-		return Invalid("passphrase_length", "must be a length from %d to 1024, or 0 to turn passphrases off", MinPassphraseLength)
+		return Invalid("passphrase_length", "must be %d to 1024, or 0. Passwords of at least this length are exempt from the rules that require digits, special characters and the like. "+
+			"With 0, no password is exempt", MinPassphraseLength)
 	case s.DeviceDays < 0 || s.DeviceDays > MaxDeviceDays:
-		return Invalid("known_devices", "can be remembered for 0 to %d days", MaxDeviceDays)
+		return Invalid("known_devices", "must be 0 to %d days. It is how long a trusted browser can skip the second factor (the setting KEYSTONE_KNOWN_DEVICE_DAYS)", MaxDeviceDays)
 	case l.Attempts < 0 || l.Attempts > 1000 || l.Minutes < 1 || l.Minutes > 525_600:
-		return Invalid("lockout", "must have a limit of 0 to 1000 failed attempts, and a duration between 1 minute and a year")
+		return Invalid("lockout", "has a value that is out of range. The setting MAX_LOGIN_ATTEMPTS must be 0 to 1000, and ACCOUNT_LOCKOUT_MINUTES must be 1 to 525600 (one year)")
 	}
 	for _, r := range []Rate{s.Rates.Login, s.Rates.Refresh, s.Rates.ServiceToken, s.Rates.Register, s.Rates.Mail, s.Rates.API} {
 		if r.Count < 0 || r.Milliseconds < 0 || r.Count > 1_000_000 {

@@ -81,7 +81,8 @@ func (c Client) checkSignIn() []error {
 		c.checkGrants(),
 		c.checkSAML(),
 		when(c.Type == Public && c.WithoutPKCE, "require_pkce", "must be true for a public client. Such a client has no secret, so only PKCE protects its authorization codes (RFC 7636)"),
-		when(c.ThirdParty && c.Trusted, "is_trusted", "must be false for a third-party client"),
+		when(c.ThirdParty && c.Trusted, "is_trusted", "must be false for a third-party client (one that is marked as run by somebody else). "+
+			"A trusted client can introspect every token and check any user's permissions"),
 		when(c.IDAlgorithm != "" && !slices.Contains(ClientAlgorithms, c.IDAlgorithm), "id_token_signed_response_alg", "must be one of %s", strings.Join(ClientAlgorithms, ", ")),
 	}
 }
@@ -95,11 +96,11 @@ func (c Client) checkGrants() error {
 	case !slices.IsSorted(c.Grants) || len(slices.Compact(slices.Clone(c.Grants))) < len(c.Grants):
 		return Invalid(field, "must be sorted, without duplicates")
 	case c.Type == Public && has(GrantClientCredentials):
-		return Invalid(field, "must not include client_credentials for a public client, because such a client has no secret (RFC 6749 §4.4)")
+		return Invalid(field, "is not valid for a public client. Such a client has no secret, so it can't use the grant type client_credentials (RFC 6749 §4.4)")
 	case c.ThirdParty && has(GrantPassword):
-		return Invalid(field, "must not include \"password\" for a third-party client, because the client would see people's passwords")
+		return Invalid(field, "is not valid for a third-party client. With the grant type \"password\", the client would see people's passwords")
 	case has(GrantTokenExchange) && (c.Type == Public || c.ThirdParty):
-		return Invalid(field, "may include %s only for confidential first-party clients", GrantTokenExchange)
+		return Invalid(field, "is not valid for this client. The grant type %s is only for confidential clients that are marked as your own (first-party)", GrantTokenExchange)
 	case has(GrantAuthorizationCode) && len(c.RedirectURIs) == 0:
 		return Invalid("redirect_uris", "must have at least one URI for the grant type authorization_code")
 	}
@@ -156,7 +157,7 @@ func checkAsks(asks []string) error {
 	}
 	for _, scope := range asks {
 		if CheckScopeName(scope) != nil {
-			return Invalid(field, "must be names of scopes")
+			return Invalid(field, "contains an invalid scope name. A name has 1 to 100 characters, with no spaces, accents, quotation marks or backslashes")
 		}
 		if OpensKeystone(scope) && scope != ScopeSupportUsers { // which may be an application's; Client.Passes withholds the help desk's
 			return Invalid(field, "must not include scopes of Keystone's own API. To get information about users, a third-party application uses the scopes openid, profile and email")

@@ -84,10 +84,11 @@ func SiteID(reportKey []byte) ID { return DerivedID("site", string(reportKey)) }
 func (s Site) Check() error {
 	return cmp.Or(
 		checkSiteName(s.Name),
-		when(s.URL == "", "url", "must be the address at which people sign in at the site"),
+		when(s.URL == "", "url", "is missing (--site-url). Give the URL at which people sign in at the site"),
 		CheckURL("url", s.URL),
-		when(len(s.ReportKey) != ed25519.PublicKeySize || s.ID != SiteID(s.ReportKey) || s.Recipient == "" || len(s.Recipient) > 100, "request", "must contain the site's public keys"),
-		when(len(s.Roles)+len(s.Groups) == 0 && s.Profile.IsZero(), "groups", "or roles must be set. They select the users who can sign in at the site"),
+		when(len(s.ReportKey) != ed25519.PublicKeySize || s.ID != SiteID(s.ReportKey) || s.Recipient == "" || len(s.Recipient) > 100, "request", "does not contain valid public keys of the site. "+
+			"Use the request file that \"keystone site request\" writes at the site"),
+		when(len(s.Roles)+len(s.Groups) == 0 && s.Profile.IsZero(), "groups", "or roles must be set (--group or --role). They select the users who can sign in at the site"),
 		s.Definition().check(),
 		s.checkVariables(),
 	)

@@ -152,7 +152,7 @@ func (v SecuritySettings) PasswordsOnly() SecuritySettings {
 func (v SecuritySettings) check() error {
 	for _, name := range v.Names() {
 		if !slices.ContainsFunc(securitySettings, func(row securitySetting) bool { return row.name == name }) {
-			return Invalid("settings", "may contain only the security settings that a center can send to its sites")
+			return Invalid("settings", "contains a setting that the main cluster can't send to a remote site. Only security settings, such as PASSWORD_MIN_LENGTH, are allowed")
 		}
 	}
 	return nil

@@ -39,9 +39,9 @@ func (s Site) checkVariables() error {
 	for _, name := range s.VariableNames() {
 		switch {
 		case name == "name" || name == "host":
-			return Invalid("variables", "must not set %s, because Keystone defines that variable for every site", name)
+			return Invalid("variables", "must not set the variable %q, because Keystone defines that variable for every site", name)
 		case !variableNameForm.MatchString(name):
-			return Invalid("variables", "must have names that begin with a letter. A name can have up to 30 lower-case letters, digits and underscores")
+			return Invalid("variables", "has an invalid variable name. A name must begin with a letter, and can have up to 30 lower-case letters, digits and underscores")
 		case !variableValueForm.MatchString(s.Variables[name]):
 			return Invalid("variables", "has an invalid value for %s. A value must begin and end with a letter or digit, and can have up to 200 letters, digits and . _ : -", name)
 		}

@@ -110,8 +110,8 @@ func (s Stream) Check() error {
 		when(len(s.Events) > maxStreamEvents, "events", "must list at most %d event types", maxStreamEvents),
 		when(slices.ContainsFunc(s.Events, func(e string) bool { return !known(e) }), "events", "must be event types such as user.created, or prefixes that end with *, such as user.*"),
 		when(!slices.Contains([]StreamState{StreamOn, StreamPaused, StreamOff, StreamBehind}, s.State), "state", "is not known"),
-		when(signals && s.Client == "", "client", "must be set for a Shared Signals receiver"),
-		when(!signals && s.Client != "", "client", "must be empty unless the stream is for a Shared Signals receiver"),
+		when(signals && s.Client == "", "client", "must be set to the client_id of the application that receives the Shared Signals events"),
+		when(!signals && s.Client != "", "client", "must be empty for a webhook. This field is only for receivers of Shared Signals events"),
 		when(len(s.Excluded) > MaxExcluded, "subject", "can't be excluded, because the stream has reached its limit of %d excluded subjects", MaxExcluded),
 	} {
 		if err != nil {

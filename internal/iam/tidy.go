@@ -186,7 +186,7 @@ func TidyClient(c *Client, now Time) (notes []FieldError) {
 	case len(good) == len(c.AllowedIPs) && len(good) <= 100:
 	case len(good) == 0 || len(good) > 100:
 		c.Active, c.AllowedIPs = false, nil
-		note("allowed_ips", "cannot be read, so the client is disabled until you set its allowed addresses")
+		note("allowed_ips", "cannot be read, so the client is disabled until you set its allowed IP addresses")
 	default:
 		c.AllowedIPs = good
 		note("allowed_ips", "contains entries that are not addresses, which were left out")
@@ -243,6 +243,10 @@ func tidyRange(note func(field, reason string), field string, n *int64, least, m
 		note(field, "is negative, and was left out")
 	case *n != 0 && (*n < least || *n > most):
 		*n = min(max(*n, least), most)
-		note(field, fmt.Sprintf("is not between %d and %d, so it was set to the nearest allowed value", least, most))
+		unit := ""
+		if strings.HasSuffix(field, "_lifetime") {
+			unit = " seconds"
+		}
+		note(field, fmt.Sprintf("is not between %d and %d%s, so it was set to the nearest allowed value", least, most, unit))
 	}
 }

@@ -109,14 +109,16 @@ func (c Client) checkWorkload() error {
 	case w == nil:
 		return nil
 	case c.Type == Public || c.Registrant != "":
-		return Invalid("workload", "must be empty for a public client or a self-registered client")
+		return Invalid("workload", "can't be set for a public client or a self-registered client. "+
+			"This field (the --workload-* flags) lets a client authenticate with a token from a platform such as Kubernetes")
 	case c.HasKeys() || len(c.CertThumbprints) > 0 || c.CertName != "":
-		return Invalid("workload", "must be empty for a client that authenticates with its own keys or a certificate")
+		return Invalid("workload", "can't be set for a client that authenticates with its own keys or a certificate. "+
+			"This field (the --workload-* flags) makes a client use a token from a platform such as Kubernetes instead")
 	}
 	return cmp.Or(
-		when(w.Issuer == "", "workload.issuer", "must be set to the value of the iss claim in the workload's tokens"),
+		when(w.Issuer == "", "workload.issuer", "is missing (--workload-issuer). Set it to the iss claim of the tokens that the client gets from its platform, such as Kubernetes"),
 		CheckText("workload.issuer", w.Issuer, maxURIBytes),
-		when(w.Subject == "", "workload.subject", "must be set to the value of the sub claim in the workload's tokens"),
+		when(w.Subject == "", "workload.subject", "is missing (--workload-subject). Set it to the sub claim of the tokens that the client gets from its platform, such as Kubernetes"),
 		when(strings.Contains(w.Subject, "*"), "workload.subject", "must be exact, without a wildcard: create one client for each subject"),
 		CheckText("workload.subject", w.Subject, maxURIBytes),
 		w.checkConditions(),
@@ -141,13 +143,14 @@ func (w *Workload) checkConditions() error {
 func (w *Workload) checkKeySource() error {
 	if len(w.Keys) > 0 {
 		return cmp.Or(
-			when(w.KeysURI != "" || w.Authority != "", "workload.jwks", "must be empty if jwks_uri or ca is set: either give the keys directly, or let Keystone fetch them"),
+			when(w.KeysURI != "" || w.Authority != "", "workload.jwks", "can't be combined with the fields \"jwks_uri\" or \"ca\" (--workload-jwks-uri, --workload-ca). "+
+				"Either give the keys directly, or let Keystone fetch them"),
 			when(len(w.Keys) > maxKeys, "workload.jwks", "must have at most %d bytes", maxKeys),
 		)
 	}
 	field, address, otherwise := "workload.jwks_uri", w.KeysURI, ""
 	if address == "" {
-		field, address, otherwise = "workload.issuer", w.Issuer, ", unless you set the field jwks or jwks_uri"
+		field, address, otherwise = "workload.issuer", w.Issuer, ", unless you also give the platform's public keys or their URL in the field \"jwks\" or \"jwks_uri\" (--workload-jwks, --workload-jwks-uri)"
 	}
 	u, problem := parseURI(address)
 	if problem == "" && u.Scheme != "https" {
