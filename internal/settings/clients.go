@@ -58,10 +58,10 @@ func clientSettings() []Setting {
 		},
 		{
 			Name: "KEYSTONE_OAUTH_ISSUER", Default: "public_url",
-			Doc: "whether the OAuth issuer (iss) is the public URL (\"public_url\") or the value of JWT_ISSUER (\"jwt_issuer\"). " +
-				"This issuer appears in /.well-known/oauth-authorization-server. " +
-				"It also appears in the tokens that /oauth2/token issues for the client_credentials and password grants. " +
-				"In clusters that were upgraded from 0.1.0, this setting is \"jwt_issuer\". OpenID Connect always uses the public URL",
+			Doc: "issuer (iss) of the tokens that /oauth2/token issues for the client_credentials and password grants: " +
+				"public_url = Keystone's public URL; jwt_issuer = the value of JWT_ISSUER. " +
+				"The same issuer is published in /.well-known/oauth-authorization-server. OpenID Connect is not affected. " +
+				"Clusters that were upgraded from 0.1.0 start with jwt_issuer",
 			Want: "public_url or jwt_issuer",
 			set: func(s *iam.Settings, v string) error {
 				s.KeepIssuer = v == "jwt_issuer"

@@ -39,7 +39,7 @@ func required(kind, what string, of func(*iam.PasswordRules) *bool) Setting {
 // rate is the row of one rate limit. Its default is the one that package limit documents.
 func rate(name, what string, std ratelimit.Limit, of func(*iam.Rates) *iam.Rate) Setting {
 	return Setting{
-		Name: name, Default: std.String(), Doc: "rate limit for " + what + ", per caller; off = no limit",
+		Name: name, Default: std.String(), Doc: "rate limit for " + what + "; off = no limit",
 		Want: "a rate such as 5/minute, 100/hour or 10/30s, or off",
 		set: func(s *iam.Settings, v string) error {
 			l, err := ratelimit.ParseLimit(v)

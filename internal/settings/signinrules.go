@@ -14,8 +14,8 @@ const PassphraseName = "PASSWORD_PASSPHRASE_LENGTH"
 func passphraseLength() Setting {
 	return Setting{
 		Name: PassphraseName, Default: "20",
-		Doc: "length from which a password counts as a passphrase, and needs no upper-case letter, lower-case letter, digit or special character. " +
-			"With 0, no password is exempt. The default changes to 0 if you set any of the PASSWORD_REQUIRE settings",
+		Doc: "passwords with at least this many characters are exempt from the PASSWORD_REQUIRE settings, so that people can use passphrases; 0 = no exemption. " +
+			"If you explicitly set a PASSWORD_REQUIRE setting to true, the default is 0",
 		Want: "0, or a whole number from 12 to 1024",
 		set: func(s *iam.Settings, v string) error {
 			n, err := strconv.ParseInt(v, 10, 64)

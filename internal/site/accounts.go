@@ -212,7 +212,9 @@ func AccessAtSites(r *store.Reader, c *iam.Client) (users []api.SiteAccessUser) 
 
 // DisableAccount has a site's feeds disable one of its local accounts, named by id or username. With lift they stop doing so.
 func (c *Center) DisableAccount(ctx context.Context, by iam.Permissions, o fsm.Origin, siteRef, account string, lift bool) error {
-	if err := iam.OpensAccounts.Check(by, "Disabling a site's local account (or letting the site enable the account again)"); err != nil {
+	need := iam.OpensAccounts
+	need.Why = "can change who administers that site"
+	if err := need.Check(by, "Disabling a remote site's own account, or allowing it to be enabled again,"); err != nil {
 		return err
 	}
 	cmd := &fsm.DisableSiteAccount{Lift: lift}

@@ -118,9 +118,9 @@ func (f *Fleet) warnings(s iam.Site) []string {
 	}
 	if f.isOlder(s) {
 		all = append(all, "The site has not reported that it runs release 0.4.0 or later. "+
-			"Until the site is upgraded, it gets the password rules from the center, but keeps its own values for all other security settings. "+
-			"The site also gets no administrators from the center and accepts no extension codes. "+
-			"Temporary memberships don't apply at the site, unless they last until the person's account expires.")
+			"Until you upgrade the site, it has these limits. It gets no administrators from the center (the main cluster), and no security settings except the password rules. "+
+			"It accepts no codes that extend how long it can work offline. "+
+			"It ignores group and role memberships that end before the person's account expires.")
 	}
 	disabled := f.disabledClients(s)
 	for _, name := range slices.Sorted(maps.Keys(disabled)) {

@@ -73,8 +73,9 @@ func (c *Center) makeFeedFile(ctx context.Context, o fsm.Origin, site iam.Site, 
 		size += len(body.Chunks[i])
 	}
 	if size > api.MaxSiteFileBytes-api.MaxSiteFileBytes/100 {
-		return api.SiteFile{}, iam.Errorf(iam.Conflict, "The feed is larger than the limit of %d MiB for a file. Select fewer people for the site. "+
-			"You can add the others later, when the site has a network link to the center.", api.MaxSiteFileBytes>>20)
+		return api.SiteFile{}, iam.Errorf(iam.Conflict, "The feed file with the site's users would be larger than the limit of %d MiB. "+
+			"To send fewer users, remove groups or roles from the site with \"keystone site update\". "+
+			"You can add them again when the site has a network connection to this cluster.", api.MaxSiteFileBytes>>20)
 	}
 	head, content, err := c.issueFeed(ctx, o, s, iam.FeedMark{AsOf: asOf}, body)
 	return api.SiteFile{
@@ -146,7 +147,9 @@ func (c *Center) keepFeedKey(ctx context.Context, o fsm.Origin) error {
 
 // RotateKey replaces the key that signs feeds. Sites take the new one because the old one endorses it, unless that is lost.
 func (c *Center) RotateKey(ctx context.Context, by iam.Permissions, o fsm.Origin) (api.FeedKey, error) {
-	if err := iam.OpensAccounts.Check(by, "Replacing the feed key"); err != nil {
+	need := iam.OpensAccounts
+	need.Why = "affects every site"
+	if err := need.Check(by, "Replacing the key that signs the data updates (feeds) for remote sites"); err != nil {
 		return api.FeedKey{}, err
 	}
 	source, exists, err := c.feedSource(ctx)

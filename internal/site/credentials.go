@@ -68,8 +68,8 @@ func (c *Center) needsNewCommands() error {
 	if state.SinceVersion(c.State, iam.SiteCredentialsSince, true) {
 		return nil
 	}
-	return iam.Errorf(iam.Conflict, "This feature is not available until you finish the upgrade of all nodes (it needs command version %d).",
-		iam.SiteCredentialsSince)
+	return iam.Errorf(iam.Conflict, "This feature is not available until the upgrade of the cluster is finished. "+
+		"Install the new Keystone release on all nodes, and then run \"keystone upgrade finish\".")
 }
 
 // reportedBlocksOf returns the blocks that a feed brings back to its site, in case that was restored, and nil if there are none.

@@ -38,7 +38,8 @@ func (c *Center) planDeclared(ctx context.Context, by iam.Permissions, old iam.S
 	ref := ""
 	if !old.ID.IsZero() {
 		if req, err := parseRequest(spec.Request); spec.Request != "" && (err != nil || iam.SiteID(req.ReportKey) != old.ID) {
-			return nil, iam.Invalid("request", "differs from this site's original enrollment request. To replace the machines of a site, retire the site first")
+			return nil, iam.Invalid("request", "differs from this site's original enrollment request, and cannot be changed. "+
+				"If you have reinstalled the site, retire it first. Then add it again with its new enrollment request")
 		}
 		ref, spec.Request = old.ID.String(), ""
 	}

@@ -60,19 +60,21 @@ func (l lossFinder) of(old, s iam.Site) (texts []string) {
 	}
 	removed := nameSelection(l.before.r, selectionWithout(old.Definition().SiteSelection, withoutDeleted(l.after.r, s.Definition().SiteSelection)))
 	for _, name := range removed.Groups {
-		say(true, "Members of the group %q are removed from the site, unless another of their groups or roles is selected", name)
+		say(true, "Members of the group %q are removed from the site, unless another group or role gives them access to the site", name)
 	}
 	for _, name := range removed.Roles {
-		say(true, "People with the role %q are removed from the site, unless another of their roles or groups is selected", name)
+		say(true, "People with the role %q are removed from the site, unless another role or group gives them access to the site", name)
 	}
 	for _, name := range removed.AdminGroups {
 		say(true, "Members of the group %q are no longer administrators of the site", name)
 	}
-	say(old.AllRoles && !s.AllRoles, "At the site, people keep only the roles and groups that are selected for the site or used by its applications")
-	say(s.NoPasswords && !old.NoPasswords, "Passwords from the center stop working")
-	say(s.MaxAgeSeconds < old.MaxAgeSeconds, "Feeds expire sooner")
-	say(s.MaxExtensionSeconds < old.MaxExtensionSeconds, "Extension codes can add less time to a feed")
-	say(s.EmergencyExtensionSeconds < old.EmergencyExtensionSeconds, "The emergency extension is shortened or turned off")
+	say(old.AllRoles && !s.AllRoles, "At the site, people lose all roles and groups except those that you chose for the site and those that its applications use")
+	say(s.NoPasswords && !old.NoPasswords, "People can no longer sign in at the site with their password from the main cluster, because password hashes are no longer sent to the site")
+	say(s.MaxAgeSeconds < old.MaxAgeSeconds, "The site's copy of users and applications expires sooner")
+	say(s.MaxExtensionSeconds < old.MaxExtensionSeconds, "An extension code, which lets the site work offline for longer, adds less time than before")
+	lessInEmergency := s.EmergencyExtensionSeconds < old.EmergencyExtensionSeconds
+	say(lessInEmergency && s.EmergencyExtensionSeconds > 0, "In an emergency, the site's administrators can extend how long the site works offline, but by less time than before")
+	say(lessInEmergency && s.EmergencyExtensionSeconds <= 0, "In an emergency, the site's administrators can no longer extend how long the site works offline")
 	stricter := requiredSecurity(l.after.r, s.Definition()).StricterThan(requiredSecurity(l.before.r, old.Definition()))
 	for _, name := range stricter.Names() {
 		say(true, "%s becomes %s", name, securityTexts(stricter)[name])
@@ -101,8 +103,8 @@ func (l lossFinder) keysEndingAtCenter(old, s iam.Site) (texts []string) {
 		digests := token.CredentialDigests(&is)
 		sameKeys := wasSelected && slices.EqualFunc(digests, token.CredentialDigests(&was), bytes.Equal)
 		if len(digests) > 0 && !sameKeys && !slices.ContainsFunc(digests, l.after.r.IsLeakedSecret) {
-			texts = append(texts, fmt.Sprintf("This change sends the keys, certificates or workload identity of the client %q to a site. "+
-				"These credentials then permanently stop working at the center", is.ClientID))
+			texts = append(texts, fmt.Sprintf("This change sends the client %q to a remote site, where its keys, certificates or workload identity could be stolen. "+
+				"So the main cluster permanently stops accepting these credentials", is.ClientID))
 		}
 	}
 	return texts
@@ -139,9 +141,11 @@ func (l lossFinder) ofClient(old, s iam.Site, was, is iam.Client) string {
 	case !is.Active:
 		return "is disabled"
 	case slices.ContainsFunc(was.Addresses(), func(address string) bool { return !slices.Contains(kept, address) }):
-		return "loses an address"
-	case iam.AdmitsFewer(&was, &is) || was.Generation != is.Generation:
-		return "admits fewer people, or loses permissions"
+		return "loses an address, such as a redirect URI"
+	case iam.AdmitsFewer(&was, &is):
+		return "gets stricter access rules, so fewer people may be able to use it"
+	case was.Generation != is.Generation:
+		return "loses a permission or a credential"
 	}
 	return ""
 }

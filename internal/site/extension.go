@@ -98,8 +98,8 @@ func allowanceOf(s iam.Site, center keyPair) (a iam.FeedAllowance, err error) {
 // NewExtensionCode makes a code that moves a site's deadline by so many seconds, or with 0 by its maximum.
 func (c *Center) NewExtensionCode(ctx context.Context, by iam.Permissions, o fsm.Origin, ref string, seconds int64) (out api.ExtensionCode, err error) {
 	if !by.Grants(iam.ScopeReadUsers) {
-		return out, iam.Errorf(iam.InsufficientScope, "To create an extension code, you also need the scope %s, "+
-			"because the code comes with a list of people whom the site must block.", iam.ScopeReadUsers)
+		return out, iam.Errorf(iam.InsufficientScope, "To create a code that lets a site work offline for longer, you also need the scope %s. "+
+			"This is because the response lists the users who lost access since the site last reported.", iam.ScopeReadUsers)
 	}
 	var site iam.Site
 	var source iam.FeedSource
@@ -134,11 +134,13 @@ func (c *Center) NewExtensionCode(ctx context.Context, by iam.Permissions, o fsm
 func checkExtension(r *store.Reader, s iam.Site, seconds int64) error {
 	switch {
 	case r.SiteFormat(s) < iam.FleetFormat:
-		return iam.Errorf(iam.Conflict, "The site %q runs Keystone 0.3.0, which does not accept extension codes. Send the site a new feed instead. "+
-			"If the site already runs a newer version, import a new report from the site and try again.", s.Name)
+		return iam.Errorf(iam.Conflict, "The site %q runs Keystone 0.3.0, which does not accept codes that let it work offline for longer. "+
+			"Send the site a new copy of its users and applications instead, with \"keystone site feed\". "+
+			"If the site was upgraded, this cluster does not know yet: run \"keystone site report\" at the site, and import that file here.", s.Name)
 	case s.MaxExtensionSeconds == 0:
-		return iam.Errorf(iam.Conflict, "Extension codes are turned off for the site %q. To turn them on, run keystone site update %[1]s --max-extension 14d. "+
-			"The site accepts codes only after it has received its next feed.", s.Name)
+		return iam.Errorf(iam.Conflict, "Extension codes, which let a site work offline for longer, are turned off for the site %q. "+
+			"To allow up to 14 extra days, run \"keystone site update %[1]s --max-extension 14d\". "+
+			"The change takes effect when the site gets its next data update (feed) from this cluster.", s.Name)
 	case r.SiteStatus(s.ID).Deadline == 0:
 		return iam.Errorf(iam.Conflict, "No feed (a copy of this cluster's data) has been made for the site %q yet, so there is nothing to extend.", s.Name)
 	case seconds < 3600 || seconds > s.MaxExtensionSeconds:
@@ -172,8 +174,9 @@ func (f *Follower) ExtendByCode(ctx context.Context, o fsm.Origin, text string) 
 // ExtendInEmergency asks for an emergency extension, or confirms the request of another administrator.
 func (f *Follower) ExtendInEmergency(ctx context.Context, by iam.Permissions, o fsm.Origin) error {
 	if by.Person.IsZero() {
-		return iam.Errorf(iam.Forbidden, "An emergency extension needs two administrators who each sign in with their own account. "+
-			"Sign in to the console, or run keystone login and then repeat this command with --url.")
+		return iam.Errorf(iam.Forbidden, "To extend how long this site works offline, you must be signed in with your own account. "+
+			"Use the console, or run \"keystone login\" and repeat this command with --url. "+
+			"An emergency extension needs two administrators, so a second one must then do the same within an hour.")
 	}
 	_, err := f.State.Propose(ctx, o, &fsm.ExtendFeed{Administrator: by.Person})
 	return err

@@ -43,11 +43,11 @@ func openFeed(data []byte, site iam.ID, identity age.Identity) (f openedFeed, er
 	case err != nil:
 		return f, err
 	case outer.kind == frameReport:
-		return f, refuseFile("The file is a site's report, not a feed: import it at the center.")
+		return f, refuseFile("The file is a status report that a remote site wrote for its main cluster. Import it at the main cluster, not at a site.")
 	case outer.kind != frameFeed:
 		return f, errDamaged()
 	case outer.site != site:
-		return f, refuseFile("This feed was made for another site. Import the feed that was made for this site.")
+		return f, refuseFile("This data update (feed) was made for another site. Each site can use only the updates that the main cluster made for it.")
 	}
 	plain, err := decryptWith(identity, outer.content)
 	if err != nil {

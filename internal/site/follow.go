@@ -142,7 +142,7 @@ func (l *link) nextPoll() poll {
 func (l *link) takeAnswer(ctx context.Context, answer []byte) error {
 	feed, err := openFeed(answer, iam.SiteID(l.center.Keys.ReportKey), l.keys.identity)
 	if err != nil {
-		return fmt.Errorf("the response from %s is not a valid feed from this site's center: %s", l.center.Link, messageOf(err))
+		return fmt.Errorf("the response from %s cannot be used: %s", l.center.Link, messageOf(err))
 	}
 	if len(feed.List) > 0 {
 		listed := map[digest]bool{}
@@ -245,7 +245,7 @@ func (l *link) report(ctx context.Context) error {
 		}
 		l.acknowledged = iam.AuditPosition{}
 		if store.Decode(answer, &l.acknowledged) != nil {
-			return fmt.Errorf("%s does not seem to be a Keystone center (a site's main cluster)", l.center.Link)
+			return fmt.Errorf("%s does not seem to be a Keystone cluster", l.center.Link)
 		}
 		l.reported, l.reportedAt = body.Report, time.Now()
 		if l.noteProblemEnded(ctx); l.acknowledged.Sequence >= body.Report.AuditHead || len(body.Entries) == 0 {
@@ -279,7 +279,7 @@ func (l *link) send(ctx context.Context, request []byte, patience time.Duration)
 	var problem api.Problem
 	if json.Unmarshal(answer, &problem) != nil || problem.Description == "" || status == http.StatusNotFound {
 		l.wasDown = true
-		return nil, fmt.Errorf("%s answered with status %d, and does not seem to be a Keystone center (a site's main cluster)", l.center.Link, status)
+		return nil, fmt.Errorf("%s answered with status %d, and does not seem to be a Keystone cluster", l.center.Link, status)
 	}
 	return nil, centerRefusal{problem.Description}
 }
@@ -293,9 +293,9 @@ func (l *link) noteProblem(ctx context.Context, problem string) {
 	}
 	if problem == "" {
 		l.wasDown = false
-		l.Log.Info("the link to the center works")
+		l.Log.Info("this site's connection to the center (the main cluster) works again")
 	} else {
-		l.Log.Warn("cannot follow the center, and will try again", "error", problem)
+		l.Log.Warn("this site cannot get updates from the center (the main cluster), and will try again", "error", problem)
 	}
 	if _, err := l.State.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, &fsm.PutCenter{Problem: &problem}); err == nil {
 		l.center.LinkProblem, l.notedAt = problem, time.Now()

@@ -71,7 +71,7 @@ func parseFrame(data []byte) (f frame, err error) {
 	case bytes.HasPrefix(data, []byte(requestPrefix)):
 		return f, refuseFile("The file is a site's enrollment request. To add the site, run keystone site add with this file at the center (your main cluster).")
 	case !bytes.HasPrefix(data, []byte(framePrefix)):
-		return f, refuseFile("The file is neither a feed nor a report from Keystone.")
+		return f, refuseFile("The file was not made by \"keystone site feed\" or \"keystone site report\", so it cannot be imported.")
 	case !ended && len(data) < maxFrameLine:
 		return f, refuseFile("The file is truncated: copy it again.")
 	case !ended || len(words) != 4:
@@ -104,7 +104,7 @@ func (f frame) signedContent(key ed25519.PublicKey) ([]byte, bool) {
 func encryptFor(recipient string, plain []byte) ([]byte, error) {
 	to, err := age.ParseX25519Recipient(recipient)
 	if err != nil {
-		return nil, fmt.Errorf("the key of the other cluster cannot be read: %w", err)
+		return nil, fmt.Errorf("cannot encrypt data for a remote site or its main cluster, because the recipient's public key is not valid: %w", err)
 	}
 	out := bytes.NewBuffer(make([]byte, 0, len(plain)+len(plain)/1000+512))
 	w, err := age.Encrypt(out, to)

@@ -31,9 +31,9 @@ type sealedKeys struct {
 const keysLabel = "site keys"
 
 // errKeysLost says that the keys were sealed under a cluster secret that is gone.
-var errKeysLost = iam.Errorf(iam.Conflict, "This cluster has lost its keys for feeds and reports, because it was restored with a different cluster "+
-	"secret. If this cluster is a site, run keystone site request and enroll again. If it is the center, run keystone site rotate-key, and then "+
-	"run keystone site join with a new feed at each site.")
+var errKeysLost = iam.Errorf(iam.Conflict, "This cluster was restored with a different cluster secret, so it has lost the keys that protect the data "+
+	"between the main cluster and its remote sites. If this is the main cluster, run \"keystone site rotate-key\". Then create a file for each site with "+
+	"\"keystone site feed\", and run \"keystone site join\" with that file at the site. If this is a remote site, run \"keystone site request\" and enroll again.")
 
 func newKeyPair() (keyPair, error) {
 	_, signer, err := ed25519.GenerateKey(nil)
@@ -71,7 +71,7 @@ func openKeyPair(ctx context.Context, keys vault.Keys, sealed []byte) (keyPair, 
 			return keyPair{ed25519.NewKeyFromSeed(opened.Seed), identity}, nil
 		}
 	}
-	return keyPair{}, errors.New("the keys for feeds cannot be read") // the cause might quote them
+	return keyPair{}, errors.New("this cluster's private keys for exchanging data between the main cluster and remote sites are damaged") // the cause might quote them
 }
 
 // fingerprint is 128 bits of a digest of keys, in groups that people can read to each other.

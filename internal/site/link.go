@@ -79,7 +79,7 @@ func (c *Center) sender(ctx context.Context, f frame) (iam.Site, []byte, error) 
 		return site, nil, err
 	}
 	if !known {
-		return site, nil, iam.Errorf(iam.Forbidden, "That site is not enrolled with this cluster. Nothing was changed.")
+		return site, nil, iam.Errorf(iam.Forbidden, "The data comes from a remote site that is not enrolled with this cluster. Nothing was changed.")
 	}
 	content, signed := f.signedContent(site.ReportKey)
 	if !signed {

@@ -99,8 +99,8 @@ func refuseManyDropped(ctx context.Context, r *store.Reader, old, p iam.SiteProf
 	for _, s := range r.SitesOfProfile(old.ID, iam.MaxSites) {
 		dropped, had := droppedPeople(r, s, s.WithProfile(p))
 		if total += dropped.Count; total >= manyDropped || 2*dropped.Count > had {
-			return iam.Errorf(iam.Conflict, "This change removes %s from the site %q, and may remove people from the profile's other sites. "+
-				"To confirm, set drop_people to true.", plural.People(dropped.Count), s.Name)
+			return iam.Errorf(iam.Conflict, "This change removes %s from the site %q, so they can no longer sign in there. "+
+				"Other sites that share this configuration profile may lose people too. To confirm, set the field \"drop_people\" to true.", plural.People(dropped.Count), s.Name)
 		}
 		if err := ctx.Err(); err != nil {
 			return err

@@ -86,22 +86,24 @@ func (e readiness) whyNoPassword(u iam.User) string {
 // advice says for each reason what an administrator can do about it.
 var advice = map[string]string{
 	api.NotReadyAdministrator:        "This person has administrative rights in Keystone, so the account is not sent to any site. Give this person a second account without these rights.",
-	api.NotReadyDisabled:             "The account is disabled.",
+	api.NotReadyDisabled:             "The account is disabled. If this person should have access, enable the account.",
 	api.NotReadyLocked:               "The account is locked until an administrator unlocks it.",
-	api.NotReadyLeftDirectory:        "The LDAP directory no longer lets this person sign in.",
-	api.NotReadyProviderDisabled:     "The identity provider of this account is disabled, deleted or no longer linked.",
-	api.NotReadyUnconfirmed:          "This person has not confirmed their email address.",
-	api.NotReadyExpired:              "The account has expired, or the person no longer has the role or group that the site selects.",
-	api.NotReadyBlocked:              "The site has blocked this person.",
-	api.NotReadyNeedsDirectorySignIn: "This person must sign in at the center one time, using their current directory password.",
+	api.NotReadyLeftDirectory:        "The LDAP directory no longer lets this person sign in. If they should have access, restore their account in the directory.",
+	api.NotReadyProviderDisabled:     "This person can't sign in anywhere, because their identity provider is disabled, deleted or no longer linked. Enable the provider, or link the account again.",
+	api.NotReadyUnconfirmed:          "Ask this person to confirm their email address. They can't sign in until they do.",
+	api.NotReadyExpired:              "Extend this person's account, or the role or group membership that gives them access to the site. One of these has expired.",
+	api.NotReadyBlocked:              "The site has blocked this person. To lift the block, run \"keystone site unblock\" at the site.",
+	api.NotReadyNeedsDirectorySignIn: "Ask this person to sign in once at the main cluster with their current LDAP password. Keystone can then send a hash of that password to the site.",
 	api.NotReadyPasswordNotCached: "Keystone does not cache passwords from this person's LDAP directory, so the site cannot check the password. " +
-		"Turn on cache_passwords for the provider, or create a reset link at the site.",
-	api.NotReadyNeedsChosenPassword: "This person must open their account page at the center, and choose a password to use at sites.",
-	api.NotReadyWeakHash:            "The imported password hash is too weak to send to a site. This person must sign in at the center one time, so that Keystone can store a stronger hash.",
-	api.NotReadyNoPassword:          "This person has no password or passkey that works at the site. Create a reset link at the site.",
-	api.NotReadyNeedsSetupCode:      "This person must set up a second factor at the site. Create a setup code for them at the site.",
-	api.NotReadyNeedsFeed:           "The site does not have this account or its current password yet. Send the site a new feed.",
-	api.NotReadyFeedExpired:         "The site's feed has expired. Send it a new one.",
+		"Turn on \"cache_passwords\" for the provider. Or let the person choose a separate password for the site: run \"keystone user reset-link\" there.",
+	api.NotReadyNeedsChosenPassword: "This person signs in through an identity provider, which the site cannot use. " +
+		"Ask them to choose a password for remote sites, on their account page at the main cluster.",
+	api.NotReadyWeakHash:       "The imported password hash is too weak to send to a site. This person must sign in at the center one time, so that Keystone can store a stronger hash.",
+	api.NotReadyNoPassword:     "This person has no password or passkey that works at the site. Create a reset link at the site.",
+	api.NotReadyNeedsSetupCode: "This person must set up a second factor at the site, and needs a code to do so. To create the code, run \"keystone site setup-code\" at the site.",
+	api.NotReadyNeedsFeed: "The site does not have this account or its current password yet. " +
+		"If the site is offline, export its data with \"keystone site feed\", and import the file at the site.",
+	api.NotReadyFeedExpired: "The site's copy of users and applications (its feed) has expired. Export a new copy with \"keystone site feed\", and import the file at the site.",
 }
 
 // Readiness counts the people of a site who could sign in there now, and lists up to most of the others after the given one.

@@ -76,8 +76,8 @@ func mayTake(by iam.Permissions, feed openedFeed, center iam.Center, named strin
 }
 
 func errForeignKey() error {
-	return refuseFile("The feed is not signed by the current key of this site's center. The feed comes from another center, or was made before the center " +
-		"replaced its key. If the center was set up again, run keystone site join with a new feed.")
+	return refuseFile("This data update (feed) is not signed by the current key of this site's main cluster. It is outdated, or comes from another cluster. " +
+		"Import a new feed from the main cluster. If the main cluster was set up again, use \"keystone site join\" to import the new feed.")
 }
 
 // missingError says which chunks a feed still needs.
@@ -122,7 +122,8 @@ func (f *Follower) takeFeed(ctx context.Context, o fsm.Origin, a *arrival, dryRu
 		return d, false, err
 	}
 	if err := f.finishFeed(ctx); err != nil {
-		refusal := iam.Unavailable(time.Second, "The feed was accepted, and is still being applied: see keystone site status.")
+		refusal := iam.Unavailable(time.Second, "The data update (feed) was accepted, but is not fully applied yet. "+
+			"The site finishes this by itself, so you don't need to import it again. To check, run \"keystone site status\".")
 		refusal.Cause = err
 		return d, false, refusal
 	}
@@ -149,7 +150,7 @@ func (a *arrival) compare(r *store.Reader, now iam.Time) (d difference, repeated
 	putAgain := b.SharesPasskeys != term.SharesPasskeys
 	if len(a.List) == 0 {
 		if putAgain || !bytes.Equal(a.head.List, center.Applied.List) {
-			return d, false, errors.New("the feed is incomplete: the list of its parts is missing")
+			return d, false, errors.New("the data update (feed) is incomplete: its table of contents is missing")
 		}
 		return d, false, nil
 	}

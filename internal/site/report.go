@@ -147,7 +147,9 @@ func (c *Center) openReport(ctx context.Context, encrypted []byte) (reportBody, 
 	}
 	packed, err := decryptWith(keys.identity, encrypted)
 	if err != nil { // its signature is good, so it is not damaged
-		return reportBody{}, refuseFile("The report is encrypted for another center. At the site, run keystone site join with a new feed from this center.")
+		return reportBody{}, refuseFile("This cluster cannot decrypt the site's status report, because the site encrypted it for another main cluster. " +
+			"To connect the site to this cluster, create a file here with \"keystone site feed\", and run \"keystone site join\" with that file at the site. " +
+			"Then create a new report.")
 	}
 	return parseReport(packed)
 }

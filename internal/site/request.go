@@ -36,22 +36,23 @@ func makeRequest(url string, keys keyPair, format uint64, secretMarks ...[]byte)
 // parseRequest passes over whatever surrounds the request, and over the line breaks and quotation marks that mail adds.
 func parseRequest(text string) (r request, err error) {
 	if len(text) > maxRequest {
-		return r, iam.Invalid("request", "must be at most %d bytes", maxRequest)
+		return r, iam.Invalid("request", "must be at most %d bytes. Give only the site's enrollment request, which \"keystone site request\" prints at the site", maxRequest)
 	}
 	joined := strings.Join(strings.Fields(strings.ReplaceAll(text, ">", " ")), "")
 	_, rest, found := strings.Cut(joined, requestPrefix)
 	if !found {
-		return r, iam.Invalid("request", "must be the output of keystone site request at the site")
+		return r, iam.Invalid("request", "must be a site's enrollment request, but the given file or text contains none. To create one, run \"keystone site request\" at the site")
 	}
 	encoded, _, _ := strings.Cut(rest, ".")
 	raw, err := base64.RawURLEncoding.DecodeString(encoded)
 	end := len(raw) - ed25519.SignatureSize
 	if err != nil || end < 0 || store.Decode(raw[:end], &r) != nil || len(r.ReportKey) != ed25519.PublicKeySize ||
 		!ed25519.Verify(r.ReportKey, append([]byte(requestLabel), raw[:end]...), raw[end:]) {
-		return request{}, iam.Invalid("request", "is damaged or truncated: copy it again")
+		return request{}, iam.Invalid("request", "is damaged or truncated. Copy the site's enrollment request again, with everything that \"keystone site request\" printed")
 	}
 	if _, err := age.ParseX25519Recipient(r.Recipient); err != nil {
-		return request{}, iam.Invalid("request", "has a key that this version of Keystone cannot use for encryption")
+		return request{}, iam.Invalid("request", "is an enrollment request whose encryption key this version of Keystone cannot use. "+
+			"Check whether the site runs a newer version than this cluster")
 	}
 	return r, nil
 }

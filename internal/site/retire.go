@@ -50,7 +50,8 @@ func (c *Center) LastFeedFile(ctx context.Context, o fsm.Origin, ref string) (ap
 	asOf := c.Now()
 	site, err := c.findLatest(ctx, ref)
 	if err == nil && !site.Retired() {
-		err = iam.Errorf(iam.Conflict, "The site is not retired. To retire it, run: keystone site retire %s", site.Name)
+		err = iam.Errorf(iam.Conflict, "The last feed is a final, empty data update that removes the main cluster's users and applications from a retired site. "+
+			"This site is not retired. To retire it, run: keystone site retire %s", site.Name)
 	}
 	if err != nil {
 		return api.SiteFile{}, err
@@ -188,8 +189,8 @@ func (c *Center) checkOwnSecret(text string) error {
 	}
 	for _, mark := range c.Keys.Sealer.Marks(req.ReportKey) {
 		if slices.ContainsFunc(req.SecretMarks, func(theirs []byte) bool { return slices.Equal(mark, theirs) }) {
-			return iam.Invalid("request", "comes from a cluster that has the same cluster secret as this center. Create a separate secret with keystone secret new. "+
-				"Then set the site up again with that secret and an empty data folder")
+			return iam.Invalid("request", "is the enrollment request of a site that has the same cluster secret as this cluster. Each site needs its own secret. "+
+				"At the site, create one with \"keystone secret new\". Then set the site up again with that secret and an empty data folder")
 		}
 	}
 	return nil

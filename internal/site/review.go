@@ -41,9 +41,11 @@ func Review(r *store.Reader) api.SiteReview {
 // EndReview has every site lift the blocks that it set for the review of these people, or of everybody.
 func (c *Center) EndReview(ctx context.Context, by iam.Permissions, o fsm.Origin, r api.EndSiteReviewRequest) error {
 	if r.Everybody == (len(r.Users) > 0) {
-		return iam.Invalid("users", "must list at least one user. To choose all users, leave this field out and set \"everybody\" to true")
+		return iam.Invalid("users", "must list at least one user to unblock at the remote sites. To unblock all users who await review, leave this field out and set \"everybody\" to true")
 	}
-	if err := cmp.Or(iam.OpensAccounts.Check(by, "Unblocking people who await review at a site"), c.needsNewCommands()); err != nil {
+	need := iam.OpensAccounts
+	need.Why = "can bring back access that was revoked"
+	if err := cmp.Or(need.Check(by, "Remote sites blocked these people because this cluster was restored from a backup. Unblocking them"), c.needsNewCommands()); err != nil {
 		return err
 	}
 	cmd := new(fsm.EndSiteReview)

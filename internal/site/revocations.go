@@ -63,9 +63,9 @@ func describeRevocation(rules *selection, status iam.SiteStatus, id iam.ID, now 
 	}
 	switch id {
 	case rules.site.ID, rules.site.Profile:
-		return entry("other", "the data that is sent to "+rules.site.Name, "reduced")
+		return entry("other", "access at the site "+rules.site.Name+", because the site's configuration was made stricter", "reduced")
 	case fsm.AllSites:
-		return entry("other", "access at all sites, through a change to a setting, role or provider", "reduced")
+		return entry("other", "some people's access at all sites, because an administrator changed a setting, role, group or identity provider", "reduced")
 	}
 	deleted := r.Withdrawal(iam.DeletedNameID(id))
 	return entry(cmp.Or(deletedKinds[deleted.DeletedKind], "other"), deleted.DeletedName, "deleted")

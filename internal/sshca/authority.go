@@ -138,7 +138,8 @@ func (s *Service) CheckInUse(ctx context.Context) error {
 		return struct{}{}, exists || s.OAuth.View.HasLinuxClient()
 	})
 	if err == nil && !inUse {
-		return iam.Errorf(iam.NotFound, "This cluster has no SSH authority, because it has no Linux hosts. To add Linux hosts, run keystone client create NAME --linux.")
+		return iam.Errorf(iam.NotFound, "This cluster has no SSH certificate authority, because no Linux servers use Keystone for logins yet. "+
+			"To register your Linux servers as a client, run \"keystone client create NAME --linux\".")
 	}
 	return err
 }

@@ -138,7 +138,8 @@ func (s *Service) push(ctx context.Context, stream iam.Stream, out parcel) error
 		}
 		text, err := secret.OpenUnder(key, secretLabel(stream.ID), stream.Secret)
 		if err != nil {
-			return errors.New("the stream's authorization header cannot be decrypted, because this cluster was restored with a different cluster secret. The receiver must set up its stream again")
+			return errors.New("the Authorization header that is stored for this Shared Signals receiver cannot be decrypted, " +
+				"because this cluster was restored with a different cluster secret. The receiver must set up its event stream again")
 		}
 		header.Set("Authorization", string(text))
 	}

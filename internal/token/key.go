@@ -154,14 +154,14 @@ func openKey(row iam.Key, open func(sealed, aad []byte) ([]byte, error)) (*key, 
 	}
 	plaintext, err := open(row.Sealed, sealedFor(row.ID, row.Algorithm))
 	if err != nil {
-		return nil, fmt.Errorf("signing key %s: %w", row.ID, err)
+		return nil, fmt.Errorf("signing key %s cannot be opened with this cluster secret: %w", row.ID, err)
 	}
 	k := &key{id: row.ID, algorithm: row.Algorithm, method: method, signFrom: row.SignFrom, verifyUntil: row.VerifyUntil, beside: row.Beside}
 	k.usualHeader, k.plainHeader = k.encodeHeader(false, nil), k.encodeHeader(true, nil)
 	if k.compatible() {
 		k.private, k.public = plaintext, plaintext
 		if len(plaintext) < minSharedBytes || sharedID(plaintext) != row.ID {
-			return nil, fmt.Errorf("signing key %s does not match its ID", row.ID)
+			return nil, fmt.Errorf("the stored signing key %s is damaged: its content does not match its ID", row.ID)
 		}
 		return k, nil
 	}
@@ -171,7 +171,7 @@ func openKey(row iam.Key, open func(sealed, aad []byte) ([]byte, error)) (*key, 
 	}
 	signer, ok := private.(crypto.Signer)
 	if !ok || !fits(row.Algorithm, signer.Public()) || thumbprint(signer.Public()) != row.ID {
-		return nil, fmt.Errorf("signing key %s does not match its ID or algorithm", row.ID)
+		return nil, fmt.Errorf("the stored signing key %s is damaged: its content does not match its ID or algorithm", row.ID)
 	}
 	k.private, k.public = private, signer.Public()
 	return k, nil

@@ -46,7 +46,7 @@ func NewKeySet(keys []iam.Key, open func(sealed, aad []byte) ([]byte, error)) (*
 			return nil, err
 		}
 		if s.byID[k.id] != nil {
-			return nil, fmt.Errorf("signing key %s appears twice", k.id)
+			return nil, fmt.Errorf("the stored data is damaged: signing key %s appears twice", k.id)
 		}
 		s.byID[k.id] = k
 		s.bySign = append(s.bySign, k)

@@ -25,25 +25,25 @@ function afterGracePeriod(later: Schemas["AccessLoss"]["after_grace_period"]): s
 	if (!later) {
 		return [];
 	}
-	const missing = later.second_factor > 0 ? `${people(later.second_factor)} would have to set up a second factor before that time${among(later.usernames, later.second_factor)}` : "Everybody has a second factor already";
-	const ending = [later.api_keys && counted(later.api_keys, "API key"), later.device_passwords && counted(later.device_passwords, "device password")].filter(Boolean);
-	const keys = ending.length > 0 ? `, and ${ending.join(" and ")} would stop working` : "";
-	return [`Nothing changes until ${exactly(later.at)}`, missing, `At that time, Keystone would end the sessions that were started without a second factor${keys}`];
+	const missing = later.second_factor > 0 ? `${people(later.second_factor)} would have to set up a second factor before the deadline${among(later.usernames, later.second_factor)}` : "Everybody has a second factor already";
+	const ending = [later.api_keys && counted(later.api_keys, "API key"), later.device_passwords && `${counted(later.device_passwords, "device password")} (for Wi-Fi, VPN or LDAP sign-in)`].filter(Boolean);
+	const keys = ending.length > 0 ? `. Because they were created without a second factor, ${ending.join(" and ")} would stop working too` : "";
+	return [`Nothing changes until ${exactly(later.at)}`, `At that deadline, Keystone would end the sessions that were started without a second factor${keys}`, missing];
 }
 
 // described is empty if nobody is affected.
 function described(loss: Schemas["AccessLoss"]): string {
 	const each = (counts: Record<string, number> | undefined, what: string) => Object.entries(counts ?? {}).map(([name, n]) => `${people(n)} ${what} ${name}`);
 	const parts = [
-		loss.sign_in && `${people(loss.sign_in)} could no longer sign in`,
-		...each(loss.applications, "could no longer use"),
-		...each(loss.providers, "could no longer sign in with"),
-		...each(loss.sites, "would be removed from the site"),
+		loss.sign_in && `${people(loss.sign_in)} would no longer be able to sign in`,
+		...each(loss.applications, "would no longer be able to use"),
+		...each(loss.providers, "would no longer be able to sign in with"),
+		...each(loss.sites, "would be removed from the remote site"),
 		...(loss.site_losses ?? []).map(({ text, count, sites }) => `${text} (${count <= 3 ? sites.join(", ") : counted(count, "site")})`),
-		...each(loss.site_rights, "would lose a role, a scope or a group at the site").slice(0, 5),
+		...each(loss.site_rights, "would lose a role, a scope or a group at the remote site").slice(0, 5),
 		loss.rights && `${people(loss.rights)} would lose a role, a scope or a group`,
 		loss.api_keys && `${counted(loss.api_keys, "API key")} would stop working`,
-		loss.device_passwords && `${counted(loss.device_passwords, "device password")} would stop working`,
+		loss.device_passwords && `${counted(loss.device_passwords, "device password")} (for Wi-Fi, VPN or LDAP sign-in) would stop working`,
 		loss.second_factor && `${people(loss.second_factor)} would have to set up a second factor`,
 		loss.signed_out && `${people(loss.signed_out)} would be signed out of a browser or an application`,
 		loss.usernames?.length && `Affected${among(loss.usernames, Math.max(loss.people, loss.second_factor ?? 0, loss.signed_out ?? 0))}`,

@@ -15,7 +15,7 @@ function Lines({ all, detail }: { all: Credential[]; detail: (credential: Creden
 			{all.map((credential, i) => (
 				<li key={i}>
 					<span>
-						{credential.title} <bdi className="quiet">{[credential.name, credential.suspended && "suspended", detail(credential)].filter(Boolean).join(" · ")}</bdi>
+						{credential.title} <bdi className="quiet">{[credential.name && `“${credential.name}”`, credential.suspended && "suspended", detail(credential)].filter(Boolean).join(" · ")}</bdi>
 					</span>
 					<Time at={credential.created_at} empty="" />
 				</li>
@@ -28,15 +28,15 @@ function Lines({ all, detail }: { all: Credential[]; detail: (credential: Creden
 export function AllCredentials({ id, service }: { id: string; service?: boolean }) {
 	const query = api.useQuery("get", service ? "/api/v1/admin/clients/{id}/credentials" : "/api/v1/admin/users/{id}/credentials", { params: { path: { id } } });
 	return (
-		<Card title="Who made the credentials">
+		<Card title="This account's credentials, and who created them">
 			<Loaded query={query} size="2.5rem">
 				{({ credentials, made_for_others: made, truncated }) => (
 					<>
 						{credentials.length > 0 ? <Lines all={credentials} detail={({ made_by }) => made_by && `made by ${partyName(made_by)}`} /> : <p className="quiet">None.</p>}
 						{made.length > 0 && (
 							<>
-								<p>Made for others{truncated && " (the first 1,000)"}:</p>
-								<Lines all={made} detail={(one) => `for ${partyName(one.owner)} · ${one.ends_with_maker ? "ends" : "stays"} on a lock-down`} />
+								<p>Credentials that this account created for others{truncated && " (the first 1,000)"}:</p>
+								<Lines all={made} detail={(one) => `belongs to ${partyName(one.owner)} · ${one.ends_with_maker ? "is revoked" : "keeps working"} if you use “Lock down” on its creator`} />
 							</>
 						)}
 					</>
@@ -53,8 +53,8 @@ export function AfterLockDown({ made }: { made?: Credential[] }) {
 	}
 	return (
 		<Note tone="warn">
-			<p>The locked-down account had created these credentials for other users or clients. Review the ones that still work.</p>
-			<Lines all={made} detail={(one) => `for ${partyName(one.owner)} · ${one.ends_with_maker ? "ended" : "still works"}`} />
+			<p>The account that you just locked down had created these credentials for other users or clients, so it may know them. If a credential below still works and you don't trust it, revoke it.</p>
+			<Lines all={made} detail={(one) => `created by this account for ${partyName(one.owner)} · ${one.ends_with_maker ? "revoked" : "still works"}`} />
 		</Note>
 	);
 }

@@ -50,7 +50,7 @@ function actions(keys: Key[], warning: string): (Action | false)[] {
 export function SuspendedKeys() {
 	const query = api.useQuery("get", "/api/v1/admin/api-keys/suspended");
 	return (
-		<Card title="Suspended API keys and device passwords">
+		<Card title="API keys and device passwords suspended by a restore or recovery">
 			<Loaded query={query} size="2.5rem">
 				{({ api_keys: keys, warning }) => (
 					<>

@@ -38,19 +38,19 @@ const newSecret = (client: Client, first: boolean): Action => ({
 	},
 });
 
-const credentialsOf = (client: Client) => (client.linux ? "device passwords and SSH certificates" : client.protocol ? "device passwords" : "tokens");
+const credentialsOf = (client: Client) => (client.linux ? "the device passwords and SSH certificates that people use to log in to these hosts" : client.protocol ? "the device passwords that people use to sign in to it" : "its tokens");
 
 const lockDown = (client: Client): Action => ({
 	label: "Lock down",
 	icon: ShieldAlert,
 	danger: true,
-	question: `${client.fed ? `Block ${client.name} at this site` : `Disable ${client.name}`} and revoke all its ${credentialsOf(client)}? Use this if the client's secret was leaked.`,
+	question: `${client.fed ? `Block the client “${client.name}” at this site` : `Disable the client “${client.name}”`} and revoke all ${credentialsOf(client)}? Use this if the client's secret was leaked.`,
 	loss: client.fed ? undefined : { kind: "client", name: client.client_id, change: { is_active: false } },
 	run: async () => {
 		const ended = await must(call.POST("/api/v1/admin/clients/{id}/lock-down", pathOf(client)));
 		return (
 			<>
-				<Receipt effective={ended.effective}>{client.name} is locked out.</Receipt>
+				<Receipt effective={ended.effective}>{client.name} is locked down. Nobody can use it{client.fed ? " at this site" : ""}, and all {credentialsOf(client)} are revoked.</Receipt>
 				<AfterLockDown made={ended.made_for_others?.credentials} />
 				<UnconfirmedDevices devices={ended.unconfirmed_devices} />
 			</>

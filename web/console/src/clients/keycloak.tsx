@@ -33,14 +33,14 @@ export default function ClientKeycloak({ client }: { client: Editable<Client> })
 				<>
 					<Check label="Issue tokens like Keycloak's" name="keycloak_tokens" defaultChecked={client.keycloak_tokens ?? false} hint="Access tokens get the claims realm_access, resource_access and azp. The keycloak-js library can refresh these tokens." />
 					<Picker legend="Roles in tokens" name="token_roles" source={roleSource} chosen={client.token_roles ?? []} hint="Only these roles appear in the application's tokens. Leave this empty to include all roles." />
-					<Check label="Include no roles if the list above is empty" name="limit_roles" defaultChecked={client.limit_roles ?? false} />
-					<Picker legend="Roles of its service account" name="service_roles" source={roleSource} chosen={client.service_roles ?? []} hint="These roles appear in the client's own service tokens. They do not give the client any scopes." />
+					<Check label="Treat an empty list as “no roles” instead of “all roles”" name="limit_roles" defaultChecked={client.limit_roles ?? false} />
+					<Picker legend="Roles of this client's service account" name="service_roles" source={roleSource} chosen={client.service_roles ?? []} hint="These roles appear in the client's own service tokens. They do not give the client any scopes." />
 					<Lines
 						label="Role names"
 						name="role_names"
 						values={linesOf(client.role_names)}
 						placeholder="app-admin = admin"
-						hint="Renames roles in tokens. Write one role per line, as “Keystone role = name in tokens”. To make it a role of the client “shop”, write “refunds = refund @ shop”. A Keystone role named “shop:refund” appears that way automatically."
+						hint="Renames roles in tokens, one role per line. For example, “refunds = refund” renames the role “refunds” to “refund”. Add “ @ shop” to the line to list the role among the client roles of “shop”. Roles with names like “shop:refund” are listed as client roles automatically."
 					/>
 					<Several legend="Default scopes" name="default_scopes" chosen={client.default_scopes ?? []} options={defaultScopes} hint="These scopes are added to every sign-in request." />
 					<Lines label="Web origins" name="web_origins" values={client.web_origins ?? []} placeholder="https://shop.example" hint="Web pages at these origins can request tokens with keycloak-js. One origin per line." />

@@ -42,11 +42,11 @@ export const kinds: Kind[] = [
 	},
 	{ id: "android", title: "Android app", about: "People sign in. The app uses Keystone's library for Kotlin.", ...installed },
 	{ id: "ios", title: "iOS app", about: "People sign in. The app uses Keystone's package for Swift.", ...installed },
-	{ id: "native", title: "Mobile or desktop app", about: "People sign in. The app is installed on their device, and does not use Keystone's libraries.", ...installed },
+	{ id: "native", title: "Mobile or desktop app", about: "Choose this for any other app that people install and sign in to, such as one that uses a standard OAuth library.", ...installed },
 	{
 		id: "saml",
 		title: "SAML application",
-		about: "People sign in. The application's setup asks for SAML, an entity ID or a certificate.",
+		about: "Choose this if the application's single sign-on settings ask for SAML, an entity ID or a certificate.",
 		icon: FileBadge,
 	},
 	{

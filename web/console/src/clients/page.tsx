@@ -59,7 +59,7 @@ export function ClientPage({ id, close }: { id: string; close: () => void }) {
 					const oauth = !row.saml && !row.protocol;
 					return (
 						<>
-							{row.fed && <FedNote what="application" path={`/clients?open=${encodeURIComponent(id)}`}>You manage the application's secret and branding here at the site.</FedNote>}
+							{row.fed && <FedNote what="application" path={`/clients?open=${encodeURIComponent(id)}`}>Only its secret and branding are managed here, at this remote site.</FedNote>}
 							<ClientActions client={row} close={close} />
 							<Tabs
 								tabs={[
@@ -110,7 +110,7 @@ function Overview({ client }: { client: Client }) {
 						["Description", client.description],
 						[client.saml ? "Entity ID" : "Client ID", client.client_id],
 						["Open to", allowedOf(client).length > 0 ? <Badges names={allowedOf(client)} /> : (client.redirect_uris.length > 0 || !!client.protocol) && "Everybody with an account"],
-						["Owner", client.redirect_uris.length > 0 && (client.first_party ? "First-party: people are not asked for consent" : "Third-party: people are asked for consent")],
+						["Consent", client.redirect_uris.length > 0 && (client.first_party ? "People are not asked for consent, because this is a first-party application" : "People are asked for consent, because this is a third-party application")],
 						[client.saml ? "Returns to" : "Redirect URIs", lines(client.redirect_uris)],
 						["Open paths", lines(client.open_paths ?? [])],
 						["Authentication", !client.saml && proofOf(client)],
@@ -120,8 +120,8 @@ function Overview({ client }: { client: Client }) {
 						["Audiences", lines(client.audiences)],
 						["Trusted", client.is_trusted && "Can check other people's permissions and introspect every token"],
 						["Tokens", tokensOf(client)],
-						["Cache lease", client.cache_lease && !client.cache_lease_suspended_until && "Services that use this client can cache the results of token checks"],
-						["Cache lease suspended until", client.cache_lease_suspended_until && <Time key="suspended" at={client.cache_lease_suspended_until} />],
+						["Caching", client.cache_lease && !client.cache_lease_suspended_until && "Services that use this client can cache the results of token checks"],
+						["Can cache token introspection results again", client.cache_lease_suspended_until && <Time key="suspended" at={client.cache_lease_suspended_until} />],
 						["Allowed networks", lines(client.allowed_ips)],
 						["Last used", <Time key="used" at={client.last_used} />],
 						["Created", exactly(client.created_at)],

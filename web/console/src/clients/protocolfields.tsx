@@ -115,7 +115,7 @@ function RADIUSFields({ start }: { start: RADIUS }) {
 		<Fragment key={round}>
 			<Attributes start={radius?.attributes ?? []} put={(merged) => setForm({ round: round + 1, radius: merged })} />
 			<details>
-				<summary>More settings for devices</summary>
+				<summary>More settings for network devices</summary>
 				<div className="fields">
 					<Field label="Port for Disconnect-Request" name="disconnect_port" type="number" min={1} max={65535} defaultValue={radius?.disconnect_port} placeholder="3799" />
 					<Check label="Send no Disconnect-Request" name="no_disconnect" defaultChecked={radius?.no_disconnect} hint="If you turn this on, Keystone doesn't disconnect people who lose access. They stay connected until the network device asks Keystone again." />

@@ -116,12 +116,12 @@ function RADIUSValues({ client, listeners }: { client: Client; listeners: Schema
 					["Accounting server (UDP, same port as the RADIUS server)", listeners.radius],
 					["RadSec server (TLS)", listeners.radsec],
 					["Shared secret", secretPlaceholder],
-					["Domain that phones and laptops expect", listeners.server_name],
+					["Name in the server certificate (the “Domain” in a phone's Wi-Fi settings)", listeners.server_name],
 				]}
 			/>
 			<p className="quiet">
-				Add the other Keystone nodes as additional RADIUS servers.{" "}
-				{!client.radius?.no_disconnect && `Turn on dynamic authorization (CoA) on port ${client.radius?.disconnect_port ?? 3799} of the devices, so that Keystone can disconnect people who lose access. `}
+				On your access points, switches or VPN gateways, add the other Keystone nodes as additional RADIUS servers.{" "}
+				{!client.radius?.no_disconnect && `Turn on dynamic authorization (CoA) on port ${client.radius?.disconnect_port ?? 3799} of these devices, so that Keystone can disconnect people who lose access. `}
 				Each person can look up their connection settings on their account page, under “Wi-Fi”.
 			</p>
 		</>

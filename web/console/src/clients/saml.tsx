@@ -75,7 +75,7 @@ export function SAMLValues() {
 	}
 	return (
 		<section aria-labelledby="saml">
-			<h3 id="saml">Enter at the application</h3>
+			<h3 id="saml">Values to copy into the application's SAML settings</h3>
 			<Loaded query={query} size="20rem">
 				{(provider) => (
 					<>
@@ -173,7 +173,7 @@ export function SAMLSettings({ client }: { client: Editable<Client> }) {
 					<div className="pair">
 						<Field label="Single logout service" name="logout_uri" type="url" defaultValue={saml.logout_uri} />
 						<Select
-							label="Its binding"
+							label="Logout binding"
 							name="logout_binding"
 							defaultValue={saml.logout_binding}
 							options={[
@@ -182,10 +182,10 @@ export function SAMLSettings({ client }: { client: Editable<Client> }) {
 							]}
 						/>
 					</div>
-					<Field label="Its address for responses" name="logout_response_uri" type="url" defaultValue={saml.logout_response_uri} hint="Fill this in only if the application receives logout responses at a different address." />
+					<Field label="URL for logout responses" name="logout_response_uri" type="url" defaultValue={saml.logout_response_uri} hint="Fill this in only if the application receives logout responses at a different address." />
 					<Lines label="Certificates of the application" name="certificates" values={saml.certificates} hint="In PEM format. Keystone uses these certificates to verify the application's signed requests." />
 					<Check label="Requests must be signed" name="require_signed_requests" defaultChecked={saml.require_signed_requests} />
-					<Check label="Sign-in can begin at Keystone" name="idp_initiated" defaultChecked={saml.idp_initiated} hint="People can open the application from Keystone's “My applications” page. Use this for applications that send no SAML requests, such as the AWS console." />
+					<Check label="Allow IdP-initiated sign-in" name="idp_initiated" defaultChecked={saml.idp_initiated} hint="People can open the application from Keystone's “My applications” page. Use this for applications that send no SAML requests, such as the AWS console." />
 				</>
 			)}
 		</EditCard>

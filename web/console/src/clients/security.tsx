@@ -80,14 +80,14 @@ function SecurityFields({ client }: { client: Client }) {
 					<Field label="URL of the client's public keys" name="jwks_uri" type="url" defaultValue={client.jwks_uri} placeholder="https://app.example.com/jwks.json" />
 					<Lines label="Public keys" name="jwks" values={client.jwks && [JSON.stringify(client.jwks, null, 2)]} placeholder='{"keys": [...]}' hint="As a JWK Set." />
 					<Field
-						label="Name in its certificates"
+						label="Subject or SAN of the client's certificate"
 						name="tls_client_auth_name"
 						defaultValue={client.tls_client_auth_name}
 						placeholder="DNS:billing.internal"
-						hint="Use this if the client's certificates come from a certificate authority that is listed in KEYSTONE_MTLS_CA."
+						hint="Enter a subject alternative name, such as DNS:billing.internal, or the whole subject, such as CN=billing,O=Example. The certificate must come from a certificate authority that is listed in the setting KEYSTONE_MTLS_CA."
 					/>
 					<Lines
-						label="Thumbprints of its certificates"
+						label="Thumbprints of the client's certificates"
 						name="tls_client_auth_thumbprints"
 						values={client.tls_client_auth_thumbprints}
 						hint="SHA-256 fingerprints, as printed by openssl x509 -noout -fingerprint -sha256. One per line."
@@ -104,7 +104,7 @@ export function proofOf(client: Client): string {
 		return "None (public client)";
 	}
 	if (client.workload) {
-		return "With a token from its platform, such as Kubernetes";
+		return "With a token from the platform that the client runs on, such as Kubernetes";
 	}
 	if (client.jwks || client.jwks_uri) {
 		return "With its own keys";

@@ -7,7 +7,7 @@ import type { Client } from "./clients";
 import { kindOf } from "./kinds";
 
 export const FirstParty = ({ checked }: { checked: boolean }) => (
-	<Check label="This is our own application" name="first_party" defaultChecked={checked} hint="Keystone doesn't ask people for consent before this application gets their data. Turn this off for third-party applications." />
+	<Check label="First-party application (skips the consent page)" name="first_party" defaultChecked={checked} hint="Keystone doesn't ask people for consent before this application gets their data. Turn this off for third-party applications." />
 );
 
 const readGeneral = (entered: Entered) => ({
@@ -38,7 +38,7 @@ export function General({ client }: { client: Editable<Client> }) {
 
 const grantTypes: { value: Client["grant_types"][number]; label: string; about: string }[] = [
 	{ value: "authorization_code", label: "Authorization code", about: "People sign in on Keystone's pages." },
-	{ value: "refresh_token", label: "Refresh token", about: "They stay signed in." },
+	{ value: "refresh_token", label: "Refresh token", about: "People stay signed in after their access token expires." },
 	{ value: "client_credentials", label: "Client credentials", about: "The client gets tokens in its own name." },
 	{ value: "urn:ietf:params:oauth:grant-type:device_code", label: "Device code", about: "For TVs and command-line tools. People confirm the sign-in in a separate browser." },
 	{ value: "urn:ietf:params:oauth:grant-type:token-exchange", label: "Token exchange", about: "A service calls another service on behalf of a user." },
@@ -71,7 +71,7 @@ export function SignIn({ client }: { client: Editable<Client> }) {
 				<>
 					<Lines label="Redirect URIs" name="redirect_uris" values={client.redirect_uris} hint="People return here after signing in. One address per line." />
 					<InsecureRedirects checked={client.allow_insecure_redirects} />
-					<Check label="Allow addresses that end with /*" name="allow_wildcard_redirects" defaultChecked={client.allow_wildcard_redirects ?? false} hint="Every page that matches such an address can receive people's authorization codes." />
+					<Check label="Allow a wildcard (/*) at the end of redirect URIs" name="allow_wildcard_redirects" defaultChecked={client.allow_wildcard_redirects ?? false} hint="Every page that matches such an address can receive people's authorization codes." />
 					{(kindOf(client).id === "proxy" || Boolean(client.open_paths?.length)) && (
 						<>
 							<input type="hidden" name="has_open_paths" />
@@ -126,7 +126,7 @@ export function Tokens({ client }: { client: Editable<Client> }) {
 						<>
 							<input type="hidden" name="has_cache_lease" />
 							<Check
-								label="Let this client's services cache token checks"
+								label="Let this client cache token introspection results"
 								name="cache_lease"
 								defaultChecked={client.cache_lease ?? false}
 								disabled={!mayLease && !client.cache_lease}
@@ -148,7 +148,7 @@ export function Tokens({ client }: { client: Editable<Client> }) {
 								["at+jwt", "at+jwt (RFC 9068)"],
 								["jwt", "JWT"],
 							]}
-							hint="Some libraries accept only JWT."
+							hint="Sets the typ header of access tokens. Choose “JWT” if a library, such as Spring Security, rejects “at+jwt”."
 						/>
 						<Select label="Access token signature" name="token_algorithm" defaultValue={client.token_algorithm} options={[["", "Cluster setting"], ...algorithms]} />
 						<Select label="ID token signature" name="id_token_signed_response_alg" defaultValue={client.id_token_signed_response_alg} options={algorithms} />

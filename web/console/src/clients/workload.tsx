@@ -53,13 +53,13 @@ export function ClientWorkload({ client }: { client: Editable<Client> }) {
 						<Note tone="warn">A pod without its own service account uses the account “default”. Every such pod in the namespace could act as this client. Give your pod its own service account.</Note>
 					)}
 					<Field label="Issuer" name="workload.issuer" defaultValue={workload?.issuer} placeholder="https://kubernetes.default.svc.cluster.local" hint="The iss claim of the platform's tokens." />
-					<Field label="Subject" name="workload.subject" defaultValue={workload?.subject} placeholder="system:serviceaccount:shop:billing" hint="Their exact sub claim." />
-					<Lines label="Required claims" name="workload.claims" values={Object.entries(workload?.claims ?? {}).map((pair) => pair.join("="))} placeholder="ref=refs/heads/main" hint="Optional. One per line." />
-					<p className="quiet">Keystone finds the platform's public keys through OpenID Connect discovery. Fill in the following fields only if discovery doesn't work on your network.</p>
-					<Field label="Address of the platform's keys" name="workload.jwks_uri" type="url" defaultValue={workload?.jwks_uri} placeholder="https://10.0.0.1:6443/openid/v1/jwks" />
-					<Lines label="Certificate authority to trust when fetching the platform's keys" name="workload.ca" values={workload?.ca ? [workload.ca] : []} placeholder="-----BEGIN CERTIFICATE-----" />
-					<Field label="Bearer token to send when fetching the platform's keys" name="workload.bearer_token" type="password" autoComplete="off" hint={workload?.has_bearer_token ? "A token is stored. Leave this empty to keep it." : undefined} />
-					{workload?.has_bearer_token && <Check label="Remove the stored bearer token" name="forget_bearer_token" />}
+					<Field label="Subject" name="workload.subject" defaultValue={workload?.subject} placeholder="system:serviceaccount:shop:billing" hint="The exact sub claim in the token of the pod or CI job." />
+					<Lines label="Required claims" name="workload.claims" values={Object.entries(workload?.claims ?? {}).map((pair) => pair.join("="))} placeholder="ref=refs/heads/main" hint="Optional. Other claims that the token must have, one per line, as name=value." />
+					<p className="quiet">Keystone finds the issuer's public keys through OpenID Connect discovery. Fill in the following fields only if discovery doesn't work on your network.</p>
+					<Field label="URL of the issuer's public keys (JWKS)" name="workload.jwks_uri" type="url" defaultValue={workload?.jwks_uri} placeholder="https://10.0.0.1:6443/openid/v1/jwks" />
+					<Lines label="Certificate authority to trust when fetching the issuer's public keys" name="workload.ca" values={workload?.ca ? [workload.ca] : []} placeholder="-----BEGIN CERTIFICATE-----" />
+					<Field label="Bearer token to send when fetching the issuer's public keys" name="workload.bearer_token" type="password" autoComplete="off" hint={workload?.has_bearer_token ? "A token is stored. Leave this empty to keep it." : undefined} />
+					{workload?.has_bearer_token && <Check label="Remove the stored bearer token for fetching the issuer's public keys" name="forget_bearer_token" />}
 					<Lines label="Pasted keys" name="workload.jwks" values={workload?.jwks ? [JSON.stringify(workload.jwks, null, 2)] : []} placeholder='{"keys": [...]}' hint="Paste the keys here if Keystone can't fetch them." />
 				</>
 			)}

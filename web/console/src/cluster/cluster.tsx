@@ -65,10 +65,10 @@ function NodeCard({ node, cluster }: { node: Node; cluster: Cluster }) {
 						["Version", node.version],
 						["Held at", !!node.hold_commands && `command version ${node.hold_commands}`],
 						["Started", node.started_at && <Time key="started" at={node.started_at} />],
-						["Lease", node.state === "alive" && (node.has_lease ? "Valid" : "None. This node refuses some requests until the leader permits it to answer from its own data")],
+						["Known to be up to date", node.state === "alive" && (node.has_lease ? "Yes" : "No. This node may refuse requests, such as token checks, until the leader confirms that its data is current")],
 						["Free disk", node.disk_free_bytes > 0 && bytes(node.disk_free_bytes)],
 						["Log", node.state === "alive" && `entry ${count.format(node.applied_index)}${node.lag > 0 ? `, ${count.format(node.lag)} behind` : ""}`],
-						["State", cluster.nodes.length > 1 && node.agrees !== null && (node.agrees ? "the same as on the other nodes" : "differs from the other nodes")],
+						["Stored data", cluster.nodes.length > 1 && node.agrees !== null && (node.agrees ? "the same as on the other nodes" : "differs from the other nodes")],
 						["Own settings", node.other_settings?.join(", ")],
 						["Services with a cache", !!node.callers && count.format(node.callers)],
 						["Slow services", node.slow_callers?.map((slow) => `${slow.caller} (${slow.client_id})`).join(", ")],
@@ -163,7 +163,7 @@ function RevokeAll({ cluster }: { cluster: Cluster }) {
 				</p>
 				{cluster.epoch && (
 					<p className="quiet">
-						Last done {exactly(cluster.epoch.raised_at)}: {cluster.epoch.reason}
+						Everything was last revoked on {exactly(cluster.epoch.raised_at)}. Reason: {cluster.epoch.reason}
 					</p>
 				)}
 				<Actions

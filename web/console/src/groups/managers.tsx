@@ -31,7 +31,7 @@ export function Managers({ group }: { group: Editable<Group> }) {
 							name="managed_by"
 							source={groupSource}
 							chosen={group.managed_by}
-							hint="Members of the groups that you choose become managers of this group. Managers add, remove and invite members on their own account page. They can't do so if this group gives its members administrative, support or audit permissions."
+							hint="Choose the groups whose members manage this group. Managers add, remove and invite members on their own account page. Managers can't change a group that grants administrative, support or audit permissions."
 						/>
 						<Check label="Allow access requests" name="allow_requests" defaultChecked={group.allow_requests} hint="If an application is limited to this group, non-members who open the application can ask to join the group." />
 					</>
@@ -133,7 +133,7 @@ const termsOf = ({ max_uses: people, expires_at: expires, until }: Invitation) =
 function Issued({ invitation }: { invitation: Invitation }) {
 	return (
 		<Note tone="good">
-			<p>The invitation is shown only now. {termsOf(invitation)}</p>
+			<p>Copy or print the invitation now, because it won't be shown again. {termsOf(invitation)}</p>
 			<Secret text={invitation.url ?? ""} label="Link" />
 			<TypedCode of={invitation} />
 			<QRCode svg={invitation.qr_svg} />

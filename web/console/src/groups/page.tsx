@@ -28,7 +28,7 @@ export function GroupPage({ id, close }: { id: string; close: () => void }) {
 	const about = group && [group.description, `Direct members: ${membersOf(group)}`, group.parents.length > 0 && `Inside ${group.parents.join(", ")}`].filter(Boolean).join(" · ");
 	return (
 		<Page list="Groups" title={group?.name ?? "Group"} about={group && <>{about} <Origin of={group} /></>}>
-			{group?.fed && <FedNote what="group" path={`/groups?search=${encodeURIComponent(group.name)}`}>You can add this site's local accounts to the group.</FedNote>}
+			{group?.fed && <FedNote what="group" path={`/groups?search=${encodeURIComponent(group.name)}`}>As an exception, you can add this site's own accounts to the group here.</FedNote>}
 			<Loaded query={query} size="30rem">
 				{({ row, version }) => {
 					const group: Editable<Group> = {

@@ -18,7 +18,7 @@ export function Report({ report }: { report: Schemas["ImportFileReport"] }) {
 				facts={[
 					["Read as", `${report.format}, ${report.encoding}`],
 					...report.counts.map((counts): [string, string] => [kinds[counts.kind] ?? counts.kind, summary(counts)]),
-					["Without a password", report.without_password > 0 && `${count.format(report.without_password)}, who need an invitation`],
+					["People without a password", report.without_password > 0 && `${count.format(report.without_password)}. Invite them, so that they can choose a password`],
 					["Left behind", report.left_behind.length > 0 && report.left_behind.map(({ what, count: n }) => <div key={what}>{`${what}: ${count.format(n)}`}</div>)],
 				]}
 			/>

@@ -66,9 +66,9 @@ export function UploadCard() {
 			{sending.isError && <Trouble error={sending.error} again={() => preview(file, options)} />}
 			{file && !imported && (unknownStatus || options.ignore_unknown_status) && (
 				<Check
-					label="Ignore columns that might mark people as disabled"
+					label="Ignore unrecognized columns that look like an account status"
 					name="ignore_unknown_status"
-					hint="If you turn this on, people who are disabled according to these columns get enabled accounts. To keep them disabled, leave this off and choose each column's meaning in the preview."
+					hint="The file has a column that may say who is disabled, but Keystone can't interpret it. If you ignore the column, those people are imported as enabled. To keep them disabled, choose the column's meaning in the preview instead."
 					checked={options.ignore_unknown_status ?? false}
 					disabled={importing}
 					onChange={({ target }) => preview(file, { ...options, ignore_unknown_status: target.checked })}
@@ -76,9 +76,9 @@ export function UploadCard() {
 			)}
 			{file && !imported && (Boolean(last?.unverified_addresses) || options.verify_addresses) && (
 				<Check
-					label="These addresses are ours"
+					label="Mark all email addresses as confirmed"
 					name="verify_addresses"
-					hint="Marks every email address in the file as confirmed. Many applications refuse people whose address is not confirmed. Websites behind a proxy receive only confirmed addresses."
+					hint="Turn this on only if you trust the email addresses in the file. Many applications refuse people whose email address is not confirmed. Websites that use forward authentication don't receive unconfirmed email addresses."
 					checked={options.verify_addresses ?? false}
 					disabled={importing}
 					onChange={({ target }) => preview(file, { ...options, verify_addresses: target.checked })}
@@ -89,7 +89,7 @@ export function UploadCard() {
 				<Note tone="warn">
 					This file seems to have been imported before. To update the people who were imported then, give this import the same name as the earlier import.{" "}
 					<button type="button" onClick={() => preview(file, { ...options, name: report.earlier_import })}>
-						Use the name “{report.earlier_import}”
+						Update the earlier import “{report.earlier_import}”
 					</button>
 				</Note>
 			)}
@@ -144,7 +144,7 @@ function OptionFields({ options, report, change }: { options: Options; report?: 
 			<details>
 				<summary>More options</summary>
 				<div className="fields pair">
-					<Select label="If a name is taken" name="on_conflict" options={conflicts} value={options.on_conflict ?? "skip"} onChange={({ target }) => change({ on_conflict: target.value as Options["on_conflict"] })} />
+					<Select label="If a username, email address or other name is already in use" name="on_conflict" options={conflicts} value={options.on_conflict ?? "skip"} onChange={({ target }) => change({ on_conflict: target.value as Options["on_conflict"] })} />
 					<Field label="Name of the import" key={options.name} defaultValue={options.name} placeholder={report?.source} hint="Enter the name of an earlier import to update the people that it imported. Keystone leaves all other existing accounts unchanged." {...typed("name")} />
 					<Field label="Encoding" placeholder={report?.encoding} hint="If letters look wrong, enter the file's encoding, such as windows-1251 or shift_jis." {...typed("encoding")} />
 				</div>
