@@ -83,7 +83,8 @@ func (i *Introspector) keepLease(ctx context.Context) {
 		case refused:
 			if pause = pauseAfterRefusal; warned != err.Error() {
 				warned = err.Error()
-				slog.WarnContext(ctx, "Keystone does not give this service a cache lease, so nothing is cached and every token is introspected", "error", err)
+				slog.WarnContext(ctx, "Keystone does not let this service cache introspection results, so every token is sent to Keystone. "+
+					"If the client lacks the permission, an administrator can run: keystone client update CLIENT_ID --cache-lease", "error", err)
 			}
 		default:
 			i.mu.Lock()
@@ -131,7 +132,7 @@ func (c *Client) pollCacheLease(ctx context.Context, timeout time.Duration, r ap
 		return out, err
 	}
 	if out.Stream == "" || (r.Stream != "" && out.Stream != r.Stream) {
-		return out, errors.New("the response does not come from Keystone: the ID of the cache lease stream is missing or wrong")
+		return out, errors.New("the server's response to a request for permission to cache tokens is invalid (the field \"stream\" is missing or wrong). Check that the URL points to Keystone")
 	}
 	return out, nil
 }

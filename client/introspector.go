@@ -216,7 +216,7 @@ func (i *Introspector) ask(node *Client, batch []*question) error {
 	case err != nil:
 		return err
 	case len(answers) != len(batch):
-		return errors.New("the response does not come from Keystone: the number of results differs from the number of tokens")
+		return errors.New("the server did not return exactly one result for each token. Check that the URL points to Keystone")
 	}
 	for n, q := range batch {
 		if q.err = err; err == nil {

@@ -21,7 +21,8 @@ func bootTime() time.Duration {
 func checkClock() error {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &t); err != nil {
-		return fmt.Errorf("the clock CLOCK_BOOTTIME cannot be read (%w). A node needs this clock to measure how long it may answer without the leader. Allow the clock in the sandbox", err)
+		return fmt.Errorf("the node cannot start, because it cannot read the system clock CLOCK_BOOTTIME (%w). "+
+			"If Keystone runs in a container or sandbox, allow the system call clock_gettime for that clock", err)
 	}
 	return nil
 }

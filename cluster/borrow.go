@@ -84,10 +84,10 @@ func (l *stateLender) lend(_ context.Context, from caller, request loanRequest) 
 // begin makes the copy for a new transfer. The caller holds l.mu.
 func (l *stateLender) begin(from caller, request loanRequest) error {
 	if l.copy != nil && l.borrower != from.nodeID {
-		return errors.New("that node is already sending its state to another node")
+		return errors.New("it is busy sending its data to a third node")
 	}
 	if applied := l.fsm.Applied(); applied < request.AtLeast {
-		return fmt.Errorf("the other node has applied log entries up to %d, but this node needs entries up to %d", applied, request.AtLeast)
+		return fmt.Errorf("its data is too old: it has the changes up to Raft log entry %d, but the copy must reach entry %d", applied, request.AtLeast)
 	}
 	l.dropCopy()
 	meta, copied, err := l.snapshots.OpenLive()
@@ -164,14 +164,14 @@ func (n *Node) borrowFromAny(ctx context.Context, peers []target) bool {
 	for _, peer := range peers {
 		err := n.borrowState(ctx, peer)
 		if err == nil {
-			n.config.Logger.Info("copied the state from another node, and continuing with this node's own log", "from", nameOf(peer.nodeID))
+			n.config.Logger.Info("replaced this node's lost database with a copy from another node", "from", nameOf(peer.nodeID))
 			return true
 		}
-		failures = append(failures, fmt.Errorf("%s: %w", nameOf(peer.nodeID), err))
+		failures = append(failures, fmt.Errorf("node %q: %w", nameOf(peer.nodeID), err))
 	}
 	if !n.bootstrapper.said.before("borrow") {
-		n.config.Logger.Warn("this node has an intact log but no state file, and no other node has sent a copy of the state yet: start the other nodes, or "+
-			"see keystone cluster recover --help", "error", errors.Join(failures...))
+		n.config.Logger.Warn("this node has lost its database (the state file), and keeps trying to get a usable copy from another node. "+
+			"If any nodes are stopped, start them. If no node can provide a copy, see keystone cluster recover --help", "error", errors.Join(failures...))
 	}
 	return false
 }
@@ -187,7 +187,7 @@ func (n *Node) borrowState(ctx context.Context, peer target) error {
 		return err
 	}
 	if err := n.log.checkLeadsTo(store.Meta{Index: part.Index, Term: part.Term}); err != nil {
-		return errors.New("the data from the other node does not match this node's log")
+		return errors.New("its copy is not usable, because it does not match the changes in this node's Raft log")
 	}
 	sink, err := n.config.Snapshots.Create(raft.SnapshotVersionMax, part.Index, part.Term, raft.DecodeConfiguration(part.Configuration), part.ConfigurationIndex, nil)
 	if err != nil {

@@ -53,8 +53,9 @@ func (c *Callers) Publish(after uint64, n lease.Notice) {
 // this answer would be abandoned at once.
 func (c *Callers) Open(who lease.Caller) (stream string, index uint64, err error) {
 	if err := c.marker.set(c.config.AtMost(c.config.Length)); err != nil {
-		c.leases.logger.Error("cannot grant cache leases", "error", err)
-		return "", 0, iam.Unavailable(10*time.Second, "This node cannot write to its data folder, so it cannot let services cache introspection answers. Ask another node.")
+		c.leases.logger.Error("services cannot cache introspection results from this node, because the node cannot record in its data folder that such caches exist", "error", err)
+		return "", 0, iam.Unavailable(10*time.Second, "This node cannot let you cache introspection answers. "+
+			"It must first record on disk that such caches exist, and writing to its data folder failed. Ask another node.")
 	}
 	stream = rand.Text()
 	index, err = c.record.Open(c.now(), stream, who)
@@ -125,9 +126,10 @@ func callerRefusal(err error) error {
 		refusal.RetryAfter = 10 * time.Second
 		return refusal
 	case errors.Is(err, lease.ErrUnknownStream):
-		return iam.Errorf(iam.Conflict, "This node does not know the stream ID in your request. Empty your cache and open a new stream. Send all requests of a stream to the same node.")
+		return iam.Errorf(iam.Conflict, "This node does not know the ID in the field \"stream\", so it cannot renew your permission to cache. "+
+			"Empty your cache, then send a request without that field to get a new ID. Send all requests with that ID to the same node.")
 	case errors.Is(err, lease.ErrUnsentNotice):
-		return iam.Invalid("ack", "must be a log index that you received in an earlier response on this stream")
+		return iam.Invalid("ack", "must be the value of the field \"index\" from an earlier response with the same \"stream\" value")
 	}
 	return err
 }
@@ -177,7 +179,8 @@ func (n *Node) sweepCallers() {
 	for waitFor(n.ctx, c.config.Length) {
 		for _, clientID := range c.record.Sweep(c.now()) {
 			if err := n.suspendCacheLease(clientID); err != nil {
-				n.config.Logger.Warn("cannot suspend the cache lease of a client whose callers are slow", "client_id", clientID, "error", err)
+				n.config.Logger.Warn("cannot turn off token caching for a client whose services are slow to drop revoked tokens from their caches. "+
+					"These services may keep delaying revocations", "client_id", clientID, "error", err)
 			}
 		}
 		if c.record.Idle(c.now()) {
@@ -194,7 +197,8 @@ func (n *Node) suspendCacheLease(clientID string) error {
 	}); err != nil {
 		return fmt.Errorf("the stored client record cannot be read: %w", err)
 	}
-	n.config.Logger.Warn("suspending the cache lease of a client, because its callers delay revocations", "client_id", clientID, "for", iam.CacheLeaseSuspension)
+	n.config.Logger.Warn("temporarily turning off token caching for a client. Revocations had to wait for the client's services, "+
+		"which were repeatedly slow to drop revoked tokens from their caches", "client_id", clientID, "for", iam.CacheLeaseSuspension)
 	_, err := n.Propose(n.ctx, fsm.Origin{Actor: iam.ActorSystem}, &fsm.SuspendCacheLease{ID: client.ID})
 	return err
 }

@@ -51,7 +51,7 @@ func (n *Node) sendLog(w io.Writer) error {
 	for i := max(1, first); i <= last; i++ {
 		var entry raft.Log
 		if err := n.log.GetLog(i, &entry); err != nil {
-			return fmt.Errorf("the log entry %d cannot be read: %w", i, err)
+			return fmt.Errorf("the Raft log cannot be copied, because its entry %d is missing or unreadable: %w", i, err)
 		}
 		if _, err := w.Write(store.Encode(copied{Index: entry.Index, Term: entry.Term, Type: entry.Type, Data: entry.Data})); err != nil {
 			return err
@@ -82,7 +82,7 @@ func PlantLog(folder string, source io.Reader) (err error) {
 			}
 			return nil
 		case err != nil:
-			return fmt.Errorf("the copy of the log was interrupted: %w", err)
+			return fmt.Errorf("the copy of the Raft log was interrupted: %w", err)
 		case c.Index == 0:
 			err = d.write(c.Place)
 		default:

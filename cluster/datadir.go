@@ -16,7 +16,7 @@ import (
 const placeFormat = 1
 
 // orRecover ends the advice to join anew, which would lose the only copy of a single node.
-const orRecover = ". Joining works only if most of the other nodes are running. If they can't be started, run keystone cluster recover"
+const orRecover = ". If the cluster has lost its majority, joining can't work, so keep the folder and run keystone cluster recover"
 
 // location is cluster.json: who the owner of this data folder is, in which cluster.
 type location struct {
@@ -146,11 +146,12 @@ func (d *dataDir) settle(hasLog, hasState bool) error {
 	before := p
 	switch {
 	case p.Joined && !hasLog:
-		return boltfile.Damaged("the data in "+d.path, errors.New("the log of this node is gone, although the node is a member of a cluster"))
+		return boltfile.Damaged("the data in "+d.path, errors.New("the Raft log of this node is gone, although the node is a member of a cluster"))
 	case !p.Joined && !hasLog && hasState:
-		return fmt.Errorf("the data folder %s has a state file but no log: restore the whole folder, or empty it and let this node join again%s", d.path, orRecover)
+		return fmt.Errorf("the data folder %s is incomplete: it has the database (state file), but no Raft log. Restore the whole folder, or empty it and let this node join again%s", d.path, orRecover)
 	case !p.Joined && hasLog && p.ClusterID == "":
-		return fmt.Errorf("the log in %s does not belong to the cluster recorded in %s: restore the whole folder, or empty it and let this node join again%s", d.path, d.file(), orRecover)
+		return fmt.Errorf("the files in the data folder %s don't belong together: there is a Raft log, but %s names no cluster. "+
+			"Restore the whole folder, or empty it and let this node join again%s", d.path, d.file(), orRecover)
 	case !p.Joined && hasLog:
 		p.Joined = true
 	case !p.Joined:

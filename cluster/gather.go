@@ -110,8 +110,9 @@ func (g *Gathered) checkOneHistory(s Sources) error {
 	ends := g.ends()
 	for _, end := range ends {
 		if end.index > g.LastIndex+restoreJump {
-			return fmt.Errorf("%s dates from before the cluster was restored. Using that data would lose the later changes in %s. Nothing was changed. "+
-				"Use either the backup from which the cluster was restored, or backups and data folders from after the restore", chosen, end.name)
+			return fmt.Errorf("%s is too old for this recovery, so nothing was changed. The cluster has since been restored from a different backup. "+
+				"Going back would lose the newer changes in %s. "+
+				"Use the backup of that restore, or data from after the restore", chosen, end.name)
 		}
 	}
 	var ownEnd uint64
@@ -121,9 +122,9 @@ func (g *Gathered) checkOneHistory(s Sources) error {
 		}
 	}
 	if jump, restored := g.Meta.LastJump(); restored && ownEnd > jump.KeptIndex && ownEnd < jump.NextIndex {
-		return fmt.Errorf("%s can't be used for this recovery, so nothing was changed. That file comes from a cluster that was restored from a backup. "+
-			"Using it would lose this node's changes, because this node did not take part in that restore. "+
-			"Run the recovery without that data, or run the recovery on a node of the restored cluster", g.Used[0])
+		return fmt.Errorf("%s can't be used for this recovery, so nothing was changed. The cluster was once restored from a backup, and this node was left out. "+
+			"The file comes from the restored cluster, so it lacks changes that this node has. "+
+			"To keep this node's data, run the recovery without the file. To keep the restored cluster's data, run the recovery on one of its nodes", g.Used[0])
 	}
 	return nil
 }

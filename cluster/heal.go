@@ -81,7 +81,8 @@ func (p location) nextHealing(peers []string) (*healing, error) {
 		next.Attempts += p.Healing.Attempts
 	}
 	if next.Attempts > maxDamagedCopies {
-		return nil, fmt.Errorf("this node tried to replace its damaged data with copies from the other nodes, but %d copies in a row were damaged too. Save the data folder elsewhere, and replace the disk. "+
+		return nil, fmt.Errorf("this node's disk is probably failing: the node has tried to repair its data %d times in a row, and found new damage each time. "+
+			"Save the data folder elsewhere, and replace the disk. "+
 			"Then start the node on an empty data folder with --join. If the cluster has lost its majority, the node can't join, so run keystone cluster recover on the saved folder", maxDamagedCopies)
 	}
 	return next, nil

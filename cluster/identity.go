@@ -31,7 +31,7 @@ const (
 var (
 	errForeignSecret = errors.New("that node has a different cluster secret than this node: give both nodes the same secret")
 	errOtherCluster  = errors.New("that node belongs to another cluster")
-	errOtherNode     = errors.New("a different node answers at that address")
+	errOtherNode     = errors.New("its node ID is not the ID that the cluster has recorded for the member at that address")
 	errNoMember      = errors.New("that node is not a member of the cluster")
 )
 

@@ -46,11 +46,11 @@ func (f *bootstrapper) join(ctx context.Context) error {
 		case errors.As(err, &refusal) && refusal.Code != iam.TemporarilyUnavailable:
 			return errors.New(refusal.Message)
 		case healing && errors.As(err, &other) && other.replaces:
-			return rejoinError{fmt.Errorf("this node's data was %w. In the meantime, the cluster has been recovered and now has the id %s", store.ErrDamaged, other.theirs)}
+			return rejoinError{fmt.Errorf("this node's data was %w. The cluster has since been recovered without this node, so the node will join the recovered cluster (ID %s)", store.ErrDamaged, other.theirs)}
 		case errors.Is(err, errOtherCluster) && !healing: // another healing node may still be waiting for the old cluster
 			return err
 		case err != nil && !f.said.before("join"):
-			f.logger.Info("cannot join the cluster yet", "error", err)
+			f.logger.Info("cannot join the cluster yet, and will keep trying", "error", err)
 		}
 		if !waitFor(ctx, jitter(f.config.Timings.Retry)) {
 			return ctx.Err()
@@ -138,7 +138,8 @@ func (a *admission) admit(ctx context.Context, from caller, request joinRequest)
 		return joinReply{Leader: leader.address}, nil
 	}
 	if from.nodeID != request.NodeID {
-		return joinReply{}, iam.Errorf(iam.Forbidden, "The node in the join request is not the node that sent the request. A node must join under its own name.")
+		return joinReply{}, iam.Errorf(iam.Forbidden, "The node can't join, because its join request and its TLS certificate contain different node IDs. "+
+			"Keystone sets both IDs itself, so this points to a bug and not to a wrong setting.")
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -159,7 +160,7 @@ func (a *admission) admit(ctx context.Context, from caller, request joinRequest)
 	}
 	if isKnown {
 		if err := a.members.settle(ctx, a.closed, request.NodeID, request.Address); err != nil {
-			return joinReply{}, fmt.Errorf("the address was not changed: %w", err)
+			return joinReply{}, fmt.Errorf("the leader could not save the joining node's new network address: %w", err)
 		}
 		a.logger.Info("a node has a new address", "member", nameOf(request.NodeID), "address", request.Address)
 		return joinReply{Done: true}, nil
@@ -167,7 +168,7 @@ func (a *admission) admit(ctx context.Context, from caller, request joinRequest)
 	r := a.members.raft.Load()
 	err := await(ctx, a.closed, r.AddNonvoter(raft.ServerID(request.NodeID), raft.ServerAddress(request.Address), 0, time.Second))
 	if err != nil {
-		return joinReply{}, fmt.Errorf("the configuration was not changed: %w", err)
+		return joinReply{}, fmt.Errorf("the leader could not add the joining node to the list of members: %w", err)
 	}
 	a.logger.Info("added a node to the cluster", "member", nameOf(request.NodeID), "address", request.Address)
 	return joinReply{Done: true}, nil
@@ -185,10 +186,10 @@ func (a *admission) replace(ctx context.Context, name string) error {
 			return iam.Errorf(iam.Conflict, "Two nodes are called %q: this node, and the cluster member at %s. Give each node its own name.", name, old.Address)
 		}
 		if a.alive(id) {
-			return iam.Unavailable(time.Second, "The cluster has not yet confirmed that the member called %q is down.", name)
+			return iam.Unavailable(time.Second, "The cluster already has a member called %q. The joining node can replace that member once the cluster has confirmed that it is down.", name)
 		}
 		if err := a.expel(ctx, old.ID); err != nil {
-			return fmt.Errorf("the configuration was not changed: %w", err)
+			return fmt.Errorf("the leader could not remove the old member that has the joining node's name: %w", err)
 		}
 		a.logger.Info("removed a dead node that is being replaced", "member", name)
 	}

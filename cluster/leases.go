@@ -110,7 +110,7 @@ func (l *leases) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		l.watch()
 		if err := l.link.adaptTimeouts(); err != nil {
-			l.logger.Warn("cannot adapt the timeouts to the distance of the leader", "error", err)
+			l.logger.Warn("cannot adjust the Raft heartbeat and election timeouts to this node's network latency, so the previous timeouts stay in use", "error", err)
 		}
 		if !l.lead() {
 			l.renew(ctx)
@@ -141,7 +141,7 @@ func (l *leases) watch() {
 		l.callers.Publish(l.fsm.Applied(), lease.Notice{Clear: true}) // cached answers end by the time before the jump
 		l.counts.jumps.Add(1)
 		signal(l.jumped)
-		l.logger.Warn("the clock of this machine has jumped: the node answers again when its clock agrees with the other nodes", "by", jump.Round(time.Millisecond))
+		l.logger.Warn("this node stops answering requests until its clock agrees with the other nodes, because the clock of this machine has jumped", "by", jump.Round(time.Millisecond))
 	}
 	if err := l.checkJump(now, day); err != nil {
 		if !l.said.before("jump") {
@@ -195,7 +195,7 @@ func (l *leases) renew(ctx context.Context) {
 			l.link.heardLeader()
 		}
 		if err != nil && !errors.Is(err, errNotLeader) && ctx.Err() == nil && !l.said.before("refused") {
-			l.logger.Warn("got no lease from the leader", "error", err)
+			l.logger.Warn("cannot get the leader's confirmation that this node's data is up to date. Until that works again, this node may delay or refuse requests", "error", err)
 		}
 		if err != nil || reply.Sent != request.Sent {
 			return
@@ -306,7 +306,7 @@ type leaseRequest struct {
 // receive is the leader's side of renew.
 func (l *leases) receive(_ context.Context, from caller, asked leaseRequest) (lease.Reply, error) {
 	if asked.Rules != l.config {
-		return lease.Reply{}, fmt.Errorf("node %q has a lease of %s with a margin of %v, but the leader has %s and %v: "+
+		return lease.Reply{}, fmt.Errorf("node %q has KEYSTONE_LEASE=%s and KEYSTONE_LEASE_MARGIN=%v, but the leader has %s and %v: "+
 			"give all nodes the same KEYSTONE_LEASE and KEYSTONE_LEASE_MARGIN",
 			nameOf(from.nodeID), asked.Rules.Length, asked.Rules.Margin, l.config.Length, l.config.Margin)
 	}

@@ -64,7 +64,7 @@ func (n *Node) strangers(ctx context.Context) error {
 		if err != nil && !n.isLeftBehind(a.err) {
 			strange++
 			sentence = err
-			n.config.Logger.Warn("a node of another cluster answers", "error", err)
+			n.config.Logger.Warn("while starting, this node contacted a node that seems to belong to another cluster", "error", err)
 		}
 	}
 	if own == 0 && 2*strange > len(answers) {
@@ -87,8 +87,8 @@ var errReplaced = errors.New("the cluster was recovered without this node")
 // stranger makes a sentence of err if it says that somebody else's node answered.
 func (n *Node) stranger(address string, err error) error {
 	if errors.Is(err, errForeignSecret) {
-		return fmt.Errorf("the node at %s has a different cluster secret from this node, so nothing was changed. "+
-			"Check the secret, the data folder (%s) and the addresses of the other nodes", address, n.config.DataDir)
+		return fmt.Errorf("the node at %s has a different cluster secret from this node, so the two nodes exchanged no data. "+
+			"Check the secret and the addresses of the other nodes, and check that %s is the right data folder for this cluster", address, n.config.DataDir)
 	}
 	var other *otherClusterError
 	if !errors.As(err, &other) {

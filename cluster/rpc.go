@@ -29,7 +29,7 @@ const (
 )
 
 // errNotLeader is the answer of a node that cannot do what only the leader does. Nothing happened.
-var errNotLeader = errors.New("this node is not the leader of the cluster")
+var errNotLeader = errors.New("the node that received the request is not the leader of the cluster")
 
 // errRemote is a failure that the other node reported.
 var errRemote = errors.New("the request failed on the other node")
@@ -67,7 +67,7 @@ func handle[Request, Reply any](fn func(context.Context, caller, Request) (Reply
 	return route{handle: func(ctx context.Context, from caller, body []byte) (any, error) {
 		var request Request
 		if err := store.Decode(body, &request); err != nil {
-			return nil, fmt.Errorf("a request from another node cannot be read: %w", err)
+			return nil, fmt.Errorf("it cannot decode the content of the request: %w", err)
 		}
 		return fn(ctx, from, request)
 	}}
@@ -134,18 +134,18 @@ func (s *rpcServer) answer(request *fasthttp.RequestCtx) {
 func (s *rpcServer) reply(from caller, path string, body []byte) answer {
 	r, known := s.route(path)
 	if !known {
-		return answer{Fault: "this node does not support the request, because it runs another version of Keystone"}
+		return answer{Fault: "it does not support the request, because it runs a different version of Keystone"}
 	}
 	if !r.open && s.identity.members.starting() {
 		return answer{NotLeader: true} // who asks may still take this node for the leader that it was
 	}
 	// Asked again at each request, for a connection outlives a removal.
 	if !r.open && !s.identity.isMember(from) {
-		return answer{Refusal: iam.Errorf(iam.Forbidden, "This node is not a member of the cluster.")}
+		return answer{Refusal: iam.Errorf(iam.Forbidden, "The node that sent the request is not a member of the cluster.")}
 	}
 	var q question
 	if err := store.Decode(body, &q); err != nil {
-		return answer{Fault: "the request cannot be read"}
+		return answer{Fault: "it cannot decode the request"}
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, min(max(q.Within, time.Millisecond), maxRPCTime))
 	defer cancel()
@@ -234,7 +234,7 @@ func (c *rpcClient) exchange(t target, path string, body []byte, deadline time.T
 		return a, err
 	}
 	if response.StatusCode() != fasthttp.StatusOK {
-		return a, fmt.Errorf("the other node answered with status %d", response.StatusCode())
+		return a, fmt.Errorf("the other node answered with HTTP status %d", response.StatusCode())
 	}
 	return a, store.Decode(response.Body(), &a)
 }

@@ -72,5 +72,6 @@ func (n *Node) compareHistory(ctx context.Context) {
 
 // markForgotten makes this node give up its log, because the cluster has continued without an entry that it has applied.
 func (l *raftLog) markForgotten(index uint64) error {
-	return l.file.MarkDamaged(fmt.Errorf("this node has applied log entry %d, but the leader does not have that entry. This means that the other nodes have lost confirmed changes", index))
+	return l.file.MarkDamaged(fmt.Errorf("it no longer matches the cluster: this node has applied Raft log entry %d, but the leader does not have that entry. "+
+		"The other nodes have lost confirmed changes, so the fault is probably on their disks and not on this node's disk", index))
 }

@@ -54,10 +54,11 @@ func (l *leases) slowDown(now lease.Stamp, day time.Duration) {
 	case slowed == nil && ahead <= lease.MaxApart:
 	case ahead <= 0 || !absorbs(l.members, l.nodeID, ahead):
 		if l.slowed.Swap(nil) != nil && ahead <= 0 {
-			l.logger.Info("the clock of this machine has caught up: the node's time runs normally again")
+			l.logger.Info("Keystone's internal time matches this machine's clock again. Keystone had slowed its time down after the clock was set back")
 		}
 	case slowed == nil:
-		l.logger.Warn("the clock of this machine was set back: the node keeps serving, and its time runs at half speed until the clock has caught up",
+		l.logger.Warn("the clock of this machine was set back. Keystone does not set its internal time back, because expired tokens would become valid again. "+
+			"Instead, it runs that time at half speed until it matches the clock. The node keeps serving requests",
 			"ahead", ahead.Round(time.Second))
 		fallthrough
 	case shown > slowed.at(now):

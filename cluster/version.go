@@ -107,7 +107,7 @@ func (g *versionGate) pass(ctx context.Context, e entry) error {
 		case v.knows == 0:
 			behind = append(behind, fmt.Sprintf("node %q does not answer", name))
 		case v.knows < e.needs:
-			behind = append(behind, fmt.Sprintf("node %q supports only version %d", name, v.knows))
+			behind = append(behind, fmt.Sprintf("node %q runs an older release", name))
 		case v.allows() < e.needs && !e.finishesUpgrade:
 			holding = append(holding, fmt.Sprintf("node %q", name))
 		}
@@ -117,12 +117,12 @@ func (g *versionGate) pass(ctx context.Context, e entry) error {
 	switch {
 	case len(behind) > 0:
 		return iam.Errorf(iam.Conflict, "This change is not possible until all nodes run the newer Keystone. "+
-			"The change needs command version %d, but %s. Upgrade and start each node named here, or remove it if it is gone for good.",
-			e.needs, strings.Join(behind, ", "))
+			"At the moment, %s. Upgrade and start each node named here, or remove it if it is gone for good.",
+			strings.Join(behind, ", "))
 	case len(holding) > 0:
-		return iam.Errorf(iam.Conflict, "This change is not possible until you finish the upgrade. It needs command version %d, "+
-			"but KEYSTONE_HOLD_COMMAND_VERSION on %s keeps the cluster on an older version. Run keystone upgrade finish, which overrides that setting. "+
-			"After that, you can't go back to the previous release.", e.needs, strings.Join(holding, ", "))
+		return iam.Errorf(iam.Conflict, "This change is not possible until you finish the upgrade. "+
+			"The setting KEYSTONE_HOLD_COMMAND_VERSION on %s keeps the new release's features turned off. Run keystone upgrade finish, which overrides that setting. "+
+			"After that, you can't go back to the previous release.", strings.Join(holding, ", "))
 	}
 	g.opened.Store(&opening{e.needs, term})
 	return nil
@@ -140,8 +140,8 @@ func (g *versionGate) heard(id raft.ServerID, knows, holds uint64) {
 func (g *versionGate) understands(newcomer joinRequest) error {
 	name := nameOf(newcomer.NodeID)
 	if used, knows := g.inUse(), max(1, newcomer.Commands); knows < used {
-		return iam.Errorf(iam.Conflict, "Node %q is too old to join: it supports only command version %d, but the cluster uses version %d. "+
-			"Start that node with the same release as the other nodes (%s).", name, knows, used, g.program)
+		return iam.Errorf(iam.Conflict, "Node %q is too old to join: its Keystone release lacks features that the cluster already uses. "+
+			"Start that node with the same release as the other nodes (%s).", name, g.program)
 	}
 	if reads := max(1, newcomer.Format); reads < store.Format {
 		return iam.Errorf(iam.Conflict, "Node %q is too old to join: it can read data only up to format %d, but the cluster uses format %d. "+

@@ -20,7 +20,7 @@ var (
 	// to have it. See [Config.Bound] and [Verifier.VerifyTLS]. Answer 401.
 	ErrBound = errors.New("the access token is bound to a key or certificate, and the caller has not proven that it has that key or certificate")
 	// ErrStale means that nobody can say which tokens were revoked, because Keystone has not been reached for too long. Answer 503.
-	ErrStale = errors.New("the list of revoked tokens is too old: Keystone cannot be reached")
+	ErrStale = errors.New("the access token cannot be checked now: Keystone has been unreachable for too long, so this service does not know which tokens were revoked")
 )
 
 // DefaultMaxAge is how old the list of revocations may be if the configuration doesn't say.

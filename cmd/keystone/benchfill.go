@@ -38,7 +38,7 @@ func benchFillCommand() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&data, "data", dev.DefaultData, "folder of keystone dev")
+	cmd.Flags().StringVar(&data, "data", dev.DefaultData, "data folder of the test cluster that the command \"keystone dev\" created")
 	cmd.Flags().StringVar(&users, "users", "1000000", "number of users to add")
 	return cmd
 }

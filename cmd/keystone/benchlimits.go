@@ -22,7 +22,7 @@ func benchLimitsCommand() *cobra.Command {
 	o := limits.Options{}
 	cmd := &cobra.Command{
 		Use:   "limits",
-		Short: "Measure how close Keystone gets to the highest possible speed on this machine",
+		Short: "Compare the speed of token checks, logins and other operations with a minimal server on this machine",
 		Long: `Starts three nodes and a minimal server on this machine. The command then compares each of Keystone's operations with a
 baseline, which is the least work that the operation could need. For example, the baseline for introspection is an empty
 HTTP handler. The baseline for a login is one password hash, and the baseline for a refresh is one write to an empty
@@ -44,7 +44,7 @@ With --against, the command compares this build of Keystone with another build, 
 	f.StringVar(&port, "port", "9000", "lowest HTTP port for the nodes")
 	f.StringVar(&tokens, "tokens", "1000000", "number of tokens to use in the measurements with many tokens")
 	f.DurationVar(&o.Duration, "duration", 3*time.Second, "length of each measurement")
-	f.StringSliceVar(&o.Only, "only", nil, "measurements to run, comma-separated; use the row names from the result table (default: all)")
+	f.StringSliceVar(&o.Only, "only", nil, "names of the measurements to run, such as introspect,login. If you give an unknown name, the command lists all names (default: all)")
 	f.StringVar(&report, "report", "", "folder for limits.json")
 	f.StringVar(&o.Against, "against", "", "path of another keystone program to compare with")
 	f.DurationVar(&o.Soak, "soak", 20*time.Minute, "length of the soak test")
@@ -116,7 +116,7 @@ func runLimits(cmd *cobra.Command, o limits.Options, report string) error {
 func benchBareCommand() *cobra.Command {
 	var certificate string
 	cmd := &cobra.Command{
-		Use: "bare", Short: "Serve fixed answers, as a baseline for keystone bench limits", Hidden: true, Args: cobra.NoArgs,
+		Use: "bare", Short: "Run a minimal HTTP server with fixed responses, which \"keystone bench limits\" compares Keystone with", Hidden: true, Args: cobra.NoArgs,
 		Example: "  keystone bench bare",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			l, err := net.Listen("tcp", "127.0.0.1:0")

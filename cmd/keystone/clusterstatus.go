@@ -89,11 +89,13 @@ func printStatus(cmd *cobra.Command, status api.Cluster) error {
 		if leader == "" {
 			leader = "none"
 		}
-		fmt.Fprintf(out, "cluster %s   leader %s   term %d   command version %d\n", status.ClusterID, leader, status.Term, status.Commands)
+		fmt.Fprintf(out, cli.Wording(out,
+			"cluster %s   leader %s   term %d   command version %d\n",
+			"cluster %s   leader %s   term %d   feature level (command version) %d\n"), status.ClusterID, leader, status.Term, status.Commands)
 		if e := status.Epoch; e != nil {
 			fmt.Fprintf(out, cli.Wording(out,
 				"epoch %d since %s: %s\n",
-				"All tokens issued before %[2]s were revoked (epoch %[1]d). Reason: %[3]s\n"), e.Number, e.RaisedAt.Format("2006-01-02 15:04:05 MST"), e.Reason)
+				"All tokens issued before %[2]s were revoked. Reason: %[3]s\n"), e.Number, e.RaisedAt.Format("2006-01-02 15:04:05 MST"), e.Reason)
 		}
 		if status.Stale {
 			fmt.Fprintln(out, cli.Wording(out,
@@ -142,10 +144,11 @@ func printStatus(cmd *cobra.Command, status api.Cluster) error {
 func tellCallers(cmd *cobra.Command, nodes []api.Node) {
 	for _, n := range nodes {
 		if n.Callers > 0 {
-			fmt.Fprintf(cmd.OutOrStdout(), "%s token checks from the node %q.\n", plural.Count(n.Callers, "service caches", "services cache"), n.Name)
+			fmt.Fprintf(cmd.OutOrStdout(), "%s a cache of token introspection results from the node %q.\n", plural.Count(n.Callers, "service keeps", "services keep"), n.Name)
 		}
 		for _, slow := range n.SlowCallers {
-			fmt.Fprintf(cmd.OutOrStdout(), "The service %q (client %q, address %s) delayed %s on the node %q, because it was slow to confirm that its token cache was updated.",
+			fmt.Fprintf(cmd.OutOrStdout(), "The service %q (client %q, IP address %s) delayed %s on the node %q. "+
+				"Each revocation waits until the service has updated its token cache, and the service was slow. Check its load and its network connection.",
 				slow.Caller, slow.ClientID, slow.Address, plural.Count(slow.Late, "revocation", "revocations"), n.Name)
 			if slow.Paused {
 				fmt.Fprint(cmd.OutOrStdout(), " For up to a minute, the service is not allowed to cache, and must introspect every token.")

@@ -35,26 +35,28 @@ func exportCommand() *cobra.Command {
 		Short: "Export everything to a PostgreSQL database",
 		Long: `Writes a consistent copy of the cluster's data into a PostgreSQL database (14 or newer). The command creates the tables
 users, roles, scopes, service_clients, user_sessions and refresh_tokens, and the join tables between them. The page
-"PostgreSQL schema" in the documentation describes these tables. The table refresh_tokens contains only tokens that
-your previous system issued and that are still valid. Other data, such as the audit log, goes into tables whose names
-begin with "keystone_".
-The command "keystone import" reads users, roles, scopes and clients from both sets of tables.
+"PostgreSQL schema" in the documentation describes these tables. Other data, such as the audit log, goes into tables
+whose names begin with "keystone_". The command "keystone import" can read the users, roles, scopes and clients back
+from an export. If you migrated to Keystone from another system, the table refresh_tokens contains the tokens from that
+system that are still valid. Otherwise, that table is empty.
 
 If the database already contains an export, only the differences are written. Rows that did not come from an export are
 replaced only with --overwrite. Everything happens in one transaction, so other programs that read the database see
 either the complete old copy or the complete new copy.
 
-Signing keys, Keystone's refresh tokens and mailed links are not exported: use keystone backup for them. Usernames are
-written in lower case. Passwords are written as hashes. Client secrets are written as SHA-256 hashes that are marked
-with {keystone-sha256}. Anybody who can read the database can try to guess passwords, so protect the database as
-carefully as a backup.
+The export does not contain signing keys, refresh tokens that Keystone issued, or links that Keystone sent by email,
+such as password reset links. To save these too, use "keystone backup".
+
+Usernames are written in lower case. Passwords are written as hashes. Client secrets are written as SHA-256 hashes that
+are marked with {keystone-sha256}. Anybody who can read the database can try to guess passwords, so protect the database
+as carefully as a backup.
 
 Use --authenticator-apps if people should keep using their authenticator apps after a move to another system. The table
 authenticator_apps then contains the apps' secrets in plain text. Anybody who reads that table can generate everybody's
 codes, so delete the table as soon as the other system has imported the secrets. The next export without the flag also
 deletes the table. You can use this flag only on the machine of a node, and the audit log records its use. The flag
 --second-factors exports the same secrets, and also passkeys, hashed recovery codes, and email and SMS factors. The flag
---connected-accounts exports the accounts that people have at identity providers.
+--connected-accounts exports the links between users and their accounts at identity providers.
 
 With --follow the command keeps running and writes every later change. The folder TMPDIR needs about as much free space
 as the node's database (the state file). With --follow, it needs twice as much.`,
@@ -63,10 +65,10 @@ as the node's database (the state file). With --follow, it needs twice as much.`
 		Args: cobra.NoArgs,
 	}, "to", "write to this database")))
 	flags := cmd.Flags()
-	flags.BoolVar(&o.overwrite, "overwrite", false, "replace or delete rows in the target tables even if they came from another source, or from a newer export of this cluster")
+	flags.BoolVar(&o.overwrite, "overwrite", false, "export even if the database already contains other data or a newer export. Existing rows are then replaced or deleted")
 	flags.BoolVar(&o.apps, "authenticator-apps", false, "export the secrets of authenticator apps in plain text, for another system")
 	flags.BoolVar(&o.factors, "second-factors", false, "export all second factors, including the plain-text secrets that --authenticator-apps exports")
-	flags.BoolVar(&o.accounts, "connected-accounts", false, "export the accounts that people have at identity providers")
+	flags.BoolVar(&o.accounts, "connected-accounts", false, "export the links between users and their accounts at identity providers, such as Google")
 	flags.BoolVar(&o.follow, "follow", false, "keep running, and update the database whenever the cluster's data changes")
 	flags.StringVar(&o.every, "every", "30s", "with --follow: how often to look for changes")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -77,7 +79,7 @@ as the node's database (the state file). With --follow, it needs twice as much.`
 		}
 		if o.apps || o.factors {
 			if elsewhere, _ := cmd.Flags().GetString("url"); elsewhere != "" || o.follow {
-				return errors.New("--authenticator-apps and --second-factors cannot be used with --url or --follow: run the export on a node's machine, without --url and --follow")
+				return secretsRefusal(o)
 			}
 			fmt.Fprintln(cmd.ErrOrStderr(), "warning: the table authenticator_apps will contain secrets in plain text: delete the table as soon as the other system has imported the secrets")
 		}
@@ -91,6 +93,18 @@ as the node's database (the state file). With --follow, it needs twice as much.`
 		return operator.Run(cmd, func(_ context.Context, c *client.Client) error { return runExport(ctx, cmd, c, url, every, o) })
 	}
 	return cmd
+}
+
+// secretsRefusal names the two flags that conflict when secrets are exported remotely or continuously.
+func secretsRefusal(o exportOptions) error {
+	secrets, other := "--authenticator-apps", "--url"
+	if o.factors {
+		secrets = "--second-factors"
+	}
+	if o.follow {
+		other = "--follow"
+	}
+	return fmt.Errorf("%s cannot be used with %s. To export second factors, run a single export directly on a node's machine", secrets, other)
 }
 
 func runExport(ctx context.Context, cmd *cobra.Command, c *client.Client, url string, every time.Duration, o exportOptions) error {
@@ -127,7 +141,7 @@ func runExport(ctx context.Context, cmd *cobra.Command, c *client.Client, url st
 			case o.json:
 				_ = json.NewEncoder(out).Encode(r)
 			case r.Changed():
-				fmt.Fprintf(out, "%s  %s\n", r.At.Local().Format(time.DateTime), inOneLine(r))
+				fmt.Fprintf(out, cli.Wording(out, "%s  %s\n", "%s  exported the changes up to Raft log %s\n"), r.At.Local().Format(time.DateTime), inOneLine(r))
 			}
 		},
 	}
@@ -210,7 +224,7 @@ func printExport(cmd *cobra.Command, r *importer.ExportReport) error {
 		return err
 	}
 	if asJSON, _ := cmd.Flags().GetBool("json"); !asJSON {
-		fmt.Fprintf(cmd.OutOrStdout(), cli.Wording(cmd.OutOrStdout(), "The copy is of %s, %s\n", "The export contains the cluster's data as of %s, up to log %s\n"), r.At.Local().Format(time.DateTime), inOneLine(r))
+		fmt.Fprintf(cmd.OutOrStdout(), cli.Wording(cmd.OutOrStdout(), "The copy is of %s, %s\n", "The export contains the cluster's data as of %s, up to Raft log %s\n"), r.At.Local().Format(time.DateTime), inOneLine(r))
 	}
 	return nil
 }
@@ -222,6 +236,6 @@ func noteOmissions(cmd *cobra.Command, snapshot *importer.Snapshot, o exportOpti
 		fmt.Fprintln(cmd.ErrOrStderr(), "note: second factors are not in this export: to include them, add --second-factors")
 	}
 	if meta.Rows["links"] > 0 && !o.accounts {
-		fmt.Fprintln(cmd.ErrOrStderr(), "note: accounts at identity providers are not in this export: to include them, add --connected-accounts")
+		fmt.Fprintln(cmd.ErrOrStderr(), "note: this export does not say which users are linked to accounts at identity providers, such as Google: to include these links, add --connected-accounts")
 	}
 }

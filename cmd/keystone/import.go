@@ -55,7 +55,8 @@ If some rows cannot be imported, the command reports them and imports the rest.`
 	cmd.Flags().Lookup("url").Usage = "use the nodes at these addresses, comma-separated; needs a token in " + cli.TokenVariable + " or --token-file"
 	f := cli.JSONFlag(cmd).Flags()
 	f.BoolVar(&run.o.DryRun, "dry-run", false, "check everything, but change nothing")
-	f.BoolVar(&run.o.Sessions, "sessions", false, "also import the refresh tokens that are still valid; use this if the cluster accepts tokens from your previous system")
+	f.BoolVar(&run.o.Sessions, "sessions", false, "also import the refresh tokens that are still valid, so that users stay signed in. "+
+		"For these tokens to work, create the cluster with JWT_ALGORITHM=HS256 and the source system's JWT_SECRET_KEY and JWT_ISSUER")
 	f.BoolVar(&run.o.RateLimits, "rate-limits", false, rateLimitsUsage)
 	f.BoolVar(&run.o.Restart, "restart", false, "start from the beginning, even if an earlier run was interrupted")
 	f.StringVar(&run.o.OnConflict, "on-conflict", api.ConflictSkip, "what to do if a username, email address or client_id is already in use: \"skip\", \"rename\" or \"fail\"")
@@ -76,7 +77,7 @@ If some rows cannot be imported, the command reports them and imports the rest.`
 	return cmd
 }
 
-const rateLimitsUsage = "also import the rate limits of clients. Your previous system stored these limits, but never enforced them"
+const rateLimitsUsage = "also import the rate limits of clients. Keystone enforces these limits, so check them first if the source system only stored them"
 
 const databaseVariableAdvice = "If the URL has a password, use the variable, because other users of this machine can see flags"
 
@@ -222,9 +223,10 @@ func importMappingCommand() *cobra.Command {
 	cmd := sourceFlags(&cobra.Command{
 		Use:   "mapping",
 		Short: "Print a mapping file for a database with different table or column names",
-		Long: `Reads the table and column names of a database and prints a file for keystone import --mapping. The page "PostgreSQL
-schema" in the documentation lists the names that Keystone expects. If your database already uses an expected name, its
-line is commented out. Otherwise, the file suggests the most likely column.`,
+		Long: `Reads the table and column names of a database and prints a mapping file for "keystone import --mapping". The file has
+one line for each table and column that Keystone expects, with the best match from your database. Check these guesses.
+Lines that need no mapping, because both names are the same, are commented out. The page "PostgreSQL schema" in the
+documentation lists the names that Keystone expects.`,
 		Example: `  DATABASE_URL=postgres://app@db.example.org/app keystone import mapping > mapping.yaml
   keystone import mapping --from postgres://app@db.example.org/app --schema auth`,
 		Args: cobra.NoArgs,
@@ -272,9 +274,10 @@ imported hash with a hash in its own format.`,
 }
 
 func testLogin(cmd *cobra.Command, username, password string) error {
-	form := cli.Wording(cmd.OutOrStdout(),
-		"its form at the source is not known, since no database is named",
-		"format unknown, because no source database was given with --from")
+	form := hashForm{
+		forScripts: "its form at the source is not known, since no database is named",
+		sentence:   "To also see the format of the user's password hash in the source database, add --from",
+	}
 	from, _ := cmd.Flags().GetString("from")
 	hasSource := from != "" || os.Getenv(databaseVariable) != ""
 	if hasSource {
@@ -292,9 +295,10 @@ func testLogin(cmd *cobra.Command, username, password string) error {
 			return fmt.Errorf("the login failed: %w. To check the format of the user's password hash, add --from with the source database", err)
 		}
 		if err != nil {
-			return fmt.Errorf("the login failed (password hash: %s): %w", form, err)
+			return fmt.Errorf("the login to Keystone failed: %w. %s", err, form.sentence)
 		}
-		fmt.Fprintf(cmd.OutOrStdout(), cli.Wording(cmd.OutOrStdout(), "%s logged in; the hash: %s\n", "%s logged in. Password hash: %s\n"), username, form)
+		out := cmd.OutOrStdout()
+		fmt.Fprintln(out, username+cli.Wording(out, " logged in; the hash: "+form.forScripts, " logged in. "+form.sentence+"."))
 		if err := c.Revoke(ctx, tokens.RefreshToken); err != nil {
 			return fmt.Errorf("the login works, but the command could not end the test session: %w", err)
 		}

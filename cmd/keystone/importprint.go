@@ -120,29 +120,36 @@ func tellWhereNotesAre(out io.Writer, file string) {
 		"To save the notes about all rows in a file, add --report FILE."))
 }
 
+// hashForm describes a password hash: in the words that scripts know, and in a sentence for people, without its final period.
+type hashForm struct{ forScripts, sentence string }
+
 // formAtSource says which form the hash of a user's password has at the source.
-func formAtSource(ctx context.Context, url string, mapping importer.Mapping, username string) (string, error) {
+func formAtSource(ctx context.Context, url string, mapping importer.Mapping, username string) (hashForm, error) {
 	source, err := importer.Open(ctx, url, mapping)
 	if err != nil {
-		return "", err
+		return hashForm{}, err
 	}
 	hash, found, err := source.HashOf(ctx, username)
 	if err != nil {
-		return "", err
+		return hashForm{}, err
 	}
 	if !found {
-		return "the source has no such user", nil
+		return hashForm{"the source has no such user", "The source database has no user with this name"}, nil
 	}
 	form, err := secret.Recognize(hash)
 	if err != nil {
 		form = "it"
+		sentence := "Keystone can't use the user's password hash from the source database"
 		if beginning := secret.Beginning(hash); beginning != "" {
 			form = "a hash that begins with " + beginning
+			sentence += ", which begins with " + beginning
 		}
-		return fmt.Sprintf("nobody can log in with %s: %s", form, err), nil
+		return hashForm{fmt.Sprintf("nobody can log in with %s: %s", form, err), fmt.Sprintf("%s. The reason: %s", sentence, err)}, nil
 	}
+	sentence := "In the source database, the user's password hash has the format " + form
 	if strings.HasPrefix(form, "Firebase") {
-		return form + " at the source, which needs KEYSTONE_FIREBASE_KEY on each node", nil
+		sentence += ". Make sure that KEYSTONE_FIREBASE_KEY is set on every node, because a node can't check such hashes without it"
+		return hashForm{form + " at the source, which needs KEYSTONE_FIREBASE_KEY on each node", sentence}, nil
 	}
-	return form + " at the source", nil
+	return hashForm{form + " at the source", sentence}, nil
 }

@@ -67,12 +67,12 @@ func printLoss(out io.Writer, loss *api.AccessLoss) {
 			"At least %s would lose access. There were too many to look at all.\n",
 			"At least %s would lose access. The number may be higher, because there were too many people to check.\n"), people(loss.People))
 	case loss.People == 0 && len(loss.SiteLosses) > 0:
-		fmt.Fprintln(out, "The change would remove access at sites:")
+		fmt.Fprintln(out, "The change would restrict people's access at remote sites, as follows:")
 	case loss.People == 0 && (loss.SecondFactor+loss.SignedOut > 0 || loss.AfterGracePeriod != nil):
 	case loss.People == 0:
 		fmt.Fprintln(out, "Nobody would lose access.")
 	default:
-		fmt.Fprintf(out, "%s would lose access:\n", people(loss.People))
+		fmt.Fprintf(out, cli.Wording(out, "%s would lose access:\n", "In total, %s would lose some or all of their access. In detail:\n"), people(loss.People))
 	}
 	if loss.SignIn > 0 {
 		fmt.Fprintf(out, "    %s could no longer sign in\n", people(loss.SignIn))
@@ -110,10 +110,10 @@ func printLoss(out io.Writer, loss *api.AccessLoss) {
 	}
 	if later := loss.AfterGracePeriod; later != nil {
 		fmt.Fprintf(out, "With this change, the grace period for setting up a second factor would end at %s. Before that time, %s would have to set up a second factor.\n", moment(&later.At), people(later.SecondFactor))
-		fmt.Fprintln(out, "After the grace period, Keystone would end all sessions that were started without a second factor.")
+		fmt.Fprintln(out, "When the time for setting up a second factor is over, Keystone would end all sessions that were started without a second factor.")
 		fmt.Fprintln(out, plural.Count(later.APIKeys, "API key", "API keys"), "would then stop working.")
 		if later.DevicePasswords > 0 {
-			fmt.Fprintln(out, plural.Count(later.DevicePasswords, "device password", "device passwords"), "would then stop working.")
+			fmt.Fprintln(out, plural.Count(later.DevicePasswords, "device password", "device passwords"), "(for Wi-Fi, mail programs and similar) would stop working at the same time.")
 		}
 	}
 }

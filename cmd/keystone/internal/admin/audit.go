@@ -27,7 +27,8 @@ func auditFilters(cmd *cobra.Command, q *client.AuditQuery) {
 	flags.StringVar(&q.From, "from", "", "only events since this time. Give a timestamp such as 2026-01-31T12:00:00Z, or a duration such as 24h for the last 24 hours")
 	flags.StringVar(&q.To, "to", "", "only events before this time. Give a timestamp, or a duration such as 24h for events older than 24 hours")
 	flags.StringVar(&q.Type, "type", "", "only events of this type, such as login.failed or user.*")
-	flags.StringVar(&q.Actor, "actor", "", "only events caused by this actor: a username, a user ID, a client_id, \"operator\" or \"system\"")
+	flags.StringVar(&q.Actor, "actor", "", "only events caused by this actor: a username, a user ID or a client_id. "+
+		"Use \"operator\" for commands that were run through a node's Unix socket, and \"system\" for Keystone's own actions")
 	flags.StringVar(&q.Target, "target", "", "only events about this user, group, role, scope or client. Give its name or ID, or the client_id")
 	flags.StringVar(&q.Result, "result", "", "only events with this result: \"success\" or \"refused\"")
 	flags.StringVar(&q.ClientID, "client", "", "only sign-ins, sessions and refusals at the application with this client_id")

@@ -120,7 +120,8 @@ func (a anchor) check(chain *iam.AuditChain, broken error) error {
 	case a.sequence > chain.Last:
 		return &iam.AuditBreak{Sequence: chain.Last + 1, What: fmt.Sprintf("this entry is missing. According to --anchor, the log had already reached entry %d", a.sequence)}
 	case a.sequence < chain.First:
-		return fmt.Errorf("--anchor can't be checked, because its entry is no longer in the audit log. The log now begins at entry %d. To avoid this, verify the log more often, and save the new \"head\" value each time", chain.First)
+		return fmt.Errorf("--anchor can't be checked, because its entry is no longer in the audit log. The log now begins at entry %d. "+
+			"To avoid this, verify the log more often. Each run prints a line \"head\": save its value, and pass it to --anchor the next time", chain.First)
 	case a.is == a.hash:
 		return nil
 	}
@@ -275,7 +276,8 @@ func checkpointOf(c api.AuditCheckpoint) (iam.AuditCheckpoint, error) {
 	key, badKey := hex.DecodeString(c.PublicKey)
 	signature, badSignature := hex.DecodeString(c.Signature)
 	if !ok || badKey != nil || badSignature != nil {
-		return iam.AuditCheckpoint{}, &iam.AuditBreak{Sequence: c.Sequence, What: "the checkpoint that signs this entry cannot be read"}
+		return iam.AuditCheckpoint{}, &iam.AuditBreak{Sequence: c.Sequence, What: "the signature record for this entry is malformed, so the entry can't be verified. " +
+			"The record may be damaged, or somebody may have altered it"}
 	}
 	return iam.AuditCheckpoint{Sequence: c.Sequence, Hash: hash, At: iam.TimeOf(c.Time), Removed: c.Removed, Key: key, Signature: signature}, nil
 }

@@ -51,7 +51,7 @@ func printListeners(cmd *cobra.Command, l api.Listeners) error {
 
 func authorityExportCommand() *cobra.Command {
 	return listenersCommand(&cobra.Command{
-		Use: "export", Short: "Print the authority's certificate in PEM", Example: "  keystone authority export > keystone-ca.crt",
+		Use: "export", Short: "Print the CA certificate that LDAP and RADIUS clients must trust, in PEM format", Example: "  keystone authority export > keystone-ca.crt",
 	}, (*client.Client).Listeners, func(cmd *cobra.Command, l api.Listeners) error {
 		switch {
 		case l.CACertificate == "" && l.ServerName == "":

@@ -128,7 +128,7 @@ func showClient(cmd *cobra.Command, c api.Client) error {
 	}
 	rows = slices.Concat(rows, protocolRows(c.ClientOptions), radiusRows(c.ClientOptions), workloadRows(cmd, c.Workload.Value), signInRows(c), samlRows(c), accessRows(c.ClientOptions), associationRows(c.ClientOptions))
 	if c.CacheLeaseSuspendedUntil != nil {
-		rows = append(rows, table.Row{"cache lease suspended until", moment(c.CacheLeaseSuspendedUntil)})
+		rows = append(rows, table.Row{"may not cache introspection results until", moment(c.CacheLeaseSuspendedUntil)})
 	}
 	return describe(cmd, c, append(rows,
 		table.Row{"last used", moment(c.LastUsed)}, table.Row{"requests", c.TotalRequests}, table.Row{"created", moment(&c.CreatedAt)}, table.Row{"updated", moment(&c.UpdatedAt)})...)
@@ -158,7 +158,7 @@ func ownLimit(c api.Client) string {
 func clientFlags(f *pflag.FlagSet) {
 	f.String("name", "", "display name")
 	f.String("description", "", "description of the client")
-	f.StringSlice("scope", nil, "scope that the client gets; can be repeated")
+	f.StringSlice("scope", nil, "scope that the client itself has, for example in its tokens from the client credentials grant; can be repeated")
 	f.StringSlice("audience", nil, "audience that the client's tokens may have; can be repeated")
 	f.StringSlice("allowed-ip", nil, "network from which the client may connect, such as 10.0.0.0/8; can be repeated")
 	f.Bool("active", true, "whether the client can get tokens")
@@ -178,7 +178,11 @@ func clientFlags(f *pflag.FlagSet) {
 	associationFlags(f)
 	workloadFlags(f)
 	radiusFlags(f)
-	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. \"device\" accepts only device passwords. \"default\" also accepts the account password, except from users who have or need a second factor. \"alone\" accepts device passwords and the account password, and never asks for a second factor. \"with-code\" accepts only the account password together with a code from an authenticator app")
+	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. A device password is an extra password that Keystone generates for one of a user's devices. "+
+		"\"device\": device passwords only. "+
+		"\"default\": device passwords, and the account password if the user neither has nor needs a second factor. "+
+		"\"alone\": device passwords, and every user's account password on its own, with no second factor. "+
+		"\"with-code\": only the account password plus a code from an authenticator app")
 	f.String("sudo-group", "", `for Linux hosts: the group whose members may use sudo; pass "" to allow nobody`)
 }
 
@@ -348,7 +352,8 @@ func clientRotateCommand() *cobra.Command {
 		if length > 0 && made.Fed { // it came without one
 			fmt.Fprintf(cmd.ErrOrStderr(), "If the client already had a secret at this site, the old secret works for another %s.\n", grace)
 		} else if length > 0 && !made.IsActive {
-			fmt.Fprintf(cmd.ErrOrStderr(), "The client is disabled, so no secret works until you enable it. The old secret expires in %s. If the client was locked down, the old secret is already revoked.\n", grace)
+			fmt.Fprintf(cmd.ErrOrStderr(), "The client is disabled, so no secret works until you enable it. "+
+				"If you enable it within %s, the old secret also works for the rest of that time, unless \"keystone client lock-down\" has revoked it.\n", grace)
 		} else if length > 0 {
 			fmt.Fprintf(cmd.ErrOrStderr(), "The old secret works for another %s.\n", grace)
 		}

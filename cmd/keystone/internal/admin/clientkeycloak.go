@@ -17,10 +17,11 @@ func keycloakFlags(f *pflag.FlagSet) {
 	f.StringSlice("web-origin", nil, "allow pages from this origin, such as https://shop.example, to call the OAuth endpoints with credentials (CORS); can be repeated; replaces the current list")
 	f.StringSlice("default-scope", nil, "scope that is added to every sign-in request: \"profile\", \"email\", \"phone\", \"address\" or \"groups\"; can be repeated; replaces the current list")
 	f.Bool("keycloak-tokens", false, "add Keycloak's claims, such as realm_access, to the client's access tokens, and issue its refresh tokens as JWTs")
-	f.Bool("limit-roles", false, "include a role in the client's tokens and claims only if you list the role with --token-role. Without --token-role, the tokens and claims contain no roles")
+	f.Bool("limit-roles", false, "put no roles into the client's tokens and claims, except the roles that you list with --token-role")
 	f.StringSlice("token-role", nil, "role that may appear in the client's tokens and claims (default: all); can be repeated; replaces the current list")
 	f.StringSlice("service-role", nil, "role to put into the tokens that the client gets for itself (client credentials grant); works only with --keycloak-tokens; can be repeated; replaces the current list")
-	f.StringArray("role-name", nil, `name under which a role appears in Keycloak's claims, as ROLE=NAME, such as app-admin=admin; can be repeated; replaces the current list. For a Keycloak client role, use JSON, such as 'refunds={"client":"shop","name":"refund"}'`)
+	f.StringArray("role-name", nil, `for applications that were written for Keycloak: rename a role in Keycloak-style claims such as realm_access. `+
+		`Write ROLE=NAME, such as app-admin=admin; can be repeated; replaces the current list. For a Keycloak client role, use JSON, such as 'refunds={"client":"shop","name":"refund"}'`)
 }
 
 func readKeycloakFlags(f *pflag.FlagSet, o *api.ClientOptions) error {
@@ -46,7 +47,7 @@ func readKeycloakFlags(f *pflag.FlagSet, o *api.ClientOptions) error {
 	for _, text := range slices.DeleteFunc(texts, func(text string) bool { return text == "" }) {
 		role, name, complete := strings.Cut(text, "=")
 		if !complete {
-			return fmt.Errorf("--role-name %s needs an equals sign and a name, such as app-admin=admin", role)
+			return fmt.Errorf("--role-name %q must have the form ROLE=NAME, such as app-admin=admin. ROLE is the role in Keystone, and NAME is what the role is called in tokens", role)
 		}
 		named := api.RoleName{Name: name}
 		if strings.HasPrefix(name, "{") {
@@ -54,7 +55,7 @@ func readKeycloakFlags(f *pflag.FlagSet, o *api.ClientOptions) error {
 			strict.DisallowUnknownFields()
 			named = api.RoleName{}
 			if err := strict.Decode(&named); err != nil {
-				return fmt.Errorf("--role-name %s must be a JSON object with the fields name and client: %w", role, err)
+				return fmt.Errorf(`--role-name has invalid JSON for the role %q (%w). Use only the fields "client" and "name", as in {"client":"shop","name":"refund"}`, role, err)
 			}
 		}
 		o.RoleNames.Value[role] = named

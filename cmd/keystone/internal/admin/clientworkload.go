@@ -24,12 +24,12 @@ import (
 
 func workloadFlags(f *pflag.FlagSet) {
 	f.String("workload-issuer", "", "issuer URL of a platform such as Kubernetes, for example https://kubernetes.default.svc.cluster.local. The client then authenticates with a token from that platform instead of a secret. An empty value turns this off")
-	f.String("workload-subject", "", "exact sub claim of the platform's tokens, such as system:serviceaccount:shop:billing")
-	f.StringArray("workload-claim", nil, "additional claim that the platform's tokens must have, such as ref=refs/heads/main; can be repeated; replaces the current list")
-	f.String("workload-jwks", "", "file with the platform's public keys, if Keystone can't fetch them")
-	f.String("workload-jwks-uri", "", "address of the platform's public keys, if Keystone can't find them through OpenID Connect discovery")
-	f.String("workload-ca", "", "file with the certificate authority of the platform's server, in PEM")
-	f.String("workload-bearer-token-file", "", "file with a bearer token that Keystone sends when it fetches the platform's public keys, or - for standard input")
+	f.String("workload-subject", "", "exact sub claim that tokens from the --workload-issuer must have, such as system:serviceaccount:shop:billing")
+	f.StringArray("workload-claim", nil, "additional claim that tokens from the --workload-issuer must have, such as ref=refs/heads/main; can be repeated. In an update, it replaces the current list")
+	f.String("workload-jwks", "", "file with the public keys (JWKS) of the --workload-issuer, if Keystone can't fetch them")
+	f.String("workload-jwks-uri", "", "URL of the public keys (JWKS) of the --workload-issuer, if Keystone can't find them through OpenID Connect discovery")
+	f.String("workload-ca", "", "PEM file with the CA certificate that Keystone trusts when it fetches the public keys of the --workload-issuer")
+	f.String("workload-bearer-token-file", "", "file with a bearer token that Keystone sends when it fetches the public keys of the --workload-issuer, or - for standard input")
 }
 
 // changeWorkload applies the flags to the workload that a client has, so that an update needs only those that change. clientID is ""

@@ -25,7 +25,7 @@ func userCredentialsCommand() *cobra.Command {
 }
 
 func clientCredentialsCommand() *cobra.Command {
-	return named("credentials", "CLIENT_ID", "List a client's own credentials, and the credentials that the client has created for others", "  keystone client credentials billing",
+	return named("credentials", "CLIENT_ID", "List a client's own credentials, and any that it created for users or other clients through the API, such as API keys", "  keystone client credentials billing",
 		presentCredentials((*client.Client).ClientCredentials))
 }
 
@@ -49,7 +49,7 @@ func presentCredentials(read func(*client.Client, context.Context, string) (api.
 		if err := cli.Present(cmd, all, table.Row{"credential", "name", "made by", "created", "expires"}, rows); err != nil {
 			return err
 		}
-		printMadeForOthers(cmd, all.MadeForOthers, all.Truncated, "on a lock-down", "ends", "stays")
+		printMadeForOthers(cmd, ref, all.MadeForOthers, all.Truncated, "on a lock-down", "ends", "stays")
 		return nil
 	}
 }
@@ -61,12 +61,15 @@ func presentLockDown(cmd *cobra.Command, done api.SessionsEnded, name, state str
 	}
 	printUnconfirmedDevices(cmd, done.UnconfirmedDevices)
 	if made := done.MadeForOthers; made != nil {
-		printMadeForOthers(cmd, made.Credentials, made.Truncated, "now", "ended", "still works: review it")
+		printMadeForOthers(cmd, name, made.Credentials, made.Truncated, "status", "ended", stillWorks)
 	}
 	return nil
 }
 
-func printMadeForOthers(cmd *cobra.Command, made []api.Credential, truncated bool, column, ends, stays string) {
+// stillWorks is the status of a credential that outlives its maker's access.
+const stillWorks = "still works; consider replacing it"
+
+func printMadeForOthers(cmd *cobra.Command, maker string, made []api.Credential, truncated bool, column, ends, stays string) {
 	if asJSON, _ := cmd.Flags().GetBool("json"); asJSON || len(made) == 0 {
 		return
 	}
@@ -78,10 +81,10 @@ func printMadeForOthers(cmd *cobra.Command, made []api.Credential, truncated boo
 		}
 		rows = append(rows, table.Row{one.Title, one.Name, partyName(one.Owner), moment(one.CreatedAt), fate})
 	}
-	fmt.Fprintln(cmd.OutOrStdout())
-	cli.Table(cmd.OutOrStdout(), table.Row{"made for others", "name", "owner", "created", column}, rows)
+	fmt.Fprintf(cmd.OutOrStdout(), "\n%q created these credentials for other users or clients, and may still know their secrets:\n", maker)
+	cli.Table(cmd.OutOrStdout(), table.Row{"credential", "name", "owner", "created", column}, rows)
 	if truncated {
-		fmt.Fprintln(cmd.ErrOrStderr(), "This list is incomplete. To find the other credentials, see the audit log.")
+		fmt.Fprintf(cmd.ErrOrStderr(), "There are too many credentials to list, so only the first %d are shown. To find the rest, see the audit log.\n", len(rows))
 	}
 }
 
@@ -129,14 +132,15 @@ type keyDecision struct {
 func resumeKeysCommand() *cobra.Command {
 	return keyDecision{"these API keys will work again", "API keys resumed", "Resumed", true, (*client.Client).ResumeAPIKeys}.command(&cobra.Command{
 		Use: "resume [ID...]", Short: "Make suspended API keys and device passwords work again after a restore or a recovery",
-		Long:    "Makes suspended API keys work again. The command first lists the keys that you have chosen, and asks for confirmation. Review this list, because it can include keys that were revoked after the backup was made. Those keys would work again too.",
+		Long: "When a cluster is restored from a backup or recovered, Keystone suspends API keys. This command makes suspended keys work again. " +
+			"It first lists the keys that you have chosen, and asks for confirmation. Review this list, because it can include keys that were revoked after the backup was made. Those keys would work again too.",
 		Example: "  keystone api-key resume 0192f0c1-7a3e-7c44-9d6b-2f1e8a5b3c4d\n  keystone api-key resume --all --yes",
 	})
 }
 
 func discardKeysCommand() *cobra.Command {
 	return keyDecision{"these API keys will be revoked permanently", "API keys revoked", "Revoked", false, (*client.Client).DiscardAPIKeys}.command(&cobra.Command{
-		Use: "discard [ID...]", Short: "Permanently revoke API keys and device passwords that are suspended", Example: "  keystone api-key discard --all",
+		Use: "discard [ID...]", Short: "Permanently revoke the API keys and per-device passwords that Keystone suspended when the cluster was restored or recovered", Example: "  keystone api-key discard --all",
 	})
 }
 

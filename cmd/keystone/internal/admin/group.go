@@ -75,7 +75,7 @@ func groupFlags(f *pflag.FlagSet) {
 	f.String("description", "", "description of the group")
 	f.StringSlice("role", nil, "role that the group's members get; can be repeated")
 	f.StringArray("parent", nil, "parent group that contains this group; can be repeated")
-	f.StringArray("managed-by", nil, "another group, whose members become managers of this group and may add and remove its members; can be repeated")
+	f.StringArray("managed-by", nil, "name of a group of managers. The managers may add people to this group and remove them; can be repeated")
 	f.Bool("allow-requests", false, "let people ask the group's managers for membership when an application refuses them access")
 	f.Bool("protected", false, "protect the group's members and managers: the help desk can't change their accounts")
 	f.String("posix-name", "", "name of the group on Linux hosts")
@@ -193,7 +193,8 @@ func membersCommand(verb, short string, request func(people []string) api.Member
 				change.Until = until
 				done, err := c.ChangeMembers(ctx, args[0], change)
 				if err != nil && total != (api.MembersChanged{}) {
-					return fmt.Errorf("the command failed after it had changed the membership of %s: %w", plural.People(total.Added+total.Removed+total.Updated), err)
+					return fmt.Errorf("the command sends a long list in batches, and only the first batches succeeded. They changed the membership of %s. "+
+						"The next batch failed with this error: %w", plural.People(total.Added+total.Removed+total.Updated), err)
 				} else if err != nil {
 					return err
 				}
@@ -232,7 +233,7 @@ func describeMembersChanged(verb, group string, people []string, done api.Member
 	}
 	text := fmt.Sprintf("The group %s now includes %s%s.", group, who, end)
 	if done.Added > 0 {
-		text += " Added " + plural.People(done.Added) + "."
+		text += " Added " + plural.People(done.Added) + "; the rest were already members."
 	}
 	if done.Updated > 0 {
 		text += " Changed the membership's end time for " + plural.People(done.Updated) + "."

@@ -83,9 +83,9 @@ func presentOffboarding(cmd *cobra.Command, o api.Offboarding) error {
 	if o.WasSuperuser {
 		roles = append([]string{"superuser"}, roles...)
 	}
-	header := table.Row{"ended", o.Username}
+	header := table.Row{"access that ended", "for the user " + o.Username}
 	if !o.Done {
-		header[0] = "would end"
+		header[0] = "access that would end"
 	}
 	rows := []table.Row{
 		{"applications", strings.Join(applications, "\n")},
@@ -102,7 +102,7 @@ func presentOffboarding(cmd *cobra.Command, o api.Offboarding) error {
 		return err
 	}
 	printUnconfirmedDevices(cmd, o.UnconfirmedDevices)
-	printMadeForOthers(cmd, o.MadeForOthers, false, "now", "still works: review it", "still works: review it")
+	printMadeForOthers(cmd, o.Username, o.MadeForOthers, false, "status", stillWorks, stillWorks)
 	if len(ownSessions) > 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "These applications may keep a session of their own, so check them too: %s.\n", cli.Visible(strings.Join(ownSessions, ", ")))
 	}

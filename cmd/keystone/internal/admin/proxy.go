@@ -22,10 +22,11 @@ func proxyConfigCommand() *cobra.Command {
 		Use:   "config nginx|caddy|traefik|envoy",
 		Short: "Print the configuration of a reverse proxy",
 		Long: `Prints the configuration that puts a reverse proxy in front of Keystone's nodes. With --client, the proxy also requires
-a sign-in for your own websites. It protects one website for each of the client's redirect URIs that ends with
-/.keystone/callback.
+a sign-in for your own websites. Keystone finds these websites in the client's redirect URIs. For example, the URI
+https://wiki.example.com/.keystone/callback protects wiki.example.com. Only URIs that end with /.keystone/callback count.
 
-Run the command again after you change any hosts, claims or nodes. The configuration for Envoy is untested.`,
+Run the command again after you change the cluster's nodes, the host name of Keystone or of a website, or the claims
+of a website's client. The configuration for Envoy is untested.`,
 		Example: `  keystone proxy config nginx > /etc/nginx/conf.d/keystone.conf
   keystone proxy config caddy --client wiki --upstream 127.0.0.1:3001
   keystone proxy config traefik --client shop --upstream shop.example.com=web:80 --upstream api.example.com=api:8080
@@ -39,11 +40,12 @@ Run the command again after you change any hosts, claims or nodes. The configura
 	f.BoolVar(&o.WebsitesOnly, "websites-only", false, "configure only the websites, and not Keystone's own host; use this if another file or proxy already serves Keystone")
 	f.StringSliceVar(&o.Nodes, "node", nil, "address at which the proxy reaches a node; can be repeated (default: the addresses that the nodes announce)")
 	f.StringSliceVar(&o.Behind, "behind", nil, "address or network of a tunnel or CDN in front of the proxy; can be repeated")
-	f.IntVar(&o.HTTPPort, "http-port", 0, "serve all hosts on this port without TLS; use this if a tunnel or CDN in front of the proxy terminates TLS")
+	f.IntVar(&o.HTTPPort, "http-port", 0, "port on which the proxy serves Keystone and the protected websites without TLS; use this if a tunnel or CDN in front of the proxy terminates TLS")
 	f.StringVar(&o.Bind, "bind", "", "IP address on which the proxy listens (default: all)")
 	f.StringVar(&o.Certificates, "certificates", "", "folder with each host's TLS certificate and key, named HOST.pem and HOST.key. Without this flag, nginx uses /etc/nginx/tls, Envoy uses /etc/envoy/tls, and Caddy and Traefik use their own certificates")
 	f.StringVar(&o.NodeCA, "node-ca", "", "file with the certificate authority that issued the nodes' certificates, if they use TLS (default: the authorities of the system)")
-	f.StringVar(&o.VerifyAddress, "verify-address", "", "loopback address of the internal entry point that Traefik uses to check requests with Keystone (default: 127.0.0.1:8001)")
+	f.StringVar(&o.VerifyAddress, "verify-address", "", "Traefik only: loopback address for an extra Traefik entry point, which passes sign-in checks on to Keystone. "+
+		"Change it if the default address is in use (default: 127.0.0.1:8001)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.Proxy = args[0]
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {

@@ -27,10 +27,12 @@ var radiusFlagNames = []string{"vlan", "radius-attribute", "message-authenticato
 
 func radiusFlags(f *pflag.FlagSet) {
 	f.StringArray("vlan", nil, "RADIUS: VLAN for the members of a group, in the form GROUP=ID; can be repeated. An ID without a group applies to everybody. A person gets the first VLAN that applies to them")
-	f.StringArray("radius-attribute", nil, "RADIUS: attribute to send to the device when a person is accepted, as [GROUP=][VENDOR.]TYPE:text=TEXT or [GROUP=][VENDOR.]TYPE:integer=NUMBER, such as 6:integer=7; can be repeated")
+	f.StringArray("radius-attribute", nil, "RADIUS: attribute to send to the access point or switch when a person is accepted; can be repeated. "+
+		"Write TYPE:text=TEXT or TYPE:integer=NUMBER, where TYPE is the attribute's number, such as 6:integer=7. For a vendor-specific attribute, TYPE is VENDOR_ID.NUMBER. "+
+		"To send the attribute only for members of a group, put GROUP= in front")
 	f.Bool("message-authenticator-optional", false, "RADIUS: accept passwords without a Message-Authenticator, which weakens the protocol")
 	f.String("disconnect-port", "", "RADIUS: the devices' UDP port for Disconnect-Request, or \"none\" to send no disconnect requests (default: 3799)")
-	f.StringArray("radsec-certificate", nil, "RADIUS: the PEM file or SHA-256 fingerprint of a certificate that devices must show for RadSec; can be repeated")
+	f.StringArray("radsec-certificate", nil, "RADIUS: the PEM file or SHA-256 fingerprint of a client certificate that the access point or switch must present for RadSec; can be repeated")
 }
 
 // changeRADIUS applies the flags to the client's current options, because the API replaces them as a whole. name is empty for a new client.
@@ -109,7 +111,8 @@ var radiusAttributeFlag = regexp.MustCompile(`^(?:(.+?)=)??([0-9.]+):(text|integ
 func parseRADIUSAttribute(text string) (api.RADIUSAttribute, error) {
 	parts := radiusAttributeFlag.FindStringSubmatch(text)
 	if parts == nil {
-		return api.RADIUSAttribute{}, fmt.Errorf("--radius-attribute %q must look like Engineers=9.1:text=shell:priv-lvl=15 or 6:integer=7", text)
+		return api.RADIUSAttribute{}, fmt.Errorf("--radius-attribute %q must look like TYPE:text=TEXT or TYPE:integer=NUMBER, such as 6:integer=7. "+
+			"TYPE is the attribute's number, not its name. For a vendor-specific attribute, TYPE is VENDOR_ID.NUMBER. To limit the attribute to a group, put GROUP= in front", text)
 	}
 	a := api.RADIUSAttribute{Group: parts[1], Attribute: parts[2]}
 	if parts[3] == "text" {
@@ -172,7 +175,7 @@ func showRADIUSConnection(ctx context.Context, cmd *cobra.Command, c *client.Cli
 	if listeners.RADIUS == "" && listeners.RadSec == "" {
 		fmt.Fprintln(cmd.ErrOrStderr(), "This node doesn't listen for RADIUS yet. Set KEYSTONE_RADIUS=:1812 or KEYSTONE_RADSEC=:2083 on each node, and restart the nodes.")
 	}
-	fmt.Fprintln(cmd.ErrOrStderr(), "Enter these values on the access point, gateway or switch. If the cluster has more nodes, add each one there as another RADIUS server. The secret is shown only once.")
+	fmt.Fprintln(cmd.ErrOrStderr(), "Enter these values on the access point, gateway or switch. If Keystone runs on several nodes, enter each node as a separate RADIUS server. The secret is shown only once.")
 	rows := []table.Row{
 		{"client_id", made.ClientID},
 		{"shared secret", made.ClientSecret},
@@ -195,6 +198,7 @@ func printUnconfirmedDevices(cmd *cobra.Command, devices *[]api.UnconfirmedDevic
 	for _, d := range *devices {
 		rows = append(rows, table.Row{d.ClientID, d.Address, d.Station, d.Reason})
 	}
-	fmt.Fprintln(cmd.OutOrStdout(), "\nThese RADIUS devices have not confirmed the disconnect. End the connections on the devices.")
-	cli.Table(cmd.OutOrStdout(), table.Row{"client", "device", "station", "reason"}, rows)
+	fmt.Fprintln(cmd.OutOrStdout(), "\nKeystone could not confirm that these access points or switches have closed the person's network connections. "+
+		"Close the connections on that equipment yourself.")
+	cli.Table(cmd.OutOrStdout(), table.Row{"client", "access point or switch", "person's device", "reason"}, rows)
 }

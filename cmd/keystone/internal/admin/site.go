@@ -150,7 +150,8 @@ func (s siteCall) wrongCluster(at siteRole) error {
 	case at&roleCenter != 0:
 		return errors.New("this cluster is neither a site nor a center (a main cluster that has sites). To learn how to set up a site, run keystone site --help")
 	}
-	return errors.New("this cluster is not a site: to enroll it as a site, first run keystone site request")
+	return fmt.Errorf("the command \"%s\" is meant for a remote site, which is a cluster that gets its users from a main cluster. "+
+		"This cluster is not a site. If it should become one, start with \"keystone site request\"", command)
 }
 
 // say writes a line for people, which scripts do not get.

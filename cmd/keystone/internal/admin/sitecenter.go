@@ -17,7 +17,7 @@ import (
 
 func siteListCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
-		Use: "list", Short: "List the sites of this center", Example: "  keystone site list\n  keystone site list --attention",
+		Use: "list", Short: "List the remote sites that get their users from this cluster", Example: "  keystone site list\n  keystone site list --attention",
 	}, notAtSite, listSites)
 	cmd.Flags().String("profile", "", "only the sites with this profile")
 	cmd.Flags().Bool("attention", false, "only the sites that need attention")
@@ -57,7 +57,7 @@ func shownAttention(site api.Site) string {
 func definitionRows(site api.Site) (rows []table.Row) {
 	var stricter []string
 	for _, d := range site.StricterSettings {
-		stricter = append(stricter, fmt.Sprintf("%s=%s (required: %s)", d.Name, d.AtSite, d.Required))
+		stricter = append(stricter, fmt.Sprintf("%s=%s (the main cluster requires %s)", d.Name, d.AtSite, d.Required))
 	}
 	for _, row := range [][2]string{
 		{"profile", site.Profile},
@@ -66,7 +66,7 @@ func definitionRows(site api.Site) (rows []table.Row) {
 		{"max extension", shownFeedAge(site.MaxExtension)},
 		{"emergency extension", shownFeedAge(site.EmergencyExtension)},
 		{"settings", shownPairs(site.Settings)},
-		{"stricter at the site", strings.Join(stricter, "\n")},
+		{"settings stricter at the site", strings.Join(stricter, "\n")},
 		{"needs attention", shownAttention(site)},
 	} {
 		if row[1] != "" {
@@ -105,12 +105,12 @@ func (s siteCall) printSite(site api.Site) error {
 		{"all roles", yes(site.AllRoles)},
 		{"password hashes", yes(!site.NoPasswords)},
 		{"max age", shownFeedAge(site.MaxAge)},
-		{"people in the newest feed", site.People},
+		{cli.Wording(out, "people in the newest feed", "people in the site's newest data update"), site.People},
 		{"deadline", shownTime(site.Deadline)},
 		{"pending revocations", site.PendingRevocations},
 		{"last contact", shownTime(site.LastContact)},
 		{cli.Wording(out, "its feed is as of", "site's data dates from"), shownTime(site.FeedAsOf)},
-		{cli.Wording(out, "its feed is valid until", "site's feed is valid until"), shownTime(site.FeedValidUntil)},
+		{cli.Wording(out, "its feed is valid until", "site's copy of users expires"), shownTime(site.FeedValidUntil)},
 		{"version", Dash(printable(site.Version))},
 		{"blocks", reportedBlocks(out, site)},
 		{"added", site.CreatedAt},
@@ -123,7 +123,8 @@ func (s siteCall) printSite(site api.Site) error {
 		rows = append(rows, table.Row{"retired", *site.RetiredAt})
 	}
 	if site.State == api.SitePaused {
-		defer s.suggest("The site's feeds are paused, because this center was restored from a backup. If you retired the site after that backup was made, retire the site again. Otherwise, resume its feeds:", "keystone site resume "+site.Name)
+		defer s.suggest("This cluster was restored from a backup, so it has paused its data updates (feeds) to the site. "+
+			"If you retired the site after that backup was made, the restore has undone that, so retire the site again. Otherwise, resume the updates:", "keystone site resume "+site.Name)
 	}
 	return describe(s.cmd, site, rows...)
 }
@@ -139,9 +140,9 @@ func reportedBlocks(out io.Writer, site api.Site) string {
 func siteAuditCommand() *cobra.Command {
 	cmd := aboutSite(&cobra.Command{
 		Use: "audit NAME", Short: "List the audit events that a site has reported, newest first",
-		Long: `Lists the audit events that a site has reported, newest first. The center cannot verify these events independently. The
-column BREAK marks two kinds of problems. The word "gap" means that earlier events are missing. The word "fork" means
-that the event contradicts earlier events, for example because the site was restored from a backup.`,
+		Long: `Lists the audit events that a remote site has reported, newest first. Your main cluster cannot verify these events
+independently. The column BREAK marks two kinds of problems. The word "gap" means that earlier events are missing. The
+word "fork" means that the event contradicts earlier events, for example because the site was restored from a backup.`,
 		Example: "  keystone site audit ship7\n  keystone site audit ship7 --limit 1000 --json",
 	}, listSiteEvents)
 	cmd.Flags().String("limit", "50", "maximum number of events")
@@ -182,17 +183,19 @@ func listSiteEvents(_ context.Context, s siteCall) error {
 
 func siteResumeCommand() *cobra.Command {
 	cmd := forManySites(&cobra.Command{
-		Use: "resume [NAME]", Short: "Resume the feeds of a site after the center was restored",
-		Long: `When you restore the center from a backup, Keystone pauses the feeds of all sites. You may have retired sites or
-disabled people after the backup was made, and the restore undoes those changes. First retire those sites and disable
-those people again. Then run this command for each of the remaining sites.`,
+		Use: "resume [NAME]", Short: "Resume data updates to a remote site, which are paused when the main cluster is restored from a backup",
+		Long: `Resumes the data updates (feeds) that your main cluster sends to a remote site. Keystone pauses these updates when
+you restore the main cluster from a backup.
+
+A restore undoes all changes that were made after the backup. If you disabled people or retired sites in that time, do
+so again first. Then run this command for each of the remaining sites.`,
 		Example: "  keystone site resume ship7\n  keystone site resume --all",
 	}, func(ctx context.Context, s siteCall) error {
 		site, err := s.ResumeSite(ctx, s.args[0])
 		if err != nil {
 			return err
 		}
-		s.announce("Resumed the feeds of the site %s.", site.Name)
+		s.announce("Resumed the data updates (feeds) for the site %s.", site.Name)
 		return s.printSite(site)
 	}, resumeManySites)
 	cmd.Flags().Bool("yes", false, "with --all or --profile, do not ask for confirmation; required in scripts")
@@ -201,15 +204,16 @@ those people again. Then run this command for each of the remaining sites.`,
 
 func siteRotateKeyCommand() *cobra.Command {
 	return siteSubcommand(&cobra.Command{
-		Use: "rotate-key", Short: "Replace the key that signs feeds",
-		Long:    "Replaces the key that signs feeds. You don't need to do anything at the sites. Each site accepts the new key with its next feed, because the new key is signed with the old one.",
+		Use: "rotate-key", Short: "Replace the key that signs the data updates (feeds) for remote sites",
+		Long: "Replaces the key that signs the data updates (feeds) that your main cluster sends to its remote sites. You don't need to do anything at the sites. " +
+			"Each site accepts the new key with its next update, because the new key is signed with the old one.",
 		Example: "  keystone site rotate-key",
 	}, roleCenter, func(ctx context.Context, s siteCall) error {
 		key, err := s.RotateFeedKey(ctx)
 		if err != nil {
 			return err
 		}
-		s.announce("Replaced the key that signs feeds. Each site accepts the new key with its next feed.")
+		s.announce("Replaced the key that signs the data updates (feeds) for remote sites. Each site accepts the new key with its next update.")
 		return describe(s.cmd, key, table.Row{"center's fingerprint", key.Fingerprint})
 	})
 }

@@ -19,9 +19,12 @@ func siteExtensionCodeCommand() *cobra.Command {
 	length := ""
 	cmd := aboutSite(&cobra.Command{
 		Use: "extension-code NAME", Short: "Create a code that delays the expiry of a site's feed (the site's copy of users and applications)",
-		Long: `Creates a one-time code that delays the expiry of the site's current feed. You can read the code to the site's
-administrator over the phone. The command also lists access that was revoked at the center but may still work at the
-site. Give this list to the site's administrator, who can then block the listed people.`,
+		Long: `A remote site has a copy of users and applications (its feed) from your main cluster. If the site gets no update in
+time, the copy expires, and those users can no longer sign in there. This command creates a one-time code that delays
+the expiry. You can read the code to the site's administrator over the phone.
+
+The command also lists access that was revoked at the main cluster but may still work at the site. Give this list to
+the site's administrator, who can then block the listed people.`,
 		Example: "  keystone site extension-code ship7\n  keystone site extension-code ship7 --for 5d",
 	}, func(ctx context.Context, s siteCall) (err error) {
 		var r api.ExtensionCodeRequest
@@ -34,12 +37,12 @@ site. Give this list to the site's administrator, who can then block the listed 
 		if err != nil {
 			return err
 		}
-		s.announce("Created an extension code for the site %s.", code.Site)
+		s.announce("Created a code that lets the site %s use its copy of users and applications for longer.", code.Site)
 		defer s.say("\nGive the code to an administrator of the site. The administrator enters the code in the site's console under Sites, or runs: keystone site extend CODE")
 		return describe(s.cmd, code, table.Row{"site", code.Site}, table.Row{"code", code.Code},
-			table.Row{"extends the feed by", shownFeedAge(code.Duration)}, table.Row{"not confirmed by the site", revocationLines(code)})
+			table.Row{"delays expiry of the site's data by", shownFeedAge(code.Duration)}, table.Row{"revoked access that may still work at the site", revocationLines(code)})
 	})
-	cmd.Flags().StringVar(&length, "for", "", "how long to extend the feed, such as 36h or 5d (default: the site's --max-extension)")
+	cmd.Flags().StringVar(&length, "for", "", "how much longer the site may use its copy of users and applications, such as 36h or 5d (default: the longest extension allowed for the site)")
 	return cmd
 }
 
@@ -55,26 +58,29 @@ func revocationLines(code api.ExtensionCode) string {
 	if more := code.RevocationCount - len(lines); more > 0 {
 		lines = append(lines, fmt.Sprintf("and %d more", more))
 	}
-	return cmp.Or(strings.Join(lines, "\n"), "nothing")
+	return cmp.Or(strings.Join(lines, "\n"), "none")
 }
 
 func siteExtendCommand() *cobra.Command {
 	emergency := false
 	cmd := siteSubcommand(&cobra.Command{
-		Use: "extend [CODE]", Short: "Keep this site's current feed valid for longer",
-		Long: `Delays the expiry of this site's current feed. You need a code from the center. The code works only at this site, and
-only one time. To read the code from standard input, pass "-" instead of the code.
+		Use: "extend [CODE]", Short: "Delay the expiry of this site's copy of users and applications (its feed)",
+		Long: `Delays the expiry of this site's copy of users and applications (its feed). You need a code, which an administrator
+of the main cluster creates with "keystone site extension-code". The code works only at this site, and only one time. To
+read the code from standard input, pass "-" instead of the code.
 
-With --emergency, two administrators of the site can extend an expired feed without a code. The center must have allowed
-this in advance, with --emergency-extension. Both administrators must run the command within one hour, and each must be
-signed in with their own account. They can also use the console instead of the command.`,
+If the copy has already expired and you can't get a code, use --emergency, here or in the console. This requires that:
+
+  - the main cluster has allowed it in advance, with "keystone site update --emergency-extension"
+  - two administrators of this site each run the command within one hour, signed in with their own accounts`,
 		Example:           "  keystone site extend 06DN-3T8W-QG0N-0K7P-2XRM-9BVA\n  keystone site extend --emergency --url https://ship7.auth.example.com --token-file master.token",
 		ValidArgsFunction: cobra.NoFileCompletions,
 		Args: func(_ *cobra.Command, args []string) error {
 			if emergency == (len(args) == 0) {
 				return nil
 			}
-			return errors.New("the command \"keystone site extend\" needs either the code from the center or --emergency")
+			return errors.New("the command \"keystone site extend\" needs either a code or --emergency. " +
+				"An administrator of the main cluster can create the code with \"keystone site extension-code\"")
 		},
 	}, roleSite, func(ctx context.Context, s siteCall) error {
 		status, err := s.extendFeed(ctx, emergency)
@@ -82,13 +88,16 @@ signed in with their own account. They can also use the console instead of the c
 			return err
 		}
 		if status.Extensions.EmergencyRequestedBy == "" {
-			defer s.say("The feed is now valid for longer. The site has still not received the center's latest revocations. Ask the center's administrator which people have lost access. Then block those people with \"keystone site block\".")
+			defer s.say("This site's copy of users and applications is now valid until %s. The copy was not updated, so it may include people who have since lost access. "+
+				"Ask the main cluster's administrator who they are, and block them with \"keystone site block\".", shownTime(status.ValidUntil))
 		} else {
-			s.announce("Requested an emergency extension. A second administrator must confirm it within an hour.")
+			s.announce("Requested more time for this site's expired copy of users and applications. " +
+				"To confirm the request, a second administrator must run the same command within an hour.")
 		}
 		return s.printStatus(status)
 	})
-	cmd.Flags().BoolVar(&emergency, "emergency", false, "extend an expired feed without a code; two administrators must each run the command")
+	cmd.Flags().BoolVar(&emergency, "emergency", false, "keep using this site's expired copy of users and applications, without a code from the main cluster; "+
+		"two administrators must each run the command")
 	return cmd
 }
 
@@ -120,7 +129,7 @@ func extensionRows(e api.FeedExtensions) []table.Row {
 	}
 	emergency := shown(e.EmergencyExtension, e.EmergencyUsed, "")
 	if e.EmergencyRequestedBy != "" {
-		emergency += ", requested by " + printable(e.EmergencyRequestedBy) + ": a second administrator must confirm within an hour"
+		emergency += " more for the site's expired copy of users, requested by the user \"" + printable(e.EmergencyRequestedBy) + "\".\nA second administrator must confirm within an hour"
 	}
 	return []table.Row{{"extension code", shown(e.MaxExtension, e.CodeUsed, "up to ")}, {"emergency extension", emergency}}
 }
@@ -137,33 +146,37 @@ func siteAccountsCommand() *cobra.Command {
 	})
 }
 
+// howFeedsArrive follows a sentence about a change that waits for the site's next feed.
+const howFeedsArrive = "A connected site fetches updates by itself. For an offline site, create a file with \"keystone site feed\" and import it there."
+
 func siteDisableAccountCommand() *cobra.Command {
 	return aboutSite(&cobra.Command{
 		Use: "disable-account NAME USER", Short: "Disable an account that was created at a site",
-		Long:    "Disables an account that was created at a site (a local account). Give the account's ID or username. The change takes effect when the site applies its next feed. The site's last local administrator is never disabled.",
+		Long: "Disables an account that was created at a remote site (a local account). Give the account's ID or username. " +
+			"The change takes effect when the site gets its next data update from the main cluster, over the network or as a feed file. The site's last local administrator is never disabled.",
 		Example: "  keystone site disable-account ship7 officer",
 	}, func(ctx context.Context, s siteCall) error {
 		accounts, err := s.DisableSiteAccount(ctx, s.args[0], s.args[1])
 		if err != nil {
 			return err
 		}
-		s.announce("Recorded your request to disable the account %s at the site %s.", s.args[1], s.args[0])
-		defer s.say("The site will disable the account when the next feed arrives from the center.")
+		s.announce("The account %q at the site %s is marked to be disabled with the site's next data update.", s.args[1], s.args[0])
+		defer s.say("The site disables the account only when it gets its next data update (feed) from this cluster. " + howFeedsArrive)
 		return s.printSiteAccounts(accounts)
 	})
 }
 
 func siteReleaseAccountCommand() *cobra.Command {
 	return aboutSite(&cobra.Command{
-		Use: "release-account NAME USER", Short: "Undo \"keystone site disable-account\", so that the site's administrators can enable the account again",
+		Use: "release-account NAME USER", Short: "Allow a site's administrators to re-enable an account that you disabled with \"keystone site disable-account\"",
 		Example: "  keystone site release-account ship7 officer",
 	}, func(ctx context.Context, s siteCall) error {
 		accounts, err := s.ReleaseSiteAccount(ctx, s.args[0], s.args[1])
 		if err != nil {
 			return err
 		}
-		s.announce("Allowed the site %s to enable the account %s again.", s.args[0], s.args[1])
-		defer s.say("After the site gets its next feed from the center, an administrator of the site can enable the account.")
+		s.announce("Allowed the site %s to enable the account %q again.", s.args[0], s.args[1])
+		defer s.say("An administrator of the site can enable the account after the site's next data update (feed) from this cluster. " + howFeedsArrive)
 		return s.printSiteAccounts(accounts)
 	})
 }
@@ -171,9 +184,9 @@ func siteReleaseAccountCommand() *cobra.Command {
 func (s siteCall) printSiteAccounts(all api.SiteAccounts) error {
 	rows := make([]table.Row, 0, len(all.Accounts))
 	for _, a := range all.Accounts {
-		origin, memberships := "fed", make([]string, len(a.Memberships))
+		origin, memberships := "main cluster", make([]string, len(a.Memberships))
 		if a.Local {
-			origin = "local"
+			origin = "site"
 		}
 		for i, m := range a.Memberships {
 			memberships[i] = printable(m.String())
@@ -184,19 +197,20 @@ func (s siteCall) printSiteAccounts(all api.SiteAccounts) error {
 		})
 	}
 	if all.ReportedAt == nil {
-		defer s.say("The site has not reported its accounts to the center yet. Sites that run Keystone 0.3.0 do not report their accounts.")
+		defer s.say("The site has not reported its accounts to this cluster yet. Check the site's version with \"keystone site show\": " +
+			"Keystone 0.3.0 never reports accounts, and later releases send them with their next report.")
 	} else if more := all.Total - len(all.Accounts); more > 0 {
 		defer s.say("This list is incomplete, because the site's report had no room for %d more accounts. To see all accounts, run \"keystone user list\" at the site.", more)
 	}
-	return cli.Present(s.cmd, all, table.Row{"username", "origin", "state", "administrator", "second factor", "roles", "given at the site"}, rows)
+	return cli.Present(s.cmd, all, table.Row{"username", "created by", "state", "administrator", "second factor", "roles", "roles and groups assigned at the site"}, rows)
 }
 
 func siteAccountState(a api.SiteAccount) string {
 	switch {
 	case a.DisabledByCenter && a.Active:
-		return "active, to be disabled"
+		return "active; waiting for the site to disable it"
 	case a.DisabledByCenter:
-		return "disabled by the center"
+		return "disabled at the main cluster's request"
 	case a.Active:
 		return "active"
 	}
