@@ -15,7 +15,7 @@ func registerGauges(c Config) {
 		{"keystone_raft_is_leader", "1 if this node is the leader.", func() float64 { return oneIf(c.Cluster.Role() == "leader") }},
 		{"keystone_hash_running", "Passwords that are being hashed right now.", func() float64 { return float64(c.Hasher.Stats().Running) }},
 		{"keystone_hash_waiting", "Logins that are waiting for their password to be checked.", func() float64 { return float64(c.Hasher.Stats().Waiting) }},
-		{"keystone_view_remembered_tokens", "Verified tokens in memory.", func() float64 { return float64(c.View.Stats().Remembered) }},
+		{"keystone_view_remembered_tokens", "Number of tokens in this node's cache of verified tokens.", func() float64 { return float64(c.View.Stats().Remembered) }},
 		{"keystone_view_remembered_bytes", "Approximate memory that the cache of verified tokens uses.", func() float64 { return float64(c.View.Stats().Bytes) }},
 		{"keystone_view_revocations", "Revocations in memory.", func() float64 { return float64(c.View.Stats().Revocations) }},
 		{"keystone_view_clients", "Clients in memory.", func() float64 { return float64(c.View.Stats().Clients) }},
@@ -45,7 +45,7 @@ func registerLimits(c Config) {
 	stats := c.Limiter.Stats
 	c.Registry.MustRegister(
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "keystone_limit_consultations_total", Help: "Requests to other nodes to share the counts for rate limits and failed logins.",
+			Name: "keystone_limit_consultations_total", Help: "Queries that this node sent to other nodes, to enforce rate limits and limits on failed logins across the cluster.",
 		}, func() float64 { return float64(stats().Consultations) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name: "keystone_limit_fallbacks_total", Help: "Requests and failed logins that this node counted toward rate limits while it could not reach a majority of the nodes.",

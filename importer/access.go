@@ -44,7 +44,8 @@ func (a *Access) UnmarshalYAML(node *yaml.Node) error {
 		return err
 	}
 	if !slices.Contains(accessRules, a.Rule) {
-		return fmt.Errorf("access must be one of %s, or a list of the values that allow a user to sign in", strings.Join(accessRules, ", "))
+		return fmt.Errorf("a column under the key \"access\" has an unknown rule. Give the column one of these rules: %s. "+
+			"Or list the column's values that allow a user to sign in, such as [active]", strings.Join(accessRules, ", "))
 	}
 	return nil
 }
@@ -149,10 +150,10 @@ func doubt(t *table, columns []string) error {
 	for i, c := range columns {
 		lines[i] = yamlText(c) + ": …"
 	}
-	return fmt.Errorf("the source might use %s of the table %s to block users, but the import cannot tell which values block a user. "+
+	return fmt.Errorf("the column %s of the table %s might block users from signing in, but the import cannot tell which values do that. "+
 		"Generate a mapping file with keystone import mapping. In that file, set tables.%s.access to {%s}. "+
-		"Replace each … with a list of the values that allow a user to sign in, or with one of these rules: %s",
-		strings.Join(columns, ", "), t.relation.name, t.tableSpec.name, strings.Join(lines, ", "), strings.Join(accessRules, ", "))
+		"In place of …, list the values that allow a user to sign in, such as [active]. Or write one of these rules, which the generated file explains: %s",
+		strings.Join(columns, " or "), t.relation.name, t.tableSpec.name, strings.Join(lines, ", "), strings.Join(accessRules, ", "))
 }
 
 // guard works out what the columns that keep somebody out come to, as conditions for queries.

@@ -367,11 +367,13 @@ func (s *Source) Remarks(o Options) (all []string) {
 		}
 	}
 	if len(s.factors) > 0 {
-		all = append(all, "These tables seem to hold second factors, which are not imported: "+listed(s.factors, 10)+". You can import authenticator apps with a mapping. People must set up all other factors again.")
+		all = append(all, "These tables seem to hold second factors, which are not imported: "+listed(s.factors, 10)+". To import authenticator apps too, name their table in a mapping file (see keystone import mapping). "+
+			"People must set up all other kinds of factor again.")
 	}
 	if t := s.tables[usersShape]; t != nil && !t.native() && (s.identity != "" || t.kind("id") != "text" && !strings.HasPrefix(t.kind("id"), "character")) {
-		all = append(all, fmt.Sprintf("Each user's ID is derived from their key in the database and the name of this import, %s. If you set --name, use the same "+
-			"name for keystone sync and keystone verify. The original keys are kept as external_id.", o.Name))
+		all = append(all, fmt.Sprintf("Users get new IDs in Keystone, and their old IDs are kept in the field external_id. "+
+			"The new IDs depend on the name of this import, which is %s. "+
+			"If you chose that name with --name, pass the same name to keystone sync and keystone verify.", o.Name))
 	}
 	return all
 }

@@ -65,8 +65,9 @@ func (s *Source) reference(t *table, field string) error {
 			name = own
 		}
 		if !t.relation.has(name) {
-			return fmt.Errorf("the table %s has no column %s. The import needs that column to link the table's rows to %s. "+
-				"Create a view that has the column, and use it in place of the table in a mapping file. To leave the table out instead, set table: \"\" in that file",
+			return fmt.Errorf("the table %s has no column %s. That column is part of the key of the table %s, so the import needs it to match the rows of the two tables. "+
+				"Create a view that adds the missing column. Then name that view in a mapping file (see keystone import mapping). "+
+				"Or, to skip the table, set its name to \"\" in the mapping file",
 				t.relation.name, name, to.relation.name)
 		}
 		t.keys[field] = append(t.keys[field], name)

@@ -58,7 +58,8 @@ func (m Mapping) check() error {
 			return fmt.Errorf("has both a table and a query for %s: remove either the table or the query", name)
 		}
 		if s == nil {
-			return fmt.Errorf("lists the table %q, which Keystone does not know or does not import. To see the valid names, run keystone import mapping", name)
+			return fmt.Errorf("has the key %q under \"tables\", but Keystone imports no table of that name. The keys must be Keystone's table names, such as \"users\". "+
+				"Your database's name for a table goes in the field \"table\" below the key. To see all valid keys, run keystone import mapping", name)
 		}
 		for _, column := range slices.Sorted(maps.Keys(m.Tables[name].Columns)) {
 			if _, known := s.field(column); !known {
@@ -102,8 +103,9 @@ func (m Mapping) column(s *tableSpec, name string) string {
 func (s *Source) WriteMapping(out io.Writer) error {
 	var w strings.Builder
 	w.WriteString(`# The table and column names of the source database, for keystone import --mapping.
-# The names on the left are from Keystone's documented schema. The names on the right are from your database.
-# If a line is commented out, the documented name is used. To leave a table or a column out, set its name to "".
+# On the left is the name that Keystone expects. On the right is the name in your database.
+# If both names are the same, the line can stay commented out. To skip a table or a column, set the right side to "".
+# The page "PostgreSQL schema" in the manual describes the expected tables and columns.
 
 `)
 	if s.mapping.Schema != "" {
@@ -175,9 +177,20 @@ func (s *Source) writeTable(w *strings.Builder, shape *tableSpec) {
 	}
 }
 
+// accessHeading begins the section "access" of a table, and explains its rules.
+const accessHeading = `    access: # the columns that decide who may sign in
+      # Write the name of your column on the left, and a rule on the right:
+      #   blocked, deleted          if the column is true or set, the row is blocked or deleted
+      #   allowed, verified         if the column is true or set, sign-in is allowed or the email address is verified
+      #   blocked_until             the column has the time at which a block ends
+      #   valid_from, valid_until   the column has the time at which access begins or ends
+      #   ignored                   the column has no effect on sign-in
+      #   [value, value]            sign-in is allowed only if the column has one of these values
+`
+
 // writeAccess writes what columns say of who may come in. Where an import knows by itself, the line is commented out.
 func (s *Source) writeAccess(w *strings.Builder, shape *tableSpec, found *relation, used map[string]bool) {
-	said, title := s.mapping.Tables[shape.name].Access, "    access: # the columns that decide who may sign in\n"
+	said, title := s.mapping.Tables[shape.name].Access, accessHeading
 	for _, a := range found.columns {
 		means, known := said[a.name]
 		rule, clear := guessAccess(a)
@@ -193,11 +206,11 @@ func (s *Source) writeAccess(w *strings.Builder, shape *tableSpec, found *relati
 		case known:
 			fmt.Fprintf(w, "      %s: %s\n", yamlText(a.name), gate{a, means}.yaml())
 		case rule == accessOneOf:
-			fmt.Fprintf(w, "      # %s: [active] # if the import cannot interpret this column, list the values that allow a user to sign in\n", yamlText(a.name))
+			fmt.Fprintf(w, "      # %s: [active] # if keystone import asks about this column, uncomment this line and list the values that allow sign-in\n", yamlText(a.name))
 		case clear && fits:
 			fmt.Fprintf(w, "      # %s: %s\n", yamlText(a.name), g.yaml())
 		default:
-			fmt.Fprintf(w, "      %s: %s # a guess: check it. Choose from %s, or write a list of values that allow a user to sign in\n", yamlText(a.name), accessBlocked, strings.Join(accessRules, ", "))
+			fmt.Fprintf(w, "      %s: %s # a guess: check that this rule fits your column\n", yamlText(a.name), accessBlocked)
 		}
 	}
 }

@@ -71,7 +71,7 @@ func (s *Source) checkPublishable(ctx context.Context, conn *pgx.Conn, sessions 
 
 // obstacle says why the table must not be published by somebody who needs the column id of each change, or "".
 func (r replicaIdentity) obstacle(id string) string {
-	const harm = ". If the table were published, updates and deletes on it would fail at the source"
+	const harm = ". Replicating the table would make PostgreSQL refuse updates and deletes on it"
 	generated := slices.IndexFunc(r.Generated, func(column string) bool {
 		return slices.Contains(r.Columns, column) || r.Partitioned && slices.Contains(r.PrimaryKey, column)
 	})
@@ -81,12 +81,12 @@ func (r replicaIdentity) obstacle(id string) string {
 	case r.Inherits:
 		return "inherits from an imported table. Logical replication does not report changes in a child table as changes in the parent table"
 	case r.Partitioned && !slices.Contains(r.PrimaryKey, id): // new partitions inherit the key, but not REPLICA IDENTITY
-		return fmt.Sprintf("is partitioned, so it needs a non-deferrable primary key that includes %s. "+
-			"If the table were published without such a key, updates and deletes in new partitions would fail at the source", id)
+		return fmt.Sprintf("is partitioned, so it needs a non-deferrable primary key that includes the column %s. "+
+			"Without such a key, replication would make PostgreSQL refuse updates and deletes in new partitions. Add such a key", id)
 	case len(r.Columns) == 0:
 		return "has no usable key: the primary key is missing or deferrable, or the REPLICA IDENTITY has no index" + harm + ". Give the table a plain primary key, or set REPLICA IDENTITY FULL"
 	case generated >= 0 && r.Version >= 18_00_00:
-		return "has the generated column " + r.Generated[generated] + " in its replica identity" + harm
+		return "has the generated column " + r.Generated[generated] + " in its replica identity" + harm + ". Choose a replica identity without generated columns"
 	case slices.Contains(r.Generated, id):
 		return "has the generated column " + id + ", and logical replication does not send generated columns"
 	case !slices.Contains(r.Columns, id):

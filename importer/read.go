@@ -123,7 +123,8 @@ func (r *reader) table(ctx context.Context, t *table, after string, out chan<- *
 		if nameless > 0 {
 			first := &batch{kind: t.tableSpec.kind, rows: nameless, refused: nameless}
 			first.notes = append(first.notes, api.ImportNote{
-				Kind: t.tableSpec.kind, Outcome: api.ImportRefused, Field: "id", Reason: fmt.Sprintf("is null in %d rows, but a value is required", nameless),
+				Kind: t.tableSpec.kind, Outcome: api.ImportRefused, Field: "id", Reason: fmt.Sprintf("is required, but is null in %d rows. "+
+					"This note counts them together as one", nameless),
 			})
 			if err := hand(ctx, out, first); err != nil {
 				return err

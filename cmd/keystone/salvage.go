@@ -19,7 +19,7 @@ type salvageFlags struct {
 }
 
 func (f *salvageFlags) add(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVar(&f.paths, "with", nil, "also use this data folder of another node, or this backup; can be repeated")
+	cmd.Flags().StringArrayVar(&f.paths, "with", nil, "another node's data folder, or a backup file, from which to recover data that is damaged or missing on this node; can be repeated")
 	cmd.Flags().BoolVar(&f.skipMissing, "skip-missing", false, "skip log entries that are in none of the data folders and backups, and apply the later entries. The changes in the skipped entries are lost")
 	f.backupKeys.add(cmd)
 }
@@ -49,13 +49,14 @@ func warnOfDamage(cmd *cobra.Command, s backup.Standing) {
 	if len(s.Damaged) > 0 {
 		fmt.Fprintf(w, "These files are damaged: %s.\n", strings.Join(s.Damaged, ", "))
 		if len(s.Sources) > 0 {
-			fmt.Fprintf(w, "The intact data comes from: %s.\n", strings.Join(s.Sources, ", "))
+			fmt.Fprintf(w, "Keystone can recover undamaged data from these files: %s.\n", strings.Join(s.Sources, ", "))
 		}
 	}
 	if len(s.Missing) > 0 {
-		fmt.Fprintf(w, "The log entries %s are missing or damaged in every source. Another node or a backup may still contain these entries.\n", s.MissingText())
+		fmt.Fprintf(w, "The Raft log entries %s are missing or damaged in the files that were checked. "+
+			"Another node or a backup may still contain them: pass its data folder or file to --with.\n", s.MissingText())
 	}
 	if s.LostEnd != nil {
-		fmt.Fprintf(w, "The last log entries, %s, are damaged. Another node may still have intact copies.\n", s.LostEnd)
+		fmt.Fprintf(w, "The last Raft log entries, %s, are damaged. Another node may still have intact copies.\n", s.LostEnd)
 	}
 }

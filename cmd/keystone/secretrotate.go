@@ -181,7 +181,10 @@ func (x *exchange) use(cmd *cobra.Command, status api.Cluster, held []secret.Clu
 	out := cmd.OutOrStdout()
 	fmt.Fprintf(out, "Swapped the two secrets in %s. After a restart, this node uses the secret with the fingerprint %s, and still accepts the other secret.\n",
 		x.file, held[1].Fingerprint())
-	fmt.Fprintln(out, "Run this step on every machine, and restart the nodes one after the other. Then run on each machine: keystone secret rotate --finish")
+	fmt.Fprintln(out, cli.Wording(out,
+		"Run this step on every machine, and restart the nodes one after the other. Then run on each machine: keystone secret rotate --finish",
+		"Run \"keystone secret rotate --use\" once on each of the other machines too. Then restart the nodes one after the other. "+
+			"After that, run \"keystone secret rotate --finish\" on every machine."))
 	return nil
 }
 
@@ -201,7 +204,9 @@ func (x *exchange) finish(cmd *cobra.Command, status api.Cluster, held []secret.
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), cli.Wording(cmd.OutOrStdout(),
 		"Removed the old secret from %s. This node rejects it after a restart.\nRun this step on every machine, and restart the nodes one after the other.\n",
-		"Removed the unused secret from %s. After a restart, this node no longer accepts that secret.\nRun this step on every machine, and restart the nodes one after the other.\n"), x.file)
+		"Removed the secret that the nodes don't use from %s. In a normal rotation, that is the old secret. "+
+			"This node stops accepting it after a restart.\nRun \"keystone secret rotate --finish\" on the other machines too. "+
+			"Then restart the nodes one after the other.\n"), x.file)
 	return nil
 }
 
@@ -212,7 +217,9 @@ func (x *exchange) ready(status api.Cluster, counts, takes secret.ClusterSecret)
 		case n.State != "alive" || len(n.Secrets) == 0:
 			return fmt.Errorf("node %q does not report which secrets it uses: start the node, or remove it from the cluster if it is permanently lost; nothing was changed", n.Name)
 		case !slices.Contains(n.Secrets, takes.Fingerprint()):
-			return fmt.Errorf("node %q does not yet accept the secret that this step needs: run the previous step of the rotation on that node's machine, and restart the node; nothing was changed", n.Name)
+			return fmt.Errorf("node %q does not yet accept one of the secrets in %s (fingerprint %s), so nothing was changed. "+
+				"On that node's machine, pass the secret on standard input to \"keystone secret rotate --with -\". "+
+				"Then restart that node", n.Name, x.file, takes.Fingerprint())
 		case !counts.IsZero() && n.Secrets[0] != counts.Fingerprint():
 			return fmt.Errorf("node %q has not yet switched to the first secret listed in %s, so nothing was changed. "+
 				"Run \"keystone secret rotate --use\" on each machine where you have not run it yet, and then restart the nodes", n.Name, x.file)
@@ -244,7 +251,9 @@ func secretFileOf(cmd *cobra.Command) (string, error) {
 		}
 	}
 	if c.Env["KEYSTONE_SECRET"] != "" {
-		return "", errors.New("the cluster secret comes from KEYSTONE_SECRET, and this command can't change a variable. Put the secret into a file, or rotate the secret by hand. To rotate by hand, set the variable on all nodes to \"OLD NEW\", then to \"NEW OLD\", and finally to \"NEW\"")
+		return "", errors.New("the cluster secret comes from KEYSTONE_SECRET, and this command can't change a variable. Put the secret into a file, or rotate the secret by hand. To rotate by hand, create a secret with \"keystone secret new\". " +
+			"Then change the variable on all nodes three times, and restart the nodes one after the other each time. " +
+			"First add the new secret after the old one, separated by a space. Next swap the two secrets. Finally remove the old secret")
 	}
 	folder, err := operator.DataFolder(cmd.Flags())
 	if err != nil {
@@ -309,7 +318,7 @@ func secretAdvice(out io.Writer, status api.Cluster) string {
 	case len(counts) > 1:
 		return cli.Wording(out,
 			"The nodes use different secrets: run this step on the other machines too.",
-			"The nodes use different secrets. Run \"keystone secret rotate --use\" on each machine where you have not run it yet. Then restart the remaining nodes one after the other.")
+			"The nodes use different secrets. Run \"keystone secret rotate --use\" on each machine where you have not run it yet. Then restart the nodes that still use the old secret, one after the other.")
 	case !status.SecretSettled:
 		return cli.Wording(out,
 			"Some data is still encrypted with an old secret. The leader changes that within seconds.",

@@ -39,7 +39,8 @@ existing secret instead of generating one.`,
 				return fmt.Errorf("--from: %w", err)
 			}
 		} else if force {
-			return errors.New("--force works only together with --from. To give a cluster a new secret, run \"keystone secret rotate\"")
+			return errors.New("--force replaces the saved secret with one that you supply, so it also needs --from FILE. " +
+				"If you want to switch the cluster to a newly generated secret, run \"keystone secret rotate\"")
 		}
 		if !force {
 			held, err := holdsClusterSecret(args[0], given)

@@ -127,7 +127,7 @@ func superviseNode(ctx context.Context, n *node.Node, signals, hangups <-chan os
 			log.Info("stopping", "signal", s.String())
 			return nil
 		case <-n.Emptied():
-			log.Info("restarting to recreate the data files of this retired site")
+			log.Info("this remote site was retired and has deleted the main cluster's users and applications; restarting to rewrite the data files, so that they no longer contain the deleted data")
 			return errEmptied
 		case err := <-n.Failed():
 			return err

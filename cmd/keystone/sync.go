@@ -34,8 +34,10 @@ the database. If the command is interrupted, run it again from any machine. It c
 
 If possible, the command uses logical replication. The database then needs wal_level = logical, a role with REPLICATION,
 and primary keys. The command creates a publication and a replication slot, reads all rows once, and then follows
-PostgreSQL's write-ahead log. PostgreSQL refuses updates to some tables when they are in a publication, so the command
-leaves those tables out. A TRUNCATE statement is not copied, and stops the command with an error. If an unusually large
+PostgreSQL's write-ahead log. If any table is unsuitable for logical replication, the command says why and uses polling
+for all tables. With --method logical, it stops with an error instead.
+
+With logical replication, a TRUNCATE statement is not copied, and stops the command with an error. If an unusually large
 part of a table was deleted (see --most-deleted), the command stops before it deletes those rows in Keystone. At a
 terminal, it asks whether to continue.
 
@@ -85,12 +87,15 @@ func (r *syncRun) flags(cmd *cobra.Command) {
 	f.BoolVar(&r.drop, "drop", false, "remove the replication slot and the default publication from the database, and exit without importing")
 	f.StringVar(&r.every, "every", "5s", "with polling: time between requests for new rows")
 	f.StringVar(&r.full, "full-every", "10m", "with polling: time between full comparisons")
-	f.StringVar(&r.overlap, "overlap", "1m", "with polling: how far each poll looks back before the previous poll. This finds rows that were committed up to this long after the time in their updated_at")
+	f.StringVar(&r.overlap, "overlap", "1m", "with polling: how much each poll's time range overlaps the previous one, so that rows from slow transactions are not missed. "+
+		"Set it longer than your slowest transaction")
 	f.StringVar(&r.most, "most-deleted", "0", "maximum number of rows to delete from one table at a time. If there are more, the command stops. The default, 0, sets the limit automatically. For a table with up to 2000 rows, the limit is then 10% of its rows (at least 3, at most 100). For a larger table, it is 5%")
-	f.BoolVar(&r.s.Sessions, "sessions", false, "also import the refresh tokens that are still valid; use this if the cluster accepts tokens from your previous system")
+	f.BoolVar(&r.s.Sessions, "sessions", false, "also import the refresh tokens that are still valid, so that users stay signed in. "+
+		"For these tokens to work, create the cluster with JWT_ALGORITHM=HS256 and the source system's JWT_SECRET_KEY and JWT_ISSUER")
 	f.BoolVar(&r.s.RateLimits, "rate-limits", false, rateLimitsUsage)
 	f.StringVar(&r.s.OnConflict, "on-conflict", api.ConflictSkip, "what to do if a username, email address or client_id is already in use: \"skip\", \"rename\" or \"fail\"")
-	f.StringVar(&r.s.Name, "name", "", "name of the import, as for keystone import (default: derived from the database)")
+	f.StringVar(&r.s.Name, "name", "", "name under which the cluster stores the progress of copying this database. "+
+		"If you passed --name to keystone import, use the same name here (default: derived from the database)")
 	f.StringVar(&r.batch, "batch", "1000", "number of rows to send in each request, from 1 to 2000")
 	f.StringVar(&r.notes, "report", "", "file to which notes about individual rows are appended, as JSON lines")
 }
@@ -296,11 +301,25 @@ func (p *syncProgress) last(well bool) {
 	}
 	if well {
 		out := p.cmd.OutOrStdout()
-		fmt.Fprintln(out, cli.Wording(out, "Stopped; ", "The sync has stopped. Its last status was: ")+syncLine(p.now)+".")
+		fmt.Fprintln(out, cli.Wording(out, "Stopped; "+syncLine(p.now)+".", syncSummary(p.now)))
 	}
 }
 
 func (p *syncProgress) method() string { return p.now.Method }
+
+// syncSummary is the last status of a sync, for a person at a terminal.
+func syncSummary(s importer.SyncStatus) string {
+	method, lag := "polling", fmt.Sprintf("%.1f seconds", s.LagSeconds)
+	if s.Method == importer.SyncLogical {
+		method, lag = "logical replication", fmt.Sprintf("%s (%d bytes of write-ahead log)", lag, s.LagBytes)
+	}
+	progress := "Keystone was " + lag + " behind the database"
+	if s.Phase == "copying" {
+		progress = "It had not finished reading all rows"
+	}
+	return fmt.Sprintf("The sync has stopped. It used %s. %s. Rows: %d created, %d updated, %d unchanged, %d deleted, %d refused.",
+		method, progress, s.Created, s.Updated, s.Unchanged, s.Deleted, s.Refused)
+}
 
 func syncLine(s importer.SyncStatus) string {
 	lag := fmt.Sprintf("%.1f s", s.LagSeconds)

@@ -56,11 +56,11 @@ The command is refused unless every node answers and runs the new release.`,
 				return cli.Present(cmd, done, nil, nil)
 			}
 			if !done.Changed {
-				fmt.Fprintf(cmd.OutOrStdout(), "There is no upgrade to finish. The cluster already uses command version %d.\n", done.Commands)
+				fmt.Fprintln(cmd.OutOrStdout(), "There is no upgrade to finish. All features of this release are already available.")
 				return nil
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "The upgrade is finished, and the new features are available. The cluster now uses command version %d.\n"+
-				"Remove the setting KEYSTONE_HOLD_COMMAND_VERSION from every node. Otherwise, it will hold back the next upgrade too.\n", done.Commands)
+			fmt.Fprintln(cmd.OutOrStdout(), "The upgrade is finished, and the new features are available.\n"+
+				"Remove the setting KEYSTONE_HOLD_COMMAND_VERSION from every node. Otherwise, it will hold back the next upgrade too.")
 			return nil
 		})
 	}
@@ -86,7 +86,7 @@ The copies are created in TMPDIR, where only your user can read them, and are de
 		Args: cobra.ExactArgs(1),
 	})
 	config.AddFlags(cmd.Flags(), "data")
-	cmd.Flags().DurationVar(&wait, "wait", 0, "how long to collect new changes from a running node, after the command has copied the node's data")
+	cmd.Flags().DurationVar(&wait, "wait", 0, "record the running cluster's writes for this long, and check that both versions apply them in the same way")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		folder, err := operator.DataFolder(cmd.Flags())
 		if err != nil {
@@ -103,7 +103,7 @@ The copies are created in TMPDIR, where only your user can read them, and are de
 
 func upgradeReplayCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "replay", Short: "Process a copy of a node's data, for keystone upgrade check", Hidden: true, Args: cobra.NoArgs,
+		Use: "replay", Short: "Compute hashes of a copy of a node's data (internal: keystone upgrade check runs this for you)", Hidden: true, Args: cobra.NoArgs,
 		Example: "  keystone upgrade replay --data ./copy",
 	}
 	config.AddFlags(cmd.Flags(), "data")
@@ -209,20 +209,20 @@ func replayBy(ctx context.Context, program, folder string) (out backup.Replay, e
 	return out, nil
 }
 
-var errUpgradeDiffers = errors.New("DIFFERS: the new version computes different data from the same log. Do not start the new version, and report this as a bug")
+var errUpgradeDiffers = errors.New("the check failed: the two versions computed different results from the same copy of the node's data. Do not start the new version, and report this as a bug")
 
 func (c upgradeCheck) print(cmd *cobra.Command) error {
 	row := func(what string, a, b any) table.Row { return table.Row{what, a, b} }
 	p, n, out := c.Present, c.New, cmd.OutOrStdout()
-	err := cli.Present(cmd, c, table.Row{"", "present", "new"}, []table.Row{
+	err := cli.Present(cmd, c, table.Row{"", cli.Wording(out, "present", "current program"), cli.Wording(out, "new", "new program")}, []table.Row{
 		row("version", p.Program, n.Program),
-		row("commands/format", fmt.Sprintf("%d/%d", p.Commands, p.Format), fmt.Sprintf("%d/%d", n.Commands, n.Format)),
-		row(cli.Wording(out, "state at index", "last log entry in the data"), p.Index, n.Index),
-		row("state hash", short(p.Hash), short(n.Hash)),
-		row(cli.Wording(out, "entries applied anew", "log entries replayed from the start"), p.Anew, n.Anew),
-		row(cli.Wording(out, "hash of that", "hash after the replay"), short(p.AnewHash), short(n.AnewHash)),
-		row(cli.Wording(out, "entries behind the state", "log entries newer than the data"), p.Tail, n.Tail),
-		row(cli.Wording(out, "hash after them", "hash after applying the newer entries"), short(p.TailHash), short(n.TailHash)),
+		row(cli.Wording(out, "commands/format", "format version of Raft log/data file (may differ)"), fmt.Sprintf("%d/%d", p.Commands, p.Format), fmt.Sprintf("%d/%d", n.Commands, n.Format)),
+		row(cli.Wording(out, "state at index", "last Raft log entry in the copied data"), p.Index, n.Index),
+		row(cli.Wording(out, "state hash", "hash of the copied data (must match)"), short(p.Hash), short(n.Hash)),
+		row(cli.Wording(out, "entries applied anew", "Raft log entries replayed from the start"), p.Anew, n.Anew),
+		row(cli.Wording(out, "hash of that", "hash after the replay (must match)"), short(p.AnewHash), short(n.AnewHash)),
+		row(cli.Wording(out, "entries behind the state", "later Raft log entries applied to the copy"), p.Tail, n.Tail),
+		row(cli.Wording(out, "hash after them", "hash after the later entries (must match)"), short(p.TailHash), short(n.TailHash)),
 	})
 	switch asJSON, _ := cmd.Flags().GetBool("json"); {
 	case err != nil:
@@ -230,8 +230,9 @@ func (c upgradeCheck) print(cmd *cobra.Command) error {
 	case !c.Same:
 		return errUpgradeDiffers
 	case cli.AtTerminal(cmd) && p.Anew+p.Tail == 0:
-		cli.Announce(cmd, "OK: the new version reads the same data. The check could not replay any writes, because the node no longer has the beginning of its log. "+
-			"To test writes too, run this command with --wait 1m while the node is running.")
+		cli.Announce(cmd, "OK: the new version reads the same data. Writes were not tested, because the node no longer has the start of its Raft log to replay. "+
+			"To test new writes instead, run this command with --wait 1m while the node is in use. "+
+			"The command then records one minute of writes, and tests both versions with them.")
 	case cli.AtTerminal(cmd):
 		cli.Announce(cmd, "OK: the new version computes the same data as this version.")
 	case !asJSON && p.Anew+p.Tail == 0:

@@ -33,23 +33,23 @@ The following cases don't count as differences:
   - address ranges in another order
   - a password hash in a format that Keystone cannot verify, so that the user needs a new password (column "must reset")
 
-Normal use of Keystone causes the following cases, so they count as differences only with --strict. The output
-counts each case in the column shown:
-  - rows that were created in Keystone (column "own")
-  - a later or higher last_login, locked_until, last_used, total_requests or updated_at (column "moved on")
-  - a password that is newer in Keystone than in the database (column "moved on")
-  - a password hash that Keystone replaced at a login (column "hashed anew")
+Keystone's data also changes when people use Keystone. Such changes count as differences only with --strict.
+Otherwise, the table of results just counts them, in these columns:
+  "own"           rows that were created in Keystone
+  "moved on"      rows in which Keystone has a newer value than the database: a newer password, or a newer
+                  last_login, locked_until, last_used, total_requests or updated_at
+  "hashed anew"   passwords whose hash Keystone replaced at a login
 
-The command always reports a difference if a row was imported and later deleted in the database.
+If you delete a row from the database after importing it, and Keystone still has the row, that is always a difference.
 Sessions, refresh tokens and mailed links are not compared.`,
 		Example: `  keystone verify --from postgres://reader@db.example.org/auth
   keystone verify --from postgres://reader@db.example.org/reports --strict --json`,
 		Args: cobra.NoArgs,
 	})))
 	flags := cmd.Flags()
-	flags.StringVar(&name, "name", "", "name of the import, as for keystone import (default: derived from the database)")
+	flags.StringVar(&name, "name", "", "the name that you passed to keystone import with --name, if any (default: derived from the database)")
 	flags.StringVar(&most, "list", "20", "maximum number of differences to list")
-	flags.BoolVar(&strict, "strict", false, "also report differences that normal use of Keystone causes")
+	flags.BoolVar(&strict, "strict", false, "also count changes made in Keystone since the import as differences, such as new users, new passwords and later login times")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		n, err := cli.WholeNumber("list", most, 0, 1_000_000)
 		if err != nil {

@@ -63,7 +63,7 @@ func (a *API) browsers(_ context.Context, x *engine.Exchange, _ engine.Nothing) 
 }
 
 func (a *API) endBrowser(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.Message, error) {
-	missing := iam.Errorf(iam.NotFound, "There is no such browser.")
+	missing := iam.Errorf(iam.NotFound, "You have no browser session with this ID.")
 	user, _ := x.Caller.User()
 	id, err := iam.ParseID(x.Param("id"))
 	if err != nil || id.IsZero() {

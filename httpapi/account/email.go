@@ -33,10 +33,11 @@ func (a *API) emailRoutes() []engine.Route {
 			Method: "POST", Path: "/users/email-verification/confirm", Handle: engine.Handle(a.confirmEmail), Timeout: engine.HashTimeout, Limit: engine.LimitAPI, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Confirm an email address", ID: "confirmEmailVerification", Success: "The email address is confirmed.",
-				Text: "The token in the link works only once. Also send `current_password` or the user's access token, " +
-					"because somebody else could have entered the address. If you send neither, there are two cases. " +
-					"After a change of address, the new address stays unverified. After self-registration, " +
-					"Keystone removes the account's password, sessions and other credentials, and emails a reset link.",
+				Text: "The token in the link works only once. It proves that you can read the mailbox, but not that the account is yours. " +
+					"To prove that too, send the field `current_password` or your access token.\n\n" +
+					"Without that proof, a changed email address stays unverified. " +
+					"For a self-registered account, Keystone assumes that a stranger may have registered with your email address. " +
+					"It therefore removes the account's password, sessions and other credentials, and emails you a link to choose a new password.",
 			},
 		},
 	}
@@ -63,7 +64,8 @@ func (a *API) confirmEmail(ctx context.Context, x *engine.Exchange, r api.Confir
 	x.Reflects(done.Index)
 	switch {
 	case done.Unverified:
-		return api.Message{Message: "E-mail address changed, but not verified. To verify an address, the request must include current_password or the user's access token"}, err
+		return api.Message{Message: "The account has this e-mail address, but it is not verified yet. The link alone does not prove that the account is yours. " +
+			"Request a new verification link, and confirm it with your access token or with your password in the field current_password"}, err
 	case done.PasswordRemoved:
 		return api.Message{Message: "E-mail address verified successfully. A link to choose a password is on its way"}, err
 	}

@@ -10,9 +10,9 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-const freshLogin = "The user must have signed in within the last ten minutes, with their second factor if they have one. " +
-	"The access token must come from a trusted client or from the password grant. " +
-	"A token from the password grant must have all of the user's scopes."
+const freshLogin = "You must have signed in within the last ten minutes, using your second factor if you have one. " +
+	"Your access token must come from a client that an administrator has marked as trusted (`is_trusted`). " +
+	"A token from the password grant also works, if it includes every scope that your account has."
 
 func (a *API) factorRoutes() []engine.Route {
 	return []engine.Route{

@@ -21,9 +21,9 @@ func (a *API) passkeyRoutes() []engine.Route {
 			Method: "POST", Path: "/factors/passkeys/options", Handle: engine.Handle(a.passkeyOptions), Permission: iam.ScopeWriteProfile,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Start adding a passkey", ID: "passkeyOptions", Success: "The options for creating the passkey in the browser.",
-				Text: "Web pages at the passkey domain (`KEYSTONE_PASSKEY_DOMAIN`) or its subdomains can use these options. " +
-					"So can the apps and websites that a client lists in `android_apps`, `apple_apps` or `passkey_origins`. The options " +
-					"are valid for 30 minutes. " + freshLogin,
+				Text: "Returns the WebAuthn options for creating a passkey. They are valid for 30 minutes. " +
+					"They work on the domain in the setting `KEYSTONE_PASSKEY_DOMAIN` and its subdomains. " +
+					"They also work in the apps and websites that a client lists in its fields `android_apps`, `apple_apps` and `passkey_origins`.\n\n" + freshLogin,
 				Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},
 			},
 		},

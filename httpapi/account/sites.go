@@ -21,10 +21,10 @@ func (a *API) siteRoutes() []engine.Route {
 			Method: "PUT", Path: "/sites/password", Handle: engine.Handle(a.choosePasswordForSites), Permission: iam.ScopeWriteProfile, Body: engine.BodyJSON,
 			Revokes: true, Timeout: engine.HashTimeout,
 			Doc: engine.Doc{
-				Tag: "Account", Summary: "Choose your password for sites", ID: "choosePasswordForSites", Success: "The password is set. " +
-					"Each site accepts the password after importing its next update (feed) from the center.",
-				Text: "If you sign in here through an OpenID Connect or SAML provider, this password lets you sign in at sites. " +
-					"Sites are separate clusters that get their users from this cluster (the center). The password never works at the center. " + freshLogin, Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},
+				Tag: "Account", Summary: "Choose a password for signing in at remote sites", ID: "choosePasswordForSites", Success: "The password is set. " +
+					"It works at each remote site once that site has received its next data update from this cluster.",
+				Text: "Remote sites are separate Keystone clusters that get their users from this main cluster. " +
+					"If you normally sign in through an OpenID Connect or SAML provider, this password lets you sign in at those sites. It never works at the main cluster.\n\n" + freshLogin, Fails: []iam.Code{iam.InsufficientLogin, iam.Conflict},
 			},
 		},
 	}
@@ -42,5 +42,5 @@ func (a *API) ownSites(_ context.Context, x *engine.Exchange, _ engine.Nothing) 
 
 func (a *API) choosePasswordForSites(ctx context.Context, x *engine.Exchange, r api.PasswordForSitesRequest) (api.Message, error) {
 	_, err := a.Accounts.ChoosePasswordForSites(ctx, a.owner(x), r.NewPassword)
-	return api.Message{Message: "The password for sites was set."}, err
+	return api.Message{Message: "Your password for signing in at your organization's remote sites was set."}, err
 }

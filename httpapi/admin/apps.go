@@ -15,9 +15,9 @@ func (a *API) appRoutes() []engine.Route {
 		Doc: engine.Doc{
 			Tag: "Import", Summary: "Export the secrets of all authenticator apps", ID: "exportApps", Success: "One line for each " +
 				"authenticator app, sorted by user ID.",
-			Text: "The command `keystone export --authenticator-apps` uses this endpoint. The secrets are in plain text, so only the " +
-				"operator can read them, through the Unix socket of a node. " +
-				"The request is recorded in the audit log. If the export fails, the HTTP response ends without its final chunk.",
+			Text: "The command `keystone export --authenticator-apps` uses this endpoint. The secrets are in plain text, so you can read them only through the Unix socket on a node's machine. " +
+				"Access tokens are refused. The request is recorded in the audit log. " +
+				"If the export fails midway, the response is cut off, and your HTTP client reports an incomplete transfer.",
 			Media: contentLines, Fails: []iam.Code{iam.Forbidden},
 		},
 	}}

@@ -39,7 +39,7 @@ func (a *API) auditRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/audit/checkpoints", Handle: engine.Handle(a.auditCheckpoints), Permission: iam.ScopeReadAudit,
 			Doc: engine.Doc{
-				Tag: "Audit", Summary: "Get the checkpoints of the audit log", ID: "auditCheckpoints", Success: "Signed checkpoints, oldest first.",
+				Tag: "Audit", Summary: "Get the signed hashes (checkpoints) for verifying the audit log", ID: "auditCheckpoints", Success: "Signed checkpoints, oldest first.",
 				Query: []engine.Parameter{auditAfter}, Fails: []iam.Code{iam.ValidationError},
 			},
 		},
@@ -48,8 +48,8 @@ func (a *API) auditRoutes() []engine.Route {
 
 var auditSites = engine.Parameter{
 	Name: "sites", Schema: engine.Object{{"type", "boolean"}},
-	Text: "Also export the events that this cluster's sites have reported. These events come first, grouped by site, and have the " +
-		"field `site`. The parameters `after` and `view` don't apply to site events.",
+	Text: "Also export the audit events of remote sites, which are separate clusters that get their users from this cluster. " +
+		"Their events come first, grouped by site, and have the field `site`. The parameters `after` and `view` filter only this cluster's own events.",
 }
 
 const (

@@ -19,7 +19,7 @@ func (a *API) backupRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/backup", Handle: engine.Raw(a.backup), Permission: iam.ScopeAdminBackup,
 			Doc: engine.Doc{
-				Tag: "Cluster", Summary: "Copy the state", ID: "backup", Success: "An archive of this node's state, followed by its SHA-256 and a signature.",
+				Tag: "Cluster", Summary: "Download an unencrypted backup", ID: "backup", Success: "An archive of this node's copy of the cluster's database, followed by the archive's SHA-256 hash and a signature.",
 				Text: "The archive contains password hashes, so encrypt it before you store it. The command `keystone backup create` " +
 					"does that for you. A node creates only one backup at a time. If the access token belongs to a user, that user must have logged in within the last ten minutes. " +
 					"If the download is interrupted, the archive is shorter than `Content-Length`. The request is recorded in the audit log.",

@@ -24,20 +24,22 @@ func (a *API) centerRoutes() []engine.Route {
 		},
 		{
 			Method: "PUT", Path: "/center/link", Handle: engine.Handle(a.setSiteLink), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
-			Doc: engine.Doc{Tag: tag, Summary: "Set how this site connects to the center", ID: "setSiteLink", Success: "The " +
+			Doc: engine.Doc{Tag: tag, Summary: "Set how this remote site connects to the main cluster", ID: "setSiteLink", Success: "The " +
 				"status.", Fails: conflict},
 		},
 		{
 			Method: "POST", Path: "/center/request", Handle: engine.Handle(a.requestEnrollment), Permission: iam.ScopeAdminCluster,
-			Doc: engine.Doc{Tag: tag, Summary: "Create this cluster's request to become a site", ID: "requestEnrollment", Success: "The enrollment request. Repeating the call returns the same request.", Fails: conflict},
+			Doc: engine.Doc{Tag: tag, Summary: "Create a request to enroll this cluster as a remote site of a main cluster", ID: "requestEnrollment", Success: "The enrollment request. Repeating the call returns the same request.", Fails: conflict},
 		},
 		{
 			Method: "POST", Path: "/center/feed", Handle: engine.Handle(a.importFeed), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, BodyLimit: engine.MaxImportBody, Revokes: true, Timeout: feedTimeout, AfterDeadline: true,
 			Doc: engine.Doc{
-				Tag: tag, Summary: "Import a feed file", ID: "importFeed", Success: "The feed is applied.", Fails: []iam.Code{iam.Conflict, iam.PreconditionFailed},
-				Text: "The file is refused if it is damaged, truncated, expired, older than the last imported feed or meant for another site. " +
-					"The file is also refused if its date is more than an hour ahead of this site's clock. A refused file changes nothing. " +
-					"The first import makes this cluster a site of the center. That import needs all administrative rights, and turns off user registration.",
+				Tag: tag, Summary: "Import a feed file", ID: "importFeed", Success: "This site now uses the users and applications from the file.", Fails: []iam.Code{iam.Conflict, iam.PreconditionFailed},
+				Text: "A feed file contains users and applications from your main cluster. " +
+					"The first import turns this cluster into a remote site of the main cluster, and turns off user registration here. " +
+					"For that first import, you need all administrative scopes.\n\n" +
+					"Keystone refuses a file that is damaged, incomplete, expired or meant for another site. " +
+					"It also refuses a file that is older than the last imported one, or dated more than an hour in the future. A refused file changes nothing.",
 			},
 		},
 		{
@@ -51,7 +53,8 @@ func (a *API) centerRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/users/{id}/block", Handle: engine.Handle(a.blockUser), Action: access.BlockUser, Body: engine.BodyJSON, Revokes: true, AfterDeadline: true,
 			Doc: engine.Doc{Tag: tag, Summary: "Block somebody at this site", ID: "blockUser", Success: "The person is signed out, and " +
-				"can't sign in at this site.", Text: "Updates (feeds) from the center do not lift the block.", InPath: person, Fails: conflict},
+				"can't sign in at this site.", Text: "Signs the user out at this remote site, and stops them from signing in here. " +
+				"The block stays in place when the site gets new user data from the main cluster.", InPath: person, Fails: conflict},
 		},
 		{
 			Method: "DELETE", Path: "/users/{id}/block", Handle: engine.Handle(a.unblockUser), Action: access.UnblockUser, Revokes: true,
@@ -61,7 +64,7 @@ func (a *API) centerRoutes() []engine.Route {
 			Method: "POST", Path: "/users/{id}/setup-code", Handle: engine.Handle(a.createSetupCode), Action: access.CreateSetupCode, Created: true,
 			Doc: engine.Doc{
 				Tag: tag, Summary: "Create a code with which a user sets up a second factor at this site", ID: "createSetupCode", Success: "The code, which is shown only once.", InPath: person, Fails: conflict,
-				Text: "Use this if an account from the center needs a second factor at this site. The user enters the " +
+				Text: "Use this if a user who was copied from the main cluster needs a second factor at this remote site, but has none that works here. The user enters the " +
 					"code after their password, and then " +
 					"sets up an authenticator app for this site. The code works once, within seven days.",
 			},

@@ -24,7 +24,7 @@ func (a *API) clusterRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Revoke all tokens and sessions", ID: "raiseEpoch", Success: "All existing tokens, sessions and emailed links " +
 					"are revoked on all nodes, including the token in the request. " +
-					"The response describes the new epoch. Its number increases each time all tokens are revoked.",
+					"The response includes a counter (the epoch) that increases each time all tokens are revoked.",
 				Text: "Use this if you suspect a theft but don't know which tokens or keys were stolen. " +
 					"Keystone also replaces the signing keys immediately. If you sign tokens with HS256, that shared key is not replaced. " +
 					"Services that verify HS256 tokens themselves therefore accept the old tokens until they expire.",

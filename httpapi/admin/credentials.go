@@ -15,11 +15,12 @@ import (
 // maxMadeListed bounds the credentials that one answer lists as made for others.
 const maxMadeListed = 1000
 
-const suspendedKeysWarning = "This list may include keys that were revoked, because a restore or a recovery can lose recent revocations. " +
-	"If you resume a revoked key, the key works again. Resume only keys that you know are still needed."
+const suspendedKeysWarning = "These keys were suspended when the cluster was restored from a backup or recovered after a failure. " +
+	"Recent revocations may have been lost then, so the list may include keys that somebody had revoked. Resuming such a key makes it work again. Resume only keys that you know are still needed."
 
 func (a *API) credentialRoutes() []engine.Route {
-	const listed, fullAdmin = "The credentials that this user or client has, or has created for others. No secret is shown.", "You need all of Keystone's admin scopes."
+	const listed, fullAdmin = "The account's own credentials, such as API keys. " +
+		"A second list shows the credentials that the account created for other users or clients. No secret is shown.", "You need all administrative scopes, not only the one named below."
 	forbidden := []iam.Code{iam.Forbidden}
 	return []engine.Route{
 		{
@@ -33,20 +34,28 @@ func (a *API) credentialRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/api-keys/suspended", Handle: engine.Handle(a.suspendedAPIKeys), Permission: iam.ScopeReadCluster,
 			Doc: engine.Doc{
-				Tag: "Cluster", Summary: "List suspended API keys", ID: "suspendedAPIKeys", Success: "The keys that can be resumed, and a warning.",
-				Text: "A restore or a recovery suspends all API keys and device passwords, because some may have been revoked after the backup was made. The `type` field says whether a row is an API key or a device password.",
+				Tag: "Cluster", Summary: "List suspended API keys", ID: "suspendedAPIKeys", Success: "The API keys that Keystone suspended when the cluster was restored or recovered. " +
+					"The field `warning` explains the risk of making them work again.",
+				Text: "Keystone suspends all API keys when you restore the cluster from a backup or run `keystone cluster recover`. " +
+					"Recent revocations may have been lost, so a revoked key could otherwise work again. " +
+					"Passwords that Keystone generated for a single device are suspended and listed too. The field `type` tells them apart from API keys.",
 			},
 		},
 		{
 			Method: "POST", Path: "/api-keys/suspended/resume", Handle: engine.Handle(a.resumeAPIKeys), Action: access.SettleSuspendedKeys, Body: engine.BodyJSON,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Resume suspended API keys", ID: "resumeAPIKeys", Success: "The keys that were resumed and now work again.", Fails: forbidden,
-				Text: "Review the suspended keys first, because some of them may have been revoked after the restored backup was made. " + fullAdmin,
+				Text: "Keystone suspends all API keys when you restore the cluster from a backup or run `keystone cluster recover`. " +
+					"This call makes the selected keys work again. Review them first: recent revocations may have been lost, so the keys may include revoked ones. " + fullAdmin,
 			},
 		},
 		{
 			Method: "POST", Path: "/api-keys/suspended/discard", Handle: engine.Handle(a.discardAPIKeys), Action: access.SettleSuspendedKeys, Body: engine.BodyJSON,
-			Doc: engine.Doc{Tag: "Cluster", Summary: "Revoke suspended API keys", ID: "discardAPIKeys", Success: "The keys that were permanently revoked.", Fails: forbidden, Text: fullAdmin},
+			Doc: engine.Doc{
+				Tag: "Cluster", Summary: "Revoke suspended API keys", ID: "discardAPIKeys", Success: "The keys that were permanently revoked.", Fails: forbidden,
+				Text: "Keystone suspends all API keys when you restore the cluster from a backup or run `keystone cluster recover`. " +
+					"This call permanently revokes the suspended keys that you select. " + fullAdmin,
+			},
 		},
 	}
 }

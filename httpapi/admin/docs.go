@@ -31,8 +31,8 @@ var auditFilters = []engine.Parameter{
 	{Name: "from", Text: "Only events at or after this time.", Schema: engine.Object{{"type", "string"}, {"format", "date-time"}}},
 	{Name: "to", Text: "Only events before this time.", Schema: engine.Object{{"type", "string"}, {"format", "date-time"}}},
 	{Name: "type", Text: "Only events of this type, such as `user.created` or `user.*`. Separate several types with commas.", Schema: engine.Object{{"type", "string"}}},
-	{Name: "actor", Text: "Only events that this actor caused: a username, a user ID, a `client_id`, `operator` or " +
-		"`system`.", Schema: engine.Object{{"type", "string"}}},
+	{Name: "actor", Text: "Only events that this actor caused: a username, a user ID or a `client_id`. " +
+		"Use `operator` for commands that were run through a node's Unix socket, and `system` for Keystone's own actions.", Schema: engine.Object{{"type", "string"}}},
 	{Name: "target", Text: "Only events about this target: an ID, a `client_id`, or the name of a user, group, role or scope.", Schema: engine.Object{{"type", "string"}}},
 	{Name: "result", Text: "Only events with this result.", Schema: engine.Object{{"type", "string"}, {"enum", []string{iam.AuditSuccess, iam.AuditRefused}}}},
 	{Name: "client_id", Text: "Only events about sign-ins, sessions and refused access for this application.", Schema: engine.Object{{"type", "string"}}},

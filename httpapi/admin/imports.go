@@ -20,11 +20,12 @@ func (a *API) importRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Import", Summary: "Import a batch of rows", ID: "importBatch", Success: "The result for each row. The rows and the " +
 					"import's position (cursor) are saved together, on a majority of the nodes.",
-				Text: "The field `after` must contain the import's current position (cursor). If it doesn't, the response is 409 with the correct cursor. " +
-					"Keystone overwrites a field only if the field has changed in the source since the last import. A batch can have at " +
-					"most 2000 rows. Keep it within 250 KiB of JSON, so that it fits the limit of 256 KiB in Keystone's internal encoding. Needs all " +
-					"administrative scopes. Only superusers and the operator can import superusers. A dry run checks this batch only, so it does " +
-					"not see rows that other batches would import.",
+				Text: "Send at most 2000 rows and 250 KiB of JSON in each batch. Set the field `after` to the import's current position (cursor). " +
+					"If the position is wrong, the response is 409 and contains the correct one.\n\n" +
+					"Keystone overwrites a field only if the field has changed in the source since the last import. " +
+					"A dry run checks this batch only, so it does not see rows that other batches would import.\n\n" +
+					"A superuser is a user who has every scope. To import one, you must be a superuser yourself, or call through a node's Unix socket.\n\n" +
+					"You need all administrative scopes, not only the one named below.",
 				Fails: []iam.Code{iam.Conflict, iam.Forbidden},
 			},
 		},
@@ -34,7 +35,7 @@ func (a *API) importRoutes() []engine.Route {
 				Tag: "Import", Summary: "Preview or import a file", ID: "importFile", Success: "What the file contains, and what was imported or would be imported.",
 				Text: "Accepts CSV, LDIF, htpasswd, a Keycloak realm export or an Auth0 export, of at most 16 MiB and 100,000 rows. A file that cannot be read is refused before anything changes. " +
 					"Invalid rows are reported with their line numbers, and valid rows are imported. After a timeout, send the same request again. The " +
-					"import then continues where it stopped. Needs all administrative scopes.",
+					"import then continues where it stopped. You need all administrative scopes, not only the one named below.",
 				Fails: []iam.Code{iam.Conflict, iam.Forbidden},
 				Bodies: []engine.Sample{{Name: "preview", Summary: "Preview a CSV file", Value: api.ImportFileRequest{
 					FileName: "people.csv", Content: []byte("username,email\nada,ada@example.com\n"), DryRun: true,
@@ -46,9 +47,9 @@ func (a *API) importRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Import", Summary: "Invite imported people", ID: "inviteImported", Success: "Up to 100 links, which are shown only " +
 					"once.", InPath: "The name of the import.",
-				Text: "Invites each active person who has never signed in. People are skipped if they have a password, a passkey, a " +
-					"connected account or an unused link. " +
-					"If the response has the field `next`, repeat the request with that value in `after`. Needs all administrative scopes.",
+				Text: "Invites each active person who has never signed in. People are skipped if they already have a password, a passkey, an account at an identity provider, or an invitation link that still works. " +
+					"If the response has the field `next`, repeat the request with that value in the field `after`. " +
+					"You need all administrative scopes, not only the one named below.",
 				Fails: []iam.Code{iam.NotFound, iam.Conflict, iam.Forbidden},
 			},
 		},

@@ -13,7 +13,7 @@ func (a *API) linuxRoutes() []engine.Route {
 	return []engine.Route{{
 		Method: "GET", Path: "/clients/{id}/linux", Handle: engine.Handle(a.linuxSettings), Permission: iam.ScopeReadClients,
 		Doc: engine.Doc{
-			Tag: "Clients", Summary: "Get the files for a group of Linux hosts", ID: "readLinuxSettings",
+			Tag: "Clients", Summary: "Get the configuration files for the Linux hosts that use this client", ID: "readLinuxSettings",
 			Success: "The settings of SSSD, sshd, PAM and sudo, without the secret.", InPath: "The client_id.",
 		},
 	}}

@@ -12,11 +12,13 @@ func (a *API) loadTestRoutes() []engine.Route {
 	return []engine.Route{{
 		Method: "POST", Path: "/clients/{id}/load-test", Handle: engine.Handle(a.startLoadTest), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 		Doc: engine.Doc{
-			Tag: "Cluster", Summary: "Exempt a load test from the rate limits", ID: "startLoadTest", Success: "The pass.", InPath: inPathClient,
-			Text: "Returns a pass. Send the pass in the header `Keystone-Load-Test` to exempt a request from the rate limits. " +
-				"The `client_id` must begin with `bench-`. A pass for the client `bench-1` works for that client, and for users and clients " +
-				"whose names begin with `bench-1-`. The command `keystone bench --exempt` uses this endpoint. " +
-				"Limits on password guessing, registration and messages still apply. The pass ends early if the client is deleted or disabled. The request is recorded in the audit log.",
+			Tag: "Cluster", Summary: "Exempt a load test from the rate limits", ID: "startLoadTest", Success: "The value for the header `Keystone-Load-Test`.", InPath: inPathClient,
+			Text: "Returns a value to send in the header `Keystone-Load-Test`. Requests with that header are exempt from the rate limits. " +
+				"Limits on password guessing, registration and messages still apply. The field `seconds` sets how long the exemption lasts. " +
+				"Deleting or disabling the client ends it early.\n\n" +
+				"The client's ID must begin with `bench-`. The exemption covers this client, and the users and clients that are named after it. " +
+				"For the client `bench-1`, those are all names that begin with `bench-1-`.\n\n" +
+				"The command `keystone bench --exempt` uses this endpoint. The request is recorded in the audit log.",
 			Fails:  []iam.Code{iam.Forbidden},
 			Bodies: []engine.Sample{{Name: "hour", Summary: "For an hour", Value: api.LoadTestRequest{Seconds: 3600}}},
 		},

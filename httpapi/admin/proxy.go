@@ -23,16 +23,18 @@ func (a *API) proxyRoutes() []engine.Route {
 			Query: []engine.Parameter{
 				{Name: "proxy", Text: "`nginx` (the default), `caddy`, `traefik` or `envoy`. The file for Envoy is untested.", Schema: isText},
 				{Name: "client", Text: "The `client_id` of a website to protect. Can be repeated.", Schema: isText},
-				{Name: "upstream", Text: "The address to which the proxy forwards requests. Write `URL` for all websites, or `WEBSITE=URL` for one website. `WEBSITE` is a " +
-					"`client_id`, a host, or a host and path. Can be repeated. Default: `http://127.0.0.1:3001`.", Schema: isText},
+				{Name: "upstream", Text: "The URL of the protected website's server, to which the proxy forwards requests. " +
+					"If you protect several websites, you can repeat this parameter with a prefix for each, as in `wiki=http://127.0.0.1:8080`. " +
+					"The prefix is the website's `client_id`, its host name, or its host name and path. A URL without a prefix applies to all other websites. Default: `http://127.0.0.1:3001`.", Schema: isText},
 				{Name: "websites_only", Text: "Configure only the websites. Use this if another file or proxy already serves Keystone itself.", Schema: engine.Object{{"type", "boolean"}}},
 				{Name: "node", Text: "The address of a node. Can be repeated. Default: the addresses that the nodes announce. To use the " +
 					"default, you need `read:cluster`.", Schema: isText},
 				{Name: "behind", Text: "The address or network of a tunnel or CDN in front of the proxy. Can be repeated.", Schema: isText},
-				{Name: "http_port", Text: "Serve all hosts on this port without TLS. Use this if TLS is terminated before requests reach " +
+				{Name: "http_port", Text: "Make the proxy listen on this port with plain HTTP, for every host name in the generated configuration. Use this if TLS is terminated before requests reach " +
 					"the proxy.", Schema: engine.Object{{"type", "integer"}}},
 				{Name: "bind", Text: "The IP address to listen on. Default: all.", Schema: isText},
-				{Name: "certificates", Text: "The folder with `HOST.pem` and `HOST.key`.", Schema: isText},
+				{Name: "certificates", Text: "The folder on the proxy's machine that contains its TLS certificates and keys. " +
+					"Name the files after each host name, as in `wiki.example.com.pem` and `wiki.example.com.key`.", Schema: isText},
 				{Name: "node_ca", Text: "The file with the certificate authority that issued the nodes' certificates. " +
 					"Use this parameter if the nodes use TLS.", Schema: isText},
 				{Name: "verify_address", Text: "The address of the entry point through which Traefik sends its own requests to Keystone. Default: `127.0.0.1:8001`.", Schema: isText},
@@ -56,7 +58,8 @@ func (a *API) proxyConfig(ctx context.Context, x *engine.Exchange, _ engine.Noth
 	}
 	if len(o.Nodes) == 0 {
 		if !x.Caller.Grants(iam.ScopeReadCluster) {
-			return out, iam.Invalid("node", "must list the addresses of the nodes. Keystone can look them up for you only if you have the permission %s", iam.ScopeReadCluster)
+			return out, iam.Invalid("node", "is required. Give it once for each Keystone server, with the address at which the proxy reaches that server. "+
+				"You can leave it out only if you have the scope %s", iam.ScopeReadCluster)
 		}
 		if o.Nodes, err = announcedAddresses(a.Cluster.Status(ctx)); err != nil {
 			return out, err
@@ -69,7 +72,8 @@ func (a *API) proxyConfig(ctx context.Context, x *engine.Exchange, _ engine.Noth
 func announcedAddresses(c api.Cluster) (all []string, err error) {
 	for _, n := range c.Nodes {
 		if n.HTTP == "" {
-			return nil, iam.Invalid("node", "must list the addresses of all nodes. Keystone can't look them up, because node %q does not answer", n.Name)
+			return nil, iam.Invalid("node", "is required, because the Keystone server %q does not answer and its address is unknown. "+
+				"Give it once for each Keystone server, with the address at which the proxy reaches that server", n.Name)
 		}
 		all = append(all, n.HTTP)
 	}

@@ -18,12 +18,12 @@ func (a *API) samlRoutes() []engine.Route {
 	return []engine.Route{
 		{
 			Method: "GET", Path: "/saml", Handle: engine.Handle(a.samlProvider), Permission: iam.ScopeReadKeys,
-			Doc: engine.Doc{Tag: "Keys", Summary: "Get the SAML addresses and certificates", ID: "readSAML", Success: "The addresses and certificates.", Fails: []iam.Code{iam.Conflict}},
+			Doc: engine.Doc{Tag: "Keys", Summary: "Get the SAML addresses and certificates", ID: "readSAML", Success: "Keystone's SAML URLs and signing certificates.", Fails: []iam.Code{iam.Conflict}},
 		},
 		{
 			Method: "POST", Path: "/saml/rotate", Handle: engine.Handle(a.rotateSAML), Permission: iam.ScopeAdminKeys, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: "Keys", Summary: "Schedule the next SAML certificate", ID: "rotateSAML", Success: "The current addresses and certificates.",
+				Tag: "Keys", Summary: "Schedule the next SAML certificate", ID: "rotateSAML", Success: "Keystone's SAML metadata, sign-on and logout URLs, and its current and next signing certificates.",
 				Text:  "The next certificate is published at once, and Keystone starts signing with its key on the given date. Install the certificate in every SAML application before that date.",
 				Fails: []iam.Code{iam.Conflict},
 			},

@@ -34,8 +34,10 @@ func (a *API) settingRoutes() []engine.Route {
 			Method: "PATCH", Path: "/settings", Handle: engine.Handle(a.changeSettings), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Change settings of the cluster", ID: "changeSettings", Success: "The updated settings. They apply to all nodes at once.",
-				Text: "Settings have the same names as the environment variables. Settings that you leave out do not change, and null restores the default. " +
-					"Changing these settings in a node's own configuration has no effect once the cluster has been created.",
+				Text: "Send only the settings that you want to change. Name each setting like its environment variable, such as `ACCESS_TOKEN_EXPIRE_MINUTES`. " +
+					"Send null to restore a setting's default.\n\n" +
+					"These settings are stored in the cluster. " +
+					"A node's environment variables and configuration file supply only the initial values, when the cluster is created.",
 				Fails:  []iam.Code{iam.Conflict, iam.ValidationError},
 				Bodies: []engine.Sample{{Name: "shorter", Summary: "Shorten the lifetime of tokens, and restore the default login limit", Value: engine.Object{{"settings", engine.Object{{"ACCESS_TOKEN_EXPIRE_MINUTES", "10"}, {"RATE_LIMIT_LOGIN", nil}}}}}},
 			},

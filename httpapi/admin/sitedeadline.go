@@ -17,22 +17,24 @@ func (a *API) extensionRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/sites/{id}/extension-code", Handle: engine.Handle(a.createExtensionCode), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Created: true,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "Create an extension code", ID: "createExtensionCode", InPath: siteRef, Fails: conflict,
-				Success: "The extension code. The response also lists the revocations that the site has not confirmed yet.",
-				Text: "The code lets a site keep using its current copy of the center's users and applications for longer. " +
-					"The code works only once. This call also needs `read:users`.",
+				Tag: sitesTag, Summary: "Create a code that delays the expiry of a remote site's user data", ID: "createExtensionCode", InPath: siteRef, Fails: conflict,
+				Success: "The code that delays the expiry. " +
+					"The response also lists revocations that may not have reached the site, so that the site's administrators can block the affected users by hand.",
+				Text: "A remote site works with a copy of this cluster's users and applications, and that copy expires. " +
+					"If the site can't get a new copy in time, its administrator can enter this code to delay the expiry. The code works only once. " +
+					"You need the scope `read:users` in addition to the one named below.",
 			},
 		},
 		{
 			Method: "POST", Path: "/center/extension", Handle: engine.Handle(a.extendFeed), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true, AfterDeadline: true,
-			Doc: engine.Doc{Tag: "Center", Summary: "Use an extension code to delay the expiry of this site's feed", ID: "extendFeed", Success: "The status, with the new deadline.", Fails: conflict},
+			Doc: engine.Doc{Tag: "Center", Summary: "Delay the expiry of this remote site's user data with a code from the main cluster", ID: "extendFeed", Success: "The site's status, with the new expiry time of its copy of users and applications.", Fails: conflict},
 		},
 		{
 			Method: "POST", Path: "/center/emergency-extension", Handle: engine.Handle(a.extendFeedInEmergency), Permission: iam.ScopeAdminCluster, Revokes: true, AfterDeadline: true,
 			Doc: engine.Doc{
-				Tag: "Center", Summary: "Request or confirm an emergency extension of this site's feed", ID: "extendFeedInEmergency", Fails: conflict,
-				Success: "The site's status. After the second administrator has confirmed the extension, the status shows the new deadline.",
-				Text: "This call works only after the site's feed (its copy of the center's data) has expired. Two people with the role `admin` must each call this endpoint, " +
+				Tag: "Center", Summary: "Request or confirm emergency use of this remote site's expired user data", ID: "extendFeedInEmergency", Fails: conflict,
+				Success: "The site's status. After the second administrator has confirmed the extension, the status shows the new expiry time.",
+				Text: "This call works only after the site's copy of the main cluster's users and applications (its feed) has expired. Two people with the role `admin` must each call this endpoint, " +
 					"within one hour of each other.",
 			},
 		},
@@ -51,14 +53,16 @@ func (a *API) siteAccountRoutes() []engine.Route {
 			Method: "POST", Path: "/sites/{id}/accounts/disable", Handle: engine.Handle(a.disableSiteAccount), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Disable a local account of a site", ID: "disableSiteAccount", Success: "The accounts.", InPath: siteRef, Fails: fails,
-				Text: "The site disables the account after importing its next update (feed) from the center. The site never disables its last local administrator. This call needs all administrative rights.",
+				Text: "A local account is one that was created at the remote site. The site disables the account when it gets its next data update from this cluster. " +
+					"The site never disables its last local administrator. You need all administrative scopes, not only the one named below.",
 			},
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/accounts/release", Handle: engine.Handle(a.releaseSiteAccount), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "Let a site enable a local account again", ID: "releaseSiteAccount", Success: "The accounts.", InPath: siteRef, Fails: fails,
-				Text: "This call does not enable the account. The account stays disabled until an administrator of the site enables it. This call needs all administrative rights.",
+				Tag: sitesTag, Summary: "Allow a remote site to re-enable an account that the main cluster disabled", ID: "releaseSiteAccount", Success: "The accounts.", InPath: siteRef, Fails: fails,
+				Text: "If you have disabled a remote site's own account from this cluster, the site's administrators can't enable it. This call lifts that restriction. " +
+					"The account stays disabled until an administrator of the site enables it. You need all administrative scopes, not only the one named below.",
 			},
 		},
 	}

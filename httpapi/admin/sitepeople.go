@@ -32,29 +32,40 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		{
 			Method: "DELETE", Path: "/users/{id}/site-credentials", Handle: engine.Handle(a.endSiteCredentials), Action: access.RemoveFactors, Revokes: true,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "Revoke a user's credentials at all sites", ID: "endSiteCredentials", Success: "Each site revokes the credentials when it gets its next feed.", InPath: person, Fails: conflict,
-				Text: "Revokes the password that the user has chosen for sites. Also revokes the user's credentials that were created at sites: passwords, second factors, sessions, API keys, device passwords and links. Nothing changes at the center.",
+				Tag: sitesTag, Summary: "Revoke a user's credentials at all sites", ID: "endSiteCredentials", Success: "Each remote site revokes the credentials when it gets its next data update from this cluster.", InPath: person, Fails: conflict,
+				Text: "Revokes the user's credentials that were created at remote sites: passwords, second factors, sessions, API keys, passwords for single devices, and password reset links. " +
+					"If the user has chosen a separate password for signing in at remote sites, that password is revoked too. " +
+					"The user's access to this main cluster does not change.",
 			},
 		},
 		{
 			Method: "GET", Path: "/site-review", Handle: engine.Handle(a.siteReview), Permission: iam.ScopeReadUsers,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "List the people who are blocked at " +
-				"sites because of a restore of the center", ID: "siteReview", Success: "The blocked people, according to each site's latest report."},
+			Doc: engine.Doc{
+				Tag: sitesTag, Summary: "List the people whom remote sites block because a restored backup gave them back old access", ID: "siteReview",
+				Success: "The people who are blocked until you review their access. The list shows what each remote site last told this cluster.",
+				Text: "Restoring this cluster from a backup can give people back access that you had removed. " +
+					"Remote sites therefore block those people until you have reviewed them.",
+			},
 		},
 		{
 			Method: "POST", Path: "/site-review/lift", Handle: engine.Handle(a.endSiteReview), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "Unblock people who are blocked at sites because of a restore of the center", ID: "endSiteReview", Success: "The blocks that sites last reported. The people you unblocked have `lifted` set, and stay blocked at each site until it imports its next feed.", Fails: conflict,
-				Text: "This does not lift blocks that were set by a site's own administrators. " + allRights,
+				Tag: sitesTag, Summary: "Unblock people at remote sites after reviewing the access that a restored backup gave back", ID: "endSiteReview", Success: "The people whom remote sites last reported as blocked. " +
+					"The field `lifted` is true for those you have unblocked. Each site unblocks them when it gets its next data update from this cluster.", Fails: conflict,
+				Text: "Restoring this cluster from a backup can give people back access that you had removed. " +
+					"Remote sites therefore block those people until you have reviewed them. " +
+					"This call lifts those blocks, but not blocks that a site's own administrators have set. " + allRights,
 			},
 		},
 		{
 			Method: "GET", Path: "/sites/{id}/holdings", Handle: engine.Handle(a.siteHoldings), Permission: iam.ScopeReadClients,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Preview what retiring a site would remove from its clients", ID: "siteHoldings", Success: "The site's clients, each with the URIs that it would lose, and whether it would lose its keys.", InPath: siteRef},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Preview which client keys and URIs would be removed by retiring a remote site", ID: "siteHoldings", Success: "The remote site's clients, each with the URIs that it would lose and whether it would lose its keys. " +
+				"Retiring a site removes URIs that point to the site and keys that may be stored there, because somebody at the site could misuse them.", InPath: siteRef},
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/last-feed", Handle: engine.Handle(a.createLastFeed), Permission: iam.ScopeAdminCluster, Timeout: feedTimeout,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Create a feed that erases the center's data from a retired site", ID: "createLastFeed", Success: "The feed, which has no users and no applications.", InPath: siteRef, Fails: conflict},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Create a file that makes a retired site delete the main cluster's data", ID: "createLastFeed", Success: "An empty data update (feed file). " +
+				"When the retired site imports it, the site deletes all users and applications that it got from this cluster.", InPath: siteRef, Fails: conflict},
 		},
 	}
 }
@@ -88,7 +99,7 @@ func (a *API) userSites(ctx context.Context, x *engine.Exchange, _ engine.Nothin
 
 func (a *API) endSiteCredentials(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.Message, error) {
 	err := a.Accounts.EndSiteCredentials(ctx, accounts.Target{Ref: x.Key("id"), By: by(x), Origin: x.Origin()})
-	return api.Message{Message: "Each site revokes the credentials when it imports its next feed."}, err
+	return api.Message{Message: "Each remote site revokes the credentials when it gets its next data update from this cluster."}, err
 }
 
 func (a *API) siteReview(_ context.Context, _ *engine.Exchange, _ engine.Nothing) (out api.SiteReview, err error) {

@@ -21,7 +21,8 @@ const (
 var siteFilters = []engine.Parameter{
 	{Name: "profile", Text: "Only the sites that use this profile. Retired sites are left out.", Schema: engine.Object{{"type", "string"}}},
 	{
-		Name: "attention", Text: "Only the sites that need attention for this reason. Use `any` for all sites that need attention.",
+		Name: "attention", Text: "Only the remote sites that have the given problem. For example, `expired` finds the sites whose copy of the users has expired. " +
+			"Use `any` to find the sites with any problem.",
 		Schema: engine.Object{{"type", "string"}, {"enum", append([]string{anyAttention}, site.AttentionReasons...)}},
 	},
 }
@@ -32,7 +33,7 @@ func (a *API) siteProfileRoutes() []engine.Route {
 	return []engine.Route{
 		{
 			Method: "GET", Path: "/site-summary", Handle: engine.Handle(a.siteSummary), Permission: iam.ScopeReadCluster,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Count the sites that need attention", ID: "siteSummary", Success: "The number of sites that need attention, grouped by reason."},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Count the sites that need attention", ID: "siteSummary", Success: "The number of remote sites with each kind of problem, such as an expired copy of the users or missing client secrets."},
 		},
 		{
 			Method: "GET", Path: "/site-profiles", Handle: engine.Handle(a.siteProfiles), Permission: iam.ScopeReadCluster,
@@ -50,7 +51,7 @@ func (a *API) siteProfileRoutes() []engine.Route {
 			Method: "PATCH", Path: "/site-profiles/{id}", Handle: engine.Handle(a.patchSiteProfile), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true, Timeout: feedTimeout,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Update a site profile", ID: "patchSiteProfile", Success: "The updated profile.", InPath: profileRef, Versioned: true, Fails: conflict,
-				Text: "Each site with this profile gets the change with its next feed. " + allRights,
+				Text: "Each remote site with this profile gets the change with its next data update from this cluster. " + allRights,
 			},
 		},
 		{
@@ -71,7 +72,7 @@ func siteFilter(r *store.Reader, x *engine.Exchange) (func(iam.Site) bool, error
 	case name != "" && !exists:
 		return nil, iam.UnknownName("profile", "a site profile that", name, 0)
 	case reason != "" && reason != anyAttention && !slices.Contains(site.AttentionReasons, reason):
-		return nil, iam.Invalid("attention", "must be \"any\" or one of these reasons: %s", strings.Join(site.AttentionReasons, ", "))
+		return nil, iam.Invalid("attention", "must name the problem to filter the sites by. Use \"any\" or one of these values: %s", strings.Join(site.AttentionReasons, ", "))
 	}
 	fleet := site.NewFleet(r, x.Now)
 	return func(s iam.Site) bool {

@@ -21,7 +21,7 @@ const (
 	feedTimeout = 10 * time.Minute
 	// sitePage is how many people or events one answer has.
 	sitePage  = 100
-	allRights = "Needs all administrative rights."
+	allRights = "You need all administrative scopes, not only the one named below."
 	siteRef   = "The name or the id of the site."
 )
 
@@ -43,7 +43,8 @@ func (a *API) siteRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/sites", Handle: engine.Handle(a.addSite), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Created: true, Revokes: true, Timeout: feedTimeout,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Add a site", ID: "addSite", Success: "The new site. It joins this center when it imports its first feed.", Text: allRights, Versioned: true, Fails: conflict},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Add a site", ID: "addSite", Success: "The new remote site. " +
+				"Its enrollment is complete when it imports its first copy of users and applications from this cluster.", Text: allRights, Versioned: true, Fails: conflict},
 		},
 		{
 			Method: "GET", Path: "/sites/{id}", Handle: engine.Handle(a.readSite), Permission: iam.ScopeReadCluster,
@@ -55,11 +56,13 @@ func (a *API) siteRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/feed", Handle: engine.Handle(a.createFeed), Permission: iam.ScopeAdminCluster, Timeout: feedTimeout,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Create a feed file", ID: "createFeed", Success: "The feed, which only the site can read.", InPath: siteRef, Fails: conflict},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Create a feed file", ID: "createFeed", Success: "The feed file with the remote site's users and applications. " +
+				"Only that site can decrypt the file.", InPath: siteRef, Fails: conflict},
 		},
 		{
 			Method: "POST", Path: "/site-reports", Handle: engine.Handle(a.importReport), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, BodyLimit: engine.MaxImportBody, Timeout: feedTimeout,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Import a report file", ID: "importReport", Success: "The site that sent the report.", Text: "Importing a report does not change any account.", Versioned: true, Fails: conflict},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Import a report file", ID: "importReport", Success: "The site that sent the report.", Text: "A remote site creates a report file to send its status, its blocked users and its audit events to this cluster. " +
+				"This call stores that information. It does not change any account.", Versioned: true, Fails: conflict},
 		},
 		{
 			Method: "GET", Path: "/sites/{id}/audit", Handle: engine.Handle(a.siteEvents), Permission: iam.ScopeReadAudit,
@@ -67,13 +70,16 @@ func (a *API) siteRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/resume", Handle: engine.Handle(a.resumeSite), Permission: iam.ScopeAdminCluster, Revokes: true,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Resume a site's updates after the center was restored from a backup", ID: "resumeSite", Success: "The site. The center resumes creating updates (feeds) for this site.", Text: allRights, InPath: siteRef, Versioned: true, Fails: conflict},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Resume sending user data to a remote site (paused by restoring a backup)", ID: "resumeSite", Success: "The site. " +
+				"This cluster creates data updates (feeds) for the site again.", Text: allRights, InPath: siteRef, Versioned: true, Fails: conflict},
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/retire", Handle: engine.Handle(a.retireSite), Permission: iam.ScopeAdminCluster, Revokes: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Retire a site", ID: "retireSite", Success: "The retired site.", InPath: siteRef, Versioned: true,
-				Text: "This cannot be undone. If the site is still connected, the site deletes all data that came from the center.",
+				Text: "Permanently stops sending users and applications to the remote site. " +
+					"Keystone also removes the client keys and redirect URIs that somebody at the site could misuse. " +
+					"If the site is still connected, it deletes all data that it got from this cluster. This cannot be undone.",
 			},
 		},
 		{
@@ -83,14 +89,14 @@ func (a *API) siteRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/sites/{id}/exposed/reset", Handle: engine.Handle(a.resetExposed), Action: access.SetPassword, Body: engine.BodyJSON, Revokes: true, Timeout: feedTimeout,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "Reset the passwords that were sent to a retired site", ID: "resetExposed", Success: "Up to 100 people, with a reset link for each person whose password was reset.", InPath: siteRef, Fails: conflict,
+				Tag: sitesTag, Summary: "Reset the passwords whose hashes were copied to a retired site", ID: "resetExposed", Success: "The affected people, with a reset link for each person whose password was reset. " +
+					"One call handles up to 100 people. To continue, repeat the call with the value of `next_cursor`.", InPath: siteRef, Fails: conflict,
 				Text: "Keystone also ends the sessions of each person whose password is reset. To continue with more people, repeat the call with the response's `next_cursor`. You need the same permissions as for setting each person's password.",
 			},
 		},
 		{
 			Method: "POST", Path: "/site-key/rotate", Handle: engine.Handle(a.rotateFeedKey), Permission: iam.ScopeAdminCluster,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Replace the key that signs feeds", ID: "rotateFeedKey", Success: "The new key. Each " +
-				"site accepts the key when it imports its next feed.", Text: allRights, Fails: conflict},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Replace the key that signs data updates for remote sites", ID: "rotateFeedKey", Success: "The new key. Each remote site starts trusting the key when it gets its next data update from this cluster.", Text: allRights, Fails: conflict},
 		},
 	}
 }

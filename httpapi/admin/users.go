@@ -61,8 +61,8 @@ func (a *API) userRoutes() []engine.Route {
 			Method: "POST", Path: "/users/{id}/lock-down", Handle: engine.Handle(a.lockDownUser), Action: access.LockDownUser, Revokes: true, Idempotent: true,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Lock down a user", ID: "lockDownUser", Success: "The account is disabled, and all of its sessions and tokens are revoked on all nodes.", InPath: "The user's id.",
-				Text: "Use this if somebody else may have access to the account. This works even for the last administrator. " +
-					"In that case, run `keystone admin create` on a node to create a new one. " +
+				Text: "Disables the account, and revokes its sessions, tokens and keys. Use this if somebody else may have access to the account. " +
+					"You can even lock down the last administrator. To get a new administrator after that, run `keystone admin create` on a node. " +
 					"Repeating the call has no further effect.", Fails: []iam.Code{iam.Conflict, iam.Forbidden},
 			},
 		},

@@ -152,9 +152,10 @@ func (a *API) testWebhook(ctx context.Context, x *engine.Exchange, _ engine.Noth
 func (a *API) replayWebhook(ctx context.Context, x *engine.Exchange, r api.WebhookReplay) (api.Webhook, error) {
 	switch {
 	case r.After == nil && r.From.IsZero():
-		return api.Webhook{}, iam.Invalid("after", "is required, unless you set \"from\"")
+		return api.Webhook{}, iam.Invalid("after", "is missing. "+
+			"Set it to the sequence number of the last event that should not be resent, or set the field \"from\" to the time of the first event to resend")
 	case r.After != nil && !r.From.IsZero():
-		return api.Webhook{}, iam.Invalid("after", "can't be combined with \"from\". Set only one of them")
+		return api.Webhook{}, iam.Invalid("after", "can't be combined with the field \"from\". Set only one of them")
 	}
 	after := a.Audit.Last()
 	if r.After != nil {

@@ -75,10 +75,13 @@ func (x *Exchange) consistency() (lease.Consistency, error) {
 	if !ok {
 		return c, iam.Errorf(iam.InvalidRequest, "The Keystone-Consistency header must be \"strict\", \"local\" or \"bounded; ms=N\", where N is a whole number up to 3600000.")
 	}
-	if c.Level != lease.Strict && (!x.Route.AllowStale || isBearer(x.HTTP.Request.Header.Peek(fasthttp.HeaderAuthorization))) {
-		return c, iam.Errorf(iam.InvalidRequest, "For this request, leave out the Keystone-Consistency header, or set it to \"strict\". "+
-			"The values \"local\" and \"bounded\" work only for introspection and for checks of somebody else's permissions. "+
-			"They also require client credentials instead of an access token.")
+	if c.Level != lease.Strict && !x.Route.AllowStale {
+		return c, iam.Errorf(iam.InvalidRequest, "This endpoint accepts only the value strict in the Keystone-Consistency header. Send that value, or leave the header out. "+
+			"The values local and bounded work only for token introspection and permission checks.")
+	}
+	if c.Level != lease.Strict && isBearer(x.HTTP.Request.Header.Peek(fasthttp.HeaderAuthorization)) {
+		return c, iam.Errorf(iam.InvalidRequest, "With an access token, the Keystone-Consistency header accepts only the value strict. Send that value, or leave the header out. "+
+			"To use the value local or bounded, authenticate with client credentials instead.")
 	}
 	return c, nil
 }

@@ -26,7 +26,8 @@ var tags = []tag{
 	{"Identity providers", "Other services with which people can sign in, such as Google and Microsoft."},
 	{"Webhooks", "Webhooks, to which Keystone sends the events of the audit log."},
 	{"Sites", "Manage sites: remote clusters that get their users from this cluster, and can sign people in even without a connection to this cluster."},
-	{"Center", "Calls that you send to a site (a remote cluster): import data from your main cluster, create reports, and block users."},
+	{"Center", "Manage a remote site's link to the center (your main cluster). Send these calls to the remote site. " +
+		"They import users and applications from the center, create status reports for the center, and block users at the site."},
 	{"Cluster", "The cluster's nodes, settings and statistics."},
 	{"Platform", "Endpoints for monitoring and other tools."},
 }
@@ -108,9 +109,8 @@ var sharedParameters = map[string]engine.Object{
 	"Consistency": {
 		{"name", engine.HeaderConsistency},
 		{"in", "header"},
-		{"description", "How current the response must be. With `strict`, the response includes every change that was confirmed before the " +
-			"call. With `bounded; ms=N`, the response may be up to N milliseconds out of date. With `local`, the response may be of " +
-			"any age. Without this header, the response includes all confirmed revocations, but may miss other recent changes. The values " +
+		{"description", "How current the response must be. With `strict`, the response reflects every change that completed before this call. With `bounded; ms=N`, the response may be up to N milliseconds out of date. With `local`, the response may be of " +
+			"any age. Without this header, the response reflects all completed revocations, but may miss other recent changes. The values " +
 			"`bounded` and `local` work only with client credentials. A response that may be outdated has the header `Keystone-Staleness-Ms`."},
 		{"schema", engine.Object{{"type", "string"}, {"pattern", `^\s*([Ss]trict|[Ll]ocal|[Bb]ounded\s*;\s*ms=[0-9]{1,7})\s*$`}}},
 		{"example", "bounded; ms=500"},
@@ -118,8 +118,8 @@ var sharedParameters = map[string]engine.Object{
 	"Strict": {
 		{"name", engine.HeaderConsistency},
 		{"in", "header"},
-		{"description", "Send `strict` to get a response that includes every change that was confirmed before the call. Without this header, the " +
-			"response includes all confirmed revocations, but may miss other recent changes."},
+		{"description", "Send `strict` to make sure that the response reflects every change that completed before this call. " +
+			"Without this header, the response may miss very recent changes. It always reflects completed revocations."},
 		{"schema", engine.Object{{"type", "string"}, {"pattern", `^\s*[Ss]trict\s*$`}}},
 		{"example", "strict"},
 	},

@@ -269,7 +269,8 @@ var commonDoc = map[string]string{ //nolint:gosec // words about secrets
 		"permissions.", "client_id": "The ID of the client (application or service).",
 	"client_secret": "The client's secret.", "scope": "Scopes, separated by spaces.", "scopes": "Names of scopes.", "roles": "Names of roles.",
 	"audiences": "The audiences that the client's tokens may have.", "audience": "The audience of the token. It must be one of the client's audiences.", "allowed_ips": "IP ranges from which the client may authenticate. Empty means all.",
-	"contact_email": "The email address for questions about the client.", "website_url": "The URL of the client's home page.", "webhook_url": "Keystone stores this URL, but sends nothing to it. To get events, create a webhook.",
+	"contact_email": "The email address for questions about the client.", "website_url": "The URL of the client's home page.", "webhook_url": "A URL that is stored with the client for your information only. " +
+		"Keystone never sends anything to it. To receive events, create a webhook instead.",
 	"access_token_lifetime": "Lifetime of access tokens in seconds. 0 means the cluster's setting.", "refresh_token_lifetime": "Lifetime of refresh tokens in seconds. 0 means the cluster's setting.",
 	"token_format": "The `typ` header of the client's tokens: at+jwt (RFC 9068), or jwt for libraries that reject at+jwt. Empty " +
 		"means the cluster's setting.",
@@ -290,15 +291,16 @@ var commonDoc = map[string]string{ //nolint:gosec // words about secrets
 	"require_pushed_authorization_requests": "Whether authorization requests must be pushed (RFC 9126).",
 	"dpop_bound_access_tokens":              "Whether all of the client's access tokens must be bound to a key with DPoP (RFC 9449).",
 	"jwks":                                  "The public keys with which the client signs, as a JWK Set. The client authenticates by private_key_jwt and has no secret.",
-	"last_used":                             "When the client last got a token, or null if it never did.", "total_requests": "How many tokens have been issued to the client.", "resource": "The resource that the scope applies to.", "action": "The action that the scope permits.",
+	"last_used":                             "When the client last got a token, or null if it never did.", "total_requests": "How many tokens have been issued to the client.", "resource": "A label that says what this scope gives access to, such as `orders` for the scope `read:orders`.", "action": "A label that says what this scope allows, such as `read` for the scope `read:orders`.",
 	"access_token": "The token to send in the Authorization header.", "refresh_token": "A single-use token that the client can exchange " +
 		"for new tokens.", "jti": "The ID of the access token.",
 	"token": "An access token or a refresh token.", "message": "A message for people to read.", "sessions_terminated": "How many sessions were ended.",
 	"total": "The total number of results.", "page": "The number of this page.", "per_page": "Number of results on a page.", "pages": "The total number of pages.",
-	"sequence": "The sequence number of the event in the audit log.", "hash": "The hash of the event.", "time": "When it happened.", "checkpoints": "The signed checkpoints, oldest first.",
+	"sequence": "The sequence number of the event in the audit log.", "hash": "The hash of the event.", "time": "When it happened.", "checkpoints": "Signed hashes of audit events, with which you can verify that the audit log was not altered. " +
+		"The oldest comes first.",
 	"groups": "Names of groups.", "members": "The members.", "add": "The users to add to the group.", "remove": "The users to remove from the group.",
 	"added": "How many people were added to the group.", "removed": "How many people were removed from the group.",
-	"events": "The events.", "checks": "The permission checks.", "results": "The results, in order.", "allowed": "Whether access is allowed.", "current_password": "The current password.",
+	"events": "The events.", "checks": "The permission checks.", "results": "One result for each token or permission check that you sent, in the order of the request.", "allowed": "Whether access is allowed.", "current_password": "The current password.",
 	"new_password": "The new password.", "client_type": "Whether the client is confidential (it has a secret) or public (it has none).", "clients": "The clients.", "users": "The users.",
 	"keys": "The keys.", "nodes": "The nodes.", "cluster_id": "The ID of the cluster.", "leader": "The name of the leader. Empty if no leader is known.",
 	"term": "The Raft term.", "version": "The version of Keystone.", "node": "The name of the node that answered.", "applied_index": "The position in the cluster's log up to which the node has applied all changes.",
@@ -316,10 +318,13 @@ var commonDoc = map[string]string{ //nolint:gosec // words about secrets
 	"subject_types_supported":                       "Always \"public\": all clients get the same `sub` for a user.",
 	"id_token_signing_alg_values_supported":         "The algorithms with which Keystone can sign ID tokens.",
 	"email_verified":                                "Whether the email address is verified.",
-	"active_users":                                  "The number of users who are not disabled.", "revocations": "The number of revocations that Keystone still stores.", "uptime_seconds": "Seconds since this node was started.",
-	"sites": "The sites.", "blocks": "The users who are blocked at the site.", "blocked_at": "When the block was set.", "retired_at": "When the site was retired, or null if it is not retired.",
-	"as_of": "The data includes the changes that were made up to this time.", "valid_until": "When the feed expires.", "center_url": "The public URL of the center (your main cluster).", "usernames": "The first hundred usernames.",
-	"all_roles": "Whether the site gets all of a person's roles and groups, not only those that it needs.", "no_passwords": "True if no password hashes are sent to the site.", "block_count": "How many people the site has blocked.",
+	"active_users":                                  "The number of users who are not disabled.", "revocations": "The number of stored token revocations. " +
+		"Keystone needs each one only until the revoked tokens have expired.", "uptime_seconds": "Seconds since this node was started.",
+	"sites": "The sites.", "blocks": "The users who are blocked at the site.", "blocked_at": "When the user was blocked from signing in at the remote site.", "retired_at": "When the site was retired, or null if it is not retired.",
+	"as_of": "The data includes the changes that were made up to this time.", "valid_until": "When the remote site's copy of users and applications (its feed) expires.", "center_url": "The public URL of the center (your main cluster).", "usernames": "The usernames of the people who are counted in the field `count`. " +
+		"Only the first 100 are listed.",
+	"all_roles": "Whether users are copied to the remote site with all of their roles and groups. " +
+		"If false, a role or group is copied only if you selected it for the site, or if one of the site's applications uses it.", "no_passwords": "True if no password hashes are sent to the site.", "block_count": "How many people the site has blocked.",
 	"timestamp": "When the error occurred.", "field": "The name of the request field that has the problem.", "grant_type": "The grant type.", "active": "Whether the token is valid.",
 }
 

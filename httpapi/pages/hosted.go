@@ -94,7 +94,8 @@ func (a *API) pageRequest(x *engine.Exchange) (*hosted.Request, error) {
 func parameters(text []byte) (url.Values, error) {
 	values, err := url.ParseQuery(string(text))
 	if err != nil {
-		return values, iam.Errorf(iam.InvalidRequest, "The parameters are not valid form data.")
+		return values, iam.Errorf(iam.InvalidRequest, "The link or form that brought you here is malformed. If you copied a link, check that it is complete. "+
+			"Otherwise, go back and try again.")
 	}
 	return values, nil
 }

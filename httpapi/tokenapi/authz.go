@@ -15,7 +15,7 @@ func (a *API) authzRoutes() []engine.Route {
 			Method: "POST", Path: "/check", Handle: engine.Handle(a.authzCheck), Body: engine.BodyJSON, AllowStale: true,
 			Doc: engine.Doc{
 				Tag: "Authorization", Summary: "Check a permission", ID: "checkPermission", Success: "The decision, its reason, and the roles that grant the permission.",
-				Text: "Callers can check their own permissions. To check anybody else's permissions, the caller must have `admin:permissions` or be a trusted client.", Fails: []iam.Code{iam.Forbidden},
+				Text: "Callers can check their own permissions. To check anybody else's permissions, the caller must have the scope `admin:permissions`, or be a client that an administrator has marked as trusted (`is_trusted`).", Fails: []iam.Code{iam.Forbidden},
 			},
 		},
 		{

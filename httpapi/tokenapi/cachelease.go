@@ -31,11 +31,14 @@ func (a *API) cacheLeaseRoutes() []engine.Route {
 		Method: "POST", Path: engine.BasePath + "/auth/cache-lease", Handle: engine.Raw(a.cacheLease), Auth: engine.ClientOrBearer, AnyAudience: true, Body: engine.BodyJSON,
 		NoStore: true, NoLease: true, Held: true, LogDebug: true,
 		Doc: engine.Doc{
-			Tag: "Authentication", Summary: "Get or renew a lease for caching introspection results", ID: "cacheLease", Success: "The renewed lease (permission to cache), and the revocation notices that you have not yet acknowledged with `ack`.",
-			Text: "Keystone's SDKs use this endpoint to keep a cache of introspection results up to date. The client needs the option " +
-				"`cache_lease`, and authenticates with HTTP Basic or its own service token. Send the field `caller` to open a stream, and " +
-				"then poll the stream continuously. The node answers a poll as soon as there are revocation notices, or when the lease (your permission to cache) must " +
-				"be renewed. To get answers that can be cached, call batch introspection with the header `Keystone-Cache-Stream`. For the rules " +
+			Tag: "Authentication", Summary: "Get or renew a lease for caching introspection results", ID: "cacheLease", Success: "How long you may keep using your cache, and which cached results you must remove because of revocations. " +
+				"After removing them, send the response's `index` in the field `ack` of your next request. Until then, Keystone repeats these revocations.",
+			Text: "Keystone's SDKs use this endpoint to keep a cache of introspection results up to date. The client needs the option `cache_lease`. " +
+				"It authenticates with HTTP Basic, or with an access token from the client credentials grant.\n\n" +
+				"First, send a name for your process in the field `caller`. The response has an ID in the field `stream`. " +
+				"Then call this endpoint in a loop, with that ID in the field `stream`. " +
+				"Each call waits until there are revocations, or until your permission to cache (the lease) must be renewed.\n\n" +
+				"To get results that you may cache, call `/api/v1/auth/introspect-batch` with the same ID in the header `Keystone-Cache-Stream`. For the rules " +
 				"that your cache must follow, see the design page \"Caller leases\" in the manual.",
 			Request: reflect.TypeFor[api.CacheLeaseRequest](), Response: reflect.TypeFor[api.CacheLease](),
 			Bodies:  []engine.Sample{{Name: "open", Summary: "Open a stream", Value: engine.Object{{"caller", "web-1:4711"}}}},
@@ -51,7 +54,8 @@ func (a *API) cacheLease(x *engine.Exchange) error {
 	}
 	client := a.cachingClient(x)
 	if client == nil || a.Callers == nil {
-		return iam.Errorf(iam.Forbidden, "Only a client with the option cache_lease can get a lease (permission to cache introspection results). Send that client's credentials or its service token.")
+		return iam.Errorf(iam.Forbidden, "To cache introspection results, authenticate as a confidential client that has the option cache_lease. "+
+			"Send the client's ID and secret, or an access token from the client credentials grant.")
 	}
 	var r api.CacheLeaseRequest
 	if err := x.Decode(&r, nil); err != nil {
@@ -106,8 +110,8 @@ func cacheLeaseRefusal(client *iam.Client, now iam.Time) error {
 	case !client.CacheLease:
 		return iam.Errorf(iam.Forbidden, "This client does not have the option cache_lease. An administrator can turn it on with keystone client update --cache-lease.")
 	case !client.MayLeaseCache(now):
-		return iam.Errorf(iam.Forbidden, "This client can't get a cache lease until %s. Its services were repeatedly too slow to confirm "+
-			"that they had removed revoked tokens from their caches. To see which services were slow, run keystone cluster status.",
+		return iam.Errorf(iam.Forbidden, "This client may not cache introspection results until %s. Processes that cache results with this client's credentials were repeatedly too slow to acknowledge revocations. "+
+			"To see which processes were slow, run keystone cluster status.",
 			client.CacheLeaseSuspendedUntil.Std().Format(time.RFC3339))
 	}
 	return nil

@@ -21,7 +21,7 @@ func (a *API) deviceRoutes() []engine.Route {
 			Text:   "The device authorization endpoint of RFC 8628. The client needs the grant type `" + oauth.GrantDeviceCode + "`.",
 			Fails:  []iam.Code{iam.InvalidClient, iam.UnauthorizedClient, iam.InvalidScope, iam.InvalidTarget, iam.NotFound},
 			Bodies: []engine.Sample{{Name: "device", Summary: "Command-line program", Value: engine.Object{{"client_id", "psql"}, {"scope", "openid profile"}}}},
-			Answers: []engine.Sample{{Name: "codes", Summary: "What the device shows", Value: engine.Object{
+			Answers: []engine.Sample{{Name: "codes", Summary: "The codes, and the URL at which the user signs in", Value: engine.Object{
 				{"device_code", "ksd_AQAHm8k"},
 				{"user_code", "BCDF-GHJK"},
 				{"verification_uri", "https://auth.example/device"},

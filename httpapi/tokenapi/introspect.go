@@ -30,8 +30,9 @@ func (a *API) introspectionRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Introspect many tokens", Success: "The claims of each token, in the order of the request.",
 				Text: "Accepts 1 to 100 tokens, and counts as one request for rate limits. The client authenticates with HTTP Basic " +
-					"or a bearer token. If the bearer token belongs to a user, that token needs `admin:tokens`. With the header `Keystone-Cache-Stream`, the response also " +
-					"says how the results may be cached. To use that header, the client needs permission to cache (a cache lease).",
+					"or a bearer token. If the bearer token belongs to a user, that token needs `admin:tokens`.\n\n" +
+					"To cache the results, first get a stream ID from `/api/v1/auth/cache-lease`. " +
+					"Send that ID in the header `Keystone-Cache-Stream`. The response then also says how the results may be cached.",
 				Request: reflect.TypeFor[api.IntrospectBatchRequest](), Response: reflect.TypeFor[api.IntrospectBatchResponse](),
 				Bodies:  []engine.Sample{{Name: "tokens", Summary: "Two tokens", Value: engine.Object{{"tokens", []string{"eyJhbGciOiJFUzI1NiJ9.e30.c2ln", "eyJhbGciOiJFUzI1NiJ9.e30.b2xk"}}}}},
 				Answers: []engine.Sample{{Name: "answer", Summary: "One is active", Value: engine.Object{{"results", []engine.Object{{{"active", true}, {"sub", "billing"}}, {{"active", false}}}}}}},

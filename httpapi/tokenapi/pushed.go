@@ -20,7 +20,7 @@ func (a *API) pushedRoutes() []engine.Route {
 			Text:    "Accepts the parameters of an authorization request directly from the application (RFC 9126). The application then sends the browser to the authorization endpoint with only `client_id` and `request_uri`, so nobody can read or change the other parameters.",
 			Fails:   []iam.Code{iam.UnsupportedResponseType, iam.UnauthorizedClient, iam.InvalidScope, iam.InvalidTarget, iam.InvalidProof},
 			Bodies:  []engine.Sample{{Name: "request", Summary: "With client credentials in the body", Value: engine.Object{{"client_id", "shop"}, {"client_secret", "ksc_5f0c9a"}, {"response_type", "code"}, {"redirect_uri", "https://shop.example/callback"}, {"scope", "openid"}, {"code_challenge", "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM"}, {"code_challenge_method", "S256"}}}},
-			Answers: []engine.Sample{{Name: "answer", Summary: "For the next 90 seconds", Value: engine.Object{{"request_uri", "urn:ietf:params:oauth:request_uri:AQAHm8k"}, {"expires_in", 90}}}},
+			Answers: []engine.Sample{{Name: "answer", Summary: "A request URI that is valid for 90 seconds", Value: engine.Object{{"request_uri", "urn:ietf:params:oauth:request_uri:AQAHm8k"}, {"expires_in", 90}}}},
 		},
 	}}
 }

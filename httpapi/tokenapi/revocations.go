@@ -19,7 +19,7 @@ func (a *API) revocationRoutes() []engine.Route {
 		Doc: engine.Doc{
 			Tag: "Authentication", Summary: "Get the revocation list", Success: "A signed JWT with all current revocations.",
 			Text: "This list is for services that verify tokens offline. The Go package `client/verify` and the JavaScript module `/ui/verify.mjs` use the list. " +
-				"To get only the new revocations, set `since` to the `until` of an earlier response. If that earlier response is too " +
+				"To get only new revocations, copy the field `until` from an earlier response into the query parameter `since`. If that earlier response is too " +
 				"old, you get the whole list, and the field `since` in the response is 0.",
 			Media: contentRevocations, Schema: engine.Object{{"type", "string"}},
 			Query:   []engine.Parameter{{Name: "since", Text: "The value of `until` in an earlier response.", Schema: engine.Object{{"type", "integer"}, {"minimum", 0}}}},
