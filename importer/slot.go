@@ -50,7 +50,7 @@ func (s slotState) endangered(most int64) string {
 	case s.retained > most:
 		return fmt.Sprintf("the source keeps %s of write-ahead log for the replication slot, but --max-slot-bytes allows only %s", bytesOf(s.retained), bytesOf(most))
 	case s.status == "lost" || s.status == "unreserved":
-		return "the source is dropping the slot, because the write-ahead log for the slot has grown beyond max_slot_wal_keep_size"
+		return "its replication slot needs more write-ahead log than the source database's setting max_slot_wal_keep_size allows"
 	case s.safe != nil && *s.safe < leastSafe:
 		return fmt.Sprintf("the source's write-ahead log can grow by only %s before it reaches max_slot_wal_keep_size", bytesOf(max(*s.safe, 0)))
 	}
@@ -105,7 +105,7 @@ func (s *Source) fit(ctx context.Context, conn *pgx.Conn, sessions bool) (system
 	}
 	for _, t := range s.followed(sessions) {
 		if t.timed != "" {
-			return "", &unfit{fmt.Sprintf("the column %s.%s contains a time at which a user is blocked or unblocked. Logical replication sends no event when that time is reached", t.relation.name, t.timed)}
+			return "", &unfit{fmt.Sprintf("a user is blocked or unblocked when the time in the column %s.%s arrives, and replication can't report that, as no row changes", t.relation.name, t.timed)}
 		}
 		if len(t.keys) > 0 {
 			return "", &unfit{"the key of the table " + t.relation.name + " has several columns"}

@@ -240,5 +240,6 @@ type truncatedError struct{ table string }
 // Error implements error.
 func (e *truncatedError) Error() string {
 	return fmt.Sprintf("the table %s was emptied by TRUNCATE at the source. The sync does not copy a TRUNCATE, so nothing was deleted in Keystone. If you meant to "+
-		"empty the table, run keystone sync --drop, then keystone import and keystone sync. Check the result with keystone verify", e.table)
+		"empty the table, remove the replication slot with keystone sync --drop, and run keystone import. "+
+		"Then run keystone sync, which deletes the missing rows in Keystone too. Check the result with keystone verify", e.table)
 }

@@ -184,7 +184,7 @@ func (s *Source) Sync(ctx context.Context, o SyncOptions) error {
 	if err == nil {
 		err = y.run(ctx)
 		for err != nil && s.planAgain(ctx, o.Name) {
-			y.o.Say("Reading all of the source again, because a Keystone export has created or dropped a table there.")
+			y.o.Say("Reading the whole source database again, because its list of tables has changed. Keystone also exports data to this database, and that export has created or dropped a table.")
 			y.kept, y.retry = syncPlace{}, map[rowKey]bool{} // all of the source is read again
 			err = y.run(ctx)
 		}
@@ -225,7 +225,7 @@ func (y *syncer) run(ctx context.Context) error {
 		}
 		if y.o.Method == SyncLogical {
 			y.withdraw(ctx, y.createdPublication)
-			return fmt.Errorf("the source cannot be followed by logical replication: %w", err)
+			return fmt.Errorf("the source cannot be followed by logical replication: %w. To sync without logical replication, use --method polling", err)
 		}
 		why = cannot.why
 	}
@@ -287,7 +287,7 @@ func (y *syncer) slot(ctx context.Context, conn *pgx.Conn, republished bool) (fr
 		if is, err = slotOf(ctx, conn, y.o.Slot); err != nil {
 			return "", err
 		}
-		fresh = "the slot is new"
+		fresh = "the sync's replication slot is new and has no record of earlier changes"
 	}
 	same := y.kept.slot == y.o.Slot && y.kept.system == y.system
 	switch {
@@ -295,9 +295,9 @@ func (y *syncer) slot(ctx context.Context, conn *pgx.Conn, republished bool) (fr
 	case y.kept.phase == copying && same && y.kept.lsn == is.confirmed:
 		return "the sync is resuming an unfinished copy", nil
 	case y.kept.phase != following || !same:
-		fresh = "the cluster has not received changes from this slot before"
+		fresh = "Keystone has not used this replication slot before and may have missed changes"
 	case is.confirmed > y.kept.lsn:
-		fresh = "another program has read changes from the replication slot"
+		fresh = "the sync has missed changes: another program consumed them from the replication slot"
 	default:
 		return "", nil
 	}
@@ -333,8 +333,8 @@ func (y *syncer) giveUp(ctx context.Context, full *slotError) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*dropTimeout)
 	defer cancel()
 	if _, failed := y.source.dropSlot(ctx, y.o.Slot); failed != nil {
-		return fmt.Errorf("the sync has stopped, because %s. It could not drop its replication slot %s (%w). "+
-			"Run keystone sync --drop, or the write-ahead log may fill the source's disk", full.why, y.o.Slot, failed)
+		return fmt.Errorf("the sync has stopped, because %s. The sync's replication slot %s still exists, so the write-ahead log may fill the source's disk. "+
+			"Run keystone sync --drop to remove the slot. Removing it automatically failed with this error: %w", full.why, y.o.Slot, failed)
 	}
 	return full
 }
@@ -345,7 +345,7 @@ func (y *syncer) logical(ctx context.Context, fresh string) error {
 	y.status.set(func(s *SyncStatus) { s.Method, s.Phase, s.LSN = SyncLogical, following, y.kept.lsn.String() })
 	err := y.guarded(ctx, func(ctx context.Context) error {
 		if fresh != "" {
-			y.o.Say("Reading all of the source, because " + fresh + ".")
+			y.o.Say("Reading the whole source database, because " + fresh + ".")
 			if err := y.copy(ctx); err != nil {
 				return err
 			}

@@ -275,7 +275,7 @@ func rowsOf[S any](ctx context.Context, r *reader, s *tableSpec, read func(*row)
 			return
 		}
 		for range nameless {
-			if !yield(sourced[S]{problem: &Difference{Fields: []string{"id"}, Reason: "is null, but a value is required"}}, nil) {
+			if !yield(sourced[S]{problem: &Difference{Fields: []string{"id"}, Reason: "this row has no ID, because its ID column is null"}}, nil) {
 				return
 			}
 		}
@@ -342,7 +342,8 @@ func join[S, T any](ctx context.Context, v *verifier, kind iam.ImportKind, sourc
 			}
 		}
 		if !last.IsZero() && !less(last, s.id) {
-			return fmt.Errorf("the source does not return the rows of %s in the order of their IDs, so they cannot be compared: use the type uuid for the IDs", v.kind.Kind)
+			return fmt.Errorf("the rows of the kind %q can't be compared, because the source database sorts their IDs differently than Keystone does. "+
+				"Give the ID column the type uuid, which both sort in the same order", v.kind.Kind)
 		}
 		last = s.id
 		for more && less(idOf(&row), s.id) {

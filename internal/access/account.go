@@ -14,9 +14,9 @@ func CheckSetupLink(m Moment, u iam.User) error {
 	case !u.Active:
 		return iam.Errorf(iam.Conflict, "The account is disabled: enable it first.")
 	case u.ExpiredAt(m.Now):
-		return iam.Errorf(iam.Conflict, "The account has expired: extend it first.")
+		return iam.Errorf(iam.Conflict, "The account has expired. First give it a later expiry date, in the console or with keystone user update --expires.")
 	case u.Blocked:
-		return iam.Errorf(iam.Conflict, "The person is blocked at this site: unblock them first.")
+		return iam.Errorf(iam.Conflict, "The person is blocked from signing in at this remote site. First unblock them with keystone site unblock.")
 	case OwnerOf(m.State, u).IsDirectory():
 		return iam.Errorf(iam.Conflict, "An LDAP directory checks the password of this account. Reset the password in the directory. "+
 			"To have Keystone check the password instead, run keystone user update with --owner local.")

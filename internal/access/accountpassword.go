@@ -45,13 +45,13 @@ func DescribePasswords(m Moment, u iam.User, client *iam.Client) string {
 	byPassword := func(byEAP bool) bool { return AdmitsAccountPassword(m, u, client, PasswordSignIn{ByEAP: byEAP}) }
 	switch {
 	case !client.TakesDevicePasswords() && HasAuthenticatorApp(m.State, u.ID):
-		return "This person signs in with their account password and the code from their authenticator app."
+		return "To sign in, this person types their account password, followed by the code from their authenticator app."
 	case !client.TakesDevicePasswords():
 		return "The application requires a code from an authenticator app. This person must first set up such an app."
 	case !byPassword(false):
-		return "This person needs a device password, because the application doesn't accept their account password."
+		return "This person needs a device password (one that Keystone generates for a single device), because the application doesn't accept their account password."
 	case client.Protocol == iam.ProtocolRADIUS && !byPassword(true):
-		return "This person can use a device password. They can also use their account password, except for Wi-Fi (EAP)."
+		return "This person can sign in with a device password (one that Keystone generates for a single device). Their account password works too, except for Wi-Fi with EAP."
 	}
-	return "This person can use a device password or their account password."
+	return "This person can sign in with their account password, or with a device password (one that Keystone generates for a single device)."
 }

@@ -133,7 +133,7 @@ func init() {
 		{LockUser, aUser, users, "lock the account of %s", []check{notOwnTerms, userNotAbove}},
 		{OffboardUser, aUser, users, "off-board %s", []check{notOwnTerms, userNotAbove, couldRemoveAllMemberships}},
 		// A name or number can be that of a host's own administrator, whom no role or group of Keystone describes.
-		{ChangeUserPosix, aUser, users, "change the POSIX name or numbers of %s", []check{notOwnTerms, holdsAllOfUser, holdsEverything}},
+		{ChangeUserPosix, aUser, users, "change the POSIX name, UID or GID of %s", []check{notOwnTerms, holdsAllOfUser, mayChoosePosixIdentity}},
 
 		{CreateClient, newRow, iam.ScopeWriteClients, "create %s", []check{givenToClient}},
 		{UpdateClient, aClient, iam.ScopeWriteClients, "change %s", []check{clientNotAbove, givenToClient}},
@@ -154,12 +154,17 @@ func init() {
 		{ChangeMembers, aGroup, users, "change the members of %s", []check{memberNotAbove, memberNotProvided}},
 		{AddMembers, aGroup, users, "add members to %s", []check{holdsAllOfGroup, memberNotAbove}},
 		{InviteMembers, aGroup, users, "invite people to %s", []check{invitesNoAdministrators, invitesNobodyToSudo, holdsAllOfGroup, givesDefaultRole}},
-		{ChangeGroupPosix, aGroup, roles, "choose the POSIX name or number of %s", []check{holdsEverything}},
+		{ChangeGroupPosix, aGroup, roles, "choose the POSIX name or GID of %s", []check{mayChoosePosixIdentity}},
 
 		{Import, newRow, iam.ScopeAdminImport, "import %s", []check{holdsEverything}},
 		{ImportSuperusers, newRow, iam.ScopeAdminImport, "import %s that are superusers", []check{isSuperuser}},
 		{SettleSuspendedKeys, newRow, iam.ScopeAdminCluster, "resume or revoke the suspended API keys of %s", []check{holdsEverything}},
 	}
+}
+
+// mayChoosePosixIdentity is holdsEverything with the reason that applies to Linux hosts.
+func mayChoosePosixIdentity(a *Actor, _ Target) *obstacle {
+	return a.lacksAny(missingScope + "Linux hosts grant access by these names and numbers, so a new value could give the access of a host's administrator")
 }
 
 func (a Action) rule() (actionRule, bool) {

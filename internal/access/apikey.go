@@ -109,7 +109,7 @@ func AdmitAPIKey(m Moment, k iam.APIKey) error {
 	case Admitted:
 		return nil
 	case NotAssigned:
-		return iam.Invalid("application", "does not allow this user")
+		return iam.Invalid("application", "must name an application that this user may sign in to. The user has none of the roles or groups that this application requires")
 	case SecondFactorRequired, SecondFactorUnset:
 		return iam.Errorf(iam.Forbidden, "Creating this API key needs a second factor. The user must sign in with their second factor, and create the key on their account page.")
 	}

@@ -35,9 +35,9 @@ func RightsAfterDeadline(r Rights) Rights {
 
 // OnlyDeadlineTasks is the refusal of everything else that a fed administrator tries after the deadline.
 func OnlyDeadlineTasks() *iam.Error {
-	return iam.Errorf(iam.InsufficientScope, "You can't do this, because this site's feed (its copy of the user accounts) had expired when you signed in. "+
-		"You can only extend the feed, import a new feed, or block a user, under Sites in the console. "+
-		"After you extend or import a feed, sign in again to do other tasks.").
+	return iam.Errorf(iam.InsufficientScope, "You can't do this, because you signed in after this site's copy of the user accounts (its feed) had expired. "+
+		"Open Sites in the console, and import a new feed or extend the current feed's expiry date. "+
+		"Then sign in again. Until then, the only other thing that you can do is block a user.").
 		Because(iam.CauseFeedExpired)
 }
 

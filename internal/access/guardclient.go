@@ -26,7 +26,7 @@ func (a *Actor) cannotCheckPasswords(c iam.Client) *obstacle {
 	if c.Protocol == "" {
 		return nil
 	}
-	return a.lacksClientsOrUsers("anybody with the client's secret can check people's passwords and read their profiles")
+	return a.lacksClientsOrUsers("Anybody with the client's secret can check people's passwords and read their profiles")
 }
 
 // cannotGetServiceRoles refuses an actor who could not have given the client the roles in its own tokens.
@@ -34,15 +34,18 @@ func (a *Actor) cannotGetServiceRoles(c iam.Client) *obstacle {
 	if len(c.ServiceRoles) == 0 {
 		return nil
 	}
-	return a.lacksClientsOrUsers("the tokens that the client gets for itself include the roles from its service_roles field")
+	return a.lacksClientsOrUsers("Anybody with this client's secret or keys gets tokens with the roles in its field \"service_roles\"")
 }
 
+// missingScope begins a reason whose next sentence says why the action needs more scopes than usual.
+const missingScope = "you lack a required scope. "
+
 func (a *Actor) lacksClientsOrUsers(because string) *obstacle {
-	return a.lacksEither(iam.ScopeAdminClients, iam.ScopeAdminUsers, because)
+	return a.lacksEither(iam.ScopeAdminClients, iam.ScopeAdminUsers, missingScope+because)
 }
 
 func decidesForPeople(a *Actor, _ Target) *obstacle {
-	return a.lacksClientsOrUsers("this change affects people's permissions in the application")
+	return a.lacksClientsOrUsers("This change affects people's permissions in the application")
 }
 
 // couldDropItsRules refuses an actor who could get around OpenClient by deleting a client and creating it again.
@@ -50,7 +53,7 @@ func couldDropItsRules(a *Actor, t Target) *obstacle {
 	if !t.client.HasAccessRules() && t.client.SAML == nil {
 		return nil
 	}
-	return a.lacksClientsOrUsers("the client's access rules, claims or SAML settings control people's permissions in the application")
+	return a.lacksClientsOrUsers("Deleting the client also deletes its access rules, claims or SAML settings, which control people's permissions in the application")
 }
 
 // clientEffects classifies the fields of a client, also of a new one, that are rights of people. Changing one needs admin:users
@@ -59,30 +62,30 @@ var clientEffects = []struct {
 	because string
 	has     func(old, next *iam.Client) bool
 }{
-	{"this change to allowed_groups or allowed_roles would let more people use the application", admitsMore},
-	{"an LDAP or RADIUS client can check people's passwords and read their profiles", func(old, next *iam.Client) bool {
+	{"This change to allowed_groups or allowed_roles would let more people use the application", admitsMore},
+	{"You are setting how the client uses LDAP or RADIUS, with which it can check people's passwords and read their profiles", func(old, next *iam.Client) bool {
 		return old.Protocol != next.Protocol || old.Passwords != next.Passwords
 	}},
-	{"the fields \"radius\" and \"allowed_ips\" control people's access to networks and devices", func(old, next *iam.Client) bool {
+	{"You are setting the field \"radius\" or \"allowed_ips\", and these fields control people's access to networks and devices", func(old, next *iam.Client) bool {
 		return !reflect.DeepEqual(old.RADIUS, next.RADIUS) || (next.Protocol == iam.ProtocolRADIUS && len(iam.Without(next.AllowedIPs, old.AllowedIPs)) > 0)
 	}},
-	{"the members of sudo_group become root on the client's Linux hosts, and the help desk can't manage their accounts", func(old, next *iam.Client) bool {
+	{"You are setting the field \"sudo_group\", which decides who can become root on the client's Linux hosts", func(old, next *iam.Client) bool {
 		return next.SudoGroup != old.SudoGroup
 	}},
-	{"anybody can reach the paths in open_paths without signing in", func(old, next *iam.Client) bool { return len(iam.Without(next.OpenPaths, old.OpenPaths)) > 0 }},
-	{"turning second_factor off would let people sign in with only a password", func(old, next *iam.Client) bool { return old.SecondFactor && !next.SecondFactor }},
-	{"the field \"claims\" decides what people may do in the application", func(old, next *iam.Client) bool {
+	{"You are adding paths to the field \"open_paths\", so anybody could reach them without signing in", func(old, next *iam.Client) bool { return len(iam.Without(next.OpenPaths, old.OpenPaths)) > 0 }},
+	{"Turning second_factor off would let people sign in with only a password", func(old, next *iam.Client) bool { return old.SecondFactor && !next.SecondFactor }},
+	{"You are setting the field \"claims\", which decides what people may do in the application", func(old, next *iam.Client) bool {
 		return len(old.Claims)+len(next.Claims) > 0 && !reflect.DeepEqual(old.Claims, next.Claims)
 	}},
-	{"the fields keycloak_tokens, service_roles and role_names control the permissions of users and of this client in applications", func(old, next *iam.Client) bool {
+	{"You are setting one of the fields \"keycloak_tokens\", \"service_roles\" and \"role_names\", which control the roles that applications see in tokens", func(old, next *iam.Client) bool {
 		return old.KeycloakTokens != next.KeycloakTokens || !slices.Equal(old.ServiceRoles, next.ServiceRoles) || !slices.Equal(old.RoleNames, next.RoleNames)
 	}},
-	{"changing limit_roles or token_roles would reveal more of the users' roles to the application", namesMoreRoles},
-	{"the saml.attributes field controls people's permissions in the application", func(old, next *iam.Client) bool {
+	{"Changing limit_roles or token_roles would reveal more of the users' roles to the application", namesMoreRoles},
+	{"You are setting the field \"saml.attributes\", which controls people's permissions in the application", func(old, next *iam.Client) bool {
 		mine, theirs := samlAttributesOf(old), samlAttributesOf(next)
 		return len(iam.Without(mine, theirs))+len(iam.Without(theirs, mine)) > 0
 	}},
-	{"the application uses the value of saml.name_id to find each person's account", func(old, next *iam.Client) bool {
+	{"You are changing the field \"saml.name_id\", which decides whose account each person gets in the application", func(old, next *iam.Client) bool {
 		return !old.ID.IsZero() && nameIDOf(old) != nameIDOf(next)
 	}},
 }
@@ -136,11 +139,12 @@ func givenToClient(a *Actor, t Target) *obstacle {
 	}
 	how := "the client would have"
 	if next.Trusted {
-		how = "the client is trusted (is_trusted), and after this change it would have"
+		how = "the field \"is_trusted\" lets this client use the permissions of administrators who sign in to it. After this change, the client would have"
 	}
 	o := cmp.Or(a.cannotGive(how, gets), a.cannotOpenFirstParty(before, next), a.cannotAssociate(before, next), a.cannotLeaseCache(old, next))
 	if next.WaivesSecondFactor() && (reopened || !old.WaivesSecondFactor()) {
-		o = cmp.Or(o, a.lacksAny("the value \"alone\" in the field \"passwords\" lets everybody sign in without a second factor, even administrators"))
+		o = cmp.Or(o, a.lacksAny(missingScope+"With the field \"passwords\" set to \"alone\", a password would be enough to sign in to this application. "+
+			"Nobody would need a second factor, not even administrators"))
 	}
 	if reopened || changesKeys(old, next) {
 		o = cmp.Or(o, a.cannotGetServiceRoles(next))
@@ -185,12 +189,12 @@ func (a *Actor) cannotOpenFirstParty(old, next iam.Client) *obstacle {
 		return nil
 	}
 	opened := old.ThirdParty || gainsTokenSource(old, next)
-	if o := a.lacksClientsOrUsers("a first-party application gets tokens with all of its users' scopes"); opened && o != nil {
+	if o := a.lacksClientsOrUsers("This client would be first-party, so it would get tokens with all of its users' scopes"); opened && o != nil {
 		o.remedy += " For a third-party application, set first_party to false."
 		return o
 	}
 	if next.Trusted && (opened || !old.Trusted) {
-		return a.lacksAny("a trusted application gets the permissions of the administrators who sign in to it")
+		return a.lacksAny(missingScope + "The client would have the field \"is_trusted\" set, which gives it the permissions of every administrator who signs in to it")
 	}
 	return nil
 }
@@ -201,7 +205,7 @@ func (a *Actor) cannotAssociate(old, next iam.Client) *obstacle {
 	if !next.Exceeds(old.Associations) {
 		return nil
 	}
-	return a.lacksAny("an app or website can use everybody's passkeys if it is listed in android_apps, apple_apps or passkey_origins")
+	return a.lacksAny(missingScope + "Your change would let an app or website use everybody's passkeys, through the field \"android_apps\", \"apple_apps\" or \"passkey_origins\"")
 }
 
 // cannotLeaseCache guards the option by which a client's callers can delay every revocation.
@@ -209,7 +213,8 @@ func (a *Actor) cannotLeaseCache(old, next iam.Client) *obstacle {
 	if old.CacheLease || !next.CacheLease || a.holds.Grants(iam.ScopeAdminCluster) {
 		return nil
 	}
-	return forbidden(iam.ScopeAdminCluster, "cache_lease lets the client cache token checks, which can delay revocations in the whole cluster")
+	return forbidden(iam.ScopeAdminCluster, missingScope+"You are turning on the field \"cache_lease\", which lets the client reuse the results of token checks. "+
+		"That can delay revocations in the whole cluster")
 }
 
 // cannotReach guards the services and scopes that people's tokens reach through a client. Whoever gets the codes at a new place
@@ -227,15 +232,15 @@ func (a *Actor) cannotReach(old, next iam.Client) *obstacle {
 		}
 	}
 	if len(services) > 0 && (len(tokenSources(next)) > 0 || takesPasswords) {
-		if o := a.lacksClientsOrUsers("the client could act as its users at every service in its \"audiences\" field"); o != nil {
+		if o := a.lacksClientsOrUsers("Your change would let the client act as its users at every service in its field \"audiences\""); o != nil {
 			if len(tokenSources(next)) == 0 {
-				o.remedy += " If no users sign in through this client, remove \"password\" from grant_types instead."
+				o.remedy += " The client gets its users' tokens only through the password grant. If it doesn't need that grant, remove \"password\" from the field \"grant_types\" instead."
 			}
 			return o
 		}
 	}
 	if len(services) > 0 && len(next.Audiences) > 0 && !a.holds.Grants(iam.ScopeAdminClients) {
-		o := forbidden(iam.ScopeAdminClients, "the client could then get and introspect tokens for every service in its \"audiences\" field")
+		o := forbidden(iam.ScopeAdminClients, missingScope+"Your change would let the client get and introspect tokens for more services, which are listed in its field \"audiences\"")
 		o.code = iam.InsufficientScope
 		return o
 	}

@@ -8,6 +8,12 @@ import (
 
 // This file has the checks of MayActFor for groups, and for giving roles and groups to anybody.
 
+// These sentences end a reason, and say which rule the actor has met.
+const (
+	onlyOwnAccess     = "You need extra permissions to grant or take over access that you don't have yourself"
+	onlyLastingAccess = "You need extra permissions for this, since you could use another account to keep that access longer"
+)
+
 // cannotGiveRoles refuses an actor who could gain something by giving one of the roles. how completes "because … the role". Roles
 // count even without scopes, because applications decide by their names. Anybody may give the default role, unless it has
 // administrative scopes that they lack.
@@ -27,13 +33,13 @@ func (a *Actor) cannotGiveRoles(how string, roles []iam.ID) *obstacle {
 			scopes = Filter(scopes, r.Administers)
 		}
 		if scope := a.holds.Ungivable(scopes); scope != "" {
-			return forbidden(scope, "you do not have the scope %s, and %s the role %q, which has that scope", scope, how, role.Name)
+			return forbidden(scope, "%[2]s the role %[3]q. That role has the scope %[1]s, which you do not have", scope, how, role.Name)
 		}
 		if need := a.holds.MissingForRoleName(role.Name); need != "" && !isDefault {
-			return forbidden(need, "%s the role %q, which you do not have", how, role.Name)
+			return forbidden(need, "%s the role %q, which you do not have. "+onlyOwnAccess, how, role.Name)
 		}
 		if !isDefault && a.holdsOnlyForNow(id) {
-			return forbidden(iam.ScopeAdminRoles, "%s the role %q, and you have that role yourself only for a limited time", how, role.Name)
+			return forbidden(iam.ScopeAdminRoles, "%s the role %q, and you have that role yourself only for a limited time. "+onlyLastingAccess, how, role.Name)
 		}
 	}
 	return nil
@@ -56,12 +62,23 @@ func (a *Actor) cannotGiveGroups(how string, groups []iam.ID) *obstacle {
 // cannotGiveGroup does not look at the group's parents. A group counts even without roles, because it opens applications.
 func (a *Actor) cannotGiveGroup(how string, g iam.Group) *obstacle {
 	if !a.holds.Grants(iam.ScopeAdminRoles) && !a.memberships().now[g.ID] {
-		return forbidden(iam.ScopeAdminRoles, "%s the group %q, which you are not in", how, g.Name)
+		return forbidden(iam.ScopeAdminRoles, "%syou are not in that group yourself. "+onlyOwnAccess, introduceGroup(how, g))
 	}
 	if a.holdsOnlyForNow(g.ID) {
-		return forbidden(iam.ScopeAdminRoles, "%s the group %q, and you are in that group yourself only for a limited time", how, g.Name)
+		return forbidden(iam.ScopeAdminRoles, "%syou are in that group yourself only for a limited time. "+onlyLastingAccess, introduceGroup(how, g))
 	}
-	return cmp.Or(a.cannotGiveRoles(how+" the group "+quoted(g.Name)+", which gives", g.Roles), a.cannotGiveManagement(how, g))
+	return cmp.Or(a.cannotGiveRoles(introduceGroup(how, g)+"that group gives", g.Roles), a.cannotGiveManagement(how, g))
+}
+
+// alreadyNamed is the how for the group that the refusal is about.
+const alreadyNamed = ""
+
+// introduceGroup begins a reason that goes on to speak of "that group".
+func introduceGroup(how string, g iam.Group) string {
+	if how == alreadyNamed {
+		return ""
+	}
+	return how + " the group " + quoted(g.Name) + ", and "
 }
 
 // ownMemberships are the ids of the actor's roles and groups.
@@ -88,8 +105,7 @@ func (a *Actor) holdsOnlyForNow(id iam.ID) bool {
 }
 
 func holdsAllOfGroup(a *Actor, t Target) *obstacle {
-	const how = "that adds them to"
-	return cmp.Or(a.cannotGiveGroup(how, t.group), a.cannotGiveGroups(how, t.group.Parents))
+	return cmp.Or(a.cannotGiveGroup(alreadyNamed, t.group), a.cannotGiveGroups("they would also belong to", t.group.Parents))
 }
 
 // memberNotAbove passes for a target without a member.
@@ -105,7 +121,7 @@ func groupNotAbove(a *Actor, t Target) *obstacle {
 }
 
 func decidesForMembers(a *Actor, _ Target) *obstacle {
-	return a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, "this change affects every member of the group")
+	return a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, missingScope+"This change affects every member of the group")
 }
 
 func couldRemoveMembers(a *Actor, t Target) *obstacle {
@@ -125,12 +141,13 @@ func givenToGroup(a *Actor, t Target) *obstacle {
 	if handedOver || newManagers {
 		roles, parents = next.Roles, next.Parents
 	}
-	o := cmp.Or(a.cannotGiveRoles("its members would get", roles), a.cannotGiveGroups("it would be inside", parents))
+	o := cmp.Or(a.cannotGiveRoles("its members would get", roles), a.cannotGiveGroups("its members would also belong to", parents))
 	if o == nil && handedOver {
-		o = a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, "an identity provider would decide who the group's members are")
+		o = a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, missingScope+"Your change would let an identity provider decide who the group's members are")
 	}
 	if o == nil && newManagers {
-		o = cmp.Or(a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, "the group's managers would decide who its members are"), a.cannotGiveManagement("that hands over", next))
+		const because = missingScope + "You are giving the group new managers, who could then decide who its members are"
+		o = cmp.Or(a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, because), a.cannotGiveManagement("new managers would control", next))
 	}
 	return o
 }

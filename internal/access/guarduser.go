@@ -36,7 +36,7 @@ func isSuperuser(a *Actor, _ Target) *obstacle {
 	if a.holds.All || (a.self.Superuser && a.self.Active && a.holds.Everything()) {
 		return nil
 	}
-	return &obstacle{code: iam.Forbidden, because: "a superuser can be changed only by another superuser, or by a command that runs on a node", remedy: "Ask a superuser, or run the command on a node."}
+	return &obstacle{code: iam.Forbidden, because: "only superusers may manage superuser accounts", remedy: "Ask a superuser, or make the change with the keystone command line on one of the cluster's nodes."}
 }
 
 // userNotAbove refuses an actor who lacks one of the person's administrative scopes.
@@ -70,7 +70,7 @@ func holdsAllOfDirectory(a *Actor, t Target) *obstacle {
 		return nil
 	}
 	if t.directory.SyncGroups {
-		return a.lacksAny("the directory " + quoted(t.directory.Name) + " can add users to groups, and those groups may have any role")
+		return a.lacksAny(missingScope + "The directory " + quoted(t.directory.Name) + " would also decide this user's groups, so it could give the user any role")
 	}
 	var roles []iam.ID
 	for _, g := range d.Groups {
@@ -137,7 +137,8 @@ func newUserFields(a *Actor, t Target) *obstacle {
 	if a.holds.Grants(iam.ScopeAdminUsers) || (!u.Verified && !u.PhoneVerified && len(u.Attributes) == 0) {
 		return nil
 	}
-	o := forbidden(iam.ScopeAdminUsers, "applications treat the fields \"is_verified\", \"phone_verified\" and \"attributes\" as confirmed facts about the user")
+	o := forbidden(iam.ScopeAdminUsers, missingScope+"You are setting the field \"is_verified\", \"phone_verified\" or \"attributes\", and applications treat these as confirmed facts")
+	o.remedy += " Or leave these fields out."
 	o.code = iam.InsufficientScope
 	return o
 }
@@ -146,8 +147,8 @@ func newUserFields(a *Actor, t Target) *obstacle {
 func givenToUser(a *Actor, t Target) *obstacle {
 	old, next := t.user, t.nextUser
 	return cmp.Or(
-		a.cannotGiveRoles("that gives", iam.Without(next.Roles, old.Roles)),
-		a.cannotGiveGroups("that adds them to", iam.Without(next.Groups, old.Groups)),
+		a.cannotGiveRoles("your change would give this person", iam.Without(next.Roles, old.Roles)),
+		a.cannotGiveGroups("your change would add this person to", iam.Without(next.Groups, old.Groups)),
 		a.cannotSetAttributes(old, next),
 	)
 }
@@ -182,7 +183,7 @@ func removedFromUser(a *Actor, t Target) *obstacle {
 // provider gives it back at the next sign-in, so the actor could remove it, reset the password, and wait.
 func (a *Actor) cannotRemoveProvided(u iam.User, roles, groups []iam.ID) *obstacle {
 	isLocal := func(id iam.ID) bool { return !u.IsMember(id) || TermsOf(a.at.State, u, id).Provider.IsZero() }
-	const how = "at the next sign-in, the person's identity provider would give back"
+	const how = "the removal could let you take over this account. At the next sign-in, its identity provider would give back"
 	return cmp.Or(
 		a.cannotGiveRoles(how, slices.DeleteFunc(slices.Clone(roles), isLocal)),
 		a.cannotGiveGroups(how, slices.DeleteFunc(slices.Clone(groups), isLocal)),
@@ -208,7 +209,7 @@ func (a *Actor) lacksAttributesOf(u iam.User) *obstacle {
 	}
 	for _, m := range a.mappedAttributes() {
 		if value := u.Attributes[m.name]; value != "" && value != a.self.Attributes[m.name] {
-			return forbidden(setsAttributes, "the application %q grants access based on the attribute %q, and this person's value differs from yours", m.client, m.name)
+			return forbidden(setsAttributes, "the application %q grants access based on the attribute %q, and this person's value differs from yours. "+onlyOwnAccess, m.client, m.name)
 		}
 	}
 	return nil

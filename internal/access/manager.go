@@ -41,7 +41,8 @@ func groupIsManageable(a *Actor, t Target) *obstacle {
 	if !a.protection.GivesAdministration(t.group.ID) {
 		return nil
 	}
-	return &obstacle{code: iam.Forbidden, because: "the group gives administrative or help desk permissions, and such a group can't have managers", remedy: "Ask an administrator."}
+	return &obstacle{code: iam.Forbidden, because: "the group gives administrative or help desk permissions. " +
+		"Only administrators may manage such a group, even if you are listed as its manager", remedy: "Ask an administrator."}
 }
 
 func managerRemovesNoProvided(a *Actor, t Target) *obstacle {
@@ -72,7 +73,8 @@ func managerDoesNotOutstay(a *Actor, t Target) *obstacle {
 	}
 	for _, m := range a.reachableGroups(t.group.ID) {
 		if slices.Contains(managers, m.ID) {
-			return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time. The new members would become managers too, and would keep that right longer than you", remedy: remedy}
+			return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time. " +
+				"This group's members can manage it too, so the new members would keep that right longer than you", remedy: remedy}
 		}
 	}
 	return nil
@@ -98,7 +100,7 @@ func (a *Actor) cannotGiveManagement(how string, g iam.Group) *obstacle {
 		return nil
 	}
 	for _, reached := range a.reachableGroups(g.ID) {
-		if o := a.cannotGiveRoles(how+" the group "+quoted(g.Name)+", whose members can join "+quoted(reached.Name)+", which gives", reached.Roles); o != nil {
+		if o := a.cannotGiveRoles(introduceGroup(how, g)+"that group's members can join the group "+quoted(reached.Name)+". There they get", reached.Roles); o != nil {
 			return o
 		}
 	}

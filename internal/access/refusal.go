@@ -36,7 +36,7 @@ func (d Decision) Refusal(u iam.User) error {
 	case NotAssigned:
 		return iam.Errorf(iam.AccessDenied, "The user may not use this application: ask an administrator for access.")
 	case ClientDisabled:
-		return iam.Errorf(iam.InvalidClient, "The client is not valid.")
+		return iam.Errorf(iam.InvalidClient, "The application that this login is for is disabled or no longer exists: ask an administrator.")
 	default:
 		return iam.Errorf(iam.InvalidGrant, "The credentials are not valid.")
 	}
@@ -61,9 +61,9 @@ func (d Decision) Reason(client *iam.Client) string {
 	case UserBlocked:
 		return "The person is blocked at this site."
 	case FeedExpired:
-		return "Users from the center can't sign in, because this site's copy of their accounts (the feed) has expired."
+		return "Users from the main cluster can't sign in, because this remote site's copy of their accounts (the feed) has expired."
 	case ClockBehindFeed:
-		return "Users from the center can't sign in. This site's copy of their accounts (the feed) is dated in the future, according to the site's clock."
+		return "Users from the main cluster can't sign in, because this remote site's clock is behind. It shows an earlier time than the date of the site's last data update (feed)."
 	}
 	var refusal *iam.Error
 	if errors.As(d.Refusal(iam.User{}), &refusal) {

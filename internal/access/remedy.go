@@ -12,13 +12,13 @@ var remedies = map[Decision]string{
 	UserDisabled:       "Enable the account.",
 	UserExpired:        "Extend the account, or remove its expiry.",
 	UserLocked:         "Unlock the account, or wait until the lock ends.",
-	OwnerWithdrawn:     "Enable the directory, or set the account's owner to \"local\" so that Keystone checks the password.",
+	OwnerWithdrawn:     "Enable the LDAP directory that checks this user's password. Or have Keystone check the password instead: run keystone user update with --owner local.",
 	AddressUnconfirmed: "Have the person confirm their email address, or mark it as verified.",
 	SecondFactorUnset:  "Have the person set up a passkey or an authenticator app on their account page.",
 	ClientDisabled:     "Enable the application.",
 	ThirdPartyWebsite:  "Make the application first-party: set first_party (--first-party).",
 	UserBlocked:        "Lift the block with keystone site unblock.",
-	FeedExpired:        "Import a new feed (the site's copy of the user accounts), or repair the network link to the center. You can also extend the current feed with keystone site extend.",
+	FeedExpired:        "Import a new feed (the site's copy of the user accounts), or repair the network link to the main cluster. You can also extend the current feed with keystone site extend.",
 	ClockBehindFeed:    "Set the clock of this site.",
 }
 
@@ -36,7 +36,8 @@ func (d Decision) Remedy(r *store.Reader, u iam.User, client *iam.Client) string
 		return remedy
 	}
 	if u.Fed && !client.Fed {
-		return strings.TrimSpace(remedy + " Only the center can give this person roles and groups. To let them in, change the application to allow one of their roles or groups.")
+		return strings.TrimSpace(remedy + " This person's account is a copy from the main cluster. " +
+			"To let them in, change the application to allow one of their roles or groups.")
 	}
 	remedy += lapsedWayIn(r, u, client)
 	var ways []string
@@ -67,13 +68,14 @@ func lapsedWayIn(r *store.Reader, u iam.User, client *iam.Client) string {
 		}
 		name := quoted(strings.Join(append(RoleNames(r, []iam.ID{id}), GroupNames(r, []iam.ID{id})...), ""))
 		what := " Their membership of " + name
+		const byHand = " If you add them to a group yourself, that membership does count."
 		switch p, _ := r.Provider(terms.Provider); state {
 		case MembershipEnded:
 			return what + " has ended."
 		case MembershipProviderDisabled:
-			return what + " gives no access while the identity provider " + quoted(p.Name) + " is disabled."
+			return what + " came from the identity provider " + quoted(p.Name) + ", which is disabled, so it doesn't count." + byHand
 		default:
-			return " They no longer count as a member of " + name + ", because their account is not linked to the identity provider that added them."
+			return what + " came from an identity provider that is no longer linked to their account, so it doesn't count." + byHand
 		}
 	}
 	return ""

@@ -58,7 +58,8 @@ func MayAddPasskey(r *store.Reader, u iam.User) error {
 		return nil
 	}
 	if term, _ := r.FeedTerm(); term.SharesPasskeys {
-		return iam.Errorf(iam.Forbidden, "Set up passkeys for this account at the center. This site receives the passkeys with its next update (feed) from the center.")
+		return iam.Errorf(iam.Forbidden, "You can't add a passkey here, because this server has only a copy of your account. "+
+			"Add the passkey on your organization's main sign-in server. It will work here too after the next data update.")
 	}
 	return nil
 }

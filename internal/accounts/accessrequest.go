@@ -43,7 +43,7 @@ func (w AccessWish) resolve(m access.Moment, user iam.ID) (group, client iam.ID,
 	named, exists := r.GroupByName(norm.NFC.String(strings.TrimSpace(w.Group)))
 	switch {
 	case w.Application == "" && w.Group == "":
-		return group, client, iam.Invalid("application", "is required, unless you name a group")
+		return group, client, iam.Invalid("application", "is a required field, unless you set the field \"group\"")
 	case w.Group != "" && (!exists || !access.TakesRequests(m, named)):
 		return group, client, fsm.NoSuchRequestableGroup()
 	case w.Application == "":
@@ -54,7 +54,8 @@ func (w AccessWish) resolve(m access.Moment, user iam.ID) (group, client iam.ID,
 	groups := access.GroupsToRequest(m, u, &c)
 	switch {
 	case len(groups) == 0:
-		return group, client, iam.Invalid("application", "can't be requested. Either it is unknown or disabled, you already have access to it, or none of its groups accepts requests")
+		return group, client, iam.Invalid("application", "must name an enabled application that you don't have access to yet. "+
+			"At least one group that gives access to it must accept requests to join")
 	case w.Group == "" && len(groups) == 1:
 		return groups[0].ID, c.ID, nil
 	case slices.ContainsFunc(groups, func(g iam.Group) bool { return g.ID == named.ID }):

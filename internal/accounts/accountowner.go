@@ -37,14 +37,16 @@ func (s *Service) planTransfer(ctx context.Context, u iam.User, named *string, b
 	if name == "" && was.IsDirectory() { // which has given the username
 		name = u.Username
 	} else if !u.Verified {
-		return nil, iam.Invalid("owner", "can't be set to an LDAP directory until the user's email address is verified. Keystone uses that address to find the user in the directory")
+		return nil, iam.Invalid("owner", "can't be set to this value yet. Before an LDAP directory can check the user's password, the user's email address must be verified. "+
+			"Keystone uses that address to find the user in the directory")
 	}
 	entry, found, err := s.Login.Federation.FindPerson(ctx, p, name)
 	switch {
 	case err != nil:
 		return nil, iam.Unavailable(time.Second, "The directory cannot be reached: run keystone provider test to find out why.")
 	case !found:
-		return nil, iam.Invalid("owner", "must be a directory that has exactly one entry for this user. Keystone searches for the user's email address, or for the username if the user has no address")
+		return nil, iam.Invalid("owner", "must name the LDAP directory that will check the user's password, and that directory must have exactly one entry for this user. "+
+			"Keystone searches by email address, or by username if the user has no email address")
 	}
 	return &fsm.NewOwner{Link: &iam.Link{User: u.ID, Provider: p.ID, Subject: entry.Subject, Account: entry.Account()}}, nil
 }
@@ -54,7 +56,7 @@ func receivingDirectory(r *store.Reader, owner string) (iam.Provider, error) {
 	name, prefixed := strings.CutPrefix(owner, access.OwnerLDAPPrefix)
 	p, _ := r.ProviderByName(name)
 	if !prefixed || p.Kind != iam.ProviderLDAP || p.Disabled {
-		return p, iam.Invalid("owner", "must be \"local\" or \"ldap:NAME\", where NAME is an enabled LDAP provider")
+		return p, iam.Invalid("owner", "must name the system that checks the user's password: \"local\" for Keystone, or \"ldap:NAME\" for an enabled LDAP provider")
 	}
 	return p, nil
 }

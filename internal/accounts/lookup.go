@@ -67,7 +67,8 @@ func (s *Service) People(ctx context.Context, field string, refs []string) ([]ia
 	for i, ref := range refs {
 		u, err := s.Person(ctx, ref)
 		if errors.Is(err, errUnprovenAddress) {
-			return nil, iam.Invalid(field, "contains an email address that is not verified (number %d in the list). The account with that address may belong to somebody else. Check whose account it is, then use its username instead", i+1)
+			return nil, iam.Invalid(field, "must be a list without unverified email addresses, but entry %d is not verified. "+
+				"The account with that address may belong to somebody else. Check whose account it is, then use its username instead", i+1)
 		}
 		if iam.CodeOf(err) == iam.NotFound {
 			return nil, iam.UnknownName(field, "a user who", ref, i)

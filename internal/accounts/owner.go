@@ -40,7 +40,8 @@ func (s *Service) OwnerOf(ctx context.Context, origin fsm.Origin, c *token.Claim
 // MayChangeFactors refuses somebody who may not change how the account is opened: by factors, linked identities or its address.
 func (s *Service) MayChangeFactors(ctx context.Context, o Owner) error {
 	if o.Limited {
-		return iam.Errorf(iam.Forbidden, "This token is not allowed to change how its user signs in. Use the account page or a trusted client. You can also log in with the password to get a token that has all of the user's scopes.")
+		return iam.Errorf(iam.Forbidden, "This token is not allowed to change how its user signs in. Make the change on the account page. "+
+			"Or get a new token by sending the username and password to the API, without limiting its scopes. Tokens from a client that has the field is_trusted set also work.")
 	}
 	return s.JustLoggedIn(ctx, o)
 }

@@ -22,10 +22,11 @@ func (c UserChange) limitRoles(r *store.Reader, u *iam.User) error {
 		}
 		switch terms := access.TermsOf(r, *u, role.ID); {
 		case !u.Has(role.ID):
-			return iam.Invalid("role_ends", "contains the role %q, which the user does not have: add the role to the field \"roles\"", role.Name)
+			return iam.Invalid("role_ends", "is a field that can list only the user's own roles, and the user does not have the role %q: add the role to the field \"roles\"", role.Name)
 		case terms.Until == ends[name]:
 		case terms.Source == iam.SourceProvider:
-			return iam.Invalid("role_ends", "contains the role %q, which the user's directory manages: make the change in the directory", role.Name)
+			return iam.Invalid("role_ends", "can't be used to change the end date of the role %q, because the user gets that role from an LDAP directory or identity provider. "+
+				"Make the change there", role.Name)
 		default:
 			*u = u.WithTerms(iam.MembershipTerms{ID: role.ID, Until: ends[name]})
 		}

@@ -46,7 +46,7 @@ func (s *Service) CreateSetupLink(ctx context.Context, t Target, seconds int64, 
 		return link, err
 	case mail && !s.Login.Mailer.Configured():
 		return link, iam.Invalid("send_email", "can't be used without a mail server. Connect one in the console or with keystone settings mail. "+
-			"Or leave this field out, and give the user the link yourself")
+			"Or create the link without sending it, and give the user the link yourself")
 	}
 	token := secret.NewTicket()
 	digest := secret.DigestOf(token)
@@ -54,7 +54,7 @@ func (s *Service) CreateSetupLink(ctx context.Context, t Target, seconds int64, 
 	t.Origin.RequestID = iam.ID{} // a stored outcome would belong to another token
 	res, err := s.on(ctx, t, access.CreateSetupLink, func(u iam.User) (fsm.Command, error) {
 		if mail && u.Email == "" {
-			return nil, iam.Invalid("send_email", "can't be used, because the user has no email address: leave this field out, and give the user the link yourself")
+			return nil, iam.Invalid("send_email", "can't be used, because the user has no email address: create the link without sending it, and give the user the link yourself")
 		}
 		link.User, link.Invitation = u, isNewcomer(u)
 		usual := iam.ResetLinkLifetime

@@ -50,7 +50,9 @@ func (s *Service) endKeptPassword(ctx context.Context, t Target, user iam.User) 
 		return false, err
 	}
 	if directory := s.Login.PasswordAt(user); directory != "" {
-		return true, iam.Errorf(iam.Conflict, "The password no longer works at your sites, but %s still accepts it. Change the password in that directory.", directory)
+		return true, iam.Errorf(iam.Conflict, "No reset link was created, because the directory \"%s\" checks this user's password. "+
+			"The password no longer works at your remote sites, but the directory still accepts it. Change the password in that directory.", directory)
 	}
-	return true, iam.Errorf(iam.Conflict, "The password no longer works at your sites. No reset link is needed: the person can choose a new password on their account page.")
+	return true, iam.Errorf(iam.Conflict, "No reset link was created, because this user has no password at the main cluster. "+
+		"Their separate password for your remote sites no longer works. They can sign in here as usual, and choose a new one on their account page.")
 }

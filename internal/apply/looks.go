@@ -123,9 +123,9 @@ func (looksSection) prune(ctx context.Context, x *run) error {
 		return err
 	}
 	for _, one := range doomed {
-		about := "can't be pruned, because the organization's branding can't be deleted"
+		about := "(the section for branding) has no entry for the organization, but pruning can't delete the organization's branding"
 		if id := one.client.ClientID; id != "" {
-			about = "can't be pruned, because the branding of the client \"" + id + "\" can't be deleted"
+			about = "(the section for branding) has no entry for the client \"" + id + "\", but pruning can't delete that client's branding"
 		}
 		if stop := x.refused("looks", about, changeLook(ctx, x, one, iam.Look{})); stop != nil {
 			return stop

@@ -78,7 +78,7 @@ func (p *peopleRehearsal) act(ctx context.Context, t accounts.Target, r api.Acce
 		_, _, err = p.accounts.ResetFactors(ctx, t)
 	case "set_password":
 		if len(r.Names) > 1 { // each one costs a password hash
-			return iam.Invalid("names", "can name only one user if the action is set_password")
+			return iam.Invalid("names", "must be a list with a single user when the field \"action\" is \"set_password\"")
 		}
 		_, _, _, err = p.accounts.SetPassword(ctx, t, "", false)
 	case "block":
@@ -95,7 +95,7 @@ func (p *peopleRehearsal) act(ctx context.Context, t accounts.Target, r api.Acce
 func (p *peopleRehearsal) update(ctx context.Context, t accounts.Target, u iam.User, body map[string]any) error {
 	var c userChange
 	if !decodeChange(body, &c) {
-		return iam.Invalid("change", "can have only these fields of a user: is_active, is_superuser, roles, groups, expires_at, add_roles and remove_roles")
+		return iam.Invalid("change", "must be a JSON object with only these fields of a user: is_active, is_superuser, roles, groups, expires_at, add_roles and remove_roles")
 	}
 	change := accounts.UserChange{Active: c.Active, Superuser: c.Superuser, Roles: c.Roles, Groups: c.Groups}
 	if c.ExpiresAt.Sent {
@@ -121,7 +121,7 @@ func (p *peopleRehearsal) changeMembers(ctx context.Context, fork *resource.Serv
 		Remove []string `json:"remove"`
 	}
 	if !decodeChange(body, &c) || len(c.Add)+len(c.Remove) == 0 || len(c.Add)+len(c.Remove) > maxPreviewNames {
-		return iam.Invalid("change", "must list a total of 1 to %d users in the fields \"add\" and \"remove\"", maxPreviewNames)
+		return iam.Invalid("change", "must be a JSON object whose fields \"add\" and \"remove\" list a total of 1 to %d users", maxPreviewNames)
 	}
 	change := accounts.MemberChange{By: p.by(), Origin: p.caller.Origin}
 	err := fork.State.Read(func(r *store.Reader) error {

@@ -52,8 +52,8 @@ func checkRoleIdentity(r *store.Reader, file *api.Configuration, old iam.Role, s
 	if len(iam.Without(spec.Scopes.Value, stored.Scopes.Value)) == 0 && !gainsClient(r, file, old.ID) {
 		return nil
 	}
-	return iam.Invalid("name", "is already used by a role from a SCIM directory. People with that role would get the access that this file gives to it. "+
-		"If you mean that role, add %s: %q to the entry. Otherwise choose another name", field, key)
+	return iam.Invalid("name", "is already used by a role from a SCIM directory. Everybody who has that existing role would get the access that this file grants. "+
+		"If you want that, add %s: %q to the entry. Otherwise choose another name", field, key)
 }
 
 // gainsManagement tells whether the file names a group as the manager of a group that it does not manage yet.

@@ -158,7 +158,7 @@ func (d *decoder) pairs(n *yaml.Node, path string, depth int) (all []pair) {
 		switch key, value := d.enter(n.Content[i], path, depth), n.Content[i+1]; {
 		case key == nil:
 		case key.Kind != yaml.ScalarNode:
-			d.fail(key, path, "has a field whose name is not a string: if the file has placeholders such as {{ name }}, fill them in first")
+			d.fail(key, path, "contains a YAML key that is not a string. An unfilled template placeholder such as {{ name }} can cause this: replace each placeholder with its value")
 		case seen[key.Value] > 0:
 			d.fail(key, join(path, key), "appears twice: it is already on line %d", seen[key.Value])
 		case key.ShortTag() == "!!merge" && value.Kind == yaml.SequenceNode:

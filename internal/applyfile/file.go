@@ -118,7 +118,8 @@ func Parse(name string, text []byte, secrets Secrets) (*File, error) {
 		err = json.Unmarshal(wire, &f.Configuration)
 	}
 	if err != nil { // which may quote a value
-		return nil, &Problems{name, []Problem{{Message: "has a value of the wrong type for its field"}}}
+		return nil, &Problems{name, []Problem{{Message: "a value in this file has the wrong type, but Keystone can't tell which value. " +
+			"To find it, check the file against the JSON Schema that keystone apply --schema prints"}}}
 	}
 	return f, nil
 }

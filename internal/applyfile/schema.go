@@ -33,12 +33,12 @@ func Schema() ([]byte, error) {
 	}
 	defs["Attachment"] = object{
 		"type": "object", "required": []string{"file"}, "additionalProperties": false,
-		"properties": object{"file": object{"type": "string", "description": "Relative paths are resolved from the folder of this file."}},
+		"properties": object{"file": object{"type": "string", "description": "The file to read. A relative path starts at the folder of the configuration file."}},
 	}
 	defs["Secret"] = object{
 		"type": "object", "minProperties": 1, "maxProperties": 1, "additionalProperties": false,
 		"properties": object{
-			"file": object{"type": "string", "description": "The file that holds the secret. Relative paths are resolved from the folder of this file."},
+			"file": object{"type": "string", "description": "The file that holds the secret. A relative path starts at the folder of the configuration file."},
 			"env":  object{"type": "string", "description": "The environment variable that holds the secret."},
 		},
 	}

@@ -15,6 +15,9 @@ const (
 	RequestRefused = "request.refused" // an error page, or a grant that failed
 )
 
+// sentPlatformToken begins the explanations for a workload identity.
+const sentPlatformToken = "The application authenticated with a token from its platform, such as Kubernetes. "
+
 // explanations are not stored, so that they can be reworded.
 var explanations = map[iam.Cause]string{
 	iam.CauseUnknownUser:            "No account has this name.",
@@ -46,13 +49,13 @@ var explanations = map[iam.Cause]string{
 	iam.CauseNoMasterSecret:         "The phone or laptop uses TLS 1.2 without Extended Master Secret, so no session keys can be made. Update the device's operating system.",
 	iam.CauseEAPMethod:              "The phone or laptop uses neither PEAP with MSCHAPv2 nor EAP-TTLS with PAP.",
 	iam.CauseEAPHandshake:           "The TLS handshake failed. Usually the phone or laptop does not trust the server's certificate.",
-	iam.CauseWorkloadIssuer:         "The workload's token has no issuer, or the client does not trust that issuer.",
-	iam.CauseWorkloadKeys:           "The keys of the workload's issuer could not be fetched. The server's log says why.",
-	iam.CauseWorkloadSignature:      "The signature of the workload's token matches none of the platform's keys that Keystone knows. If you pasted the keys into the client's settings, paste the current keys.",
-	iam.CauseWorkloadAudience:       "The workload's token must have Keystone's public URL as its only audience.",
-	iam.CauseWorkloadTime:           "The workload's token has expired, or is not valid yet.",
-	iam.CauseWorkloadSubject:        "The client does not trust the subject (sub) of the workload's token.",
-	iam.CauseWorkloadClaim:          "A claim of the workload's token doesn't have the value that the client requires.",
+	iam.CauseWorkloadIssuer:         sentPlatformToken + "The token has no issuer, or its issuer is not the one in the client's settings.",
+	iam.CauseWorkloadKeys:           sentPlatformToken + "Keystone could not fetch that platform's public keys. The server's log says why.",
+	iam.CauseWorkloadSignature:      sentPlatformToken + "The token's signature matches none of that platform's known keys. If you pasted the keys into the client's settings, paste the current keys.",
+	iam.CauseWorkloadAudience:       sentPlatformToken + "The token must have Keystone's public URL as its only audience.",
+	iam.CauseWorkloadTime:           sentPlatformToken + "The token has expired, or is not valid yet.",
+	iam.CauseWorkloadSubject:        sentPlatformToken + "The client's settings don't allow the token's subject (sub).",
+	iam.CauseWorkloadClaim:          sentPlatformToken + "One of the token's claims doesn't have the value that the client's settings require.",
 	iam.CauseWrongClientSecret:      "The application's secret, assertion or certificate is wrong.",
 	iam.CauseClientAddress:          "The application may not be used from this address.",
 	iam.CauseWrongRedirectURI:       "The application's request has a redirect URI that is not registered for it.",
@@ -65,12 +68,12 @@ var explanations = map[iam.Cause]string{
 	iam.CauseOtherClient:            "The refresh token belongs to another application, or the application that sent it did not authenticate.",
 
 	iam.CauseUserBlocked:     "The person is blocked at this site.",
-	iam.CauseFeedExpired:     "This site's copy of the center's users (its feed) has expired.",
-	iam.CauseClockBehindFeed: "This site's copy of the center's users (its feed) is dated in the future, according to the site's clock.",
+	iam.CauseFeedExpired:     "This remote site's copy of the user accounts (its feed) has expired.",
+	iam.CauseClockBehindFeed: "This remote site's clock shows an earlier time than the date of its last data update (feed).",
 
 	iam.Cause(access.UserExpired):         "The account has expired.",
 	iam.Cause(access.AddressUnconfirmed):  "The email address is not confirmed.",
-	iam.Cause(access.SignInUnfinished):    "The person must first choose a new password or accept the sign-in notice.",
+	iam.Cause(access.SignInUnfinished):    "The person must first choose a new password or accept a notice that the sign-in page shows, such as terms of use.",
 	iam.Cause(access.ProviderWithdrawn):   "The identity provider that was used for this sign-in is disabled, or is no longer linked to the account.",
 	iam.Cause(access.OwnerWithdrawn):      "The LDAP directory that checks this account's password is disabled or was deleted.",
 	iam.Cause(access.ClientSessionsEnded): "The application's sessions were ended.",

@@ -63,11 +63,11 @@ func consequences(s *store.Store, foreign bool) (out Consequences, err error) {
 // credentialRemedies say what to do about the kinds of credentials that a restore does not keep.
 var credentialRemedies = map[iam.CredentialType]string{
 	iam.TypeAPIKey:         "Some of these keys may have been revoked after the backup. To review the keys, run keystone api-key suspended. Then run keystone api-key resume with their IDs, or with --all.",
-	iam.TypeDevicePassword: "Review and resume device passwords in the same way as API keys. To list both, run keystone api-key suspended.",
+	iam.TypeDevicePassword: "Some of these passwords for LDAP and RADIUS may have been revoked after the backup. To review them, run keystone api-key suspended. Then run keystone api-key resume with their IDs.",
 	iam.TypeSSHCertificate: "Users must run keystone ssh login again.",
 	iam.TypeSetupLink:      "Create new links with keystone user invite or keystone user reset-link.",
-	iam.TypeOneTimeCode:    "Create new codes with keystone user one-time-code.",
-	iam.TypeSetupCode:      "Create new codes with keystone site setup-code.",
+	iam.TypeOneTimeCode:    "These codes, which let a user sign in once without their second factor, no longer work. If a user still needs one, run keystone user one-time-code.",
+	iam.TypeSetupCode:      "These codes, which let a user set up an authenticator app at a remote site, no longer work. If a user still needs one, run keystone site setup-code.",
 }
 
 func credentialLosses(m access.Moment) (all []Loss) {
@@ -84,7 +84,7 @@ func issuedLosses(c store.Census) []Loss {
 		{"session", "application sessions", c.Sessions, Ended, signIn},
 		{"browser_session", "browser sessions", c.Browsers, Ended, signIn},
 		{"imported_session", "imported sessions", c.LegacySessions, Ended, signIn},
-		{"known_device", "remembered devices", c.KnownDevices, Ended, "Keystone will ask these users for their second factor again."},
+		{"known_device", "permissions to skip the second factor on a remembered device", c.KnownDevices, Ended, "No action is needed: Keystone asks for the second factor again on these devices."},
 		{"device_request", "device sign-ins in progress", c.DeviceRequests, Ended, "Users must start the sign-in on the device again."},
 		{"password_reset_link", "emailed password reset links", c.Tickets[iam.ResetPassword], Ended, `Users must choose "Forgot password" again.`},
 		{"email_confirmation_link", "email confirmation links", c.Tickets[iam.VerifyEmail], Ended, "Users must ask for a new link."},
@@ -96,9 +96,10 @@ func issuedLosses(c store.Census) []Loss {
 // hostReviews are what Linux hosts rely on, and what the state has as it was. It can't know what changed later.
 func hostReviews(c store.Census) []Loss {
 	return []Loss{
-		{"ssh_key", "SSH keys", c.SSHKeys, Review, "If an SSH key was removed after the backup, that key works again. Remove each such key with keystone ssh key remove, or lock down the key's user."},
-		{"posix_name", "POSIX names", c.PosixNames, Review, "Users and groups created after the backup are gone, but Linux hosts may still use their names. " +
-			"So that nobody else gets those names, assign them again with keystone user set-posix and keystone group update."},
+		{"ssh_key", "SSH keys in the backup", c.SSHKeys, Review, "If one of these keys was removed after the backup, that key works again. " +
+			"Remove each such key with keystone ssh key remove, or block its user with keystone user lock-down."},
+		{"posix_name", "POSIX names", c.PosixNames, Review, "Users and groups created after the backup are gone, but Linux hosts may still grant access to their names. " +
+			"So that nobody else gets those names, create these users and groups again. Give them their old names with keystone user set-posix and keystone group update."},
 	}
 }
 
@@ -106,7 +107,7 @@ func hostReviews(c store.Census) []Loss {
 func authorityReviews(r *store.Reader) []Loss {
 	_, hasAuthority := r.Authority()
 	_, hasSSHAuthority := r.SSHAuthority()
-	const isBack = "The cluster now uses the key from the backup. If you had replaced this authority since the backup was made, run "
+	const isBack = "The authority uses the key from the backup again. If you replaced that key after the backup, the restore has undone the replacement. In that case, run "
 	return []Loss{
 		{"authority_key", "certificate authority for LDAP and RADIUS", oneIf(hasAuthority), Review, isBack + "keystone authority replace."},
 		{"ssh_authority_key", "SSH authority", oneIf(hasSSHAuthority), Review, isBack + "keystone ssh authority replace."},
@@ -138,17 +139,20 @@ func sealedLosses(r *store.Reader, c store.Census) []Loss {
 		{"mail_password", "password of the mail server", oneIf(settings.Mail.Password != ""), Lost, "Enter it again with keystone settings mail. No email is sent until then."},
 		{"authenticator_app", "authenticator apps", c.AuthenticatorApps, Lost, "Users must sign in with a recovery code and set up their authenticator app again."},
 		{"provider_secret", "secrets of identity providers", providers, Lost, "Enter each secret again; keystone provider list shows the providers."},
-		{"workload_bearer_token", "tokens that Keystone uses to fetch a workload platform's public keys", bearerTokens, Lost, "Enter each token again with keystone client update --workload-bearer-token-file."},
+		{"workload_bearer_token", "Keystone's access tokens for platforms such as Kubernetes", bearerTokens, Lost, "Keystone needs them to fetch the keys with which it checks applications on those platforms. " +
+			"Enter each token again with keystone client update --workload-bearer-token-file."},
 		{"radius_secret", "shared secrets of RADIUS clients", sharedSecrets, Lost, "Set each secret again with keystone apply. Or create a new secret with keystone client rotate-secret, and enter it on the devices."},
-		{"wifi_password", "device passwords for Wi-Fi with PEAP", c.WiFiPasswords, Lost, "Users must create new device passwords for PEAP. The old passwords are suspended. If you resume them, they work with PAP and EAP-TTLS, but not PEAP."},
+		{"wifi_password", "device passwords for Wi-Fi with PEAP", c.WiFiPasswords, Lost, "These passwords will never work with PEAP again, so users must create new ones. " +
+			"For PAP and EAP-TTLS, the old passwords are only suspended, and work again if you resume them."},
 		{"webhook_key", "webhook signing keys", webhooks, Lost, "Run keystone webhook rotate-key for each webhook, and give its receiver the new key."},
-		{"signal_authorization", "authorization headers for shared signals", receivers, Lost, "Each receiver of shared signals must set the authorization header in its stream configuration again."},
+		{"signal_authorization", "authorization headers for sending security events (OpenID Shared Signals)", receivers, Lost, "Each application that receives these events from Keystone " +
+			"must set the authorization header in its stream configuration again."},
 		{"saml_key", "SAML signing keys", len(r.SAMLKeys()), Lost, "Run keystone saml rotate, and give each SAML application the new certificate."},
 		{"authority_key", "certificate authority for LDAP and RADIUS", oneIf(hasAuthority), Lost, "The cluster creates a new authority. Run keystone authority export, and give the output to each application and device."},
 		{"ssh_authority_key", "SSH authority", oneIf(hasSSHAuthority), Lost, "The cluster creates a new authority. If a host doesn't fetch the new key itself, give it the output of keystone ssh authority export."},
 		{"acme_account", "ACME account and certificates", len(r.ACMEItems("", 1)), Lost, "No action is needed: the nodes order new certificates."},
-		{"feed_key", "key that signs site feeds", oneIf(len(source.Sealed) > 0), Lost, "Run keystone site rotate-key, and have each site join again."},
-		{"site_key", "key of this site", oneIf(len(center.Keys.Sealed) > 0), Lost, "Run keystone site request here, and use that request to enroll the site again at the center."},
+		{"feed_key", "key that signs the data updates (feeds) for remote sites", oneIf(len(source.Sealed) > 0), Lost, "Run keystone site rotate-key. Then connect each remote site again with keystone site join."},
+		{"site_key", "private key of this remote site", oneIf(len(center.Keys.Sealed) > 0), Lost, "Run keystone site request here. Use the request that it creates to add this site to the main cluster again."},
 	}
 }
 

@@ -62,8 +62,8 @@ func (r *Restore) Run() (out Restored, err error) {
 	}
 	if out.Signature != SignatureGood && !r.NewCluster {
 		return out, fmt.Errorf("the backup %s belongs to cluster %s, which has a different secret than this node. Nothing was changed. "+
-			"Put that cluster's secret in KEYSTONE_SECRET or KEYSTONE_SECRET_FILE. To create a new cluster from the backup instead, "+
-			"use --force-new-cluster", r.File, u.Meta.ClusterID)
+			"Put that cluster's secret in KEYSTONE_SECRET or KEYSTONE_SECRET_FILE. To restore without that secret, use --force-new-cluster. "+
+			"This creates a new cluster, and loses the data that is encrypted with the secret, such as authenticator apps and the mail server's password", r.File, u.Meta.ClusterID)
 	}
 	if err := u.Prove(); err != nil {
 		return out, err

@@ -50,7 +50,7 @@ func (f *File) begin(writable bool) (*Tx, error) {
 		}
 		_ = pin.Rollback()
 		if stable {
-			return nil, f.markDamaged(errors.New("its meta page has changed"))
+			return nil, f.markDamaged(errors.New("its header changed unexpectedly while Keystone had the file open"))
 		}
 	}
 }

@@ -60,7 +60,7 @@ func (f *File) advance(old *tree, want seal) error {
 		return err
 	}
 	if !valid || m.txid != want.txid || m.pages < old.pages {
-		return badPage{want.txid % metaPages, "is not the meta page that was written"}
+		return badPage{want.txid % metaPages, "does not contain the file header that Keystone has just written there"}
 	}
 	next := &tree{meta: m, sum: want.sum, checksums: old.checksums}
 	next.checksums = append(next.checksums, make([]uint32, m.pages-old.pages)...)

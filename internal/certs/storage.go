@@ -35,7 +35,7 @@ const (
 	maxItems = 10_000
 )
 
-var errNotReady = errors.New("this node has not caught up with the cluster yet")
+var errNotReady = errors.New("this node can't read the latest TLS certificate data yet, because it has not caught up with the cluster, which stores that data")
 
 // storage keeps what ACME needs in the replicated state, so that all nodes have one account and one certificate, and
 // each of them can answer a challenge that another one has asked for. It is a certmagic.Storage.
@@ -258,7 +258,7 @@ func (s *storage) renew(ctx context.Context, name string, by iam.ID) {
 		case <-tick.C:
 		}
 		if err := s.take(ctx, name, by); err != nil && ctx.Err() == nil {
-			s.log.Warn("cannot renew the lock for a certificate", "lock", name, "error", err)
+			s.log.Warn("cannot renew the lock that stops other nodes from ordering the same TLS certificate, so it may be ordered twice", "lock", name, "error", err)
 		}
 	}
 }

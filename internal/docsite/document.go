@@ -86,7 +86,7 @@ func (s *Site) follow(d *document, to string) (string, error) {
 	}
 	if other := s.documents[target]; other != nil {
 		if u.Fragment != "" && !other.anchors[u.Fragment] {
-			return to, fmt.Errorf("%s leads to %s, and %s has no such heading", d.name, to, target)
+			return to, fmt.Errorf("%s has a link to %s, but %s has no such heading", d.name, to, target)
 		}
 		if u.Path != "" {
 			u.Path = htmlName(u.Path)
@@ -94,7 +94,7 @@ func (s *Site) follow(d *document, to string) (string, error) {
 		return u.String(), nil
 	}
 	if _, err := fs.Stat(s.Files, target); err != nil || s.Partial && !IsPicture(target) { // other files are not part of the site
-		return to, fmt.Errorf("%s leads to %s, which is not there", d.name, to)
+		return to, fmt.Errorf("%s has a link to %s, but the manual has no such file", d.name, to)
 	}
 	return to, nil
 }

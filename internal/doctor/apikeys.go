@@ -13,12 +13,14 @@ const (
 
 var keysSuspendedText = text{
 	keysSuspended, warning, "%d API {key was|keys were} suspended when the cluster was restored or recovered.",
-	"Suspended keys don't work, because they may have been revoked after the backup. Review each key, then resume or discard it.", "keystone api-key suspended", "guides/api-keys.html",
+	"These keys don't work for now, because the backup may have brought back keys that you had revoked. Review each key, then resume or discard it.", "keystone api-key suspended", "guides/api-keys.html",
 }
 
 var devicePasswordsSuspendedText = text{
 	devicePasswordsSuspended, warning, "%d device {password was|passwords were} suspended when the cluster was restored or recovered.",
-	"Suspended passwords don't work, because they may have been revoked after the backup. Review each password, then resume or discard it.", "keystone api-key suspended", "guides/device-passwords.html",
+	"These passwords for LDAP and RADIUS don't work for now, because the backup may have brought back passwords that you had revoked. " +
+		"Review each password, then resume or discard it. The command for API keys lists these passwords too.",
+	"keystone api-key suspended", "guides/device-passwords.html",
 }
 
 func (e *examination) checkSuspendedKeys(r *store.Reader) {

@@ -38,7 +38,7 @@ var criticalAtCenter = []text{
 var warningsAtCenter = []text{
 	{
 		sitesEnding, warning, "%d {site|sites} will soon need a new copy of this cluster's users (a feed). More than half of the current feed's lifetime has passed.",
-		"Send these sites a new feed, or repair their network link to the center.",
+		"Send these sites a new feed, or repair their network link to this cluster.",
 		"keystone site feed NAME", pageSiteFeeds + "#as-files",
 	},
 	{
@@ -50,26 +50,29 @@ var warningsAtCenter = []text{
 		"Ask each site's administrators what happened. Restoring a site from a backup causes a fork. Entries that expire before the site sends them cause a gap.", "keystone site audit NAME", "operator/site-watch.html",
 	},
 	{
-		clientKeysEnding, warning, "The keys, certificates or workload identity of %d {client|clients} will permanently stop working at this center. " +
-			"These credentials will be sent to a site, where they could be stolen.",
-		"If an application also needs to authenticate at this center, create a second client for it with different keys. Do this before you finish the upgrade or send the next feed to the site.",
+		clientKeysEnding, warning, "The keys, certificates or workload identity of %d {client|clients} are about to be sent to a remote site. " +
+			"They could be stolen there, so this cluster will then refuse them permanently.",
+		"If an application also needs to authenticate at this cluster, create a second client for it with different keys. " +
+			"Do this before the site gets its next data update (feed). If you are upgrading Keystone, do it before you run keystone upgrade finish.",
 		"keystone client create CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
-		clientKeysRefused, warning, "%d {client|clients} can't authenticate at this center, because {its|their} keys, certificates or workload identity " +
-			"were sent to a site. The center will never accept these credentials again.",
+		clientKeysRefused, warning, "%d {client|clients} can't authenticate at this cluster. {Its|Their} keys, certificates or workload identity " +
+			"were sent to a remote site and could be stolen there, so this cluster refuses them permanently.",
 		"Give each client new credentials that were never sent to a site, or disable the client.",
 		"keystone client update CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
-		inactiveAtCenter, warning, "The setting KEYSTONE_INACTIVE_DAYS ignores sign-ins at sites. People who never sign in at this center will be disabled as inactive.",
-		"Sign-ins at sites will count once you finish the upgrade. Until then, turn the setting off if some users sign in only at sites.", "keystone settings unset KEYSTONE_INACTIVE_DAYS", "operator/site-passwords.html",
+		inactiveAtCenter, warning, "The setting KEYSTONE_INACTIVE_DAYS does not count sign-ins at remote sites yet. People who sign in only there will be disabled as inactive.",
+		"This cluster's upgrade to a new Keystone release is not finished, and those sign-ins count only afterwards. Until then, turn the setting off if some users sign in only at remote sites.",
+		"keystone settings unset KEYSTONE_INACTIVE_DAYS", "operator/site-passwords.html",
 	},
 }
 
 var nextAtCenter = []text{{
-	sitesWithoutFactor, next, "%d {site receives|sites receive} the password hashes of users who can sign in without a second factor.",
-	"Somebody who steals a site's password hashes could crack them and sign in at this center. Require a second factor for these users' roles, or stop sending password hashes to these sites.",
+	sitesWithoutFactor, next, "%d remote {site receives|sites receive} the password hashes of users who need no second factor.",
+	"Somebody who steals a site's password hashes could crack them and sign in at this cluster too. Require a second factor for these users' roles. " +
+		"Or stop sending the hashes, with keystone site update NAME --no-passwords.",
 	"keystone role update ROLE --second-factor", pageSiteRetiring,
 }}
 

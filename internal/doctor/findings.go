@@ -142,8 +142,9 @@ var warningTexts = []text{
 		"keystone settings authorities --file FILE", pageTLS,
 	},
 	{
-		issuerNoURL, warning, "The issuer (iss) in some tokens is not a URL. Services that expect Keystone's public URL as the issuer will refuse these tokens.",
-		"Use the public URL as the issuer, unless services expect the current issuer. Changing the issuer invalidates all access tokens.",
+		issuerNoURL, warning, "The setting JWT_ISSUER is not a URL. Some tokens, such as those from /api/v1/auth, have that value as their issuer (iss). " +
+			"Services that expect Keystone's public URL as the issuer will refuse these tokens.",
+		"Unset JWT_ISSUER, so that these tokens get the public URL as their issuer. This invalidates all access tokens. Keep the setting if your services expect the current issuer.",
 		"keystone settings unset JWT_ISSUER", "guides/check-tokens-offline.html",
 	},
 	{
@@ -181,7 +182,10 @@ var warningTexts = []text{
 	radiusUnconfirmedText,
 	previousSecretInUseText, ldapWrongSecretText,
 	{rateLimitsOff, warning, "This node does not limit failed sign-ins, so passwords can be guessed quickly.", "Turn rate limits on, and set RATE_LIMIT_LOGIN.", "", pageSettings},
-	{lockoutOff, warning, "Wrong passwords never lock an account.", "Limit the number of failed attempts.", "keystone settings unset MAX_LOGIN_ATTEMPTS", pageSettings},
+	{
+		lockoutOff, warning, "Wrong passwords never lock an account.", "MAX_LOGIN_ATTEMPTS is 0. Unset it to go back to the default, which locks an account after 5 wrong passwords in a row.",
+		"keystone settings unset MAX_LOGIN_ATTEMPTS", pageSettings,
+	},
 }
 
 var nextTexts = []text{
@@ -193,5 +197,8 @@ var nextTexts = []text{
 	{noApplication, next, "No application uses Keystone yet.", "Register your first application.", "keystone client create ID --name NAME --redirect-uri URL", pageApplication},
 	{noPeople, next, "Only administrators have accounts.", "Add people, import them, or connect a directory.", "keystone user create --username NAME --email ADDRESS", "operator/users.html"},
 	addressesUnverifiedText,
-	{backupUnscheduled, next, "This node makes no scheduled backups.", "Schedule them.", "keystone settings backups --folder FOLDER --recipient KEY", pageBackups},
+	{
+		backupUnscheduled, next, "This node makes no scheduled backups. These backups need a folder, and a public key for encryption (the recipient), which the tool age-keygen creates.",
+		"Schedule them.", "keystone settings backups --folder FOLDER --recipient KEY", pageBackups,
+	},
 }

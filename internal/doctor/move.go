@@ -84,8 +84,8 @@ func (m *move) checkIssuer(moves bool) {
 		m.add("issuer_changes", "The issuer becomes "+m.next.Issuer+". Keystone refuses access tokens that name an old issuer. Refresh tokens and API keys keep working.",
 			"Configure the new issuer in every service that checks the issuer or uses it as its audience.")
 	case moves && m.next.Issuer != m.next.Provider():
-		m.add("issuer_stays", "JWT_ISSUER stays "+m.next.Issuer+". Tokens from /api/v1/auth keep that issuer. ID tokens and the discovery document use the new URL as their issuer.",
-			"To move the issuer too, run: keystone settings unset JWT_ISSUER")
+		m.add("issuer_stays", "Keystone will use two issuers. ID tokens and the discovery document get the new URL. Tokens from /api/v1/auth keep "+m.next.Issuer+", the value of JWT_ISSUER.",
+			"Without JWT_ISSUER, all tokens get the new URL as their issuer. To remove that setting, run: keystone settings unset JWT_ISSUER")
 	}
 }
 
@@ -114,18 +114,20 @@ func (m *move) checkApplications(r *store.Reader) {
 		"Set the issuer in each application to the new URL. Until then, nobody can sign in to these applications.")
 	m.addEach("saml_applications", scope, saml, "%d {application uses|applications use} SAML.",
 		"Keystone's entity ID changes, so give each application the new metadata. Until then, nobody can sign in to these applications.")
-	m.addEach("proxied_websites", scope, proxied, "%d {website is|websites are} behind a proxy.", "Run keystone proxy config again for these websites.")
+	m.addEach("proxied_websites", scope, proxied, "%d {website is|websites are} behind a proxy that is configured for Keystone's old URL.",
+		"After you change the URL, run keystone proxy config again for these websites. Install the configuration that it prints, and reload the proxy.")
 	m.addEach("services", scope, services, "%d other {client, such as a service,|clients, such as services,} may use the old URL.",
 		"Give them the new URL, unless they use one of KEYSTONE_INTERNAL_URLS.")
 	m.addEach("linux_hosts", scope, hosts, "%d {group of Linux hosts uses|groups of Linux hosts use} Keystone.",
-		"After the move, run keystone client linux CLIENT_ID --output FOLDER, and then run install.sh on each host. A host that can't reach the old URL is not told about revoked SSH certificates.")
+		"After you change the URL, run keystone client linux CLIENT_ID --output FOLDER, and then run install.sh on each host. A host that can't reach the old URL is not told about revoked SSH certificates.")
 	if old := hostOf(m.now.Provider()); old != hostOf(m.next.Provider()) {
-		keepName := "Before the move, add " + old + " to KEYSTONE_LISTENER_HOSTS. If you gave the nodes your own certificate, it must include that name. "
+		keepName := "Before you change the URL, add " + old + " to KEYSTONE_LISTENER_HOSTS, so that the nodes' TLS certificate keeps that name. " +
+			"A certificate that you supply yourself must include that name too. "
 		m.addEach("ldap_applications", scope, slices.Concat(ldap, hosts),
 			"%d {LDAP application or Linux host group|LDAP applications or Linux host groups} may be connecting to "+old+".",
-			keepName+"Otherwise, TLS connections to the old host name fail after the move.")
-		m.addEach("radius_devices", scope, radius, "The devices of %d RADIUS {client|clients} may be connecting to "+old+".",
-			keepName+"RadSec devices look for the old host name in the certificate. If you install your own certificate with another name, users must set up Wi-Fi on their phones again.")
+			keepName+"Connections to the old host name fail if the certificate lacks it.")
+		m.addEach("radius_devices", scope, radius, "%d RADIUS {client|clients} may be connecting to "+old+".",
+			keepName+"RadSec devices check for that name. Switching your own certificate to another name also makes users set up Wi-Fi on their phones again.")
 	}
 }
 
@@ -156,8 +158,8 @@ func (m *move) checkPeers(r *store.Reader) {
 	}
 	const scope = iam.ScopeReadCluster
 	m.addEach("identity_providers", scope, providers, "%d identity {provider sends|providers send} people back to the old URL.",
-		"Before the move, register "+m.next.Provider()+"/login/with/NAME/callback at each provider. After the move, give SAML providers the new metadata.")
-	m.addEach("sites", scope, sites, "%d {site|sites} may be connecting to this center at the old URL.",
+		"Before you change the URL, register "+m.next.Provider()+"/login/with/NAME/callback at each provider. Afterwards, give SAML providers the new metadata.")
+	m.addEach("sites", scope, sites, "%d remote {site|sites} may be fetching user accounts from this cluster at the old URL.",
 		"On each site, run: keystone site link "+m.next.Provider())
 	m.addEach("signal_receivers", scope, receivers, "Keystone sends shared signals to %d {receiver|receivers}.",
 		"Configure each receiver to expect the new URL as the issuer of events.")

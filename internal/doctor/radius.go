@@ -25,7 +25,8 @@ const UnconfirmedDisconnect = "unconfirmed_disconnect"
 var (
 	radiusUnconfirmedText = text{
 		radiusUnconfirmed, warning, "%d RADIUS {connection|connections} may still be open although the user's access has ended. In the last day, the network devices did not confirm closing {it|them}.",
-		"End these connections on the devices. Turn on dynamic authorization (RFC 5176) on each device, so that Keystone can end connections. For a device without that feature, set the RADIUS client's disconnect port to \"none\".",
+		"End these connections on the devices. Turn on dynamic authorization (RFC 5176) on each device, so that Keystone can end connections in the future. " +
+			"If a device lacks that feature, set its disconnect port in Keystone to \"none\". Keystone then stops asking that device to end connections.",
 		"keystone client update CLIENT_ID --disconnect-port PORT", pageRADIUS,
 	}
 	radiusUnknownDeviceText = text{
@@ -53,7 +54,8 @@ var (
 	}
 	radiusClientUnusableText = text{
 		radiusClientUnusable, warning, "%d {device gets|devices get} no RADIUS answers, because {its|their} client is disabled or has no shared secret.",
-		"Enable the client. An imported client, or a client at a site, also needs a new secret.", "keystone client rotate-secret CLIENT_ID", pageRADIUS,
+		"If the client is disabled, enable it. If it has no secret, create one and enter it on the devices. A client has no secret after it was imported or copied to a remote site.",
+		"keystone client rotate-secret CLIENT_ID", pageRADIUS,
 	}
 	radiusExceptionText = text{
 		radiusException, warning, "%d RADIUS {client accepts|clients accept} requests without a Message-Authenticator.",

@@ -33,57 +33,70 @@ const (
 
 var criticalAtSite = []text{
 	{
-		feedExpired, critical, "This site's copy of the center's users (the feed) expired on %s. These users can't sign in.",
-		"Import a new feed, repair the network link to the center, or ask the center for a code that extends the current feed.", importFeed, "operator/site-deadline.html",
+		feedExpired, critical, "This site's copy of the main cluster's users (the feed) expired on %s. These users can't sign in.",
+		"Import a new feed, repair the network link to the main cluster, or ask its administrators for a code that extends the current feed.", importFeed, "operator/site-deadline.html",
 	},
 	{
-		clockBehindFeed, critical, "Users from the center can't sign in, because this site's clock is behind the center's. The center's last update (feed) is dated %s, which is in the future here.",
-		"Correct the clock of this site. If it is already correct, ask the center to correct its clock.", showSite, "operator/site-deadline.html#a-wrong-clock",
+		clockBehindFeed, critical, "Users from the main cluster can't sign in, because this site's clock is behind that cluster's. The last data update (feed) is dated %s, which is in the future here.",
+		"Correct the clock of this site. If it is already correct, have the main cluster's clock corrected.", showSite, "operator/site-deadline.html#a-wrong-clock",
 	},
 	{
-		siteRetired, critical, "The center has retired this site, so only the site's local accounts remain.",
-		"To enroll the site again, set up the site with an empty data folder.", showSite, pageSiteRetiring,
+		siteRetired, critical, "The main cluster has taken this remote site out of service (retired it). Only the accounts that were created here remain.",
+		"Check the site's status. To connect the site to the main cluster again, set it up from the start with an empty data folder.", showSite, pageSiteRetiring,
 	},
 	{
-		siteWithoutAdmin, critical, "No administrator can sign in at this site. The users that the center sends to this site include no administrator.", "Create an administrator on a node of this site.",
+		siteWithoutAdmin, critical, "No administrator can sign in at this site. The users that the main cluster sends to this site include no administrator.", "Create an administrator on a node of this site.",
 		"keystone admin create --username NAME --email ADDRESS", pageSiteEnroll,
 	},
 }
 
 var warningsAtSite = []text{
-	{feedEnding, warning, "This site's copy of the center's users (the feed) expires on %s. More than half of the feed's lifetime has passed.", "Import a new feed, or repair the network link to the center.", importFeed, pageSiteFeeds + "#as-files"},
 	{
-		linkDown, warning, "The link to the center is down, so the center's revocations don't reach this site: %s",
-		"Check the network and the address of the center. Until the link works again, create feed files at the center and import them here.", showSite, pageSiteFeeds + "#over-a-link",
+		feedEnding, warning, "This site's copy of the main cluster's users (the feed) expires on %s. More than half of the feed's lifetime has passed.",
+		"Repair the network link to the main cluster. Or create a feed file there with keystone site feed, and import that file here.", importFeed, pageSiteFeeds + "#as-files",
+	},
+	{
+		linkDown, warning, "This site gets no updates from the main cluster, so access that is revoked there still works here. The last attempt failed: %s",
+		"Check the network and the main cluster's URL. Until the link works again, write the updates to a file there with keystone site feed. Import that file here with keystone site import.",
+		showSite, pageSiteFeeds + "#over-a-link",
 	},
 	{
 		siteRestored, warning, "This site was restored from a backup, so people who were removed or blocked after the backup may be able to sign in.",
-		"Import a new feed from the center. The feed restores the blocks that this site had reported to the center. If you blocked or locked other users after the backup, block or lock them again.", importFeed, pageSiteRecovery + "#after-a-restore-of-a-site",
+		"Import a new data update (feed) from the main cluster. Users whom you blocked here are then blocked again, if this site had reported them to the main cluster. " +
+			"Then check every user whom you blocked or locked out after the backup, and repeat the action if it is missing.",
+		importFeed, pageSiteRecovery + "#after-a-restore-of-a-site",
 	},
 	{
-		blocksToReview, warning, "%d {person is|people are} blocked at this site until you review their access. It had been revoked, but came back when the center was restored from a backup.",
-		"Ask the center's administrators which of these people should have access, and unblock those people. Block the others yourself, which replaces the automatic block.", "keystone site blocks", pageSiteRecovery + "#after-a-restore-of-the-center",
+		blocksToReview, warning, "%d {person is|people are} blocked at this site automatically, until you review their access. " +
+			"The main cluster was restored from a backup, which gave them back access that had been revoked.",
+		"Ask the main cluster's administrators which of these people should have access, and unblock those people. For the others, confirm the automatic block with keystone site block.",
+		"keystone site blocks", pageSiteRecovery + "#after-a-restore-of-the-center",
 	},
 	{
-		clientsWithoutSecret, warning, "%d {application|applications} from the center {has|have} no client secret at this site yet.", "Create a secret for each application. Enter each secret in this site's installation of the application.",
+		clientsWithoutSecret, warning, "%d {application|applications} copied from the main cluster {has|have} no client secret at this site yet.",
+		"Create the secrets. The command writes each secret to a file in the folder that you name. Enter each secret in this site's installation of the application.",
 		"keystone site secrets FOLDER", pageSiteEnroll + "#client-secrets",
 	},
 	{
-		passkeysNotShared, warning, "Passkeys from the center do not work here. They were created for the domain %s, but this site already has passkeys for a different domain.",
-		"Remove all passkeys that were created at this site. The center's passkeys then arrive with the next update (feed).", showSite, pageSiteEnroll + "#passkeys",
+		passkeysNotShared, warning, "Passkeys from the main cluster do not work here. They belong to the domain %s. " +
+			"This site can use only one domain for passkeys, and can't switch while it has passkeys for its own domain.",
+		"In the console, remove all passkeys that were created at this site. The main cluster's passkeys then arrive with the next data update (feed). Check the site's status afterwards.",
+		showSite, pageSiteEnroll + "#passkeys",
 	},
 	{
-		certificateBeforeEnd, warning, "The TLS certificate expires on %s. This site's copy of the center's users (the feed) is valid for longer than that.",
+		certificateBeforeEnd, warning, "The TLS certificate expires on %s. This site's copy of the main cluster's users (the feed) is valid for longer than that.",
 		"Install a certificate that expires later than the feed. Don't rely on renewing the certificate, because renewal may fail while the site has no network connection.", "", pageSiteEnroll + "#passkeys",
 	},
 }
 
 // remediesAtSite replace those that would not help at a site. They have no command, which would be one for the center.
 var remediesAtSite = map[code]string{
-	noApplication:         "Select applications for this site at the center, or register a local application here.",
-	noPeople:              "Select people for this site at the center, or create local accounts here.",
-	peerCertificateEnding: "Get new metadata from these applications or providers. Enter it in Keystone before they start using their new keys. If an application or provider comes from the center, enter its metadata at the center.",
-	settingsIgnored:       "The nodes ignore their own values. They use the cluster's settings and the center's password rules. Remove the differing values from each node's configuration.",
+	noApplication: "At the main cluster, choose which applications are copied to this site: keystone site update NAME --add-client ID. Or register a local application here.",
+	noPeople:      "At the main cluster, choose whose accounts are copied to this site: keystone site update NAME --add-group GROUP. Or create local accounts here.",
+	peerCertificateEnding: "Get new metadata from these applications or providers. Enter it in Keystone before they start using their new keys. " +
+		"If an application or provider comes from the main cluster, enter its metadata there.",
+	settingsIgnored: "The nodes ignore their own values. They use this site's shared settings, and the password rules that the site gets from the main cluster. " +
+		"Remove the differing values from each node's configuration.",
 }
 
 // checkSite comes after the other checks, some of whose findings it puts differently.
