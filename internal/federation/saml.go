@@ -144,7 +144,7 @@ func (s *Service) readSAML(ctx context.Context, p iam.Provider, callback, text s
 	case l.Status == saml.StatusInvalidNameIDPolicy:
 		err = errors.New("the identity provider sends no persistent name ID to Keystone: configure one at the provider, or map the \"sub\" claim to an attribute that identifies each person")
 	case l.Status != "":
-		err = errors.New("the provider has refused the login: " + statusWord(l.Status))
+		err = errors.New("the provider has refused the login with the SAML status code \"" + statusWord(l.Status) + "\". The provider's own log may say why")
 	}
 	if err == nil {
 		a.Identity, err = samlIdentity(p, l)

@@ -26,7 +26,7 @@ func (s *Site) Console(q *Request) *Reply {
 // along with requests of other sites too, and the token is worth more than anything else that a cookie can get.
 func (s *Site) ConsoleBrowser(ctx context.Context, q *Request) (*iam.Browser, error) {
 	if q.FetchSite != "same-origin" && (q.FetchSite != "" || q.Origin != s.Settings().Origin()) {
-		return nil, iam.Errorf(iam.Forbidden, "Only the console itself may ask for a console token.")
+		return nil, iam.Errorf(iam.Forbidden, "This endpoint issues access tokens only to Keystone's web console in a browser. Other programs must use /oauth2/token or an API key.")
 	}
 	b, err := s.browser(ctx, q)
 	if b == nil && err == nil {

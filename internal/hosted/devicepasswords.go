@@ -150,7 +150,7 @@ func (s *Site) describeDevicePasswords(ctx context.Context, user iam.ID, page *p
 	if page.WiFi && len(page.Applications) > 0 {
 		trust, err := s.Authority.Trust(ctx)
 		if err != nil { // the new password on this page must not be lost for it
-			s.Log.Warn("can't show the certificate authority on the Wi-Fi page", "error", err)
+			s.Log.Warn("can't load the CA certificate, so a user's page of Wi-Fi passwords is shown without the certificate", "error", err)
 		}
 		if page.ServerName, page.Fingerprint = trust.ServerName, trust.Fingerprint(); trust.Root != nil {
 			page.Certificate = PathAuthority

@@ -72,7 +72,8 @@ func (p *Proxied) FindSite() (found bool, err error) {
 		return false, iam.Errorf(iam.Forbidden, "The application has no redirect URI for this host and path. Add a redirect URI that ends with %s.", signin.ProxyCallback).
 			WithSent("address", p.Host+p.path())
 	case access.AdmitToWebsite(p.App) != access.Admitted:
-		return false, iam.Errorf(iam.Forbidden, "An application behind a proxy must be first-party. Run keystone client update CLIENT_ID --first-party.")
+		return false, iam.Errorf(iam.Forbidden, "This application is marked as third-party, so it needs each user's consent, which a proxy can't ask for. "+
+			"If the application is your own, run: keystone client update CLIENT_ID --first-party")
 	}
 	return true, nil
 }
@@ -219,7 +220,7 @@ func (s *Site) Refused(ctx context.Context, q *Request) (*Reply, error) {
 	case reasonNoCookies:
 		return nil, iam.Errorf(reasonNoCookies, "The browser did not send back the website's cookie, or the website's proxy does not forward cookies.")
 	default:
-		return nil, iam.Errorf(iam.InvalidRequest, "The sign-in for the website has failed. The audit log says why.")
+		return nil, iam.Errorf(iam.InvalidRequest, "The user could not be signed in to the app. An administrator can find the reason in the audit log.")
 	}
 	b, err := s.browser(ctx, q)
 	if err != nil || b == nil {

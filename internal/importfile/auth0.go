@@ -38,7 +38,8 @@ func (f *File) openJSONList() error {
 			login = login || field == fieldUsername || field == fieldEmail
 		}
 		if f.format == api.FormatJSON && !login && len(v) > len("{}") {
-			return &Error{Line: line, Reason: "the file is JSON, but not a Keycloak export, an Auth0 export, or a list of objects that have a username or an email. Convert the file to CSV"}
+			return &Error{Line: line, Reason: "the file is JSON, but Keystone does not recognize its structure. Use a Keycloak export, an Auth0 export, " +
+				"or a JSON list of objects that have the field \"username\" or \"email\". A CSV file with one of these columns also works"}
 		}
 		return seen
 	})

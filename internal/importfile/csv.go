@@ -87,7 +87,7 @@ func (t *table) learnLists(text io.Reader, leave func(what string)) error {
 		for i, cell := range r.cells[:min(len(r.cells), len(t.columns))] {
 			if c := &t.columns[i]; isList(*c) && powerShellList.MatchString(clean(cell)) {
 				c.field = ""
-				leave(c.header + ", because PowerShell wrote a type name instead of the list's values: export the column with -join ';'")
+				leave("the column \"" + c.header + "\", because PowerShell exported a type name such as System.Object[] instead of the values. Join the values with -join ';' and export again")
 			}
 			field := t.columns[i].field
 			separated[field] = separated[field] || strings.ContainsAny(clean(cell), listSeparators)

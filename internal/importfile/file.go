@@ -221,7 +221,7 @@ func (f *File) detectFormat() error {
 	case err != nil || f.format == api.FormatCSV || len(f.o.Columns) == 0:
 		return err
 	case f.format == api.FormatKeycloak || f.format == api.FormatHtpasswd:
-		return &Error{Reason: "you can't map columns to fields, because a file in the " + f.format + " format has no columns", Option: "columns"}
+		return &Error{Reason: "a file in the " + f.format + " format has no columns, so leave out the column mappings", Option: "columns"}
 	}
 	return checkChosenStatus(f.format, f.o.Columns)
 }

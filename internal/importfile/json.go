@@ -207,8 +207,12 @@ func (r *row) fieldsOf(v jsontext.Value) map[string]jsontext.Value {
 		fields[name] = value.Clone()
 		return err
 	})
-	if err != nil || len(fields) > maxColumns {
-		r.refuse("", fmt.Sprintf("is not an object with at most %d fields", maxColumns))
+	if err != nil {
+		r.refuse("", "the entry is not a valid JSON object")
+		return nil
+	}
+	if len(fields) > maxColumns {
+		r.refuse("", fmt.Sprintf("the entry has more than %d fields", maxColumns))
 		return nil
 	}
 	return fields

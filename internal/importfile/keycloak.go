@@ -209,7 +209,7 @@ func (k *realm) expand(r *row, granted []string) {
 		}
 		if len(seen) > maxNamesOfRow || (r.kind == kindGroup && len(r.roles) > iam.MaxGroupRoles) {
 			r.roles = nil
-			r.refuse(fieldRoles, fmt.Sprintf("are too many: a user can have %d roles and a group %d, including the roles inside composite roles", maxNamesOfRow, iam.MaxGroupRoles))
+			r.refuse(fieldRoles, fmt.Sprintf("there are too many roles. The limit is %d for a user and %d for a group, including the roles inside composite roles", maxNamesOfRow, iam.MaxGroupRoles))
 			return
 		}
 	}
@@ -219,14 +219,14 @@ func (k *realm) expand(r *row, granted []string) {
 var keycloakLeftBehind = map[string]string{
 	"identityProviders": "identity providers", "authenticationFlows": "authentication flows",
 	"organizations": "organizations", "federatedUsers": "users of external storage", "smtpServer": "mail settings",
-	"passwordPolicy": "password policy", "defaultGroups": "default groups", "ssoSessionMaxLifespan": "the maximum length of a session. In Keystone, a session continues as long as the application keeps refreshing its tokens",
+	"passwordPolicy": "password policy", "defaultGroups": "default groups", "ssoSessionMaxLifespan": "the realm's limit on the length of a session. In Keystone, a session continues as long as the application keeps refreshing its tokens",
 	"components": "keys and user federation",
 }
 
 // keycloakRules are settings of a realm that keep people out when they are false, and are not imported.
 var keycloakRules = map[string]string{ //nolint:gosec // names of settings, not passwords
-	"registrationAllowed":  "the realm's ban on registration. Anybody can register in Keystone. To prevent that, run: keystone settings set KEYSTONE_REGISTRATION=off",
-	"resetPasswordAllowed": "the realm's ban on password resets. If Keystone has a mail server, people can reset their password by email",
+	"registrationAllowed":  "the realm's setting that turns off self-registration. Anybody can register in Keystone, unless you run \"keystone settings set KEYSTONE_REGISTRATION=off\"",
+	"resetPasswordAllowed": "the realm's setting that turns off password resets. If Keystone has a mail server, people can reset their password by email",
 }
 
 func (k *realm) parse(text io.Reader, emit func(*row) error) error {
@@ -256,7 +256,7 @@ func (k *realm) parse(text io.Reader, emit func(*row) error) error {
 					r.leave(keycloakRules[member])
 				}
 				if r.kind != "" && !v.IsValid() {
-					r.note("json", "has the same key twice, so the last value is used, as in Keycloak")
+					r.note("json", "the JSON text of this entry has the same key twice. Keystone uses the last value, as Keycloak does")
 				}
 				return emit(r)
 			})

@@ -81,7 +81,7 @@ func (k *realm) readClient(r *row, v jsontext.Value) {
 	k.readTokenOptions(r, from)
 	for _, scope := range slices.Concat(k.scopesOf(from), from.OptionalScopes) {
 		if !slices.Contains(builtInScopes, scope) {
-			r.leave("the client scope " + scope + ". Applications can't request it. Its mappers still apply to clients that have it as a default scope")
+			r.leave("the client scope \"" + scope + "\". Applications can't request this scope in Keystone. But clients that had it as a default scope keep the claims from its mappers")
 		}
 	}
 	for what, is := range map[string]bool{
@@ -132,7 +132,11 @@ func (r *row) usableURIs(field, root string, uris []string) (usable []string) {
 		for _, uri := range exactAndBelow(written) {
 			probe := iam.Client{ClientID: "probe", Name: "probe", Type: iam.Confidential, SignIn: iam.SignIn{RedirectURIs: []string{uri}}}
 			if probe.WildcardRedirects = iam.IsWildcardURI(uri); probe.WildcardRedirects && (c.RequirePushedRequests || c.BoundAccessTokens || c.CertBoundAccessTokens) {
-				r.note(field, printable(uri)+" was left out, because wildcards are not allowed for a client that requires pushed authorization requests or bound tokens")
+				required := "tokens that are bound to a key or certificate"
+				if c.RequirePushedRequests {
+					required = "pushed authorization requests"
+				}
+				r.note(field, printable(uri)+" was left out, because it has a wildcard. This client requires "+required+", and Keystone allows only exact URIs for such high-security clients")
 				continue
 			}
 			insecure := probe.Check() != nil

@@ -99,7 +99,7 @@ func (k *realm) readMappers(r *row, from keycloakClient, scopes []string) (roles
 		case !isDefined && name == "roles":
 			roles.realm, roles.allClients = true, true
 		case len(k.scopeRoles[scopeOwner{Scope: name}]) > 0 && len(scope.Mappers) > 0:
-			r.note("claims", "were imported without the claims of the client scope "+printable(name)+", because Keycloak applies that scope only to people with certain roles")
+			r.note("claims", "the claims of the client scope \""+printable(name)+"\" were not imported, because Keycloak applies that scope only to people with certain roles")
 		case len(mappers) <= maxMappers:
 			for _, m := range scope.Mappers[:min(len(scope.Mappers), maxMappers+1)] {
 				if !slices.Contains(r.client.DefaultScopes, name) || !m.isStandard() {
@@ -121,7 +121,7 @@ func (k *realm) readMappers(r *row, from keycloakClient, scopes []string) (roles
 		}
 		roles.realm = roles.realm || m.Type == realmRoleMapper
 		if problem := r.readMapper(m); problem != "" {
-			r.note("claims", "were imported without the mapper \""+printable(m.Name)+"\": "+problem)
+			r.note("claims", "the mapper \""+printable(m.Name)+"\" was not imported, because "+problem)
 		}
 	}
 	return roles
@@ -165,16 +165,16 @@ func (r *row) readMapper(m keycloakMapper) (problem string) {
 		client := m.Config["usermodel.clientRoleMapping.clientId"]
 		if claim = (api.Claim{From: iam.SourceRealmRoles}); m.Type == clientRoleMapper {
 			if client == "" && !strings.Contains(name, "${client_id}") {
-				return "the mapper combines the roles of all clients. Instead, add a claim whose source is \"client_roles.CLIENT\""
+				return "Keystone can't put the roles of all clients into one custom claim. Instead, add a claim for each client, with the source \"client_roles.CLIENT\""
 			}
 			client = cmp.Or(client, c.ClientID) // ID tokens are for the client itself
 			name, claim.From = strings.ReplaceAll(name, "${client_id}", strings.ReplaceAll(client, ".", `\.`)), iam.ClientRolesSource+client
 		}
 	default:
-		return "Keystone has no equivalent of " + printable(m.Type)
+		return "Keystone has no equivalent of the mapper type " + printable(m.Type)
 	}
 	if !isKnownType {
-		return "Keystone has no claims of the type " + printable(m.Config["jsonType.label"])
+		return "its \"Claim JSON Type\" is \"" + printable(m.Config["jsonType.label"]) + "\". Keystone supports only String, boolean, int and long"
 	}
 	return r.addClaim(name, claim)
 }
@@ -188,9 +188,9 @@ func (r *row) addClaim(name string, claim api.Claim) (problem string) {
 	}
 	switch {
 	case claim.Nested && escaped > 0:
-		return "Keystone does not support a claim name that has both plain dots (for nesting) and escaped dots"
+		return `its claim name has both "." for nesting and "\." for a literal dot. Keystone supports only one of the two in a name`
 	case name == "roles":
-		return "Keystone sets the \"roles\" claim itself. The claim lists the roles by their Keystone names, such as app-admin and shop:refund"
+		return "it sets the claim \"roles\", which Keystone fills itself. In that claim, roles have the names that the import gave them, such as app-admin or shop:refund"
 	}
 	probe := iam.Client{ClientID: "probe", Name: "probe", Type: iam.Confidential}
 	for other, c := range r.client.Claims {

@@ -192,11 +192,11 @@ func (k *realm) rolesHere(r *row, field string, wanted mappedRoles, lists ...[]s
 	k.expand(&expanded, granted)
 	expanded.roles = slices.DeleteFunc(expanded.roles, func(name string) bool { return !wanted.has(name) })
 	if len(granted) > 2*maxNamesOfRow || expanded.refused() || len(expanded.roles) > iam.MaxListedRoles {
-		r.refuse(field, fmt.Sprintf("would list more than %d roles", iam.MaxListedRoles))
+		r.refuse(field, fmt.Sprintf("the client has too many roles. At most %d roles can be selected for its tokens or given to its service account, including the roles inside composite roles", iam.MaxListedRoles))
 		return nil
 	}
 	if field == "service_roles" && len(expanded.left) > 0 {
-		r.note(field, "do not include the roles for administering the realm, because Keystone does not have Keycloak's administration API")
+		r.note(field, "the service account's roles for administering the realm were left out, because Keystone does not have Keycloak's administration API")
 	}
 	return renamed(expanded.roles, func(name string) *row { return k.file.role(&row{line: r.line, kind: kindRole, name: name}) })
 }
@@ -223,7 +223,8 @@ func (k *realm) readRoleNames(r *row) {
 			}
 		}
 	case len(k.renamed) > iam.MaxListedRoles:
-		r.refuse("role_names", fmt.Sprintf("would have more than %d entries, one for each role that the import renamed. In Keycloak, turn off \"Full scope allowed\" for this client", iam.MaxListedRoles))
+		r.refuse("role_names", fmt.Sprintf("the import had to rename more than %d roles, and this client's tokens can't keep the Keycloak names of that many roles. "+
+			"In Keycloak, turn off \"Full scope allowed\" for this client, so that its tokens have only the roles that it needs", iam.MaxListedRoles))
 	default:
 		c.RoleNames = k.renamed
 	}

@@ -119,7 +119,7 @@ func (k *realm) readUser(r *row, v jsontext.Value) {
 		r.leave("consents")
 	}
 	if !k.hasRoles {
-		r.leave("roles that users get through composite roles and groups. To import these roles, list the realm's export file before this file")
+		r.leave("roles that users get through composite roles and groups. To get these roles too, import the realm's export file and this file together, with the realm's file first")
 	}
 }
 

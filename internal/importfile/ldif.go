@@ -200,7 +200,8 @@ func (d *directory) parse(text io.Reader, emit func(*row) error) error {
 			r.kind, r.user.Username = kindUser, e.first("dn")
 			r.refuse("", e.problem)
 		case e.values["dn"] == nil && result != "" && !strings.HasPrefix(result, "0 "):
-			return &Error{Line: e.line, Reason: "the file is incomplete, because the LDAP search failed or hit a limit. Export the directory again. To import the incomplete file anyway, delete this record"}
+			return &Error{Line: e.line, Reason: "the file is incomplete, because the LDAP search failed or hit a limit. Export the directory again. " +
+				"To import the incomplete file anyway, delete the search result summary that begins at this line"}
 		case e.values["dn"] == nil: // the summary of ldapsearch, or a referral
 		case e.isChange():
 			r.kind, r.user.Username = kindUser, e.first("dn")

@@ -118,7 +118,8 @@ func (r *run) begin(ctx context.Context) (err error) {
 		return err
 	}
 	if !strings.HasPrefix(r.cursor, cursorPrefix) {
-		return &Error{Reason: "the import's name is already used by an import that was not from a file: choose another name", Option: "name"}
+		return &Error{Reason: "Keystone would record this import under the name " + strconv.Quote(r.file.source) +
+			", but an earlier import that was not from a file has that name. Choose another name", Option: "name"}
 	}
 	if r.o.DryRun {
 		return nil

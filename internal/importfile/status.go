@@ -148,7 +148,7 @@ func (r *run) keepDisabledOut(one *row) {
 	switch {
 	case one.kind != kindUser || !isDisabled:
 	case one.refused() && one.saysDisabled():
-		one.refusal.Message += ". This row would have disabled the user, so check whether the user still has an enabled account in Keystone"
+		one.refusal.Message += ". The row also marks the user as disabled, but a refused row changes nothing. If the user already has a Keystone account, check that it is disabled"
 	case one.user.Active && r.o.OnConflict != api.ConflictRename: // with rename, the two rows are two people
 		one.user.Active = false
 		one.note(fieldActive, fmt.Sprintf("was set to false, because line %d disables a user with the same username", line))
@@ -206,7 +206,7 @@ func errUnknownStatus(r *row) error {
 func checkChosenStatus(format string, chosen map[string]string) error {
 	for _, field := range chosen {
 		if !slices.Contains(statusFields, field) {
-			return &Error{Option: "columns", Reason: fmt.Sprintf("in the %s format, you can only ignore a field or map it to one of %s",
+			return &Error{Option: "columns", Reason: fmt.Sprintf("for a file in the %s format, a mapping can only set the account status. Map to one of %s, or to an empty value to ignore the data",
 				format, strings.Join(statusFields[:len(statusFields)-1], ", "))}
 		}
 	}

@@ -171,10 +171,11 @@ func (f *File) roleName(text string) (name, reason string) {
 	isShared := slices.Contains(iam.SharedRoles, strings.ToLower(name))
 	switch {
 	case strings.EqualFold(name, iam.RoleAdmin):
-		return AppAdmin, "would give administrative rights in Keystone, so it was renamed to " + AppAdmin + ". Choose Keystone's administrators after the import"
+		return AppAdmin, "the file's role \"" + printable(text) + "\" was renamed to \"" + AppAdmin + "\", because the original name would give administrative rights in Keystone. " +
+			"Choose Keystone's administrators after the import"
 	case isShared && (f.format == api.FormatKeycloak || f.format == api.FormatAuth0):
 		name = "app-" + strings.ToLower(name)
-		return name, "is also the name of a built-in Keystone role that other users have, so the imported role is called " + name
+		return name, "the file's role \"" + printable(text) + "\" was renamed to \"" + name + "\", because Keystone has a built-in role with the original name, which other users already have"
 	}
 	return name, reason
 }

@@ -55,8 +55,8 @@ func application(name, note string, pairs ...string) api.LDAPApplication {
 }
 
 func (v values) gitea() api.LDAPApplication {
-	a := application("gitea", "In Site Administration, add an authentication source of the type LDAP (via BindDN). Install the CA certificate on Gitea's machine. "+
-		"The last three fields appear under Enable LDAP groups.",
+	a := application("gitea", "In Site Administration, add an authentication source of the type LDAP (via BindDN), and enter the settings below. "+
+		"Gitea shows the three group settings under \"Enable LDAP groups\". Install Keystone's CA certificate on Gitea's machine, so that Gitea trusts the LDAP server.",
 		"Security Protocol", v.byScheme("LDAPS", "StartTLS"), "Host", v.host, "Port", v.port,
 		"Bind DN", v.BindDN, "Bind Password", api.LDAPSecretPlaceholder,
 		"User Search Base", v.PeopleDN, "User Filter", loginFilter("%[1]s"),
@@ -68,7 +68,7 @@ func (v values) gitea() api.LDAPApplication {
 
 func (v values) grafana() api.LDAPApplication {
 	q := strconv.Quote
-	return application("grafana", "Put these values into [[servers]] in ldap.toml, and turn on [auth.ldap]. Save the CA certificate at the path given in root_ca_cert. "+
+	return application("grafana", "Put these values into [[servers]] in ldap.toml, and turn on [auth.ldap]. Save Keystone's CA certificate at the path given in the setting root_ca_cert. "+
 		"Map groups to roles with [[servers.group_mappings]].",
 		"host", q(v.host), "port", v.port, "use_ssl", "true", "start_tls", v.byScheme("false", "true"), "root_ca_cert", q("/etc/grafana/keystone-ca.pem"),
 		"bind_dn", q(v.BindDN), "bind_password", q(api.LDAPSecretPlaceholder),
@@ -77,7 +77,7 @@ func (v values) grafana() api.LDAPApplication {
 }
 
 func (v values) jellyfin() api.LDAPApplication {
-	return application("jellyfin", "Enter these values in the settings of the plugin \"LDAP Authentication\". Save the CA certificate at the path given in the field \"LDAP Root CA Path\". "+
+	return application("jellyfin", "Enter these values in the settings of the plugin \"LDAP Authentication\". Save Keystone's CA certificate at the path given in the field \"LDAP Root CA Path\". "+
 		"Leave \"Allow Password Change\" off, because the plugin doesn't send the old password.",
 		"LDAP Server", v.host, "LDAP Port", v.port, "Secure LDAP", v.byScheme("on", "off"), "StartTLS", v.byScheme("off", "on"),
 		"LDAP Root CA Path", "/etc/jellyfin/keystone-ca.pem",
@@ -89,8 +89,8 @@ func (v values) jellyfin() api.LDAPApplication {
 
 func (v values) nextcloud() api.LDAPApplication {
 	return application("nextcloud", "Run occ app:enable user_ldap and occ ldap:create-empty-config, which prints an ID such as s01. Then set each value with occ "+
-		"ldap:set-config s01 NAME 'VALUE'. Add the CA certificate to the operating system's trust store. Nextcloud checks "+
-		"the same password again every few minutes, so you can't use the mode \"with-code\", which requires an authenticator code with the password.",
+		"ldap:set-config s01 NAME 'VALUE'. Don't use \"--passwords with-code\" for this Keystone client: Nextcloud resends "+
+		"the same password every few minutes, and a one-time code in it works only once. Add Keystone's CA certificate to the operating system's trust store.",
 		"ldapHost", v.scheme+"://"+net.JoinHostPort(v.host, v.port), "ldapPort", v.port, "ldapTLS", v.byScheme("0", "1"),
 		"ldapAgentName", v.BindDN, "ldapAgentPassword", api.LDAPSecretPlaceholder,
 		"ldapBase", v.BaseDN, "ldapBaseUsers", v.PeopleDN, "ldapBaseGroups", v.GroupsDN,
@@ -102,8 +102,8 @@ func (v values) nextcloud() api.LDAPApplication {
 }
 
 func (v values) proxmox() api.LDAPApplication {
-	return application("proxmox", "Save the CA certificate at the path given in capath. "+
-		"Pass each value as --NAME VALUE to pveum realm add keystone --type ldap, then run pveum realm sync keystone. "+
+	return application("proxmox", "Run \"pveum realm add keystone --type ldap\", and add each setting below as --NAME VALUE. Then run \"pveum realm sync keystone\". "+
+		"Before you run these commands, save Keystone's CA certificate as /etc/pve/keystone-ca.pem. "+
 		"Proxmox skips groups whose names have characters other than A to Z, digits, dots, hyphens and underscores.",
 		"server1", v.host, "port", v.port, "mode", v.byScheme("ldaps", "ldap+starttls"), "verify", "1", "capath", "/etc/pve/keystone-ca.pem",
 		"bind_dn", v.BindDN, "password", api.LDAPSecretPlaceholder,

@@ -96,7 +96,7 @@ func (s *Jobs) activate(ctx context.Context) error {
 	}
 	err = s.propose(ctx, &fsm.Activate{Version: version})
 	if iam.CodeOf(err) == iam.Conflict {
-		s.Log.Debug("cannot activate the new command version yet", "reason", err)
+		s.Log.Debug("cannot finish the upgrade of the cluster yet, so the features of the new version stay off", "reason", err)
 		return nil
 	}
 	return err
@@ -282,7 +282,7 @@ func (s *Jobs) resealData(ctx context.Context) error {
 		}
 		raw, err := s.Sealer.Open(k.Sealed, k.Bound())
 		if err != nil {
-			return fmt.Errorf("the data key %s cannot be opened: %w", k.Name, err)
+			return fmt.Errorf("cannot re-encrypt the stored encryption key \"%s\" with the current cluster secret: %w", k.Name, err)
 		}
 		was := k.Sealed
 		k.Sealed = s.Sealer.Seal(raw, k.Bound())

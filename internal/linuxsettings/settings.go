@@ -25,16 +25,16 @@ var templates embed.FS
 
 // hostFiles are the files of a host. A template has @NAME@ in place of each value.
 var hostFiles = []struct{ path, mode, template, purpose string }{
-	{"/etc/sssd/sssd.conf", "0600", "sssd.conf", "Users, groups, passwords and SSH keys come from Keystone."},
-	{"/etc/ssh/sshd_config.d/10-keystone.conf", "0644", "sshd.conf", "sshd asks the script below about keys and certificates."},
-	{"/usr/libexec/keystone-host/authorized-keys", "0755", "authorized-keys.sh", "Accepts SSH keys and certificates from Keystone, but never for the host's local accounts."},
-	{"/usr/share/pam-configs/keystone-host", "0644", "pam-config", "Keeps Keystone passwords from opening local accounts, and creates home folders (Debian and Ubuntu)."},
-	{"/etc/sudoers.d/keystone", "0440", "sudoers", "The members of the client's sudo group may use sudo."},
+	{"/etc/sssd/sssd.conf", "0600", "sssd.conf", "Configures SSSD to get users, groups and SSH keys from Keystone, and to check passwords there."},
+	{"/etc/ssh/sshd_config.d/10-keystone.conf", "0644", "sshd.conf", "Configures sshd to check SSH keys and certificates with Keystone's script \"authorized-keys\"."},
+	{"/usr/libexec/keystone-host/authorized-keys", "0755", "authorized-keys.sh", "This script checks the SSH keys and certificates of Keystone users. Local accounts keep using only their own keys."},
+	{"/usr/share/pam-configs/keystone-host", "0644", "pam-config", "PAM rules for Debian and Ubuntu. They create home folders, and refuse Keystone passwords for local accounts."},
+	{"/etc/sudoers.d/keystone", "0440", "sudoers", "Allows sudo for the members of one Keystone group. You choose the group in this client's settings."},
 	{"/etc/keystone-host/ca.pem", "0644", "@CA_CERTIFICATE@", "The certificate authority of the LDAP servers."},
 	{"/etc/keystone-host/ssh-authority.pub", "0644", "@SSH_AUTHORITY@", "The authority that signs people's SSH certificates."},
 	{"/etc/keystone-host/urls", "0644", "@HTTP_URLS@", "Where the host downloads the list of revoked certificates."},
 	{"/usr/libexec/keystone-host/refresh", "0755", "refresh.sh", "Downloads the list of revoked certificates, and hides Keystone's users and groups that clash with local ones."},
-	{"/etc/systemd/system/keystone-host-refresh.service", "0644", "refresh.service", "Runs that script."},
+	{"/etc/systemd/system/keystone-host-refresh.service", "0644", "refresh.service", "Runs the script \"refresh\"."},
 	{"/etc/systemd/system/keystone-host-refresh.timer", "0644", "refresh.timer", "Starts the download of the revocation list every minute."},
 }
 

@@ -101,7 +101,8 @@ func (s *Service) byDirectory(ctx context.Context, a Attempt, user iam.User, kno
 	if err == nil {
 		answer := fsm.NoteDirectoryAnswer{Link: iam.Link{User: theirs.ID, Provider: v.provider.ID, Subject: v.found.Subject}, Stamp: v.found.Stamp}
 		if problem := s.noteForSites(ctx, answer, a.Password); problem != nil { // the person still signs in here
-			s.Federation.Log.Warn("a directory sign-in could not be recorded for sites", "provider", v.provider.Name, "error", problem)
+			s.Federation.Log.Warn("the directory accepted a user's password, but Keystone could not save the result for remote sites. "+
+				"The sign-in continues here, but the sites may not accept this password yet", "provider", v.provider.Name, "error", problem)
 		}
 	}
 	return theirs, fsm.Proof{Method: fsm.ByProvider, Provider: v.provider.ID, Subject: v.found.Subject}, err

@@ -58,7 +58,7 @@ func (s *Service) CreateNamed(ctx context.Context, o fsm.Origin, u iam.User, lin
 	u.Username = wish
 	for range usernameTries {
 		if _, taken, err := s.FindByName(u.Email); err != nil || taken {
-			return iam.User{}, 0, cmp.Or(err, error(iam.Errorf(iam.Conflict, "The e-mail address already belongs to an account.")))
+			return iam.User{}, 0, cmp.Or(err, error(iam.Errorf(iam.Conflict, "Can't create a new account, because another account already has this email address. Use that account instead.")))
 		}
 		if err = cmp.Or(s.CheckTaken(u), s.State.Read(func(r *store.Reader) error { return CheckLookAlike(r, u.Username, u.ID) })); err == nil {
 			o.RequestID = iam.ID{}

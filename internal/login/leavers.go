@@ -31,7 +31,7 @@ func (s *Service) WatchDirectories(ctx context.Context, every time.Duration) {
 		case <-tick.C:
 		}
 		if err := s.followDirectories(ctx); err != nil && ctx.Err() == nil {
-			s.Federation.Log.Warn("people who have left a directory may still be signed in", "error", err)
+			s.Federation.Log.Warn("the periodic check of users in an LDAP directory failed, so people who were removed or disabled there may still be signed in", "error", err)
 		}
 	}
 }
@@ -150,7 +150,8 @@ func (s *Service) applyStanding(ctx context.Context, asked access.AccountOwner, 
 		// This comes first, while the roles and groups still show that a site selects the person.
 		answer := fsm.NoteDirectoryAnswer{Link: asked.Link, AskedAfter: askedAfter, Left: !standing.Present, Stamp: standing.Stamp}
 		if problem := s.noteForSites(ctx, answer, ""); problem != nil { // the next round tries again
-			s.Federation.Log.Warn("a directory's answer could not be recorded for sites", "provider", asked.Directory, "error", problem)
+			s.Federation.Log.Warn("cannot save a user's current status in the LDAP directory for remote sites. "+
+				"Until the next check succeeds, the sites may go by the user's earlier status", "provider", asked.Directory, "error", problem)
 		}
 		_, err = s.takeRoles(ctx, system, user, asked.Provider, standing.Roles)
 		err = cmp.Or(err, s.TakeGroups(ctx, system, user.ID, asked.Provider, standing.Groups))

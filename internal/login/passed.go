@@ -142,7 +142,7 @@ func (s *Service) Passed(ctx context.Context, text string, at Place) (user iam.U
 		return user, first, err
 	}
 	if voided {
-		return user, first, iam.Errorf(iam.InvalidGrant, "Access to the account has changed since this login began: log in again.")
+		return user, first, iam.Errorf(iam.InvalidGrant, "This sign-in was canceled before you finished it, for example because all of your sessions were revoked. Sign in again.")
 	}
 	for range 2 {
 		if user, err = s.UserByID(p.User); err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
-var readsDirectory = iam.Need{Scope: iam.ScopeAdminUsers, Why: "shows the directory's data about people"}
+var readsDirectory = iam.Need{Scope: iam.ScopeAdminUsers, Why: "shows personal data"}
 
 // TestProvider tries what a sign-in with a provider needs, and changes nothing. name is somebody to look up in a directory, or "".
 func (s *Service) TestProvider(ctx context.Context, by iam.Permissions, p iam.Provider, callback, name string) (*federation.Report, error) {
@@ -21,7 +21,7 @@ func (s *Service) TestProvider(ctx context.Context, by iam.Permissions, p iam.Pr
 		if p.Kind != iam.ProviderLDAP {
 			return nil, iam.Invalid("user", "can be tested only if the provider is an LDAP directory")
 		}
-		if err := cmp.Or(readsDirectory.Check(by, "Testing a user"), iam.CheckText("user", name, 255)); err != nil {
+		if err := cmp.Or(readsDirectory.Check(by, "Looking up a user in the LDAP directory"), iam.CheckText("user", name, 255)); err != nil {
 			return nil, err
 		}
 	}
@@ -46,7 +46,8 @@ func whatNewPeopleGet(p iam.Provider) string {
 	case !p.SignUp:
 		return "get no account, because sign-up is off"
 	case p.Kind == iam.ProviderSAML && !p.TrustEmail:
-		return "get no account if they have an email address, because Keystone is not set to trust email addresses from this provider"
+		return "get no account, because Keystone is not set to trust email addresses from this provider (--trust-email). " +
+			"Only people for whom the provider sends no email address get an account"
 	}
 	return "get an account"
 }
@@ -63,7 +64,7 @@ func (s *Service) testAccount(r *store.Reader, p iam.Provider, person federation
 		return "", errors.New("the provider is disabled")
 	case !local.ID.IsZero() && local.ID != user.ID:
 		return "", fmt.Errorf("the Keystone account %q has the same name or email address as this directory entry, but is not linked to the entry. "+
-			"Rename the account, or let this directory check its password with keystone user update %s --owner ldap:%s", local.Username, local.Username, p.Name)
+			"Either rename the account, or make this directory responsible for the account's password. To do the latter, run: keystone user update %s --owner ldap:%s", local.Username, local.Username, p.Name)
 	case !linked && !p.SignUp:
 		return "", errors.New("the person has no account and gets none, because sign-up is off")
 	case !linked:

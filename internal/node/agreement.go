@@ -90,12 +90,13 @@ func (a *agreement) warn(names []string) {
 	}
 	slices.Sort(change)
 	if len(change) > 0 {
-		a.config.Logger.Warn("the configuration of this node differs from the settings of the cluster, and the cluster's settings apply. Run the command "+
-			"to change the settings on all nodes, or remove the values from this node's configuration",
+		a.config.Logger.Warn("the configuration of this node differs from the settings of the cluster, and the cluster's settings apply. "+
+			"Either remove the differing values from this node's configuration, or apply this node's values to all nodes with the following command",
 			"command", "keystone settings set "+strings.Join(change, " "))
 	}
 	if slices.Contains(names, sharedKeyName) {
-		a.config.Logger.Warn("the JWT_SECRET_KEY of this node is not the key that the cluster uses: correct the key on this node, or, once all nodes have the new key, run the command to switch to it",
+		a.config.Logger.Warn("the JWT_SECRET_KEY of this node is not the key that the cluster uses. If that is a mistake, correct the key on this node. "+
+			"If you want to change the cluster's key, set the new key on all nodes, then run the following command",
 			"command", "keystone key rotate")
 	}
 }

@@ -26,10 +26,10 @@ func (n *Node) clearCallers() { n.callers.Publish(n.applied(), lease.Notice{Clea
 var (
 	callersDesc      = prometheus.NewDesc("keystone_callers", "Services that currently have this node's permission (a cache lease) to cache introspection answers.", nil, nil)
 	callerLateDesc   = prometheus.NewDesc("keystone_caller_late_acks_total", "Revocation notices that were acknowledged late (after more than 100 ms) or never. Keystone sends these notices to services that cache introspection answers.", nil, nil)
-	callerPausesDesc = prometheus.NewDesc("keystone_caller_pauses_total", "How often Keystone stopped a service from caching introspection answers. "+
-		"A service is stopped for one minute after it acknowledges three revocation notices late.", nil, nil)
-	slowCallerDesc = prometheus.NewDesc("keystone_slow_caller_late_acks", "Revocation notices that a service acknowledged late. "+
-		"Lists the 20 slowest of the services that were late in the last ten minutes.",
+	callerPausesDesc = prometheus.NewDesc("keystone_caller_pauses_total", "How often Keystone stopped a service from caching introspection answers for one minute. "+
+		"Keystone tells such services about each revocation, and stops a service that was too slow to confirm three times.", nil, nil)
+	slowCallerDesc = prometheus.NewDesc("keystone_slow_caller_late_acks", "For each service that caches introspection answers: how often it took more than 100 ms to confirm that it had learned of a revocation. "+
+		"Only the 20 slowest services that were late in the last ten minutes are listed.",
 		[]string{"client_id", "caller"}, nil)
 )
 

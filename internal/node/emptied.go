@@ -78,9 +78,10 @@ func (n *Node) recreateFilesIfEmptied() (err error) {
 		err = WriteFile(n.folder.join(emptiedName), []byte(emptiedMark(center)))
 	}
 	if err != nil {
-		n.config.Logger.Error("this site is retired, but its data files still hold deleted accounts: restart the node to try again, or wipe its disk", "error", err)
+		n.config.Logger.Error("this remote site was taken out of service (retired), but the node could not erase the deleted accounts from its data files. "+
+			"To erase them, restart the node or wipe its disk", "error", err)
 	} else {
-		n.config.Logger.Info("this site is retired, and has recreated its data files without the accounts from the center")
+		n.config.Logger.Info("this remote site was taken out of service (retired), so the node has recreated its data files without the accounts that came from the main cluster")
 	}
 	n.store, err = store.Open(n.folder.statePath())
 	return err

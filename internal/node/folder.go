@@ -57,7 +57,7 @@ func openFolder(path string) (*folder, error) {
 		return nil, unreadable(err)
 	}
 	if i := slices.IndexFunc(entries, foreign); i >= 0 && !IsUsed(path) {
-		return nil, fmt.Errorf("the folder %s is not a Keystone data folder, because it contains %q: choose an empty folder, or one that Keystone created", path, entries[i].Name())
+		return nil, fmt.Errorf("the folder %s is not a Keystone data folder, and is not empty: it contains %q. Choose an empty folder, or one that Keystone created", path, entries[i].Name())
 	}
 	used := IsUsed(path)
 	lock, err := Lock(filepath.Join(path, lockName))
@@ -103,7 +103,7 @@ func Lock(path string) (*os.File, error) {
 	}
 	if err != nil {
 		file.Close()
-		return nil, fmt.Errorf("the folder cannot be locked (%w). Run this command as the user that owns the folder, or choose another folder", err)
+		return nil, fmt.Errorf("the folder cannot be locked (%w). Check that its disk has free space and supports file locks, or choose another folder", err)
 	}
 	return file, nil
 }

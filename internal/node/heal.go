@@ -73,7 +73,7 @@ func startHealing(ctx context.Context, c Config, damage error) (*Node, error) {
 	}, f.statePath(), damage)
 	switch err = errors.Join(err, f.close()); {
 	case errors.Is(err, cluster.ErrNoPeers):
-		return nil, fmt.Errorf("%w, and %w: %s", damage, err, recoveryAdvice(c))
+		return nil, fmt.Errorf("%w, and %w. %s", damage, err, recoveryAdvice(c))
 	case err != nil:
 		return nil, fmt.Errorf("%w, and %w", damage, err)
 	}
@@ -89,8 +89,8 @@ func startHealing(ctx context.Context, c Config, damage error) (*Node, error) {
 
 var remedyText = map[cluster.Remedy]string{
 	cluster.Rejoin:       "The node will copy the data from the other nodes as soon as those nodes have a leader",
-	cluster.RebuildState: "The node will rebuild the data from its log. If log entries are missing, it will get the missing data from another node",
-	cluster.NewLog:       "The node will continue with its state file, which contains every change",
+	cluster.RebuildState: "The node will rebuild the data from its Raft log. If log entries are missing, it will get the missing data from another node",
+	cluster.NewLog:       "The node will start a new Raft log and continue with its state file, which contains every change",
 }
 
 // recoveryAdvice tells the operator of a lone node how to get back as much data as possible.
@@ -98,17 +98,18 @@ func recoveryAdvice(c Config) string {
 	found, _ := Inspect(c) // without it, the advice is to restore
 	recoverCommand := "keystone cluster recover --data " + c.DataDir
 	if found.LastIndex > 0 && len(found.Missing) == 0 {
-		return fmt.Sprintf("check the disk, then run %s, which keeps every change up to log entry %d", recoverCommand, found.LastIndex)
+		return fmt.Sprintf("Check the disk, then run \"%s\". This recovers all changes that the node can still read, up to Raft log entry %d. Any later changes are lost", recoverCommand, found.LastIndex)
 	}
 	file, note := "BACKUP", ". Replace BACKUP with the path of your backup file, because Keystone found no scheduled backup to suggest"
 	if latest, ok := backup.Latest(c.Backup.Folder, found.ClusterID); ok {
 		file, note = filepath.Join(c.Backup.Folder, latest.Name), ""
 	}
 	if found.LastIndex > 0 {
-		return fmt.Sprintf("the log entries %s are missing. Check the disk. Then, to combine your latest backup with the remaining log entries, run %s --with %s%s",
+		return fmt.Sprintf("The node can't rebuild the data by itself either, because the Raft log entries %s are missing. Check the disk. "+
+			"Then, to combine your latest backup with the remaining log entries, run %s --with %s%s",
 			found.MissingText(), recoverCommand, file, note)
 	}
-	return fmt.Sprintf("check the disk, then restore your latest backup into an empty data folder with keystone restore %s%s. To reuse the current folder path, first move %s aside",
+	return fmt.Sprintf("Check the disk, then restore your latest backup into an empty data folder with keystone restore %s%s. To reuse the current folder path, first move %s aside",
 		file, note, c.DataDir)
 }
 
@@ -116,7 +117,7 @@ func recoveryAdvice(c Config) string {
 func (n *Node) finishHealing(ctx context.Context) {
 	for n.cluster.Healing() && n.cluster.WaitReady(ctx) == nil {
 		if err := n.cluster.FinishHealing(); err != nil {
-			n.config.Logger.Warn("cannot record that this node has healed", "error", err)
+			n.config.Logger.Warn("this node has replaced its damaged data, but cannot mark the repair as finished, and will retry", "error", err)
 			if !pause(ctx, jobsEvery) {
 				return
 			}
@@ -125,7 +126,7 @@ func (n *Node) finishHealing(ctx context.Context) {
 		n.config.Logger.Info("this node has healed: it has a new copy of the data")
 		healed := iam.AuditEntry{At: n.cluster.Now(), Type: "cluster.node_healed", Actor: iam.ActorSystem, Target: n.config.Name, Result: iam.AuditSuccess}
 		if _, err := n.proposals.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, &fsm.RecordAudit{Entries: []iam.AuditEntry{healed}}); err != nil {
-			n.config.Logger.Warn("cannot record in the audit log that this node has healed", "error", err)
+			n.config.Logger.Warn("this node has replaced its damaged data, but cannot record the repair in the audit log", "error", err)
 		}
 	}
 }

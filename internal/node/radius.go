@@ -42,7 +42,7 @@ func (n *Node) newRADIUSServer() radiusServer {
 	file := n.folder.join(connectionsName)
 	saved, err := os.ReadFile(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		n.config.Logger.Warn("can't read the RADIUS connections from before the restart", "error", err)
+		n.config.Logger.Warn("can't read the file that lists open RADIUS connections, so this node may be unable to disconnect people who connected before its restart", "error", err)
 	}
 	server := radius.New(radius.Config{
 		Backend: n.RADIUSBackend(), EAP: n.authority.EAP(), RadSec: n.authority.TLS(), Log: n.config.Logger,
@@ -88,7 +88,7 @@ func (n *Node) disconnectHere(ctx context.Context, r disconnectRequest) (left []
 		left = append(left, api.UnconfirmedDevice{ClientID: u.ClientID, Address: u.Device.String(), Station: u.Station, Reason: u.Reason})
 	}
 	if more := len(all) - len(left); more > 0 {
-		reason := fmt.Sprintf("This list has no room for %d more of the unconfirmed disconnects from the node %q.", more, n.config.Name)
+		reason := fmt.Sprintf("This list is too long to show in full. It omits %d of the connections that the node %q tried to end and that may still be open.", more, n.config.Name)
 		left = append(left, api.UnconfirmedDevice{Reason: reason})
 	}
 	return left, nil
@@ -104,7 +104,7 @@ func (n *Node) disconnectDevices(ctx context.Context, user iam.ID, clientID stri
 	defer cancel()
 	left, silent := askAllNodes(ctx, n, disconnectPath, disconnectRequest{user, clientID, index}, n.disconnectHere)
 	if silent > 0 {
-		left = append(left, api.UnconfirmedDevice{Reason: fmt.Sprintf("%d of Keystone's nodes did not answer, so more devices may still be connected.", silent)})
+		left = append(left, api.UnconfirmedDevice{Reason: fmt.Sprintf("This list may be incomplete, because %d of Keystone's nodes did not answer. Check your other access points and switches too.", silent)})
 	}
 	return left
 }

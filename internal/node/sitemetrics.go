@@ -46,16 +46,20 @@ func newSiteGauge(name, help string, value func(siteFigures) float64) siteGauge 
 
 var siteGauges = []siteGauge{
 	newSiteGauge("keystone_site_joined", "1 if this cluster is a site.", func(f siteFigures) float64 { return oneIf(f.joined) }),
-	newSiteGauge("keystone_site_feed_age_seconds", "At a site: age of the current feed. The value is negative if the site's clock is behind.", func(f siteFigures) float64 { return f.age }),
-	newSiteGauge("keystone_site_feed_left_seconds", "At a site: time until the current feed expires. The value is negative after the feed has expired.", func(f siteFigures) float64 { return f.left }),
-	newSiteGauge("keystone_site_has_link", "1 if this site fetches its feeds from the center, and 0 if it imports them from files.", func(f siteFigures) float64 { return oneIf(f.hasLink) }),
-	newSiteGauge("keystone_site_link_up", "1 if this site's connection to its center is working.", func(f siteFigures) float64 { return oneIf(f.linkUp) }),
+	newSiteGauge("keystone_site_feed_age_seconds", "At a remote site: age of its copy of the main cluster's users and applications (its feed). Negative if the site's clock is behind.",
+		func(f siteFigures) float64 { return f.age }),
+	newSiteGauge("keystone_site_feed_left_seconds", "At a remote site: time until its copy of the main cluster's users and applications (its feed) expires. Negative after the copy has expired.",
+		func(f siteFigures) float64 { return f.left }),
+	newSiteGauge("keystone_site_has_link", "1 if this remote site fetches its data updates (feeds) from the main cluster, and 0 if it imports them from files.",
+		func(f siteFigures) float64 { return oneIf(f.hasLink) }),
+	newSiteGauge("keystone_site_link_up", "1 if this remote site's connection to the main cluster is working.", func(f siteFigures) float64 { return oneIf(f.linkUp) }),
 	newSiteGauge("keystone_site_blocks", "People who are blocked at this site.", func(f siteFigures) float64 { return float64(f.blocks) }),
-	newSiteGauge("keystone_sites_next_deadline_seconds", "At a center: the earliest expiry of any site's feed, in seconds since 1970. 0 if there is none.",
+	newSiteGauge("keystone_sites_next_deadline_seconds", "At the main cluster: the next time at which a remote site's copy of users and applications (its feed) expires, in seconds since 1970. 0 if there is none.",
 		func(f siteFigures) float64 { return float64(f.nextDeadline.Unix()) }),
 }
 
-var sitesDesc = prometheus.NewDesc("keystone_sites", "At a center (the main cluster), the number of sites in each state: new, valid, ending (past half of the feed's lifetime), expired, paused or retired.", []string{"state"}, nil)
+var sitesDesc = prometheus.NewDesc("keystone_sites", "At the main cluster: the number of remote sites in each state: new, valid, ending, expired, paused or retired. "+
+	"A site is \"ending\" if its copy of users and applications (its feed) is past half of its lifetime.", []string{"state"}, nil)
 
 func oneIf(yes bool) float64 {
 	if yes {

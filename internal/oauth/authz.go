@@ -103,7 +103,7 @@ func (s *Service) mayAsk(c Caller, checks []Check) error {
 	if others || !slices.ContainsFunc(checks, func(check Check) bool { return check.Subject != own }) {
 		return nil
 	}
-	return iam.Errorf(iam.Forbidden, "To check the permissions of others, the caller must have %s or be a trusted client.", iam.ScopeAdminPermissions)
+	return iam.Errorf(iam.Forbidden, "To check the permissions of others, the caller must have the scope %s, or be a client that an administrator has marked with --trusted.", iam.ScopeAdminPermissions)
 }
 
 // verdictsOn returns what answers the questions about one subject. A program that asks about itself is never taken for a person.

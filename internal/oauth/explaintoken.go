@@ -98,8 +98,8 @@ func (s *Service) verdictOnFlaw(flaw token.Flaw, claims map[string]any) tokenVer
 	expires, _ := claims["exp"].(float64)
 	settings := s.View.Settings()
 	if epoch, _ := claims["epoch"].(float64); flaw == token.UnknownKey && settings.IsOwnAudience(issuer) && epoch < float64(s.View.Epoch().Number) {
-		return tokenVerdict{string(view.StageEpoch), "According to its claims, the token was issued before an administrator or a restore from a backup " +
-			"revoked all tokens and replaced the signing keys.", remedyReplace}
+		return tokenVerdict{string(view.StageEpoch), "All tokens were revoked and the signing keys were replaced, either by an administrator or by a restore from a backup. " +
+			"According to its claims, this token was issued before that.", remedyReplace}
 	}
 	words := map[token.Flaw][2]string{
 		token.Malformed:      {"This is neither a JWT nor an API key.", "Check that you copied the whole token. A JWT has three parts with dots between them, and is at most 8 KiB long."},
@@ -132,7 +132,8 @@ func verdictOnAPIKey(m access.Moment, raw string) tokenVerdict {
 	case k.ExpiresAt <= m.Now:
 		return tokenVerdict{string(token.Expired), "The API key expired at " + dateOf(k.ExpiresAt.Unix()) + ".", createKey}
 	case access.APIKeyEnded(m, k):
-		return tokenVerdict{string(view.StageToken), "The API key was revoked, because its owner lost access or an access rule became stricter.", createKey}
+		return tokenVerdict{string(view.StageToken), "The API key was revoked automatically. This happens, for example, when its owner loses access to the application, " +
+			"or when a second factor becomes required.", "If the owner still has access or gets it back, create a new API key."}
 	case access.APIKeySuspended(m.State, k):
 		return tokenVerdict{"api_key_suspended", "The API key was suspended when the cluster was restored or recovered.", "Review the suspended keys with: keystone api-key suspended"}
 	}
@@ -143,14 +144,14 @@ func verdictOnAPIKey(m access.Moment, raw string) tokenVerdict {
 	if v, refused := verdictOnUser(m, claims); refused {
 		return v
 	}
-	explanation := "The owner of the API key can't use it now."
+	explanation := "The API key exists, but its owner is not allowed to use it at the moment."
 	if refusal := new(iam.Error); errors.As(access.AdmitAPIKey(m, k), &refusal) {
 		explanation += " " + refusal.Message
 		for _, field := range refusal.Fields {
 			explanation += " The " + field.Field + " " + field.Message + "."
 		}
 	}
-	return tokenVerdict{"api_key_refused", explanation, "See the owner's access with: keystone access explain USER CLIENT_ID"}
+	return tokenVerdict{"api_key_refused", explanation, "To see why, run \"keystone access explain USER CLIENT_ID\" with the key's owner and the application that received the key."}
 }
 
 func verdictOnIssuingClient(m access.Moment, c *token.Claims) tokenVerdict {
@@ -158,16 +159,19 @@ func verdictOnIssuingClient(m access.Moment, c *token.Claims) tokenVerdict {
 	term, _ := m.State.FeedTerm()
 	switch {
 	case !exists:
-		return tokenVerdict{"client_deleted", "The client " + c.ClientID + ", to which the token was issued, no longer exists.", ""}
+		return tokenVerdict{"client_deleted", "The token was issued to the client \"" + c.ClientID + "\", which no longer exists.", ""}
 	case !client.Active:
-		return tokenVerdict{string(access.ClientDisabled), "The client " + c.ClientID + ", to which the token was issued, is disabled or locked down.", "Enable the client, then get a new token."}
+		return tokenVerdict{
+			string(access.ClientDisabled), "The token was issued to the client \"" + c.ClientID + "\", which is disabled or was blocked with \"keystone client lock-down\".",
+			"In both cases, enable the client with \"keystone client update " + c.ClientID + " --active\". Then get a new token.",
+		}
 	case client.Fed && access.AdmitByFeed(term, m.Now) != access.Admitted:
 		decision := access.AdmitByFeed(term, m.Now)
-		return tokenVerdict{string(decision), decision.Reason(&client), "Import a newer feed (the copy of the main cluster's data) at this site."}
+		return tokenVerdict{string(decision), decision.Reason(&client), "At this site, import a newer feed from the main cluster."}
 	}
 	return tokenVerdict{
-		string(view.StageClient), "The token was revoked, because the client " + c.ClientID + " was disabled or lost a scope, an audience or a grant type. " +
-			"If the token came from a token exchange, the cause may be the original token's client instead.", remedyReplace,
+		string(view.StageClient), "The token was revoked by a change to the client \"" + c.ClientID + "\". Either the client was disabled, or a scope, audience or grant type was removed from it. " +
+			"For a token from a token exchange, also check the client of the original token.", remedyReplace,
 	}
 }
 
@@ -207,23 +211,29 @@ func verdictOnAudience(c *token.Claims, reader *iam.Client) tokenVerdict {
 		accepted = append(accepted, reader.Audiences...)
 	}
 	wanted := accepted[len(accepted)-1]
-	remedy := "Get the token through a client that has the audience " + wanted + "."
+	remedy := "Get the token through a client that has the audience \"" + wanted + "\"."
 	if c.ClientID != "" {
-		remedy = fmt.Sprintf("Add %s to the audiences of the client %s, and get a new token.", wanted, c.ClientID)
+		remedy = fmt.Sprintf(`Add "%s" to the audiences of the client "%s", which requested this token. Then get a new token.`, wanted, c.ClientID)
 	}
 	return tokenVerdict{
-		string(view.StageAudience), fmt.Sprintf("The token's audience is %s, but the client %s requires the audience %s.",
-			strings.Join(c.Audience, " and "), reader.ClientID, strings.Join(accepted, " or ")), remedy,
+		string(view.StageAudience), fmt.Sprintf(`The token's audience is "%s". But the client "%s" accepts only tokens with the audience "%s".`,
+			strings.Join(c.Audience, `" and "`), reader.ClientID, strings.Join(accepted, `" or "`)), remedy,
 	}
 }
 
 func verdictOnRules(m access.Moment, c *token.Claims, reader *iam.Client) tokenVerdict {
-	limited := "The client " + reader.ClientID + " is limited to certain roles or groups, or requires a second factor. It therefore accepts no "
+	limited := "The client \"" + reader.ClientID + "\" is limited to users who have a certain role, group or second factor. "
 	switch {
 	case c.Type == token.TypeService:
-		return tokenVerdict{"service_not_allowed", limited + "service tokens from other clients.", "Introspect the token with a client that requires no role, group or second factor."}
+		return tokenVerdict{
+			"service_not_allowed", limited + "This is another client's service token, which has no user, so it is refused.",
+			"Send a user's token instead. Or, to accept service tokens, let your service introspect them with a second client that requires no role, group or second factor.",
+		}
 	case c.APIKey && c.ClientID != "":
-		return tokenVerdict{"other_application", limited + "API key that was created for " + c.ClientID + ".", "Create an API key for " + reader.ClientID + "."}
+		return tokenVerdict{
+			"other_application", limited + "Such a client accepts no API key that was created for another client, and this key was created for \"" + c.ClientID + "\".",
+			"Create an API key for " + reader.ClientID + ".",
+		}
 	}
 	id, _ := iam.ParseID(c.Subject) // the view has found the user
 	u, _ := m.State.User(id)

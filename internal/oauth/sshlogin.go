@@ -23,7 +23,8 @@ func (s *Service) StartSSHLogin(ctx context.Context, o fsm.Origin, clientID stri
 		return Device{}, err
 	}
 	if !client.Linux || !client.Active {
-		return Device{}, iam.Errorf(iam.InvalidClient, "There is no enabled group of Linux hosts with this name. The SSH section of your account page lists the groups that you can use.")
+		return Device{}, iam.Errorf(iam.InvalidClient, "No Linux hosts are registered under the name that you gave, or sign-in to them is disabled. "+
+			"The SSH section of your account page lists the names that you can use.")
 	}
 	return s.openDevice(ctx, o, iam.DeviceRequest{ClientID: client.ClientID}, sshLoginPurpose)
 }

@@ -172,7 +172,7 @@ func (s *Service) clientOf(session iam.Session) (*iam.Client, error) {
 	}
 	client, known := s.View.Client(session.ClientID)
 	if !known {
-		return nil, iam.Errorf(iam.InvalidClient, "The client is not valid.")
+		return nil, iam.Errorf(iam.InvalidClient, "The client that this session belongs to no longer exists.")
 	}
 	return client, nil
 }

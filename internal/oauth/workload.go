@@ -2,7 +2,6 @@ package oauth
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -92,11 +91,11 @@ func (s *Service) fetchPlatformKeys(ctx context.Context, c *iam.Client) ([]byte,
 	}
 	switch {
 	case json.Unmarshal(text, &found) != nil:
-		return nil, errors.New("the issuer's discovery document is not JSON")
+		return nil, fmt.Errorf("cannot fetch the keys of the workload's token issuer %q: its discovery document is not JSON", w.Issuer)
 	case found.Issuer != w.Issuer:
-		return nil, fmt.Errorf("the discovery document is for another issuer: %.200q", found.Issuer)
+		return nil, fmt.Errorf("cannot fetch the keys of the workload's token issuer: its discovery document names the issuer %.200q, but the client is set up for %q", found.Issuer, w.Issuer)
 	case !strings.HasPrefix(found.KeysURI, "https://"):
-		return nil, errors.New("the discovery document has no jwks_uri that begins with https://")
+		return nil, fmt.Errorf("cannot fetch the keys of the workload's token issuer %q: its discovery document has no jwks_uri that begins with https://", w.Issuer)
 	}
 	return web.GetWithBearer(ctx, found.KeysURI, bearer.Reveal())
 }

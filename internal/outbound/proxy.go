@@ -167,7 +167,7 @@ func (b byteByByte) Read(p []byte) (int, error) { return b.Reader.Read(p[:min(le
 // forwardHTTP is the Proxy of the transport for plain HTTP, which proxies pass on request by request.
 func (c *Client) forwardHTTP(r *http.Request) (*url.URL, error) {
 	if c.guard.Public { // the proxy would look the name up again, and may get another answer
-		return nil, errors.New("applications that register themselves must use https")
+		return nil, errors.New("the URL uses http, so Keystone refuses to connect. Applications that register themselves must use https")
 	}
 	_, err := c.guard.checkForProxy(r.Context(), net.JoinHostPort(r.URL.Hostname(), cmp.Or(r.URL.Port(), "80")))
 	return c.guard.Proxy.HTTP.url, err

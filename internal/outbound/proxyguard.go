@@ -48,7 +48,7 @@ func (g guard) checkForProxy(ctx context.Context, address string) (string, error
 	case !g.Public:
 		return address, nil
 	case len(ips) == 0:
-		return "", errors.New("this node cannot resolve the host name, so it cannot check that the host's address is public")
+		return "", errors.New("the DNS lookup of the host name failed on this node. Keystone needs the result even with a proxy, because applications that register themselves must have a public IP address")
 	}
 	ipv4 := max(0, slices.IndexFunc(ips, func(ip netip.Addr) bool { return ip.Unmap().Is4() })) // which every proxy can reach
 	return netip.AddrPortFrom(ips[ipv4].Unmap(), uint16(port)).String(), nil
@@ -85,13 +85,13 @@ func (g guard) checkName(host string, port uint16) error {
 	case slices.ContainsFunc(g.Allow, func(r Rule) bool { return r.allows(name, netip.Addr{}, port) }):
 		return nil
 	case !hostForm.MatchString(name), numericHost.MatchString(name):
-		return errors.New("it is neither a host name nor an IP address in its usual form")
+		return errors.New("the configured host is neither a host name nor an IP address in its usual form, such as 192.0.2.1")
 	case localHost.MatchString(name):
-		why = "a host name that points to the proxy itself or to a cloud provider's internal service"
+		why = "a name that your outbound HTTP proxy would resolve to its own machine or to a cloud provider's internal service"
 	case g.isCluster(port):
 		why = "on a port that Keystone nodes use to talk to each other"
 	default:
 		return nil
 	}
-	return refusal{host, fmt.Sprintf("%s:%d", name, port), why, g.Public}
+	return refusal{"the destination", fmt.Sprintf("%s:%d", name, port), why, g.Public}
 }

@@ -87,7 +87,7 @@ func (w *writer) caddyWebsite(s *site) {
 	removed := append(slices.Clone(identityHeaders), "X-Auth-Claim-*") // not X-Auth-*: an application may have its own X-Auth-Token
 	w.set("headers", strings.Join(s.Headers, " "))
 	w.write(`
-		# The website of the client {{client}}.`)
+		# Protects the website of the Keystone client "{{client}}": Keystone checks each request before it is passed on.`)
 	w.writeIf(s.Path != "", `
 		@{{id}} path {{path}} {{path}}/*
 		route @{{id}} {`)
@@ -97,13 +97,14 @@ func (w *writer) caddyWebsite(s *site) {
 		w.caddyPreflights(s)
 	}
 	w.write(`
-			# The website trusts these headers, so a visitor may neither send nor remove them. Keystone refuses requests with other spellings of these headers.`)
+			# The website trusts the X-Auth headers, so these lines stop visitors from forging or removing them.
+			# Keystone refuses requests with variants of their names, such as X_Auth_Roles.`)
 	w.writeEach(removed, `
 			request_header -{{each}}`)
 	w.write(`
 			@{{id}}-removes header_regexp Connection (?i)x-auth-
 			respond @{{id}}-removes "The Connection header must not name X-Auth headers." 400
-			# Only WebSockets may upgrade. A tunnel such as h2c would carry requests that nobody checks.
+			# Remove the Upgrade header, except for WebSockets. After an upgrade to h2c, later requests would bypass Keystone's check.
 			@{{id}}-tunnel not header_regexp Upgrade (?i)^websocket$
 			request_header @{{id}}-tunnel -Upgrade
 			request_header Upgrade .+ websocket
@@ -114,8 +115,9 @@ func (w *writer) caddyWebsite(s *site) {
 				header_up X-Forwarded-Host {{host}}
 				copy_headers {{headers}}
 			}
-			# If Keystone omits a header, for example on open paths, older versions of Caddy send a placeholder as its value.
+			# If Keystone omits a header, older versions of Caddy set it to the text of a placeholder. The next line empties such values.
 			request_header * * ^.http\.reverse_proxy\.header\..*() $1
+			# On paths that need no sign-in there is no user, so remove the X-Auth headers.
 			@{{id}}-open not header_regexp X-Auth-Subject .`)
 	w.writeEach(removed, `
 			request_header @{{id}}-open -{{each}}`)
@@ -133,7 +135,8 @@ func (w *writer) caddyWebsite(s *site) {
 
 func (w *writer) caddyPreflights(s *site) {
 	w.write(`
-			# Keystone answers CORS preflights from the client's other hosts. Preflights have no cookie, and must not reach the website.
+			# Send CORS preflights to Keystone if they come from another website of the same application.
+			# Preflights have no cookie, and must not reach the website.
 			@{{id}}-preflight {
 				method OPTIONS
 				header Access-Control-Request-Method *`)

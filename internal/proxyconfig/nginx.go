@@ -16,7 +16,7 @@ upstream {{name}} {`)
 	w.writeEach(w.nodeAddresses(), `
     server {{each}} max_fails=1 fail_timeout=2s;`)
 	w.write(`
-    # nginx still tries the nodes even if all of them failed a moment ago.`)
+    # The same nodes are listed again as backups, so that nginx still tries them after it has marked all of them as failed.`)
 	w.writeEach(w.nodeAddresses(), `
     server {{each}} max_fails=0 backup;`)
 	w.write(`
@@ -72,7 +72,7 @@ server {
     client_max_body_size 0;
     absolute_redirect off;
 
-    # Only WebSockets may upgrade. A tunnel such as h2c would carry requests that nobody checks.
+    # Allow upgrades only to WebSockets. After an upgrade to h2c, later requests would bypass the checks in this file.
     set $keystone_upgrade "";
     set $keystone_connection "";
     if ($http_upgrade ~* "^websocket$") {
@@ -92,7 +92,8 @@ func (w *writer) nginxKeystone() {
         proxy_next_upstream error timeout http_503 non_idempotent;`)
 	w.nginxToNodes()
 	w.write(`
-        # Some requests are slow: a site's poll waits 50 seconds, an import can take a minute, and creating a feed can take ten minutes.
+        # Some requests are slow. Keystone's remote sites wait 50 seconds for updates, an import can take a minute,
+        # and creating the data file for a remote site can take ten minutes.
         proxy_read_timeout 11m;
         client_max_body_size 32m;
         # Backups must not end up in temporary files.
@@ -116,7 +117,7 @@ func (w *writer) nginxKeystone() {
 func (w *writer) nginxWebsite(s *site) {
 	w.write(`
 
-    # The website of the client {{client}}.
+    # Protects the website of the Keystone client "{{client}}": Keystone checks each request before it is passed on.
     location {{path}}/ {`)
 	w.writeIf(len(s.Origins) > 0, `
         set $keystone_preflight "$request_method $http_origin $http_access_control_request_method";
@@ -126,7 +127,8 @@ func (w *writer) nginxWebsite(s *site) {
 	w.write(`
         auth_request /_keystone/{{id}};
         error_page 401 403 500 = @keystone-{{id}};
-        # These headers replace a visitor's headers with the same names. Keystone refuses all other identity headers.`)
+        # The X-Auth headers below tell the website who the user is. They overwrite any that a visitor sends.
+        # If a visitor sends such a header that is not listed here, Keystone refuses the request.`)
 	for i, header := range s.Headers {
 		w.set("number", strconv.Itoa(i), "header", header, "variable", strings.ToLower(strings.ReplaceAll(header, "-", "_")))
 		w.write(`
@@ -161,7 +163,7 @@ func (w *writer) nginxWebsite(s *site) {
 func (w *writer) nginxChecks(s *site) {
 	w.write(`
 
-    # Asks Keystone whether the request may pass. auth_request understands only yes and no.
+    # Asks Keystone whether the request may pass. If not, the location @keystone-{{id}} below answers the visitor.
     location = /_keystone/{{id}} {
         internal;
         proxy_pass {{nodes}}/api/v1/auth/verify?application={{client}}&mode=check;`)
@@ -169,7 +171,8 @@ func (w *writer) nginxChecks(s *site) {
 	w.write(`
     }
 
-    # If the check fails, Keystone redirects the visitor or explains the refusal. If you add &scope=, add it to both queries.
+    # If the check fails, Keystone redirects the visitor or explains the refusal.
+    # To require a scope, add &scope=NAME after both mode=explain below and mode=check above.
     location @keystone-{{id}} {
         rewrite ^ /api/v1/auth/verify?application={{client}}&mode=explain? break;
         proxy_pass {{nodes}};
@@ -185,7 +188,8 @@ func (w *writer) nginxChecks(s *site) {
 	if len(s.Origins) > 0 {
 		w.write(`
 
-    # Keystone answers CORS preflights from the client's other hosts. Preflights have no cookie, and must not reach the website.
+    # Sends CORS preflights to Keystone if they come from another website of the same application.
+    # Preflights have no cookie, and must not reach the website.
     location = /_keystone/{{id}}/preflight {
         internal;
         proxy_pass {{nodes}}/api/v1/auth/preflight?;

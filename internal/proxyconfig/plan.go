@@ -148,7 +148,7 @@ func (p *plan) readNodes(nodes []string) error {
 		}
 	}
 	if len(p.Nodes) == 0 {
-		return iam.Invalid("node", "is needed, because Keystone does not know the addresses of the nodes")
+		return iam.Invalid("node", "addresses are needed, because Keystone does not know where the proxy can reach the nodes. On the command line, add --node HOST:PORT for each node")
 	}
 	return nil
 }
@@ -177,7 +177,8 @@ func (p *plan) addClient(c *iam.Client, httpPort int) error {
 		return iam.Errorf(iam.Conflict, "The client %q is not set up as a website behind a proxy. "+
 			"To set it up, give it a redirect URI such as https://app.example.com%s.", c.ClientID, signin.ProxyCallback)
 	case c.ThirdParty:
-		return iam.Errorf(iam.Conflict, "The client %q must be first-party to be behind a proxy. Run: keystone client update %s --first-party", c.ClientID, c.ClientID)
+		return iam.Errorf(iam.Conflict, "The client %q is marked as third-party, so it needs each user's consent, which a proxy can't ask for. "+
+			"If it is your own application, run \"keystone client update %s --first-party\".", c.ClientID, c.ClientID)
 	}
 	headers := slices.Clone(identityHeaders)
 	for _, claim := range c.Claims {

@@ -75,7 +75,7 @@ func (w *writer) traefikRouters(h *host) {
 			rule += " && PathRegexp(`^({{keystonePath}}(/|$)|/\\.well-known/[a-z-]+{{keystonePath}}$)`)"
 		}
 		w.traefikRouter(h, w.Keystone.Path, traefikRouter{
-			comment: "Metrics are for monitors inside your network.", name: "{{name}}",
+			comment: "Routes requests to Keystone itself, except /metrics, which is only for monitoring inside your network.", name: "{{name}}",
 			rule: rule + " && !PathRegexp(`^{{keystonePath}}/metrics/?$`)", middlewares: toNodes, service: "{{name}}",
 		})
 	}
@@ -85,14 +85,17 @@ func (w *writer) traefikRouters(h *host) {
 		if s.Path != "" {
 			rule += " && (Path(`{{path}}`) || PathPrefix(`{{path}}/`))"
 		}
-		w.traefikRouter(h, s.Path, traefikRouter{comment: "The website of the client {{client}}.", name: "{{id}}", rule: rule, middlewares: signIn, service: "{{id}}"})
 		w.traefikRouter(h, s.Path, traefikRouter{
-			comment: "An h2c tunnel would carry requests that nobody checks.", name: "{{id}}-no-tunnel", rank: 1,
+			comment: `Protects the website of the Keystone client "{{client}}": Keystone checks each request before it is passed on.`,
+			name:    "{{id}}", rule: rule, middlewares: signIn, service: "{{id}}",
+		})
+		w.traefikRouter(h, s.Path, traefikRouter{
+			comment: "Removes the header Upgrade: h2c. After such an upgrade, later requests would bypass Keystone's check.", name: "{{id}}-no-tunnel", rank: 1,
 			rule: rule + " && HeaderRegexp(`Upgrade`, `(?i)h2c`)", middlewares: "{{name}}-no-tunnel, " + signIn, service: "{{id}}",
 		})
 		if len(s.Origins) > 0 {
 			w.traefikRouter(h, s.Path, traefikRouter{
-				comment: "Keystone answers CORS preflights from the client's other hosts. Preflights have no cookie, and must not reach the website.",
+				comment: "Sends CORS preflights to Keystone if they come from another website of the same application. Preflights have no cookie, and must not reach the website.",
 				name:    "{{id}}-preflight", rank: 2, middlewares: "{{id}}-preflight-path, {{id}}-preflight-client, " + toNodes, service: "{{name}}",
 				rule: rule + " && Method(`OPTIONS`) && HeaderRegexp(`Origin`, `^{{anyOrigin}}$`) && HeaderRegexp(`Access-Control-Request-Method`, `.`)",
 			})
@@ -131,7 +134,8 @@ func (w *writer) traefikMiddlewares() {
 	for _, s := range w.Sites {
 		w.setSite(s)
 		w.write(`
-    # The website trusts these headers, so a visitor may not send them. Keystone refuses requests with other spellings of these headers.
+    # The website trusts these headers, so this middleware removes or overwrites the values that a visitor sends.
+    # Keystone refuses requests with variants of the X-Auth names, such as X_Auth_Roles.
     {{id}}-clean:
       headers:
         customRequestHeaders:
@@ -146,7 +150,8 @@ func (w *writer) traefikMiddlewares() {
     {{id}}-sign-in:
       forwardAuth:
         address: http://{{verify}}/api/v1/auth/verify?application={{client}}&mode=forward
-        # Safe only after {{id}}-clean. It preserves the visitor's address if Traefik is behind a tunnel or CDN.
+        # trustForwardHeader preserves the visitor's IP address if Traefik is behind a tunnel or CDN.
+        # This option is safe only if the middleware {{id}}-clean, defined above, runs first.
         trustForwardHeader: true
         authResponseHeadersRegex: (?i)^x.auth.(subject|type|client.id|username|username.encoded|scope|roles|claim.*)$`)
 		w.writeIf(len(s.Origins) > 0, `

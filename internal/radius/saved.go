@@ -33,7 +33,8 @@ func (s *Server) loadSessions(saved []byte) {
 	}
 	if s.saved.stale = true; json.Unmarshal(saved, &s.saved.waiting) != nil {
 		s.saved.waiting = nil
-		s.log.Warn("the file of RADIUS connections is damaged: connections from before the restart can be recovered only from accounting messages")
+		s.log.Warn("the file that lists open RADIUS connections is damaged. This node can't disconnect people who connected before its restart, " +
+			"until their network device reports the connection in an accounting message")
 	}
 }
 

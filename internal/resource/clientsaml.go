@@ -85,7 +85,7 @@ func (s *Service) readSAMLExtras(part *iam.SAML, r *api.SAML) error {
 	for text, uri := range r.ACSIndexes {
 		index, err := strconv.Atoi(text)
 		if err != nil || strconv.Itoa(index) != text {
-			return iam.Invalid("saml.acs_indexes", "must map whole numbers, such as \"0\", to URLs")
+			return iam.Invalid("saml.acs_indexes", `must have whole numbers as its keys, as in {"0": "https://app.example.com/acs"}. Each key is the index of an assertion consumer service`)
 		}
 		part.Indexes = append(part.Indexes, iam.SAMLIndex{Index: index, URI: uri})
 	}

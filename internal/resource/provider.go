@@ -108,7 +108,8 @@ func permitMorePeople(by iam.Permissions, old, next iam.Provider) error {
 	trusted := next.Directory != nil || next.TrustMFA || next.TrustEmail || next.SyncGroups
 	opened := old.Disabled && !next.Disabled || next.SignUp && !old.SignUp || next.ClientID != old.ClientID || !slices.Equal(old.Organizations, next.Organizations)
 	if trusted && opened {
-		return iam.OpensAccounts.Check(by, "Letting more people sign in through a directory or a trusted provider")
+		return iam.OpensAccounts.Check(by, "Keystone relies on this provider for passwords, email addresses, second factors or groups. "+
+			"Letting more people sign in through the provider")
 	}
 	return nil
 }

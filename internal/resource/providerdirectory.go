@@ -44,7 +44,7 @@ func moveDirectory(p *iam.Provider, d *iam.Directory, r api.ProviderRequest) err
 	case p.Kind != iam.ProviderLDAP:
 		return nil
 	case len(addresses) > 0 && r.Issuer != "" && r.Issuer != addresses[0]:
-		return iam.Invalid("issuer", "must be left out, or be the same as the first entry in the field \"addresses\"")
+		return iam.Invalid("issuer", "must be left out, or be the same as the first URL in the field \"addresses\". For an LDAP directory, the issuer is the URL of its first server")
 	}
 	if p.Issuer = cmp.Or(r.Issuer, p.Issuer); r.Addresses.Sent {
 		d.Fallbacks = nil
@@ -61,7 +61,7 @@ func permitMove(by iam.Permissions, old, next iam.Provider) error {
 	if slices.Equal(old.Addresses(), next.Addresses()) {
 		return nil
 	}
-	return iam.OpensAccounts.Check(by, "Setting the addresses of a directory")
+	return iam.OpensAccounts.Check(by, "A directory's LDAP servers receive people's passwords and decide who signs in. Setting the server URLs")
 }
 
 // groupsOf reads the roles for groups.

@@ -58,7 +58,7 @@ func (s *Service) planRole(ctx context.Context, by iam.Permissions, old iam.Role
 	return p, cmp.Or(err, by.MayGive(iam.Without(scopes.names, scopes.was)), cmd.Validate())
 }
 
-var shadowsGroup = iam.Need{Scope: iam.ScopeAdminRoles, Why: "changes the group name that applications receive"}
+var shadowsGroup = iam.Need{Scope: iam.ScopeAdminRoles, Why: "can change how that group appears in tokens, where its name then gets the prefix \"" + iam.GroupMark + "\""}
 
 func (s *Service) groupNamed(name string) (iam.Group, bool) {
 	g, exists, _ := state.Get(s.State, func(r *store.Reader) (iam.Group, bool) { return r.GroupByName(name) }) // fails only when the node stops

@@ -87,8 +87,8 @@ func (s *Service) permitSettings(by iam.Permissions, old, next iam.Settings) err
 		return err
 	}
 	if len(wordsWithout(next.ClientRules.Resources, old.ClientRules.Resources)) > 0 && !by.Grants(iam.ScopeAdminUsers) {
-		return iam.Errorf(iam.Forbidden, "To add a service to KEYSTONE_CLIENT_RESOURCES, you also need the scope %s, "+
-			"because the services listed there accept tokens of self-registered applications.", iam.ScopeAdminUsers)
+		return iam.Errorf(iam.Forbidden, "To add a service to KEYSTONE_CLIENT_RESOURCES, you also need the scope %s. "+
+			"The change affects users, because self-registered applications can then get tokens to use that service on a user's behalf.", iam.ScopeAdminUsers)
 	}
 	if err := by.MayGive(wordsWithout(next.ClientRules.Scopes, old.ClientRules.Scopes)); err != nil {
 		return err

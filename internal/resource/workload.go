@@ -78,7 +78,7 @@ func (s *Service) mergeWorkload(ctx context.Context, c *iam.Client, spec api.Pat
 	case source == "":
 		return "", iam.Invalid(field, "must be empty if the field jwks is set, because Keystone then fetches no keys")
 	case len(newBearer) > iam.MaxWorkloadBearer || strings.ContainsFunc(newBearer, func(r rune) bool { return r <= ' ' || r > '~' }):
-		return "", iam.Invalid(field, "must be one token of at most %d ASCII characters, without spaces", iam.MaxWorkloadBearer)
+		return "", iam.Invalid(field, "must be one token of at most %d ASCII characters, without spaces. Keystone sends this token when it fetches the issuer's public keys", iam.MaxWorkloadBearer)
 	}
 	c.WorkloadBearer = old.WorkloadBearer
 	if stored, err := s.Vault.WorkloadBearer(ctx, c); err == nil && subtle.ConstantTimeCompare([]byte(stored.Reveal()), []byte(newBearer)) == 1 {

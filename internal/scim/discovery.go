@@ -41,9 +41,10 @@ func (s *Service) Schemas() Page {
 			}
 		}
 		return object{
-			"schemas": []string{schemaSchema}, "id": t.schema, "name": t.name, "description": t.about + ". Other attributes of the RFC and of extensions are ignored.",
-			"attributes": definitions(own),
-			"meta":       object{"resourceType": "Schema", "location": s.Login.Settings().URL + Path + "/Schemas/" + t.schema},
+			"schemas": []string{schemaSchema}, "id": t.schema, "name": t.name,
+			"description": t.about + ". Keystone supports the attributes listed here, plus id, externalId and meta. It ignores other attributes from RFC 7643 and from schema extensions.",
+			"attributes":  definitions(own),
+			"meta":        object{"resourceType": "Schema", "location": s.Login.Settings().URL + Path + "/Schemas/" + t.schema},
 		}
 	})
 }

@@ -90,7 +90,7 @@ func (t *resourceType) check(of []attribute, expr filter.Expression, terms *int)
 		}
 		if s, isText := e.CompareValue.(string); isText { // the parser leaves the escapes of JSON as they are
 			if err := json.Unmarshal([]byte(`"`+s+`"`), &s); err != nil {
-				return refuse(invalidFilter, "A string in the filter is not valid JSON.")
+				return refuse(invalidFilter, "A quoted value in the filter has an invalid escape sequence or character. Escape such values in the same way as JSON strings.")
 			}
 			e.CompareValue = s
 		}

@@ -71,8 +71,10 @@ func (t *resourceType) changes(operations []operation) (all []change, err error)
 			switch {
 			case err != nil:
 				return nil, err
+			case c.attr.readOnly && op.Path != "" && c.attr.name == "groups":
+				return nil, refuse(mutability, "The attribute \"groups\" is read-only. To change a user's groups, change the members of each group at /Groups.")
 			case c.attr.readOnly && op.Path != "":
-				return nil, refuse(mutability, "The attribute %q cannot be changed here.", c.attr.name)
+				return nil, refuse(mutability, "The attribute %q is read-only.", c.attr.name)
 			case c.attr.readOnly, c.attr.dropped: // Okta repeats the id beside what it changes
 				continue
 			}
@@ -246,7 +248,7 @@ func (c change) applyToSome(o object, list []object, value any) error {
 	if c.part == "" {
 		sent := value.([]object)
 		if len(sent) != 1 {
-			return refuse(invalidValue, "The path selects individual entries of the list %s, so the operation's value must be a single object.", c.attr.name)
+			return refuse(invalidValue, "The operation's value must be exactly one object, because the path has a filter on the attribute \"%s\".", c.attr.name)
 		}
 		value = sent[0]
 	}

@@ -68,7 +68,7 @@ var (
 func labels(about, usual string) []attribute {
 	return []attribute{
 		{name: "value", kind: text, about: about, required: true},
-		{name: "type", kind: text, about: "The purpose of the value.", values: []string{usual}},
+		{name: "type", kind: text, about: "The kind of email address or phone number, such as \"" + usual + "\".", values: []string{usual}},
 		{name: "primary", kind: boolean, about: "Whether this value is the preferred one."},
 		{name: "display", kind: text, dropped: true},
 		{name: "$ref", kind: reference, dropped: true},
@@ -79,7 +79,7 @@ var users = resourceType{
 	name: "User", endpoint: "/Users", schema: schemaUser, about: "People who log in",
 	attributes: []attribute{
 		idAttribute, keyAttribute, metaAttribute,
-		{name: "userName", kind: text, about: "The name in the directory, often an email address.", required: true, unique: true},
+		{name: "userName", kind: text, about: "The unique name by which your SCIM client, such as Entra ID or Okta, identifies the person. Often an email address.", required: true, unique: true},
 		{name: "name", kind: complexed, about: "The parts of the name.", sub: []attribute{
 			{name: "familyName", kind: text, about: "The last name."},
 			{name: "givenName", kind: text, about: "The first name."},
@@ -94,9 +94,9 @@ var users = resourceType{
 		{name: "emails", kind: complexed, about: "Keystone stores only one address. It prefers the primary address, then the work address, then the first in the list.", multi: true, required: true, sub: labels("The address.", "work")},
 		{name: "phoneNumbers", kind: complexed, about: "Keystone stores only the mobile number. It must be in international format.", multi: true, sub: labels("The number.", mobile)},
 		{name: "groups", kind: complexed, about: "The person's groups and roles. To change them, update the group.", multi: true, readOnly: true, sub: []attribute{
-			{name: "value", kind: text, about: "The id of the role.", readOnly: true, exact: true},
-			{name: "display", kind: text, about: "Its name.", readOnly: true},
-			{name: "$ref", kind: reference, about: "Its address.", readOnly: true, exact: true, refers: []string{"Group"}},
+			{name: "value", kind: text, about: "The id of the group. Keystone's roles also appear as groups in SCIM.", readOnly: true, exact: true},
+			{name: "display", kind: text, about: "The name of the group.", readOnly: true},
+			{name: "$ref", kind: reference, about: "The URL of the group.", readOnly: true, exact: true, refers: []string{"Group"}},
 		}},
 	},
 	others: []string{

@@ -384,6 +384,6 @@ func errTooLittleMemory(job stored) error {
 	return &iam.Error{
 		Code: iam.TemporarilyUnavailable, RetryAfter: time.Hour,
 		Message: "This account's password cannot be checked on this node. Ask an administrator to reset the password.",
-		Cause:   fmt.Errorf("an imported hash (%s) needs %d MiB: give this node more memory (KEYSTONE_MEMORY_MIB)", job.form, job.memoryKiB>>10),
+		Cause:   fmt.Errorf("checking this account's imported password hash (%s) needs %d MiB of memory: give this node more memory, and see the setting KEYSTONE_MEMORY_MIB", job.form, job.memoryKiB>>10),
 	}
 }

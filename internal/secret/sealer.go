@@ -10,9 +10,9 @@ import (
 // What can go wrong when something sealed is opened.
 var (
 	// ErrOtherSecret says that it was sealed under a cluster secret which this node was not given.
-	ErrOtherSecret = errors.New("the data is encrypted with a different cluster secret: give this node the secret of the cluster that the data belongs to")
+	ErrOtherSecret = errors.New("the data is encrypted with a different cluster secret. Give this node the secret of the cluster that the data belongs to")
 	// ErrBroken says that the bytes, or what they belong to, are not those that were sealed.
-	ErrBroken = errors.New("the encrypted data is damaged, or belongs to a different record")
+	ErrBroken = errors.New("the encrypted data is damaged or was tampered with")
 )
 
 const (

@@ -152,7 +152,7 @@ func parseForeign(text string) (stored, error) {
 // parseLocked refuses what nobody can log in with at the source either: /etc/shadow has the mark in front of a locked password, and
 // Django in front of random letters where there is no password.
 func parseLocked(string) (stored, error) {
-	return stored{}, unusable{reason: "the account's password is locked or missing at the source"}
+	return stored{}, unusable{reason: "the source system marks this account as having no usable password"}
 }
 
 // Recognize tells the form of a hash as another system spells it, in words such as "bcrypt" or "Django pbkdf2_sha256",

@@ -54,7 +54,8 @@ func (t *Limiter) asksOnce(a Ask) (bool, error) {
 			return true, nil
 		}
 	}
-	return false, iam.Unavailable(time.Second, "Too few nodes are reachable to check that this request is not a replay. Try again with a new assertion, proof or sign-in request.")
+	return false, iam.Unavailable(time.Second, "Too few nodes are reachable to check that this request is not a replay. "+
+		"Wait a moment, then create a new request. Don't resend this one, because it may already count as used.")
 }
 
 // uses are the things that were used on this node's word. The zero value is ready.
