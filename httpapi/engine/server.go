@@ -243,6 +243,11 @@ func (s *Server) Leave() { s.leaving.Store(true) }
 // elsewhere, and none is cut with a request on its way.
 func (s *Server) letGo(h fasthttp.RequestHandler) fasthttp.RequestHandler {
 	return func(ctx *fasthttp.RequestCtx) {
+		// A connection that has not sent a request yet outlasts fasthttp's shutdown. The node's data is no longer kept current by then.
+		if s.leaving.Load() && s.life.Err() != nil {
+			_ = ctx.Conn().Close()
+			return
+		}
 		h(ctx)
 		if s.leaving.Load() {
 			ctx.SetConnectionClose()
