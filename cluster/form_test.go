@@ -184,7 +184,7 @@ func TestRefusedFolders(t *testing.T) {
 		{"log lost", "log of this node is gone", func(dir string, _ *cluster.Config) {
 			remove(t, filepath.Join(dir, "raft", "log.db"))
 		}},
-		{"log and place lost", "a state file but no log", func(dir string, _ *cluster.Config) {
+		{"log and place lost", "the database (state file), but no Raft log", func(dir string, _ *cluster.Config) {
 			remove(t, filepath.Join(dir, "raft", "log.db"))
 			remove(t, filepath.Join(dir, "cluster.json"))
 		}},

@@ -54,7 +54,7 @@ func TestMixedVersions(t *testing.T) {
 			// The last one is down: it counts with what it said before.
 			eventually(t, "a leader of the others refuses", func() bool {
 				_, err := nodes[0].proposeNew("too.early")
-				return err != nil && strings.Contains(err.Error(), `node "c" supports only version 1`)
+				return err != nil && strings.Contains(err.Error(), `node "c" runs an older release`)
 			})
 		}
 		nodes[i] = startOf(t, nodes[i].conf, 2)
@@ -84,11 +84,11 @@ func TestMixedVersions(t *testing.T) {
 	}
 
 	old := startOf(t, cluster.Config{Name: "d", Bind: freeAddress(t), Join: []string{initial[0].Address}, Secret: clusterSecret}, 1)
-	if got := faultOf(t, old); !strings.Contains(got, `"d" is too old to join: it supports only command version 1, but the cluster uses version 2. Start that node with the same release as the other nodes`) {
+	if got := faultOf(t, old); !strings.Contains(got, `"d" is too old to join: its Keystone release lacks features that the cluster already uses. Start that node with the same release as the other nodes`) {
 		t.Errorf("a node that cannot apply the log gave up with %q", got)
 	}
 	nodes[2].stop()
-	if _, err := tryStartOf(t, nodes[2].conf, 1); err == nil || !strings.Contains(err.Error(), "needs command version 2, but this Keystone release supports only version 1") {
+	if _, err := tryStartOf(t, nodes[2].conf, 1); err == nil || !strings.Contains(err.Error(), "needs version 2 of Keystone's internal command set, but this release supports only version 1") {
 		t.Errorf("an older program went on with the state: %v", err)
 	}
 	nodes[2] = startOf(t, nodes[2].conf, 2)
@@ -145,7 +145,7 @@ func TestHeldVersion(t *testing.T) {
 		_, err := nodes[1].Propose(t.Context(), fsm.Origin{Actor: actor}, &fsm.Activate{Version: 2})
 		return err
 	}
-	const held = `KEYSTONE_HOLD_COMMAND_VERSION on node "c" keeps the cluster on an older version`
+	const held = `KEYSTONE_HOLD_COMMAND_VERSION on node "c" keeps the new release's features turned off`
 	eventually(t, "the leader has heard of the hold", func() bool {
 		err := activate(iam.ActorSystem)
 		return err != nil && strings.Contains(err.Error(), held)

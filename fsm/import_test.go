@@ -229,7 +229,7 @@ func TestImportKeepsPasswords(t *testing.T) {
 	unusable := theirs(3, "cat", "$weird$")
 	unusable.User.PasswordHash = iam.UnusableHash
 	unusable.User.PasswordChangedAt = m.now + 2
-	s.want("+0 ~0 =1 -0 !0; user unchanged password_hash: Keystone can't check passwords against this hash, so the user keeps their current password", people(unusable))
+	s.want("+0 ~0 =1 -0 !0; user unchanged password_hash: the password was not imported, because Keystone can't check passwords against this hash. The user keeps the password that they already have in Keystone", people(unusable))
 }
 
 // TestImportMendsUnusableHashes: a hash that nobody could verify gives way to what the source has now, though the source
@@ -249,7 +249,7 @@ func TestImportMendsUnusableHashes(t *testing.T) {
 		t.Errorf("the hash is %q", got)
 	}
 	other := with(theirs(3, "cat", "$newer$hash"), func(u *iam.User) { u.PasswordHash, u.PasswordChangedAt = "!$newer$hash", m.now+1 })
-	s.want("+0 ~0 =1 -0 !0; user unchanged password_hash: Keystone can't check passwords against this hash, so the user keeps their current password", people(other))
+	s.want("+0 ~0 =1 -0 !0; user unchanged password_hash: the password was not imported, because Keystone can't check passwords against this hash. The user keeps the password that they already have in Keystone", people(other))
 	if n := Needs(s.command(kept("!$new$hash"))); n != 2 {
 		t.Errorf("a node of version %d gets a hash that it would take for one of use", n)
 	}
@@ -386,11 +386,11 @@ func TestImportKeepsAnAdministrator(t *testing.T) {
 	s := importInto(m)
 	boss := theirs(1, "boss", "h", "admin")
 	s.want("+1 ~0 =0 -0 !0", people(boss))
-	const last = "; user refused is_active: this user is Keystone's last active administrator: create another administrator first"
+	const last = "; user refused is_active: the row would disable Keystone's last active administrator, give their account an expiry date, or remove their rights: create another administrator first"
 	s.want("+0 ~0 =0 -0 !1"+last, people(with(boss, func(u *iam.User) { u.Active = false })))
 	fired := theirs(1, "boss", "h")
 	s.want("+0 ~0 =0 -0 !1"+last, people(fired))
-	s.want("+0 ~0 =0 -0 !1; user refused id: this user is Keystone's last active administrator: create another administrator first",
+	s.want("+0 ~0 =0 -0 !1; user refused id: this user was deleted in the source, but Keystone keeps the user, who is its last active administrator: create another administrator first",
 		ImportBatch{Deleted: []ImportedKey{{iam.ImportUser, id('u', 1)}}})
 
 	super := with(theirs(2, "super", "h"), func(u *iam.User) { u.Superuser = true })
@@ -412,7 +412,7 @@ func TestImportDeletes(t *testing.T) {
 	gone := func(kind iam.ImportKind, of iam.ID) ImportBatch {
 		return ImportBatch{Deleted: []ImportedKey{{kind, of}}}
 	}
-	const foreign = "; %s refused id: it was not created by this import"
+	const foreign = "; %s refused id: this row was deleted in the source, but Keystone keeps it, because it was not created by this import or sync"
 	for kind, native := range map[iam.ImportKind]iam.ID{
 		iam.ImportUser: bob, iam.ImportClient: id('c', 1), iam.ImportRole: roleUser, iam.ImportScope: scopeRead,
 	} {
@@ -425,7 +425,7 @@ func TestImportDeletes(t *testing.T) {
 		Clients: []ImportedClient{tool(2, "tool", "h", "new:scope", "read:demo")},
 	})
 	m.do(login(m, id('u', 3), 1))
-	s.want("+0 ~0 =1 -0 !0; scope unchanged id: it existed in Keystone before the import, so it is not deleted", gone(iam.ImportScope, id('P', 2)))
+	s.want("+0 ~0 =1 -0 !0; scope unchanged id: this row was deleted in the source, but Keystone keeps it, because it existed in Keystone before the import", gone(iam.ImportScope, id('P', 2)))
 	if out := s.want("+0 ~0 =0 -1 !0", gone(iam.ImportScope, id('P', 1))); !out.Revoked {
 		t.Error("a scope is gone without a word to the other nodes")
 	}
@@ -455,7 +455,7 @@ func TestImportOfManyHolders(t *testing.T) {
 		rows.Users = append(rows.Users, theirs(10+n, fmt.Sprint("u", n), "h", "clerk"))
 	}
 	s.bring(rows)
-	s.want("+0 ~0 =0 -0 !1; role refused id: more than 100 users have this role: remove the role from these users first", ImportBatch{Deleted: []ImportedKey{{iam.ImportRole, id('R', 1)}}})
+	s.want("+0 ~0 =0 -0 !1; role refused id: this role was deleted in the source, but Keystone keeps it, because more than 100 users have this role: remove the role from these users first", ImportBatch{Deleted: []ImportedKey{{iam.ImportRole, id('R', 1)}}})
 	rows = ImportBatch{Deleted: []ImportedKey{{iam.ImportUser, id('u', 10)}}}
 	s.want("+0 ~0 =0 -1 !0", rows)
 	s.want("+0 ~0 =0 -1 !0", ImportBatch{Deleted: []ImportedKey{{iam.ImportRole, id('R', 1)}}})

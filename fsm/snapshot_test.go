@@ -208,8 +208,8 @@ func TestDamagedSnapshotsAreRefused(t *testing.T) {
 	f("a page less", "checksum", good[4096:])
 	f("trailing garbage", "checksum", append(bytes.Clone(good), "garbage"...))
 	f("twice", "checksum", append(bytes.Clone(good), good...))
-	f("one byte", "too short", []byte{0})
-	f("a checksum alone", "too short", sealed(nil))
+	f("one byte", "the file is incomplete", []byte{0})
+	f("a checksum alone", "the file is incomplete", sealed(nil))
 	f("sealed garbage", "state file", sealed([]byte("garbage")))
 	f("sealed zeroes", "state file", sealed(make([]byte, 1<<16)))
 

@@ -83,14 +83,14 @@ func TestAssociatedClientsAreLimited(t *testing.T) {
 	}
 	root := s.admin.AccessToken
 	s.run([]scenario{
-		{"one more", post("/admin/clients", `{"name":"New",`+appleApps+`}`).as(root), 409, []string{"At most 100"}, nil},
+		{"one more", post("/admin/clients", `{"name":"New",`+appleApps+`}`).as(root), 409, []string{"already has 100 clients"}, nil},
 		{"one more by a change", patch("/admin/clients/demo", `{`+appleApps+`}`).as(root), 409, nil, nil},
 		{"one of them", patch("/admin/clients/app-0", `{`+androidApps+`}`).as(root), 200, nil, nil},
 	})
 	old := &source{stack: s}
 	imported := api.ImportClient{ID: oldID(1), ClientID: "old", Name: "Old", Type: "public", Active: true}
 	imported.PasskeyOrigins = []string{"https://example.de"}
-	old.want("one more by an import", "+0 ~0 =0 -0 !1", old.bring(api.ImportRequest{Clients: []api.ImportClient{imported}}), "the maximum number of clients")
+	old.want("one more by an import", "+0 ~0 =0 -0 !1", old.bring(api.ImportRequest{Clients: []api.ImportClient{imported}}), "too many clients already use")
 }
 
 func TestAndroidAppAddsPasskey(t *testing.T) {

@@ -282,7 +282,7 @@ func TestOneLineForEachSignIn(t *testing.T) {
 				t.Errorf("the lines are %q, want %q; %d sign-ins are counted", lines, c.lines, logins()-before)
 			}
 			page := s.do(b, call{method: "GET", path: "/account/activity"}).body
-			if strings.Count(page, ">Signed in<") != c.signedIn || strings.Count(page, "Somebody couldn’t sign in") != c.failed {
+			if strings.Count(page, ">Signed in<") != c.signedIn || strings.Count(page, "Failed sign-in to your account") != c.failed {
 				t.Errorf("the account page is %s", page)
 			}
 			if brief := s.events("?view=brief&type=session.*&search=tina"); brief.Total != 0 {

@@ -165,7 +165,7 @@ func TestProxySignInNeverDeadEnds(t *testing.T) {
 	logInAs(withoutCookies.Open(wikiPage), "alice", password).Shows("needs cookies").Shows(`id="error-restart" href="https://wiki.example/"`)
 
 	s.operate(patch("/admin/clients/wiki", `{"first_party":false}`))
-	s.tab(s.proxy("")).Open(wikiPage).Shows("must be first-party")
+	s.tab(s.proxy("")).Open(wikiPage).Shows("is marked as third-party")
 }
 
 // TestProxyUseKeepsSignedIn: somebody who works with such a website is not idle.

@@ -242,7 +242,7 @@ func TestImportedHashes(t *testing.T) {
 	r := s.bring(api.ImportRequest{Users: []api.ImportUser{
 		oldUser(1, "ada", spring), oldUser(2, "ben", "$futureform$c2FsdA$aGFzaGhhc2g"), oldUser(3, "cleo", "{noop}Zx9! kestrel Moor"),
 	}})
-	s.want("three forms", "+3 ~0 =0 -0 !0", r, "The hash is kept, in case a later version supports its format", "in plain text at the source, so it is not imported")
+	s.want("three forms", "+3 ~0 =0 -0 !0", r, "Keystone keeps the old hash, in case a later version can check it", "in plain text at the source, so it is not imported")
 	if !s.logsIn("ada", "Zx9! kestrel Moor") || s.logsIn("ben", "$futureform$c2FsdA$aGFzaGhhc2g") || s.logsIn("cleo", "Zx9! kestrel Moor") {
 		t.Error("not exactly those log in whose hashes can be verified")
 	}

@@ -172,7 +172,7 @@ func TestMapping(t *testing.T) {
 		t.Errorf("%+v", user)
 	}
 	for text, want := range map[string]string{
-		"tables: {people: {}}":                           `lists the table "people"`,
+		"tables: {people: {}}":                           `has the key "people" under "tables"`,
 		"tables: {users: {columns: {user: x}}}":          `lists the column "user" of users`,
 		"tabels: {}":                                     "field tabels not found",
 		"tables: [":                                      "cannot be read",
@@ -341,7 +341,7 @@ func TestOddValues(t *testing.T) {
 	reasons, nameless := map[string]string{}, false
 	for _, b := range readAll(t, s, position{}) {
 		for _, n := range b.notes {
-			if n.Reason == "is null in 2 rows, but a value is required" {
+			if n.Reason == "is required, but is null in 2 rows. This note counts them together as one" {
 				nameless = true
 				continue
 			}

@@ -202,7 +202,7 @@ func TestVerifyOrder(t *testing.T) {
 	if source, err = Open(t.Context(), url, Mapping{}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err = Verify(t.Context(), source, s.snapshot(), VerifyOptions{Most: 1}); err == nil || !strings.Contains(err.Error(), "in the order of their IDs") {
+	if _, err = Verify(t.Context(), source, s.snapshot(), VerifyOptions{Most: 1}); err == nil || !strings.Contains(err.Error(), "sorts their IDs differently") {
 		t.Errorf("got %v", err)
 	}
 }

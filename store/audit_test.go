@@ -114,7 +114,7 @@ func TestAuditBreaks(t *testing.T) {
 			tx.AppendAudit(e)
 		}
 	})
-	f("a beginning that is gone", 1, "no checkpoint explains the removal of the earlier entries", func(tx *Tx) {
+	f("a beginning that is gone", 1, "no signed record (checkpoint) that Keystone removed the earlier entries", func(tx *Tx) {
 		c, _ := tx.Checkpoint(3)
 		tx.TrimAudit(3)
 		tx.PutCheckpoint(c) // it is about a head, and no licence to remove
@@ -130,7 +130,7 @@ func TestAuditBreaks(t *testing.T) {
 		c.Removed = true
 		tx.PutCheckpoint(c)
 	})
-	f("a tail that is gone", 3, "a checkpoint refers to entry 3", func(tx *Tx) {
+	f("a tail that is gone", 3, "(checkpoint) shows that the log had already reached entry 3", func(tx *Tx) {
 		e, _ := tx.AuditEntry(2)
 		for sequence := uint64(3); sequence <= 5; sequence++ {
 			audit.remove(tx, sequenceKey(sequence))

@@ -174,7 +174,7 @@ func fileError(path string, err error) error {
 	}
 	hint := map[string]string{
 		"encoding": ". To set the encoding, use --encoding",
-		"columns":  `. Columns are mapped with --column, such as --column "Staff number=username"`,
+		"columns":  `. The option for mappings is --column "COLUMN=FIELD"`,
 		"name":     ". To set the name, use --name",
 
 		importfile.OptionIgnoreUnknownStatus: ". To map it, add --column NAME=FIELD. To ignore it, add --ignore-unknown-status",

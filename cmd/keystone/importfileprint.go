@@ -55,7 +55,7 @@ func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
 		fmt.Fprintln(out, cli.Wording(out, "Left behind:", "The file also has this data, which Keystone does not import:"))
 	}
 	for _, left := range r.LeftBehind {
-		fmt.Fprintf(out, "  %s (%d)\n", left.What, left.Count)
+		fmt.Fprintf(out, cli.Wording(out, "  %s (%d)\n", "  %s (occurrences in the file: %d)\n"), left.What, left.Count)
 	}
 	if r.UnverifiedAddresses > 0 {
 		fmt.Fprintf(out, "%s not marked as verified in the file. To mark all addresses as verified, add --verify-addresses. "+

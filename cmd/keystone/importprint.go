@@ -23,6 +23,8 @@ func planNoteForPeople(note string) string {
 	switch note {
 	case "left out, but there seem to be some: see keystone import mapping":
 		return `not found, so not imported. The source may have this table under another name: run "keystone import mapping" for a suggestion`
+	case "left out by the mapping":
+		return "not imported, because the --mapping file skips this table"
 	case "not there, and not needed":
 		return "not found (this table is optional)"
 	case "left out: --sessions brings them in":
@@ -36,7 +38,10 @@ func printPlan(out io.Writer, where string, plan []importer.PlannedTable) {
 	t := table.NewWriter()
 	t.SetStyle(table.StyleLight)
 	t.SetOutputMirror(out)
-	t.AppendHeader(table.Row{"table", cli.Wording(out, "found", "source table"), "rows", "used", cli.Wording(out, "keeps out", "blocks sign-in"), "ignored", "missing"})
+	t.AppendHeader(table.Row{
+		"table", cli.Wording(out, "found", "source table"), "rows", cli.Wording(out, "used", "imported columns"),
+		cli.Wording(out, "keeps out", "columns that block sign-in"), cli.Wording(out, "ignored", "ignored columns, or note"), cli.Wording(out, "missing", "missing columns"),
+	})
 	const width = 40
 	t.SetColumnConfigs([]table.ColumnConfig{
 		{Number: 4, WidthMax: width, WidthMaxEnforcer: wrapping.WrapSoft},
@@ -50,6 +55,9 @@ func printPlan(out io.Writer, where string, plan []importer.PlannedTable) {
 			rows = ""
 		}
 		there := p.Source
+		if there == "a query of the mapping" {
+			there = cli.Wording(out, there, "an SQL query in the --mapping file")
+		}
 		if there == "" {
 			there = "-"
 		}
@@ -91,7 +99,15 @@ func printNotes(out io.Writer, r *importer.Report, file string) {
 	t.AppendHeader(table.Row{"", "outcome", "field", "reason", "rows", cli.Wording(out, "such as", "example")})
 	t.SetColumnConfigs([]table.ColumnConfig{{Number: 4, WidthMax: 70, WidthMaxEnforcer: wrapping.WrapSoft}})
 	for _, n := range r.Reasons[:min(len(r.Reasons), shownReasons)] {
-		t.AppendRow(table.Row{n.Kind, shownOutcome(out, n.Outcome), n.Field, n.Reason, n.Rows, n.First})
+		if n.Field == "password_hash" {
+			plainer := strings.NewReplacer("asks for more work than is allowed", "is too slow to check", "; a new one must be set", ". Give the user a new password")
+			n.Reason = cli.Wording(out, n.Reason, plainer.Replace(n.Reason))
+		}
+		reason := n.Reason
+		if reason == "is not the JSON that an export writes" {
+			reason = cli.Wording(out, reason, `this column does not contain valid JSON in the format that "keystone export" writes`)
+		}
+		t.AppendRow(table.Row{n.Kind, shownOutcome(out, n.Outcome), n.Field, reason, n.Rows, n.First})
 	}
 	t.Render()
 	tellWhereNotesAre(out, file)

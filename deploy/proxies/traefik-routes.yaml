@@ -24,21 +24,21 @@ http:
       priority: 10000
       middlewares: [keystone-headers, keystone-retry]
       service: keystone
-    # Metrics are for monitors inside your network.
+    # Routes requests to Keystone itself, except /metrics, which is only for monitoring inside your network.
     keystone:
       rule: Host(`auth.example.com`) && !PathRegexp(`^/metrics/?$`)
       priority: 100
       middlewares: [keystone-headers, keystone-retry]
       service: keystone
       tls: {}
-    # The website of the client app.
+    # Protects the website of the Keystone client "app": Keystone checks each request before it is passed on.
     app-1:
       rule: Host(`app.example.com`)
       priority: 100
       middlewares: [app-1-clean, app-1-sign-in]
       service: app-1
       tls: {}
-    # An h2c tunnel would carry requests that nobody checks.
+    # Removes the header Upgrade: h2c. After such an upgrade, later requests would bypass Keystone's check.
     app-1-no-tunnel:
       rule: Host(`app.example.com`) && HeaderRegexp(`Upgrade`, `(?i)h2c`)
       priority: 101
@@ -57,7 +57,8 @@ http:
     keystone-no-tunnel:
       headers:
         customRequestHeaders: {Upgrade: ""}
-    # The website trusts these headers, so a visitor may not send them. Keystone refuses requests with other spellings of these headers.
+    # The website trusts these headers, so this middleware removes or overwrites the values that a visitor sends.
+    # Keystone refuses requests with variants of the X-Auth names, such as X_Auth_Roles.
     app-1-clean:
       headers:
         customRequestHeaders:
@@ -77,7 +78,8 @@ http:
     app-1-sign-in:
       forwardAuth:
         address: http://127.0.0.1:8001/api/v1/auth/verify?application=app&mode=forward
-        # Safe only after app-1-clean. It preserves the visitor's address if Traefik is behind a tunnel or CDN.
+        # trustForwardHeader preserves the visitor's IP address if Traefik is behind a tunnel or CDN.
+        # This option is safe only if the middleware app-1-clean, defined above, runs first.
         trustForwardHeader: true
         authResponseHeadersRegex: (?i)^x.auth.(subject|type|client.id|username|username.encoded|scope|roles|claim.*)$
 

@@ -231,7 +231,7 @@ func unmetNeed(field string, need iam.Need) *obstacle {
 	if field == "" {
 		return nil
 	}
-	o := forbidden(need.Scope, "setting %s %s", field, need.Why)
+	o := forbidden(need.Scope, "you don't have permission to set the field %q, which %s", field, need.Why)
 	o.code = cmp.Or(need.Code, iam.Forbidden)
 	return o
 }

@@ -37,7 +37,7 @@ func (a *Actor) obstacleToHelpDesk(action Action, t Target) *obstacle {
 		return &obstacle{code: iam.Forbidden, because: "it is your own account", remedy: "Use your account page, or ask an administrator."}
 	}
 	if why := a.protection.OfUser(t.user); why != "" {
-		return beyondHelpDesk("this person " + why)
+		return beyondHelpDesk("this person " + why + ". Such accounts are too sensitive for the help desk to change")
 	}
 	for _, condition := range helpDeskActions[action] {
 		if o := condition(a, t); o != nil {

@@ -59,7 +59,7 @@ func TestKeystone(t *testing.T) {
 // TestBrokenLinks finds each kind of link that leads nowhere.
 func TestBrokenLinks(t *testing.T) {
 	for text, want := range map[string]string{
-		"# A\n[b](docs/b.md)":          "docs/b.md, which is not there",
+		"# A\n[b](docs/b.md)":          "docs/b.md, but the manual has no such file",
 		"# A\n[b](docs/c.md#nowhere)":  "docs/c.md has no such heading",
 		"# A\n[b](#nowhere)":           "README.md has no such heading",
 		"# A\n![b](https://a.b/c.png)": "a picture from another website",

@@ -27,7 +27,7 @@ func (p DeliveryProblem) Sentence() string {
 	case MailRefused:
 		return "The mail server refused the email."
 	case MailUnavailable:
-		return "The mail server could not be reached, or asked to try again later."
+		return "The mail server was unreachable, or it temporarily refused the email."
 	case MailQueueFull:
 		return "Too many emails were waiting."
 	case MailLost:

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"reflect"
 	"slices"
+	"strings"
 )
 
 // Field classifies one field of a row by what changing it does.
@@ -41,7 +42,11 @@ func (n Need) Check(by Permissions, action string) error {
 	if n.metBy(by) {
 		return nil
 	}
-	return Errorf(cmp.Or(n.Code, Forbidden), "%s %s, so it needs %s.", action, n.Why, n.Scope)
+	needed := n.Scope
+	if needed != allRights {
+		needed = "the scope " + needed
+	}
+	return Errorf(cmp.Or(n.Code, Forbidden), "You don't have permission to do this. %s %s. You need %s.", action, n.Why, needed)
 }
 
 // Differences names the fields in which two rows differ. An empty list is the same as none.
@@ -69,6 +74,9 @@ func (fields Fields[R]) Unmet(by Permissions, old, next *R, differences []string
 // Permit refuses a caller who lacks a permission that one of the differences needs.
 func (fields Fields[R]) Permit(by Permissions, old, next *R, differences []string) error {
 	name, need := fields.Unmet(by, old, next, differences)
+	if name == strings.ToLower(name) && !strings.Contains(name, " ") { // not a setting in capitals, and not a phrase
+		name = `the field "` + name + `"`
+	}
 	return need.Check(by, "Setting "+name)
 }
 

@@ -113,7 +113,7 @@ func (in *importIn) hash(kind iam.ImportKind, id iam.ID, field, hash string) (ke
 	if err != nil {
 		reason := err.Error() + "; a new one must be set"
 		if kept != iam.UnusableHash && !iam.Unusable(hash) {
-			reason += ". The hash is kept, in case a later version supports its format"
+			reason += ". Keystone keeps the old hash, in case a later version can check it"
 		}
 		in.reasons[rowField{kind, id, field}] = reason
 	}

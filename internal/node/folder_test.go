@@ -59,8 +59,8 @@ func TestOpenFolder(t *testing.T) {
 	f("", ".keep", ".gitkeep", ".DS_Store")
 	f("", lockName, "anything")
 	f("", secretName+"-123456") // a secret that a crash kept from getting its name
-	f(`not a Keystone data folder, because it contains "etc"`, "etc/passwd")
-	f(`not a Keystone data folder, because it contains "notes"`, secretName, "notes")
+	f(`not a Keystone data folder, and is not empty: it contains "etc"`, "etc/passwd")
+	f(`not a Keystone data folder, and is not empty: it contains "notes"`, secretName, "notes")
 }
 
 func TestLock(t *testing.T) {

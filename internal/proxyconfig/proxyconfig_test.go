@@ -97,7 +97,7 @@ func TestRefusals(t *testing.T) {
 		{"upstream", api.ProxyOptions{Upstreams: []string{"typo.example.com=web:80"}}, []iam.Client{app}},
 		{"upstream", api.ProxyOptions{Upstreams: []string{"web:80/path"}}, []iam.Client{app}},
 		{"not set up as a website behind a proxy", api.ProxyOptions{}, []iam.Client{website("plain")}},
-		{"must be first-party", api.ProxyOptions{}, []iam.Client{foreign}},
+		{"is marked as third-party", api.ProxyOptions{}, []iam.Client{foreign}},
 		{"shares the address", api.ProxyOptions{}, []iam.Client{app, website("twin", "https://APP.example.com:443")}},
 		{"shares the address", api.ProxyOptions{}, []iam.Client{website("twin", publicURL)}},
 		{"can't be written", api.ProxyOptions{}, []iam.Client{website("odd", "https://odd.example.com/$host")}},

@@ -232,7 +232,7 @@ func (m *memory) rebuilt(c Config) (*memory, error) {
 	}
 	keys, err := token.NewKeySet(rows, c.Open)
 	if err != nil {
-		return nil, fmt.Errorf("the signing keys cannot be opened with this cluster secret: %w", err)
+		return nil, fmt.Errorf("cannot load the signing keys: %w", err)
 	}
 	next := *m
 	next.keys = keys.Marked(c.Marks).RememberingAs(m.keys).Announcing(c.Signed)

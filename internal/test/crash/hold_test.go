@@ -70,8 +70,8 @@ func holdUpgrade(t *testing.T, all []*process, old, next string) {
 
 	last := all[len(all)-1]
 	last.prints(next, "add --yes to confirm", "upgrade", "finish")
-	last.prints(next, fmt.Sprint("now uses command version ", will), "upgrade", "finish", "--yes")
-	last.prints(next, "already uses", "upgrade", "finish", "--yes")
+	last.prints(next, "The upgrade is finished, and the new features are available", "upgrade", "finish", "--yes")
+	last.prints(next, "There is no upgrade to finish", "upgrade", "finish", "--yes")
 	if awaitAgreement(t, all[0], will).Held {
 		t.Error("the status still reports a hold")
 	}

@@ -56,7 +56,7 @@ func TestFedAdministrators(t *testing.T) {
 	f.carry(s)
 	refused(t, second(s.signIn("noor")), "needs a second factor")
 	must(f.admin().PatchGroup(ctx, "officers", api.GroupSpec{ManagedBy: list("crew")}))(t)
-	refused(t, second(f.as("pia").ChangeMembers(ctx, "officers", api.MembersRequest{Add: []string{"pia"}})), "can't have managers")
+	refused(t, second(f.as("pia").ChangeMembers(ctx, "officers", api.MembersRequest{Add: []string{"pia"}})), "Only administrators may manage such a group")
 	if slices.Contains(f.user("mira").Roles, "admin") || !slices.Contains(s.user("noor").Roles, "admin") {
 		t.Error("the role admin must be given at the site, and only there")
 	}
@@ -90,7 +90,7 @@ func TestFedAdministratorsAfterTheDeadline(t *testing.T) {
 		second(master.User(ctx, "pia")), second(master.CreateSetupCode(ctx, "pia")), second(master.UnblockUser(ctx, "pia")),
 		second(master.CreateGroup(ctx, api.GroupSpec{Name: api.To("mine")})), second(master.SetSiteLink(ctx, "")), second(master.SiteReport(ctx)),
 	} {
-		refused(t, err, "can only extend the feed")
+		refused(t, err, "import a new feed or extend the current feed's expiry date")
 	}
 	for range 3 { // the short path begins with a later request
 		r := must(http.NewRequestWithContext(ctx, http.MethodGet, "http://"+s.node().Config().HTTP+"/api/v1/auth/verify", nil))(t)
@@ -140,7 +140,7 @@ func TestFedAdministratorsWithAnAppAfterTheDeadline(t *testing.T) {
 	logSecret := must(s.admin().RotateSecret(ctx, "log", api.RotateSecretRequest{}))(t).ClientSecret
 
 	s.restartAt(15 * day)
-	browser := s.signInOnPage("noor").Submit(`name="code"`, "code", s.appCode(secret)).Shows("out of date")
+	browser := s.signInOnPage("noor").Submit(`name="code"`, "code", s.appCode(secret)).Shows("accounts expired on")
 	must(s.node().Client().WithToken(s.consoleToken(browser)).ExtendFeedInEmergency(ctx))(t)
 
 	s.restartAt(15*day + time.Minute) // for the app's next code
@@ -196,7 +196,7 @@ func TestCenterDisablesLocalAccounts(t *testing.T) {
 	if s.active(session.AccessToken) || s.refresh(session) == nil {
 		t.Error("the dismissed officer is still signed in")
 	}
-	refused(t, setActive("officer", true), "center has disabled")
+	refused(t, setActive("officer", true), "center (the main cluster) has disabled")
 	if site, a := f.carryBack(s), f.reported(s, "officer"); a.Active || !a.DisabledByCenter || site.PendingRevocations != 0 {
 		t.Errorf("the center sees %+v, with %d pending", a, site.PendingRevocations)
 	}
@@ -232,7 +232,7 @@ func TestLocalAdditions(t *testing.T) {
 	must(s.admin().CreateGroup(ctx, api.GroupSpec{Name: api.To("root"), Roles: list("admin")}))(t)
 	must(s.admin().CreateGroup(ctx, api.GroupSpec{Name: api.To("galley"), ManagedBy: list("crew")}))(t)
 	must(s.admin().CreateGroup(ctx, api.GroupSpec{Name: api.To("watch")}))(t)
-	refused(t, add("bridge", "mira", nil), "a permanent member only of groups that have managers")
+	refused(t, add("bridge", "mira", nil), "Only a group that has managers can get permanent members")
 	refused(t, add("crew", "mira", tomorrow), "comes from the center")
 	refused(t, add("root", "mira", tomorrow), "--admin-group")
 	for _, err := range []error{add("bridge", "mira", tomorrow), add("bridge", "pilot", nil), add("galley", "noor", nil), add("watch", "noor", tomorrow)} {

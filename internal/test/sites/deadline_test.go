@@ -101,11 +101,11 @@ func TestEmergencyExtension(t *testing.T) {
 		t.Errorf("the center promises %s for a feed that ends on %s and can be extended by 21 days", latest, first)
 	}
 	request := func(name string) (api.SiteStatus, error) { return s.as(name).ExtendFeedInEmergency(ctx) }
-	refused(t, second(request("mate")), "only after the feed has expired")
+	refused(t, second(request("mate")), "An emergency extension is possible only after that time")
 
 	s.restartAt(15 * day)
 	s.CreateUser("puppet", "admin")
-	refused(t, second(s.admin().ExtendFeedInEmergency(ctx)), "their own account")
+	refused(t, second(s.admin().ExtendFeedInEmergency(ctx)), "your own account")
 	if status := must(request("mate"))(t); status.State != api.FeedExpired || status.Extensions.EmergencyRequestedBy != "mate" {
 		t.Errorf("after one administrator's request: %+v", status)
 	}
@@ -136,7 +136,7 @@ func TestNoticeBeforeTheDeadline(t *testing.T) {
 	s.open("/login").Shows("needs an update").Shows(until)
 	s.signInOnPage("mira").Shows("needs an update")
 	s.restartAt(15 * day)
-	s.open("/login").Shows("out of date")
+	s.open("/login").Shows("accounts expired on")
 }
 
 func TestLocalAccountsOutlastTheFeed(t *testing.T) {

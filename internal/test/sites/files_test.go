@@ -78,7 +78,7 @@ func TestWrongFilesChangeNothing(t *testing.T) {
 	before := must(s.node().Running().Store().Meta())(t)
 	for words, content := range map[string][]byte{
 		"is empty":                           {},
-		"neither a feed":                     []byte("PK\x03\x04"),
+		"was not made by":                    []byte("PK\x03\x04"),
 		"is truncated: it":                   good[:len(good)-1],
 		"is truncated: copy":                 good[:20],
 		"is damaged":                         flipped,
@@ -86,8 +86,8 @@ func TestWrongFilesChangeNothing(t *testing.T) {
 		"Upgrade this":                       bytes.Replace(good, []byte("feed 1"), []byte("feed 2"), 1),
 		"older than the site's current feed": older,
 		"for another site":                   f.feed(other).Content,
-		"from another center":                stranger.feed(s).Content,
-		"is a site's report":                 must(s.admin().SiteReport(t.Context()))(t).Content,
+		"from another cluster":               stranger.feed(s).Content,
+		"is a status report":                 must(s.admin().SiteReport(t.Context()))(t).Content,
 	} {
 		refused(t, second(s.take(content)), words)
 	}
@@ -100,7 +100,7 @@ func TestWrongFilesChangeNothing(t *testing.T) {
 
 	report := must(s.admin().SiteReport(t.Context()))(t).Content
 	refused(t, second(f.admin().ImportSiteReport(t.Context(), good)), "is a feed")
-	refused(t, second(stranger.admin().ImportSiteReport(t.Context(), report)), "for another center")
+	refused(t, second(stranger.admin().ImportSiteReport(t.Context(), report)), "for another main cluster")
 	refused(t, second(other.admin().ImportSiteReport(t.Context(), report)), "not enrolled with this cluster")
 	f.carryBack(s)
 	refused(t, second(f.admin().ImportSiteReport(t.Context(), report)), "older")

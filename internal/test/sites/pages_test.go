@@ -71,7 +71,7 @@ func TestPagesAtASite(t *testing.T) {
 	s := f.startSite("ship7", 1)
 
 	passkey.Origin = shipURL
-	if b := s.usePasskey(passkey).Follow("nav-account").Shows("Add them to your central account"); strings.Contains(b.Page, "passkey-add") {
+	if b := s.usePasskey(passkey).Follow("nav-account").Shows("main sign-in service instead"); strings.Contains(b.Page, "passkey-add") {
 		t.Error("the site offers to overwrite the center's passkey")
 	}
 	f.usePasskey(passkey).Shows(`id="fault"`) // what a site is told opens nothing at the center
@@ -94,16 +94,16 @@ func TestPagesAtASite(t *testing.T) {
 	b.Shows(`id="recovery-codes"`)
 	refused(t, second(s.admin().CreateSetupCode(ctx, "noor")), "has a second factor at this site")
 
-	b = s.signInOnPage("pia").Follow("nav-account").Shows("managed centrally")
-	b.Open(shipURL + "/account/profile").Shows("cannot be changed at this site")
-	b.Open(shipURL + "/account").Follow("password-change").Shows("works only at this site")
+	b = s.signInOnPage("pia").Follow("nav-account").Shows("Your account is copied to this location")
+	b.Open(shipURL + "/account/profile").Shows("change your name or contact details at this location")
+	b.Open(shipURL + "/account").Follow("password-change").Shows("works only at this location")
 	must(s.admin().BlockUser(ctx, "pia", ""))(t)
-	s.signInOnPage("pia").Shows("blocked at this site")
+	s.signInOnPage("pia").Shows("blocked at this location")
 
 	must(f.admin().PatchClient(ctx, "log", api.PatchClientRequest{RedirectURIs: list("https://log.example/callback")}))(t)
 	f.carry(s)
 	s.restartAt(15 * day)
-	const reason = "list of accounts is out of date"
+	const reason = "accounts has expired"
 	s.signInOnPage("noor").Shows(reason)
 	s.usePasskey(passkey).Shows(reason)
 	authorize := "/oauth2/authorize?response_type=code&client_id=log&redirect_uri=https://log.example/callback&code_challenge_method=S256&code_challenge=" + strings.Repeat("A", 43)

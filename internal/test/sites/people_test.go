@@ -177,7 +177,7 @@ func TestSecondFactorsAtASite(t *testing.T) {
 	s := f.startSite("ship7", 1)
 	atCenter := must(f.signIn("mira"))(t)
 	refused(t, addPasskey(f.place, atCenter, &softkey.Key{Origin: "https://ship7.auth.example.com"}), "passkey")
-	refused(t, addPasskey(s, must(s.signIn("mira"))(t), &softkey.Key{Origin: "https://ship7.auth.example.com"}), "at the center")
+	refused(t, addPasskey(s, must(s.signIn("mira"))(t), &softkey.Key{Origin: "https://ship7.auth.example.com"}), "on your organization's main sign-in server")
 	if err := addPasskey(f.place, atCenter, &softkey.Key{Origin: "https://www.auth.example.com"}); err != nil {
 		t.Fatal(err)
 	}
@@ -223,7 +223,7 @@ func TestRestores(t *testing.T) {
 	must(f.admin().ResumeSite(ctx, "ship7"))(t)
 	f.hire("newcomer")
 	file := f.feed(s)
-	refused(t, second(s.take(file.Content)), "made before the center replaced its key")
+	refused(t, second(s.take(file.Content)), "not signed by the current key of this site's main cluster. It is outdated")
 	must(s.admin().ImportFeed(ctx, api.FeedRequest{Content: file.Content, Fingerprint: file.Fingerprint, Offline: true}))(t)
 	refused(t, second(s.signIn("mira")), "blocked")
 	refused(t, second(s.signIn("noor")), "blocked")

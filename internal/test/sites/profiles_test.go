@@ -191,7 +191,7 @@ func TestEveryLossIsShownAndPending(t *testing.T) {
 		{"site", "ship7", change{"variables": change{"domain": "new.example.com"}}, `"wiki" loses an address`, func() error { return second(c.UpdateSite(ctx, "ship7", api.SiteSpec{Variables: domainOf("new")})) }},
 		{"site", "ship7", change{"clients": []string{}}, `"wiki" is removed`, func() error { return second(c.UpdateSite(ctx, "ship7", api.SiteSpec{Clients: list()})) }},
 		{"site_profile", "ships", change{"clients": []string{}}, `"log" is removed`, func() error { return second(c.UpdateSiteProfile(ctx, "ships", api.SiteProfileSpec{Clients: list()})) }},
-		{"site_profile", "ships", change{"no_passwords": true}, "Passwords from the center", func() error {
+		{"site_profile", "ships", change{"no_passwords": true}, "with their password from the main cluster", func() error {
 			return second(c.UpdateSiteProfile(ctx, "ships", api.SiteProfileSpec{NoPasswords: api.To(true)}))
 		}},
 		{"settings", "", change{"settings": change{"KEYSTONE_PASSWORD_GRANT": "false"}}, "KEYSTONE_PASSWORD_GRANT becomes false", func() error {

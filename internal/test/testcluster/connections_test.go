@@ -158,10 +158,10 @@ func checkPasswordsExplained(r *radiusCase) {
 		people, devicePasswords int // who lose the application by this change
 	}{
 		{"", "except for Wi-Fi", 0, 0},
-		{"default", "a device password or their account password", 0, 0},
+		{"default", "with their account password, or with a device password", 0, 0},
 		{"device", "This person needs a device password", 0, 0},
 		{"with-code", "must first set up such an app", 1, 1},
-		{"default", "a device password or their account password", 0, 0},
+		{"default", "with their account password, or with a device password", 0, 0},
 		{"device", "This person needs a device password", 1, 0},
 	} {
 		loss, err := r.operator.PreviewAccess(ctx, api.AccessPreviewRequest{Kind: "client", Name: r.name, Change: map[string]any{"passwords": c.passwords}})

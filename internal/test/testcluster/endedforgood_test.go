@@ -241,7 +241,7 @@ func checkSuspendedKeys(v *visitor) {
 		return slices.ContainsFunc(checkup.Findings, func(f api.Finding) bool { return f.Code == "api_keys_suspended" && len(f.Subjects) > 0 })
 	}
 	preview, err := v.operator.SuspendedAPIKeys(ctx)
-	if err != nil || len(preview.APIKeys) < 3 || !strings.Contains(preview.Warning, "may include keys that were revoked") || !reported() || active(v.t, v.Cluster, needed.Key) {
+	if err != nil || len(preview.APIKeys) < 3 || !strings.Contains(preview.Warning, "may include keys that somebody had revoked") || !reported() || active(v.t, v.Cluster, needed.Key) {
 		v.t.Fatalf("after a restore: %+v, %v", preview, err)
 	}
 	for _, bad := range []api.SuspendedAPIKeysRequest{{}, {All: true, IDs: []string{needed.ID}}, {IDs: []string{needed.ID, needed.Key}}} {

@@ -32,7 +32,7 @@ export const clientTasks = ({ cluster, open, read, create }) => ({
 		await create("clients", { client_id: "packer", name: "Packer", grant_types: ["client_credentials"] });
 		const page = await open({ path: "/clients?open=packer&tab=workload" });
 		const newSecret = page.getByRole("button", { name: "New secret" });
-		await page.getByLabel("Issuer").fill("https://platform.example.com");
+		await page.getByLabel("Issuer", { exact: true }).fill("https://platform.example.com");
 		await page.getByLabel("Subject").fill("system:serviceaccount:shop:packer");
 		await page.getByLabel("Required claims").fill("ref=refs/heads/main");
 		await page.getByLabel("Pasted keys").fill(await (await fetch(`${cluster.url}/.well-known/jwks.json`)).text()); // its own: any keys will do
@@ -41,7 +41,7 @@ export const clientTasks = ({ cluster, open, read, create }) => ({
 		await look(page, "workload");
 		const { workload } = await read("/api/v1/admin/clients/packer");
 		expect("its identity", `${workload.subject} ${workload.claims.ref}`, "system:serviceaccount:shop:packer refs/heads/main");
-		await page.getByLabel("Issuer").fill("");
+		await page.getByLabel("Issuer", { exact: true }).fill("");
 		await page.getByLabel("Subject").fill("");
 		await page.getByRole("button", { name: "Save" }).click();
 		await newSecret.waitFor();
@@ -54,9 +54,9 @@ export const clientTasks = ({ cluster, open, read, create }) => ({
 		await create("users", { username: "carla", roles: ["user", "client-admin"], password });
 		const page = await open({ path: "/clients?open=gateway&tab=tokens" });
 		const limited = await openConsole(page.context().browser(), { ...cluster, admin: { username: "carla", password } }, { path: "/clients?open=gateway&tab=tokens" });
-		expect("the option is disabled for Carla", await limited.getByLabel("Let this client's services cache token checks").isDisabled(), true);
+		expect("the option is disabled for Carla", await limited.getByLabel("Let this client cache token introspection results").isDisabled(), true);
 		await limited.context().close();
-		await page.getByLabel("Let this client's services cache token checks").check();
+		await page.getByLabel("Let this client cache token introspection results").check();
 		await save(page);
 		await openTab(page, "Overview");
 		await page.getByText("Services that use this client can cache the results of token checks").waitFor();

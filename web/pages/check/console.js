@@ -64,7 +64,7 @@ const tasks = {
 		await page.keyboard.type("ada ok");
 		await page.getByRole("option", { name: "Ada Okafor" }).click();
 		await confirm(page, "End sessions");
-		await page.getByText("All nodes have confirmed").waitFor();
+		await page.getByText("All nodes of this cluster have confirmed the change").waitFor();
 		expect("after", await taken(), "401 401 401");
 		await page.context().close();
 	},
@@ -122,7 +122,7 @@ const tasks = {
 		await page.getByLabel("Token type").selectOption("JWT");
 		await save(page);
 		await openTab(page, "Security");
-		await page.getByLabel("Thumbprints of its certificates").fill(`sha256 Fingerprint=${"AB:".repeat(31)}FF`);
+		await page.getByLabel("Thumbprints of the client's certificates").fill(`sha256 Fingerprint=${"AB:".repeat(31)}FF`);
 		await save(page);
 		await openTab(page, "Overview");
 		await page.getByText("With a TLS certificate").waitFor();
@@ -303,12 +303,12 @@ const tasks = {
 		const second = await open({ path: "/providers" });
 		await second.getByRole("link", { name: "Acme" }).click();
 		await second.getByLabel("Button").fill("Acme Inc");
-		await first.getByRole("checkbox", { name: "Trust its second factor" }).check();
+		await first.getByRole("checkbox", { name: "Accept the provider's second factor instead of Keystone's" }).check();
 		await first.getByRole("button", { name: "Save" }).click();
 		await first.getByRole("dialog").waitFor({ state: "detached" });
 		second.quiet = true; // the refusal is on the browser's console
 		await second.getByRole("button", { name: "Save" }).click();
-		await second.getByText("Trust its second factor: yes").waitFor();
+		await second.getByText("Accept the provider's second factor instead of Keystone's: yes").waitFor();
 		await second.getByRole("button", { name: "Save" }).click();
 		await second.getByRole("dialog").waitFor({ state: "detached" });
 		const { title, trust_mfa } = await read("/api/v1/admin/providers/acme");
@@ -345,7 +345,7 @@ const tasks = {
 		await boxes.nth(1).check();
 		await page.getByRole("button", { name: "End 2 sessions" }).click();
 		await page.getByRole("group", { name: "End 2 sessions" }).getByRole("button", { name: "End 2 sessions" }).click();
-		await page.getByText("All nodes have confirmed").waitFor();
+		await page.getByText("All nodes of this cluster have confirmed the change").waitFor();
 		const answers = await Promise.all(tokens.map((token) => fetch(`${cluster.url}/api/v1/users/me`, { headers: { Authorization: `Bearer ${token}` } })));
 		expect("his tokens, the oldest first", answers.map((answer) => answer.status).join(" "), "200 401 401");
 		await page.context().close();
@@ -372,7 +372,7 @@ const tasks = {
 		await page.getByRole("button", { name: new RegExp(`^Withdraw .*${kid.slice(0, 8)}`) }).click();
 		await page.getByText("All tokens that it signed are rejected immediately, and another key").waitFor();
 		await page.getByRole("group").getByRole("button", { name: /^Withdraw/ }).click();
-		await page.getByText("All nodes have confirmed").waitFor();
+		await page.getByText("All nodes of this cluster have confirmed the change").waitFor();
 		const answer = await fetch(`${cluster.url}/api/v1/users/me`, { headers: { Authorization: `Bearer ${token}` } });
 		expect("her token", answer.status, 401);
 		cluster.admin.token = await logIn(cluster, cluster.admin.username, cluster.admin.password);
@@ -415,7 +415,7 @@ const tasks = {
 			process.kill(pid, "SIGKILL");
 		}
 		await page.getByText("Nothing can be changed, because a majority of the nodes can't be reached").waitFor();
-		expect("what was known before is kept", await page.getByText("Revocations in force").isVisible(), true);
+		expect("what was known before is kept", await page.getByText("Token revocations").isVisible(), true);
 		cluster.revive();
 		await page.getByText("All 3 nodes are running").waitFor();
 		await page.getByText("What you see may be out of date").waitFor({ state: "detached" });

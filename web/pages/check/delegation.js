@@ -139,7 +139,7 @@ const steps = {
 	async "the help desk signs a colleague out, and disables and enables another"() {
 		await logIn(cluster, "colleague1", `${password}-new`);
 		const page = await consoleOf("hana", `/users?open=${ids.colleague3}`);
-		await confirm(page, "Disable", (question) => question.getByText("1 person could no longer sign in").waitFor());
+		await confirm(page, "Disable", (question) => question.getByText("1 person would no longer be able to sign in").waitFor());
 		await confirm(page, "Enable");
 		await page.getByText("colleague3 can sign in again").waitFor();
 		await page.goto(`${cluster.url}/console/users?search=grace`);

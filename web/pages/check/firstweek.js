@@ -88,7 +88,7 @@ const steps = {
 		await page.getByRole("heading", { name: "Users 10" }).waitFor();
 		await page.getByLabel("Select Bruno Okafor").check();
 		await page.getByLabel("Select Clara Okafor").check();
-		await confirm(page, "Invite", (question) => question.getByText("No mail server is set up").waitFor());
+		await confirm(page, "Invite", (question) => question.getByText("no mail server is set up").waitFor());
 		const rows = await page.getByRole("figure", { name: "2 links" }).locator("pre").textContent();
 		Object.assign(links, Object.fromEntries(rows.split("\n").map((row) => row.split("\t"))));
 		await look("invitations");
@@ -151,7 +151,7 @@ const steps = {
 		await page.getByRole("button", { name: "Add a claim" }).click();
 		await page.getByLabel("Name", { exact: true }).fill("policy");
 		await page.getByLabel("From", { exact: true }).fill("attributes.policy");
-		await page.getByRole("button", { name: "Add a value for a group or role" }).click();
+		await page.getByRole("button", { name: "Use a different claim value for a group or role" }).click();
 		await page.getByLabel("Group", { exact: true }).fill("Engineering");
 		await page.getByLabel("Value", { exact: true }).fill("readwrite");
 		await page.getByLabel("Type").selectOption("list");
@@ -197,7 +197,7 @@ const steps = {
 		await page.getByRole("link", { name: "開発部 Backend" }).click();
 		await page.getByLabel("Select Ada Okafor").check();
 		await confirm(page, "Remove from the group");
-		await page.getByText("1 person removed. All nodes have confirmed").waitFor();
+		await page.getByText("1 person removed. All nodes of this cluster have confirmed the change").waitFor();
 		expect("her token on each node", (await introspect()).map(({ active }) => active).join(), "false,false,false");
 		await look("member removed");
 	},

@@ -19,7 +19,7 @@ export const listTasks = ({ open, read, create }) => ({
 		await page.getByLabel("Any state").selectOption("No password");
 		await page.getByLabel("Select all").check();
 		await page.getByText("23 selected").waitFor();
-		await confirm(page, "These addresses are ours", (question) => question.getByText("Mark 23 addresses at orchard.example").waitFor());
+		await confirm(page, "Mark email addresses as confirmed", (question) => question.getByText("Mark 23 addresses at orchard.example").waitFor());
 		await page.getByText(/^Confirmed: .* 18 more/).waitFor();
 		expect("confirmed addresses", (await read("/api/v1/admin/users?search=picker&is_verified=true")).total, 23);
 
@@ -28,7 +28,7 @@ export const listTasks = ({ open, read, create }) => ({
 		await page.getByText("23 people added").waitFor();
 		await page.getByLabel("Select all").check();
 		await page.getByRole("button", { name: "Disable" }).click();
-		await page.getByText("23 people could no longer sign in").waitFor();
+		await page.getByText("23 people would no longer be able to sign in").waitFor();
 		await look(page, "preview of a bulk action");
 		await page.getByRole("button", { name: "Cancel" }).click();
 		await confirm(page, "Remove from a group", async (question) => {
@@ -51,7 +51,7 @@ export const listTasks = ({ open, read, create }) => ({
 		await page.getByRole("link", { name: "Who needs a second factor" }).click();
 		await page.getByLabel("Value").selectOption("Everybody");
 		await page.getByRole("button", { name: "Save" }).click();
-		await page.getByText(/Nothing changes until .* would have to set up a second factor before that time/).waitFor();
+		await page.getByText(/Nothing changes until .* would have to set up a second factor before the deadline/).waitFor();
 		await look(page, "grace period");
 		await page.getByLabel("Starting").selectOption("At once");
 		await page.getByRole("button", { name: "Save" }).click();

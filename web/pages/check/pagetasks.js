@@ -105,7 +105,7 @@ export const pageTasks = ({ open, read, create }) => ({
 		await second.getByLabel("People need a second factor").check();
 		await first.getByLabel("Only some groups or roles").check();
 		await first.getByRole("checkbox", { name: "Customer care" }).check();
-		await warnedOfLoss(first, "could no longer use");
+		await warnedOfLoss(first, "would no longer be able to use");
 		await save(first);
 		await warnedOfLoss(second, "would have to set up a second factor");
 		await second.getByRole("button", { name: "Save" }).click();

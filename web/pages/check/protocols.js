@@ -100,7 +100,7 @@ const steps = {
 			await page.getByLabel("Group", { exact: true }).fill("Staff");
 			await page.getByLabel("VLAN number").fill("20");
 		});
-		await expectValues({ "RADIUS server (UDP)": radius, "Accounting server (UDP, same port as the RADIUS server)": radius, "Shared secret": secret, "Domain that phones and laptops expect": "keystone.internal" });
+		await expectValues({ "RADIUS server (UDP)": radius, "Accounting server (UDP, same port as the RADIUS server)": radius, "Shared secret": secret, "Name in the server certificate (the “Domain” in a phone's Wi-Fi settings)": "keystone.internal" });
 		const client = await ask("GET", "clients/wifi");
 		expect("the networks and VLANs", JSON.stringify([client.allowed_ips, client.radius]), `[["127.0.0.1/32"],{"attributes":[{"group":"Staff","vlan":20}]}]`);
 	},

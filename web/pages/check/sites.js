@@ -77,7 +77,7 @@ const steps = {
 
 	async "the center previews it, adds the site and makes the first feed"() {
 		await atCenter.getByRole("link", { name: "Add a site" }).click();
-		await atCenter.getByLabel("Or choose its file").setInputFiles({ ...request, buffer: Buffer.from(`\ufeff${request.buffer}`, "utf16le") });
+		await atCenter.getByLabel("Or upload the join request as a file").setInputFiles({ ...request, buffer: Buffer.from(`\ufeff${request.buffer}`, "utf16le") });
 		await atCenter.getByLabel("Name", { exact: true }).fill("ship7");
 		for (const name of ["Crew", "Bridge", "Logbook"]) {
 			await atCenter.getByRole("checkbox", { name, exact: true }).check();
@@ -89,18 +89,18 @@ const steps = {
 		await look("add", atCenter);
 		await atCenter.getByLabel("The site shows the same fingerprint").check();
 		await button(atCenter, "Add the site").click();
-		feed = await saved(atCenter, "Download the first feed");
-		centerFingerprint = await fingerprintOf(atCenter, "center");
-		await card(atCenter, "What travels").getByText("7 days").waitFor();
+		feed = await saved(atCenter, "Download the site's users (first feed)");
+		centerFingerprint = await fingerprintOf(atCenter, "main cluster");
+		await card(atCenter, "What the site gets").getByText("7 days").waitFor();
 		await look("first feed", atCenter);
 	},
 
 	async "the site joins, with the right fingerprint only"() {
 		await atSite.getByLabel("Feed file").setInputFiles(feed);
 		await button(atSite, "Check the feed").click();
-		const fingerprint = atSite.getByRole("textbox", { name: "Fingerprint of the center" });
+		const fingerprint = atSite.getByRole("textbox", { name: "Fingerprint that the main cluster's administrator gave you" });
 		await fingerprint.fill(siteFingerprint);
-		await atSite.getByLabel("This site has no link").check();
+		await atSite.getByLabel("This site can't reach the main cluster").check();
 		await refused(atSite, "fingerprint that you gave does not match the key that signed", () => button(atSite, "Join").click());
 		await look("join", atSite);
 		await fingerprint.fill(centerFingerprint);
@@ -112,7 +112,7 @@ const steps = {
 	},
 
 	async "a fed application gets a secret, and what is fed is read-only"() {
-		await card(atSite, "Applications that need a client secret").getByRole("link", { name: "logbook" }).click();
+		await card(atSite, "Applications with no client secret at this site yet").getByRole("link", { name: "logbook" }).click();
 		await atSite.getByText("This application comes from the center").waitFor();
 		expect("its actions", await offered(atSite), "New secret");
 		await confirm(atSite, "New secret", (question) => question.getByText("the first secret").waitFor());
@@ -147,7 +147,7 @@ const steps = {
 		await atSite.getByText("This account comes from the center").waitFor();
 		expect("his name is locked", await atSite.getByLabel("Username").isDisabled(), true);
 		expect("his actions", await offered(atSite), "End sessions, Block, Lock");
-		await confirm(atSite, "Lock", (question) => question.getByText("1 person could no longer sign in").waitFor());
+		await confirm(atSite, "Lock", (question) => question.getByText("1 person would no longer be able to sign in").waitFor());
 		await atSite.getByText("bruno is locked").waitFor();
 		expect("he signs in while he is locked", await signsIn(site, "bruno"), false);
 		await button(atSite, "Unlock").click();
@@ -166,7 +166,7 @@ const steps = {
 		await openTab(atCenter, "Its audit log");
 		await atCenter.getByText("blocked bruno").waitFor();
 		await look("its audit log", atCenter);
-		await openTab(atCenter, "Blocks (1)");
+		await openTab(atCenter, "Blocked people (1)");
 		await atCenter.getByRole("link", { name: "bruno" }).click();
 		await confirm(atCenter, "Disable");
 		await atCenter.getByText(/Pending at 1 site: ship7\. Each site applies the change when it gets its next update \(feed\)\. If a site gets no update, the revoked access still ends there by \w+ \d/).waitFor();
@@ -182,12 +182,12 @@ const steps = {
 		await look("readiness", atCenter);
 		await openTab(atCenter, "Accounts");
 		await atCenter.getByText("Administrator without a second factor").waitFor();
-		await confirm(atCenter, "Create an extension code");
+		await confirm(atCenter, "Create a code to extend offline use");
 		const code = await atCenter.getByLabel("Extension code", { exact: true }).textContent();
-		await atCenter.getByText("The site has not confirmed these revocations").waitFor();
+		await atCenter.getByText("was revoked in this cluster, but may still work at the site").waitFor();
 		await look("extension code", atCenter);
 		await confirm(atSite, "Enter an extension code", (question) => question.getByLabel("Extension code").fill(code));
-		await atSite.getByText("Used for this feed").waitFor();
+		await atSite.getByText("Already used. Available again").waitFor();
 		await look("extended", atSite);
 		await go(atCenter, "Sites");
 	},
@@ -198,7 +198,7 @@ const steps = {
 		await open(atCenter, "Sites", "ship7");
 		await upload(atSite, "Import a feed", await saved(atCenter, "Download a feed"));
 		await atSite.getByText("added 0, changed 1 and removed 0 records").waitFor();
-		await refused(atSite, "before the center replaced its key", () => upload(atSite, "Import a feed", feed));
+		await refused(atSite, "main cluster. It is outdated", () => upload(atSite, "Import a feed", feed));
 		await button(atSite, "Cancel").click();
 		await confirm(atSite, "Lift a block");
 		await atSite.getByText("Nobody is blocked").waitFor();
@@ -206,16 +206,16 @@ const steps = {
 	},
 
 	async "a selection that drops most people takes a confirmation, and comes over the link"() {
-		await confirm(atSite, "Turn the link on", (question) => question.getByLabel("Address").fill(`${center.url}/wrong`));
+		await confirm(atSite, "Sync with the main cluster automatically", (question) => question.getByLabel("URL of the main cluster").fill(`${center.url}/wrong`));
 		await openTab(atCenter, "Settings");
 		await atCenter.getByRole("checkbox", { name: "Crew", exact: true }).uncheck();
 		await button(atCenter, "Preview").click();
-		await atCenter.getByLabel("Remove 3 people from the site").check();
+		await atCenter.getByLabel("I confirm that 3 people will lose their account at the site").check();
 		await look("settings", atCenter);
 		await button(atCenter, "Save").click();
 		await atCenter.getByText("The site gets the change with its next update (feed)").waitFor();
 		await atSite.getByText("answered with status 404").waitFor();
-		await confirm(atSite, "Change the link", (question) => question.getByLabel("Address").fill(center.url));
+		await confirm(atSite, "Change the URL for syncing", (question) => question.getByLabel("URL of the main cluster").fill(center.url));
 		await atSite.getByText("1 from the center, 1 local").waitFor();
 	},
 
@@ -242,7 +242,7 @@ const steps = {
 		await atCenter.getByRole("checkbox", { name: "Wiki", exact: true }).uncheck();
 		await button(atCenter, "Preview").click();
 		await atCenter.getByText('The application "wiki" is removed').waitFor();
-		await atCenter.getByLabel("Remove the access listed above from the sites").check();
+		await atCenter.getByLabel("I confirm that the access listed above will be removed from the sites").check();
 		await look("profile", atCenter);
 		await button(atCenter, "Save").click();
 		await atCenter.getByText("Each site gets the change with its next update (feed)").waitFor();

@@ -68,7 +68,7 @@ func printGroup(cmd *cobra.Command, g api.Group) error {
 		{"managed by", strings.Join(g.ManagedBy, "\n")},
 		{"allows requests", yes(g.AllowRequests)},
 	}
-	return describe(cmd, g, slices.Concat(rows, posixRows(g.Posix), fedRows(g.Fed))...)
+	return describe(cmd, g, slices.Concat(rows, posixRows(g.Posix), fedRows(cmd.OutOrStdout(), g.Fed))...)
 }
 
 func groupFlags(f *pflag.FlagSet) {

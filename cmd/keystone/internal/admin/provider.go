@@ -228,6 +228,12 @@ func providerTestCommand() *cobra.Command {
 			var rows []table.Row
 			if result.Steps != nil { // which nodes of earlier releases do not report
 				for _, step := range *result.Steps {
+					if step.Step == "standing" {
+						step.Step = cli.Wording(cmd.OutOrStdout(), step.Step, "account status")
+					}
+					if step.Works && strings.HasPrefix(step.Result, "answers with the status") {
+						step.Result = cli.Wording(cmd.OutOrStdout(), "", "passed: the page ") + step.Result
+					}
 					rows = append(rows, table.Row{step.Step, map[bool]string{false: "FAILED: "}[step.Works] + step.Result})
 				}
 			}

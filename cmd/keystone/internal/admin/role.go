@@ -57,7 +57,7 @@ func printRole(cmd *cobra.Command, r api.Role) error {
 		{"protected", yes(r.Protected)},
 		{"users", r.UserCount},
 	}
-	return describe(cmd, r, append(rows, fedRows(r.Fed)...)...)
+	return describe(cmd, r, append(rows, fedRows(cmd.OutOrStdout(), r.Fed)...)...)
 }
 
 func needed(needed bool) string {

@@ -48,7 +48,7 @@ func showScope(ctx context.Context, cmd *cobra.Command, c *client.Client, name s
 
 func printScope(cmd *cobra.Command, s api.Scope) error {
 	rows := []table.Row{{"name", s.Name}, {"id", s.ID}, {"resource", s.Resource}, {"action", s.Action}, {"description", s.Description}}
-	return describe(cmd, s, append(rows, fedRows(s.Fed)...)...)
+	return describe(cmd, s, append(rows, fedRows(cmd.OutOrStdout(), s.Fed)...)...)
 }
 
 func scopeFlags(f *pflag.FlagSet) {

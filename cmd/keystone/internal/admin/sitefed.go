@@ -1,21 +1,23 @@
 package admin
 
 import (
+	"io"
 	"slices"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 )
 
 // This file has what other commands show at a site. Elsewhere their output stays as it is.
 
 // fedRows is the line of something that comes from the center.
-func fedRows(fed bool) []table.Row {
+func fedRows(out io.Writer, fed bool) []table.Row {
 	if !fed {
 		return nil
 	}
-	return []table.Row{{"fed", "yes: change it at the center"}}
+	return []table.Row{{cli.Wording(out, "fed", "copied from the main cluster"), cli.Wording(out, "yes: change it at the center", "yes: it can be changed only there")}}
 }
 
 // withFedColumn adds a column to the rows of a list, if any of its items is fed.

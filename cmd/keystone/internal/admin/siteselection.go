@@ -44,7 +44,7 @@ func (s siteCall) previewRows(p api.SitePreview) []table.Row {
 		}
 	}
 	for _, text := range p.Losses {
-		rows = append(rows, table.Row{"loss", printable(text)})
+		rows = append(rows, table.Row{"effect of the change", printable(text)})
 	}
 	for _, text := range p.Warnings {
 		rows = append(rows, table.Row{"warning", wrappedText(text)})

@@ -112,7 +112,7 @@ func TestConfigFileRefusals(t *testing.T) {
 	f("jwt_secret_key_file: [a]", "FILE:1: jwt_secret_key_file must be a single value, but it is a list")
 	f("- port", "FILE:1: a settings file must have lines such as")
 	f("hunter", "FILE:1: a settings file must have lines such as")
-	f("? [a, b]\n: c", "FILE:1:  must be the name of a setting")
+	f("? [a, b]\n: c", "FILE:1: the key in this line must be the name of a setting")
 	f("port: 1\n---\nport: 2", "FILE contains more than one YAML document")
 	f("port: [1", "FILE is not valid YAML: line 1: ")
 	f("\tport: 1", "FILE is not valid YAML: ")

@@ -99,7 +99,7 @@ var otherFlagsOfField = map[string][]string{
 	"roles": {"add", "set"}, "url": {"site-url", "endpoint"}, "redirect_uris": {"saml-acs"}, "post_logout_redirect_uris": {"logout-uri"},
 	"client_type": {"type"}, "rate_limit_per_minute": {"rate-per-minute"}, "rate_limit_per_hour": {"rate-per-hour"},
 	"id_token_signed_response_alg": {"id-token-algorithm"}, "tls_client_auth_name": {"certificate-name"},
-	"expires_in_days": {"days"}, "expires_in": {"valid-for", "for"}, "expires_at": {"expires"}, "until": {"for"}, "max_uses": {"uses"},
+	"expires_in_days": {"days"}, "expires_in": {"valid-for", "for"}, "expires_at": {"expires"}, "until": {"for"}, "max_uses": {"uses"}, "send_email": {"send"},
 	"addresses": {"address"}, "variables": {"var"}, "every_minutes": {"every"}, "organizations": {"tenant"}, "client_id": {"client"},
 }
 

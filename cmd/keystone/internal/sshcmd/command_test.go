@@ -103,7 +103,7 @@ func TestCommands(t *testing.T) {
 	t.Setenv(cli.TokenVariable, tokens.AccessToken)
 	fails(t, "no SSH agent is running", "login", "servers", "--url", address)
 	keys := startAgent(t)
-	fails(t, "no enabled group of Linux hosts", "login", "other", "--url", address)
+	fails(t, "No Linux hosts are registered under the name", "login", "other", "--url", address)
 
 	t.Run("agent", func(t *testing.T) {
 		t.Parallel()

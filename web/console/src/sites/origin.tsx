@@ -41,7 +41,7 @@ export function FedNote({ what, path, children }: { what: string; path: string; 
 	const site = useSite();
 	return (
 		<Note>
-			This {what} comes from the center:{" "}
+			This {what} comes from the center (your main cluster):{" "}
 			{site?.center_url ? (
 				<a href={`${site.center_url}/console${path}`} target="_blank" rel="noreferrer">
 					change it there

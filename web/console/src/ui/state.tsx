@@ -92,7 +92,7 @@ export function Empty({ title, children }: { title: string; children?: ReactNode
 // confirmation says how many nodes have confirmed a change. The other nodes refuse requests until they have caught up.
 export function confirmation({ nodes }: Schemas["Effective"]): string {
 	const [confirmed, all] = nodes.split("/");
-	return confirmed === all ? "All nodes have confirmed." : `${confirmed} of ${all} nodes have confirmed the change. Each remaining node refuses all requests until it has received the change.`;
+	return confirmed === all ? "All nodes of this cluster have confirmed the change." : `${confirmed} of ${all} nodes have confirmed the change. Each remaining node refuses all requests until it has received the change.`;
 }
 
 // Receipt reports a change, and whether it is in force everywhere.
