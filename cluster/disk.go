@@ -74,7 +74,7 @@ func (d *disk) wait(found error) bool {
 		case <-time.After(diskPause):
 		}
 	}
-	d.logger.Info("the disk has free space again, so the node continues", "folder", d.folder)
+	d.logger.Info("the disk has free space again, the node continues", "folder", d.folder)
 	return true
 }
 

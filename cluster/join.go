@@ -50,7 +50,8 @@ func (f *bootstrapper) join(ctx context.Context) error {
 		case errors.Is(err, errOtherCluster) && !healing: // another healing node may still be waiting for the old cluster
 			return err
 		case err != nil && !f.said.before("join"):
-			f.logger.Info("cannot join the cluster yet, and will keep trying", "error", err)
+			f.logger.Info("cannot join the cluster yet", "error", err,
+				"detail", "The node will keep trying to join the cluster.")
 		}
 		if !waitFor(ctx, jitter(f.config.Timings.Retry)) {
 			return ctx.Err()

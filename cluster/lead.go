@@ -81,7 +81,8 @@ func (l *leadership) lead(ctx context.Context) {
 			return
 		}
 		if ctx.Err() == nil {
-			l.logger.Warn("this node was elected leader but could not start its work as leader, so it asks another node to lead instead", "error", err)
+			l.logger.Warn("cannot take over the leadership, handing it to another node", "error", err,
+				"detail", "This node was elected leader but could not start its work as leader, so it asks another node to lead instead.")
 			l.yield(ctx)
 			waitFor(ctx, 100*time.Millisecond)
 		}

@@ -110,7 +110,8 @@ func (l *leases) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		l.watch()
 		if err := l.link.adaptTimeouts(); err != nil {
-			l.logger.Warn("cannot adjust the Raft heartbeat and election timeouts to this node's network latency, so the previous timeouts stay in use", "error", err)
+			l.logger.Warn("cannot adapt the timeouts to the distance of the leader", "error", err,
+				"detail", "This node cannot adjust the Raft heartbeat and election timeouts to its network latency, so the previous timeouts stay in use.")
 		}
 		if !l.lead() {
 			l.renew(ctx)
@@ -141,11 +142,13 @@ func (l *leases) watch() {
 		l.callers.Publish(l.fsm.Applied(), lease.Notice{Clear: true}) // cached answers end by the time before the jump
 		l.counts.jumps.Add(1)
 		signal(l.jumped)
-		l.logger.Warn("this node stops answering requests until its clock agrees with the other nodes, because the clock of this machine has jumped", "by", jump.Round(time.Millisecond))
+		l.logger.Warn("the clock of this machine has jumped: the node answers again when its clock agrees with the other nodes", "by", jump.Round(time.Millisecond),
+			"detail", "This node stops answering requests until its clock agrees with the other nodes.")
 	}
 	if err := l.checkJump(now, day); err != nil {
 		if !l.said.before("jump") {
-			l.logger.Error("this node ignores a jump of its system clock", "error", err)
+			l.logger.Error("this node does not follow its clock", "error", err,
+				"detail", "This node ignores a jump of its system clock.")
 		}
 		return
 	}
@@ -195,7 +198,8 @@ func (l *leases) renew(ctx context.Context) {
 			l.link.heardLeader()
 		}
 		if err != nil && !errors.Is(err, errNotLeader) && ctx.Err() == nil && !l.said.before("refused") {
-			l.logger.Warn("cannot get the leader's confirmation that this node's data is up to date. Until that works again, this node may delay or refuse requests", "error", err)
+			l.logger.Warn("got no lease from the leader", "error", err,
+				"detail", "This node cannot get the leader's confirmation that its data is up to date. Until that works again, this node may delay or refuse requests.")
 		}
 		if err != nil || reply.Sent != request.Sent {
 			return

@@ -64,7 +64,8 @@ func (n *Node) strangers(ctx context.Context) error {
 		if err != nil && !n.isLeftBehind(a.err) {
 			strange++
 			sentence = err
-			n.config.Logger.Warn("while starting, this node contacted a node that seems to belong to another cluster", "error", err)
+			n.config.Logger.Warn("a node of another cluster answers", "error", err,
+				"detail", "While starting, this node contacted a node that seems to belong to another cluster.")
 		}
 	}
 	if own == 0 && 2*strange > len(answers) {
@@ -219,7 +220,7 @@ func (n *Node) WaitReady(ctx context.Context) error {
 func (n *Node) caughtUp(ctx context.Context) bool {
 	if err := n.clock.behind(); err != nil {
 		if !n.bootstrapper.said.before("clock") {
-			n.config.Logger.Error("this node is not serving requests", "error", err)
+			n.config.Logger.Error("this node does not serve", "error", err)
 		}
 		return false
 	}

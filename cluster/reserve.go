@@ -79,14 +79,17 @@ func (r *reserve) refill() error {
 func (d *disk) keepReserve(ctx context.Context) {
 	for wasInUse := false; ctx.Err() == nil; waitFor(ctx, diskPause) {
 		if err := d.reserve.refill(); err != nil {
-			d.logger.Debug("cannot reserve disk space for the Raft log", "error", err)
+			d.logger.Debug("cannot reserve disk space for the log", "error", err,
+				"detail", "The node cannot set aside disk space for the Raft log to use when the disk is full.")
 		}
 		inUse := d.reserve.inUse.Load()
 		switch {
 		case inUse && !wasInUse:
-			d.logger.Error("the disk is full: free some space. The node is now using the small amount of space that it had set aside for emergencies", "folder", d.folder)
+			d.logger.Error("the disk is full, and the log is using its reserve: free some space", "folder", d.folder,
+				"detail", "The node is now using the small amount of disk space that it had set aside for emergencies.")
 		case wasInUse && !inUse:
-			d.logger.Info("the disk has free space again, and the node has again set aside a small amount of space for emergencies", "folder", d.folder)
+			d.logger.Info("the disk has free space again, and the reserve of the log is refilled", "folder", d.folder,
+				"detail", "The node has again set aside a small amount of disk space for emergencies.")
 		}
 		wasInUse = inUse
 	}

@@ -126,8 +126,9 @@ func (g *gate) refuse(c net.Conn, peer netip.Addr, reason string) {
 		g.server.Logger.Warn("connections are refused: one address has too many (KEYSTONE_MAX_CONNECTIONS_PER_ADDRESS); if it is a proxy, name it in KEYSTONE_TRUSTED_PROXIES",
 			"address", peer.String(), "most", g.server.Connections.PerPeer)
 	default:
-		g.server.Logger.Warn("connections are refused: there are too many. The field 'most' shows the node's limit. "+
-			"To allow more, raise KEYSTONE_MAX_CONNECTIONS, and make sure that the system allows enough open files", "most", g.server.Connections.Most)
+		g.server.Logger.Warn("connections are refused: there are too many (KEYSTONE_MAX_CONNECTIONS)", "most", g.server.Connections.Most,
+			"detail", "The field 'most' shows the node's connection limit. "+
+				"To allow more connections, raise KEYSTONE_MAX_CONNECTIONS, and make sure that the system allows enough open files.")
 	}
 }
 

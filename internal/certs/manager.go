@@ -146,7 +146,8 @@ func (m *Manager) Run(ctx context.Context) {
 	}
 	m.storage.ready.Store(true)
 	if err := m.storage.reseal(ctx); err != nil && ctx.Err() == nil {
-		m.log.Warn("cannot re-encrypt all certificate data with the new cluster secret: keep the old cluster secret configured until a node starts without this message", "error", err)
+		m.log.Warn("cannot re-encrypt all certificate data: keep the old cluster secret until a node starts without this message", "error", err,
+			"detail", "Some certificate data is not yet encrypted with the new cluster secret, so the old cluster secret must stay configured.")
 	}
 	if err := m.magic.ManageAsync(ctx, m.domains); err != nil && ctx.Err() == nil {
 		m.log.Error("cannot get a certificate by ACME", "error", err)

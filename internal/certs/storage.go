@@ -258,7 +258,8 @@ func (s *storage) renew(ctx context.Context, name string, by iam.ID) {
 		case <-tick.C:
 		}
 		if err := s.take(ctx, name, by); err != nil && ctx.Err() == nil {
-			s.log.Warn("cannot renew the lock that stops other nodes from ordering the same TLS certificate, so it may be ordered twice", "lock", name, "error", err)
+			s.log.Warn("cannot renew the lock for a certificate", "lock", name, "error", err,
+				"detail", "The lock stops other nodes from ordering the same TLS certificate, so the certificate may be ordered twice.")
 		}
 	}
 }

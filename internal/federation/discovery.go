@@ -68,7 +68,8 @@ func (s *Service) endpoints(ctx context.Context, p iam.Provider) (*endpoints, er
 		if last == nil || s.Now().Sub(last.read) >= keepStale {
 			return nil, err
 		}
-		s.Log.Warn("can't refresh the discovery document of an identity provider, so the last good one stays in use", "provider", p.Name, "error", err)
+		s.Log.Warn("the last good discovery document of an identity provider stays in use", "provider", p.Name, "error", err,
+			"detail", "Keystone can't refresh the identity provider's discovery document.")
 		e = new(*last)
 		e.until = s.Now().Add(retryStale)
 	}

@@ -94,7 +94,8 @@ func (s *Service) samlProvider(ctx context.Context, p iam.Provider, age time.Dur
 	case err != nil && !usable:
 		return read, err
 	case err != nil:
-		s.Log.Warn("can't refresh the metadata of an identity provider, so the last good metadata stays in use", "provider", p.Name, "error", err)
+		s.Log.Warn("the last good metadata of an identity provider stay in use", "provider", p.Name, "error", err,
+			"detail", "Keystone can't refresh the identity provider's metadata.")
 		known.failed = s.Now()
 	case read.EntityID != p.Issuer:
 		return read, errors.New("the metadata belongs to a different provider: its entity ID does not match the configured one")

@@ -29,7 +29,7 @@ func (s *Service) ReadLogout(ctx context.Context, p iam.Provider, logout string,
 func (s *Service) LogoutService(ctx context.Context, p iam.Provider) (saml.Logout, bool) {
 	provider, err := s.samlProvider(ctx, p, keep)
 	if err != nil {
-		s.Log.Warn("cannot notify an identity provider of a logout", "provider", p.Name, "error", err)
+		s.Log.Warn("cannot tell an identity provider of a logout", "provider", p.Name, "error", err)
 	}
 	return saml.Logout{Issuer: p.ClientID, Destination: provider.Logout, Post: provider.LogoutByForm, Responses: provider.LogoutResponse}, err == nil && provider.Logout != ""
 }

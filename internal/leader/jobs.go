@@ -96,7 +96,8 @@ func (s *Jobs) activate(ctx context.Context) error {
 	}
 	err = s.propose(ctx, &fsm.Activate{Version: version})
 	if iam.CodeOf(err) == iam.Conflict {
-		s.Log.Debug("cannot finish the upgrade of the cluster yet, so the features of the new version stay off", "reason", err)
+		s.Log.Debug("cannot activate the new command version yet", "reason", err,
+			"detail", "The upgrade of the cluster cannot be finished yet, so the features of the new version stay off.")
 		return nil
 	}
 	return err

@@ -28,7 +28,8 @@ func (s *Service) takeNames(ctx context.Context, o fsm.Origin, was iam.User, p i
 	next := was
 	s.takePosix(ctx, o, p, was.ID, false, entry.Posix)
 	if refusal := s.renameAfter(entry, &next); refusal != nil {
-		s.Federation.Log.Warn("can't apply a change from an LDAP directory", "provider", p.Name, "user", was.ID, "error", refusal)
+		s.Federation.Log.Warn("a change in an LDAP directory cannot be taken over", "provider", p.Name, "user", was.ID, "error", refusal,
+			"detail", "Keystone can't apply a change from the LDAP directory to the user's account.")
 	}
 	if !was.Active || next.Username == was.Username && next.Email == was.Email && next.Verified == was.Verified &&
 		next.FirstName == was.FirstName && next.LastName == was.LastName && next.DisplayName == was.DisplayName {

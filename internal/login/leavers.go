@@ -31,7 +31,8 @@ func (s *Service) WatchDirectories(ctx context.Context, every time.Duration) {
 		case <-tick.C:
 		}
 		if err := s.followDirectories(ctx); err != nil && ctx.Err() == nil {
-			s.Federation.Log.Warn("the periodic check of users in an LDAP directory failed, so people who were removed or disabled there may still be signed in", "error", err)
+			s.Federation.Log.Warn("people who have left a directory may still be signed in", "error", err,
+				"detail", "The periodic check of users in an LDAP directory failed, so people who were removed or disabled there may still be signed in.")
 		}
 	}
 }
@@ -205,7 +206,7 @@ func (s *Service) followDirectory(ctx context.Context, o fsm.Origin, user iam.Us
 	}
 	standings, err := s.askStandings(ctx, owner)
 	if err != nil {
-		s.Federation.Log.Warn("a directory could not be asked whether a user still exists", "provider", owner.Directory, "error", err)
+		s.Federation.Log.Warn("a directory could not be asked whether somebody is still in it", "provider", owner.Directory, "error", err)
 		if s.Now().Sub(began) >= slowFailure {
 			s.slowDirectories.Store(owner.Provider.ID, s.Now().Add(slowPause))
 		}

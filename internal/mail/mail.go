@@ -144,13 +144,13 @@ func (m *Mailer) Later(job func(context.Context)) {
 	}
 	if !m.Configured() {
 		m.missing.Do(func() {
-			m.log.Warn("cannot send an email, because no mail server is configured: connect one in the console, with keystone settings mail, or with KEYSTONE_SMTP_HOST")
+			m.log.Warn("cannot send an e-mail, because no mail server is configured: connect one in the console, with keystone settings mail, or with KEYSTONE_SMTP_HOST")
 		})
 		return
 	}
 	if !m.enqueue(job) {
 		m.Failed.Add(1)
-		m.log.Warn("dropped an email because too many are waiting: check the mail server")
+		m.log.Warn("dropped an e-mail because too many are waiting: check the mail server")
 	}
 }
 
@@ -217,7 +217,7 @@ func (m *Mailer) attempt(ctx context.Context, p parcel, failures int) {
 
 func (m *Mailer) giveUp(ctx context.Context, p parcel, problem iam.DeliveryProblem, err error) {
 	m.Failed.Add(1)
-	m.log.Error("cannot send an email", "subject", p.Subject, "error", err.Error())
+	m.log.Error("cannot send an e-mail", "subject", p.Subject, "error", err.Error())
 	p.report(ctx, iam.DeliveryFailed, problem)
 }
 
@@ -227,7 +227,7 @@ type LogSender struct{ Log *slog.Logger }
 
 // Send implements Sender.
 func (l LogSender) Send(_ context.Context, m Message) error {
-	l.Log.Warn("email not sent, but logged with its secrets, because KEYSTONE_MAIL_TO_LOG is set",
+	l.Log.Warn("e-mail not sent, but logged with its secrets, because KEYSTONE_MAIL_TO_LOG is set",
 		"to", m.To, "subject", m.Subject, "text", m.Text)
 	return nil
 }

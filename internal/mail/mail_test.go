@@ -77,7 +77,7 @@ func TestRequestsDoNotWaitForMail(t *testing.T) {
 	if m := <-stuck.sent; m.To != alice.Email || !strings.Contains(m.Text, "kst_") {
 		t.Errorf("sent: %+v", m)
 	}
-	if !strings.Contains(said.String(), "dropped an email") {
+	if !strings.Contains(said.String(), "dropped an e-mail") {
 		t.Error("nobody is told that messages were dropped")
 	}
 	closed := make(chan struct{})

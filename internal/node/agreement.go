@@ -90,13 +90,15 @@ func (a *agreement) warn(names []string) {
 	}
 	slices.Sort(change)
 	if len(change) > 0 {
-		a.config.Logger.Warn("the configuration of this node differs from the settings of the cluster, and the cluster's settings apply. "+
-			"Either remove the differing values from this node's configuration, or apply this node's values to all nodes with the following command",
-			"command", "keystone settings set "+strings.Join(change, " "))
+		a.config.Logger.Warn("the configuration of this node differs from the settings of the cluster, which apply: run the command to change them on all nodes, or remove them from this node's configuration",
+			"command", "keystone settings set "+strings.Join(change, " "),
+			"detail", "The cluster's settings apply. "+
+				"Either remove the differing values from this node's configuration, or apply this node's values to all nodes with the command in the field 'command'.")
 	}
 	if slices.Contains(names, sharedKeyName) {
-		a.config.Logger.Warn("the JWT_SECRET_KEY of this node is not the key that the cluster uses. If that is a mistake, correct the key on this node. "+
-			"If you want to change the cluster's key, set the new key on all nodes, then run the following command",
-			"command", "keystone key rotate")
+		a.config.Logger.Warn("the JWT_SECRET_KEY of this node is not the one in use: when all nodes have the new one, run the command to use it, or correct the key on this node",
+			"command", "keystone key rotate",
+			"detail", "The cluster uses a different key than this node's JWT_SECRET_KEY. If that is a mistake, correct the key on this node. "+
+				"To change the cluster's key, set the new key on all nodes, then run the command in the field 'command'.")
 	}
 }

@@ -99,6 +99,7 @@ func (n *Node) recordRest(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	if err := n.audit.Close(ctx); err != nil {
-		n.config.Logger.Warn("this node is stopping and cannot write its pending audit entries, so the audit log may lack some requests that the node recently refused", "error", err)
+		n.config.Logger.Warn("cannot record the last refused requests in the audit log", "error", err,
+			"detail", "This node is stopping and cannot write its pending audit entries, so the audit log may lack some requests that the node recently refused.")
 	}
 }

@@ -77,7 +77,10 @@ func startHealing(ctx context.Context, c Config, damage error) (*Node, error) {
 	case err != nil:
 		return nil, fmt.Errorf("%w, and %w", damage, err)
 	}
-	if kept != "" {
+	if kept != "" && remedy == cluster.Rejoin { // alerts match this text, which is true of no other remedy
+		c.Logger.Error("this node found damaged data, set it aside, and copies the data from the other nodes as soon as they have a leader: check its disk",
+			"error", damage, "kept", kept)
+	} else if kept != "" {
 		c.Logger.Error("this node found damaged data and set it aside. "+remedyText[remedy]+". Check this node's disk", "error", damage, "kept", kept)
 	}
 	n, err := startOnce(ctx, c)
@@ -88,7 +91,6 @@ func startHealing(ctx context.Context, c Config, damage error) (*Node, error) {
 }
 
 var remedyText = map[cluster.Remedy]string{
-	cluster.Rejoin:       "The node will copy the data from the other nodes as soon as those nodes have a leader",
 	cluster.RebuildState: "The node will rebuild the data from its Raft log. If log entries are missing, it will get the missing data from another node",
 	cluster.NewLog:       "The node will start a new Raft log and continue with its state file, which contains every change",
 }
@@ -117,7 +119,8 @@ func recoveryAdvice(c Config) string {
 func (n *Node) finishHealing(ctx context.Context) {
 	for n.cluster.Healing() && n.cluster.WaitReady(ctx) == nil {
 		if err := n.cluster.FinishHealing(); err != nil {
-			n.config.Logger.Warn("this node has replaced its damaged data, but cannot mark the repair as finished, and will retry", "error", err)
+			n.config.Logger.Warn("cannot record that this node has healed", "error", err,
+				"detail", "This node has replaced its damaged data, but cannot mark the repair as finished, and will retry.")
 			if !pause(ctx, jobsEvery) {
 				return
 			}
@@ -126,7 +129,8 @@ func (n *Node) finishHealing(ctx context.Context) {
 		n.config.Logger.Info("this node has healed: it has a new copy of the data")
 		healed := iam.AuditEntry{At: n.cluster.Now(), Type: "cluster.node_healed", Actor: iam.ActorSystem, Target: n.config.Name, Result: iam.AuditSuccess}
 		if _, err := n.proposals.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, &fsm.RecordAudit{Entries: []iam.AuditEntry{healed}}); err != nil {
-			n.config.Logger.Warn("this node has replaced its damaged data, but cannot record the repair in the audit log", "error", err)
+			n.config.Logger.Warn("cannot record in the audit log that this node has healed", "error", err,
+				"detail", "This node has replaced its damaged data, but cannot record the repair in the audit log.")
 		}
 	}
 }

@@ -20,7 +20,8 @@ func (n *Node) languages() *pages.Languages {
 	}
 	all, err := pages.Builtin().With(os.DirFS(folder))
 	if err != nil {
-		log.Warn("some language files in KEYSTONE_LANGUAGES have faults: unusable files are skipped, and missing texts are shown in English", "faults", strings.Split(err.Error(), "\n"))
+		log.Warn("a language in KEYSTONE_LANGUAGES is incomplete: missing texts are shown in English", "faults", strings.Split(err.Error(), "\n"),
+			"detail", "Some language files in KEYSTONE_LANGUAGES have faults. Keystone skips the files that it cannot use.")
 	}
 	return all
 }

@@ -175,7 +175,8 @@ func (r *round) propose(ctx context.Context, cmd fsm.Command) error {
 func (r *round) release(done report) {
 	if n := len(done.abandoned); n > 0 {
 		r.abandoned.Add(uint64(n))
-		r.Log.Error("stopped trying to notify an application of logouts, because it has failed for a day", "client_id", done.name, "logouts", n)
+		r.Log.Error("gave up notifying an application of logouts after a day", "client_id", done.name, "logouts", n,
+			"detail", "Keystone stopped trying to notify the application of these logouts, because the attempts have failed for a day.")
 	}
 	if done.err == nil {
 		delete(r.clients, done.client)

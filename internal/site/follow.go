@@ -293,9 +293,11 @@ func (l *link) noteProblem(ctx context.Context, problem string) {
 	}
 	if problem == "" {
 		l.wasDown = false
-		l.Log.Info("this site's connection to the center (the main cluster) works again")
+		l.Log.Info("the link to the center works",
+			"detail", "This site's connection to the center (the main cluster) works again.")
 	} else {
-		l.Log.Warn("this site cannot get updates from the center (the main cluster), and will try again", "error", problem)
+		l.Log.Warn("cannot follow the center, and will try again", "error", problem,
+			"detail", "This site cannot get updates from the center (the main cluster).")
 	}
 	if _, err := l.State.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, &fsm.PutCenter{Problem: &problem}); err == nil {
 		l.center.LinkProblem, l.notedAt = problem, time.Now()

@@ -71,7 +71,8 @@ func (s *Service) active() (all []iam.Stream) {
 		}
 		return nil
 	}); err != nil {
-		s.Log.Warn("cannot read the list of webhooks, syslog servers and Shared Signals receivers", "error", err)
+		s.Log.Warn("cannot read the list of receivers", "error", err,
+			"detail", "Keystone cannot read the list of webhooks, syslog servers and Shared Signals receivers.")
 	}
 	return all
 }
@@ -112,7 +113,8 @@ func (d *delivery) run(ctx context.Context) {
 		out, on, err := d.next()
 		switch {
 		case err != nil:
-			d.Log.Warn("cannot read the audit events that are due to be sent to a webhook, syslog server or Shared Signals receiver", "stream", d.stream.ID, "error", err)
+			d.Log.Warn("cannot read the events for a receiver", "stream", d.stream.ID, "error", err,
+				"detail", "Keystone cannot read the audit events that are due to be sent to a webhook, syslog server or Shared Signals receiver.")
 		case !on:
 			if d.sent {
 				d.move(ctx)
@@ -196,7 +198,8 @@ func (d *delivery) deliver(ctx context.Context, out parcel) bool {
 	}
 	if err == nil {
 		if d.failures > 0 || d.stream.Failing != 0 {
-			d.Log.Info("a webhook, syslog server or Shared Signals receiver accepts events again", "stream", d.stream.ID)
+			d.Log.Info("a receiver accepts events again", "stream", d.stream.ID,
+				"detail", "The receiver is a webhook, a syslog server or a Shared Signals receiver.")
 		}
 		d.sent, d.failures, d.pending = true, 0, 0
 		d.stream.Failing, d.stream.Status = 0, 0
@@ -217,7 +220,8 @@ func (d *delivery) deliver(ctx context.Context, out parcel) bool {
 func (d *delivery) fail(ctx context.Context, out parcel, err error) {
 	answer, was := outbound.AnswerIn(err), d.pending
 	if d.failures == 0 {
-		d.Log.Warn("cannot deliver events to a webhook, syslog server or Shared Signals receiver, will retry", "stream", d.stream.ID, "error", err)
+		d.Log.Warn("cannot deliver events to a receiver, will retry", "stream", d.stream.ID, "error", err,
+			"detail", "The receiver is a webhook, a syslog server or a Shared Signals receiver.")
 	}
 	d.until = d.Now().Add(max(min(firstPause<<min(d.failures, 16), longestPause), answer.RetryAfter))
 	d.failures++
@@ -238,7 +242,8 @@ func (d *delivery) pause(ctx context.Context) {
 	paused := d.stream
 	paused.State, paused.Pending = iam.StreamPaused, 0
 	if _, err := d.State.Propose(ctx, fsm.Origin{Actor: iam.ActorSystem}, &fsm.PutStream{Stream: paused, IfVersion: paused.Version}); err == nil {
-		d.Log.Warn("paused a webhook until you enable it again, because its URL answered with status 410 Gone", "stream", paused.ID)
+		d.Log.Warn("paused a webhook, because its receiver answered 410 Gone: enable it to go on", "stream", paused.ID,
+			"detail", "The webhook's URL answered with the HTTP status 410 Gone. The webhook stays paused until you enable it again.")
 	}
 }
 
@@ -263,7 +268,8 @@ func (d *delivery) move(ctx context.Context) {
 		clear(d.sites.unsaved)
 	}
 	if err != nil && ctx.Err() == nil && iam.CodeOf(err) != iam.PreconditionFailed && iam.CodeOf(err) != iam.NotFound {
-		d.Log.Warn("cannot save which events were already delivered to a webhook, syslog server or Shared Signals receiver", "stream", d.stream.ID, "error", err)
+		d.Log.Warn("cannot save the position of a receiver", "stream", d.stream.ID, "error", err,
+			"detail", "Keystone cannot save which events were already delivered to a webhook, syslog server or Shared Signals receiver.")
 	}
 	d.saved, d.sent = d.Now(), false
 }

@@ -74,7 +74,8 @@ func (m Budget) ShareOut(c *node.Config) {
 // LimitHeap has the collector keep this process within what hashing leaves. Where the limit is no firm one, or the
 // operator has set GOMEMLIMIT, it is left as it is.
 func (m Budget) LimitHeap(log *slog.Logger) {
-	log.Info("memory that this node may use", "mib", m.bytes>>20, "from", m.from)
+	log.Info("memory", "mib", m.bytes>>20, "from", m.from,
+		"detail", "The field 'mib' shows how much memory this node may use.")
 	if !m.firm || os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}
