@@ -88,7 +88,7 @@ check: ## Everything that CI runs, with the time of each stage; needs root on Li
 test: PACKAGES = $(shell echo $$(($(PROCESSORS) + 2)))
 test: export GOGC ?= 300
 test: need-go need-postgres need-slapd ## Run all Go tests
-	$(GO_TEST) $(SUITE)
+	TMPDIR="$$(internal/test/need/tmpdir.sh)" $(GO_TEST) $(SUITE)
 
 test-race: need-cc need-postgres need-slapd ## Run all Go tests with the race detector
 	$(RACE_TEST) $(SUITE)
