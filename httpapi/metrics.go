@@ -48,7 +48,7 @@ func registerLimits(c Config) {
 			Name: "keystone_limit_consultations_total", Help: "Queries that this node sent to other nodes, to enforce rate limits and limits on failed logins across the cluster.",
 		}, func() float64 { return float64(stats().Consultations) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "keystone_limit_fallbacks_total", Help: "Requests and failed logins that this node counted toward rate limits while it could not reach a majority of the nodes.",
+			Name: "keystone_limit_fallbacks_total", Help: "Times that this node applied a rate limit or failed-login limit without cluster-wide counts, because it could not reach a majority of the nodes.",
 		}, func() float64 { return float64(stats().Fallbacks) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "keystone_limit_nodes_away", Help: "Nodes that do not answer when this node tries to share its rate limit counts.",

@@ -86,8 +86,8 @@ func (s *Source) gatesOf(ctx context.Context, conn *pgx.Conn, t *table) (gates [
 		g := gate{a, said[name]}
 		if g.means.Rule != accessIgnored {
 			if _, ok := g.sql(); !ok {
-				return nil, nil, fmt.Errorf("the column %s of the table %s has the type %s, which does not work with the access rule %q. "+
-					"Choose another rule for this column in the mapping", name, t.relation.name, a.kind, g.means)
+				return nil, nil, fmt.Errorf("the column %s of the table %s has the type %s, so the mapping file can't give it the rule %q. "+
+					"Choose another rule for it under the key \"access\". Rules about time need a date, timestamp or numeric column", name, t.relation.name, a.kind, g.means)
 			}
 			gates = append(gates, g)
 		}
@@ -148,11 +148,11 @@ func (s *Source) statuses(ctx context.Context, conn *pgx.Conn, t *table, a attri
 func doubt(t *table, columns []string) error {
 	lines := make([]string, len(columns))
 	for i, c := range columns {
-		lines[i] = yamlText(c) + ": …"
+		lines[i] = yamlText(c) + ": [active]"
 	}
 	return fmt.Errorf("the column %s of the table %s might block users from signing in, but the import cannot tell which values do that. "+
-		"Generate a mapping file with keystone import mapping. In that file, set tables.%s.access to {%s}. "+
-		"In place of …, list the values that allow a user to sign in, such as [active]. Or write one of these rules, which the generated file explains: %s",
+		"Generate a mapping file with \"keystone import mapping\". Under tables.%s.access, list the values that allow sign-in, for example {%s}. "+
+		"The file also explains the rules that you can write in place of the list: %s",
 		strings.Join(columns, " or "), t.relation.name, t.tableSpec.name, strings.Join(lines, ", "), strings.Join(accessRules, ", "))
 }
 

@@ -179,13 +179,16 @@ func (s *Source) writeTable(w *strings.Builder, shape *tableSpec) {
 
 // accessHeading begins the section "access" of a table, and explains its rules.
 const accessHeading = `    access: # the columns that decide who may sign in
-      # Write the name of your column on the left, and a rule on the right:
-      #   blocked, deleted          if the column is true or set, the row is blocked or deleted
-      #   allowed, verified         if the column is true or set, sign-in is allowed or the email address is verified
-      #   blocked_until             the column has the time at which a block ends
-      #   valid_from, valid_until   the column has the time at which access begins or ends
-      #   ignored                   the column has no effect on sign-in
-      #   [value, value]            sign-in is allowed only if the column has one of these values
+      # Write one line per column, as COLUMN: RULE. The rules are:
+      #   COLUMN: blocked          sign-in is refused if the column is true or set
+      #   COLUMN: allowed          sign-in is allowed only if the column is true or set
+      #   COLUMN: deleted          the row counts as deleted if the column is true or set
+      #   COLUMN: verified         the email address is verified only if the column is true or set
+      #   COLUMN: blocked_until    the column has the time at which a block ends
+      #   COLUMN: valid_from       the column has the time at which access begins
+      #   COLUMN: valid_until      the column has the time at which access ends
+      #   COLUMN: ignored          the column has no effect on sign-in
+      #   COLUMN: [value, value]   sign-in is allowed only if the column has one of these values
 `
 
 // writeAccess writes what columns say of who may come in. Where an import knows by itself, the line is commented out.

@@ -84,7 +84,7 @@ func (r replicaIdentity) obstacle(id string) string {
 		return fmt.Sprintf("is partitioned, so it needs a non-deferrable primary key that includes the column %s. "+
 			"Without such a key, replication would make PostgreSQL refuse updates and deletes in new partitions. Add such a key", id)
 	case len(r.Columns) == 0:
-		return "has no usable key: the primary key is missing or deferrable, or the REPLICA IDENTITY has no index" + harm + ". Give the table a plain primary key, or set REPLICA IDENTITY FULL"
+		return "has no key that replication can use" + harm + ". Set REPLICA IDENTITY FULL on the table, or REPLICA IDENTITY DEFAULT with a non-deferrable primary key"
 	case generated >= 0 && r.Version >= 18_00_00:
 		return "has the generated column " + r.Generated[generated] + " in its replica identity" + harm + ". Choose a replica identity without generated columns"
 	case slices.Contains(r.Generated, id):

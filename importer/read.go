@@ -124,7 +124,7 @@ func (r *reader) table(ctx context.Context, t *table, after string, out chan<- *
 			first := &batch{kind: t.tableSpec.kind, rows: nameless, refused: nameless}
 			first.notes = append(first.notes, api.ImportNote{
 				Kind: t.tableSpec.kind, Outcome: api.ImportRefused, Field: "id", Reason: fmt.Sprintf("is required, but is null in %d rows. "+
-					"This note counts them together as one", nameless),
+					"All of them were refused, although the count beside this note is 1", nameless),
 			})
 			if err := hand(ctx, out, first); err != nil {
 				return err

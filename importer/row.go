@@ -357,7 +357,7 @@ func (r *row) logins(u *api.ImportUser) {
 func (r *row) unshadow(u *api.ImportUser, id iam.ID) {
 	key, _ := r.value("id")
 	for _, name := range r.table.shadowed[key] {
-		const reason = "is also used by an active user. To make this disabled user's value unique, the import added 8 characters of the user's ID to it"
+		const reason = "was changed for this disabled user, because an active user has the same one. It now includes the last 8 characters of the disabled user's ID"
 		if name == "username" {
 			u.Username = iam.OtherUsername(u.Username, id)
 			r.keep(name, reason)

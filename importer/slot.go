@@ -52,7 +52,7 @@ func (s slotState) endangered(most int64) string {
 	case s.status == "lost" || s.status == "unreserved":
 		return "its replication slot needs more write-ahead log than the source database's setting max_slot_wal_keep_size allows"
 	case s.safe != nil && *s.safe < leastSafe:
-		return fmt.Sprintf("the source's write-ahead log can grow by only %s before it reaches max_slot_wal_keep_size", bytesOf(max(*s.safe, 0)))
+		return fmt.Sprintf("it has fallen behind. Its backlog is only %s below PostgreSQL's limit max_slot_wal_keep_size", bytesOf(max(*s.safe, 0)))
 	}
 	return ""
 }
@@ -105,7 +105,7 @@ func (s *Source) fit(ctx context.Context, conn *pgx.Conn, sessions bool) (system
 	}
 	for _, t := range s.followed(sessions) {
 		if t.timed != "" {
-			return "", &unfit{fmt.Sprintf("a user is blocked or unblocked when the time in the column %s.%s arrives, and replication can't report that, as no row changes", t.relation.name, t.timed)}
+			return "", &unfit{fmt.Sprintf("the column %s.%s blocks or unblocks users at a set time. Nothing is written to the database at that time, so replication would miss it", t.relation.name, t.timed)}
 		}
 		if len(t.keys) > 0 {
 			return "", &unfit{"the key of the table " + t.relation.name + " has several columns"}
@@ -121,7 +121,7 @@ func (s *Source) fit(ctx context.Context, conn *pgx.Conn, sessions bool) (system
 	if err != nil {
 		var refused *pgconn.PgError
 		if errors.As(err, &refused) && !lost(err) {
-			return "", &unfit{fmt.Sprintf("the source accepts no replication connection from the user %q (%s): %s", s.user, refused.Message, replicationAdvice(s.user))}
+			return "", &unfit{fmt.Sprintf("the source database refused a replication connection from the user %q (%s). %s", s.user, refused.Message, replicationAdvice(s.user))}
 		}
 		return "", err
 	}
@@ -135,7 +135,7 @@ func (s *Source) fit(ctx context.Context, conn *pgx.Conn, sessions bool) (system
 
 // replicationAdvice says how a user gets the right to replicate. Nobody may set the attribute on Amazon's servers.
 func replicationAdvice(user string) string {
-	return fmt.Sprintf("to grant the permission, run ALTER ROLE %[1]s REPLICATION (on Amazon RDS and Aurora: GRANT rds_replication TO %[1]s)", quoted(user))
+	return fmt.Sprintf("To grant the permission, run ALTER ROLE %[1]s REPLICATION. On Amazon RDS and Aurora, run GRANT rds_replication TO %[1]s instead", quoted(user))
 }
 
 // createSlot makes a slot, from which on nothing of the log is lost. It waits for the transactions that run.
@@ -145,7 +145,7 @@ func createSlot(ctx context.Context, conn *pgx.Conn, name string) (err error) {
 	if errors.As(err, &refused) {
 		switch refused.Code {
 		case "42501":
-			return &unfit{"the database user is not allowed to create a replication slot (" + refused.Message + "): " + replicationAdvice(conn.Config().User)}
+			return &unfit{"the database user is not allowed to create a replication slot (" + refused.Message + "). " + replicationAdvice(conn.Config().User)}
 		case "53400":
 			return &unfit{"all replication slots of the source are in use: raise max_replication_slots, or drop a slot"}
 		}

@@ -239,7 +239,6 @@ type truncatedError struct{ table string }
 
 // Error implements error.
 func (e *truncatedError) Error() string {
-	return fmt.Sprintf("the table %s was emptied by TRUNCATE at the source. The sync does not copy a TRUNCATE, so nothing was deleted in Keystone. If you meant to "+
-		"empty the table, remove the replication slot with keystone sync --drop, and run keystone import. "+
-		"Then run keystone sync, which deletes the missing rows in Keystone too. Check the result with keystone verify", e.table)
+	return fmt.Sprintf("the table %s was emptied by TRUNCATE in the source database. Nothing was deleted in Keystone, because the sync does not copy a TRUNCATE. "+
+		"To delete those rows in Keystone too, start over: run \"keystone sync --drop\", then \"keystone import\", then \"keystone sync\"", e.table)
 }

@@ -23,8 +23,8 @@ func (a *API) accessRequestRoutes() []engine.Route {
 			Method: "POST", Path: "/access-requests", Handle: engine.Handle(a.requestAccess), Permission: iam.ScopeWriteProfile, Body: engine.BodyJSON, Created: true,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Ask for access", ID: "requestAccess", Success: "The request.", Fails: []iam.Code{iam.Conflict},
-				Text: "Asks the managers of a group with `allow_requests` to add you. If you have already asked, Keystone returns your " +
-					"existing request.",
+				Text: "Asks a group's managers to add you to the group. The group must accept requests (its field `allow_requests` is true). " +
+					"If you have already asked, Keystone returns your existing request.",
 			},
 		},
 		{

@@ -33,11 +33,10 @@ func (a *API) emailRoutes() []engine.Route {
 			Method: "POST", Path: "/users/email-verification/confirm", Handle: engine.Handle(a.confirmEmail), Timeout: engine.HashTimeout, Limit: engine.LimitAPI, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Confirm an email address", ID: "confirmEmailVerification", Success: "The email address is confirmed.",
-				Text: "The token in the link works only once. It proves that you can read the mailbox, but not that the account is yours. " +
-					"To prove that too, send the field `current_password` or your access token.\n\n" +
-					"Without that proof, a changed email address stays unverified. " +
-					"For a self-registered account, Keystone assumes that a stranger may have registered with your email address. " +
-					"It therefore removes the account's password, sessions and other credentials, and emails you a link to choose a new password.",
+				Text: "The token in the link works only once. Also send the field `current_password` or your access token, to prove that the account is yours.\n\n" +
+					"If you send neither, a changed email address stays unverified.\n\n" +
+					"If you send neither for a self-registered account, Keystone removes its password, sessions and other credentials, " +
+					"in case a stranger registered with your email address. You then get an email with a link to choose a new password.",
 			},
 		},
 	}

@@ -10,9 +10,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-const freshLogin = "You must have signed in within the last ten minutes, using your second factor if you have one. " +
-	"Your access token must come from a client that an administrator has marked as trusted (`is_trusted`). " +
-	"A token from the password grant also works, if it includes every scope that your account has."
+const freshLogin = "You need either an access token from a trusted client (`is_trusted`), or a password grant token with all of your scopes. " +
+	"In both cases, you must have signed in within the last ten minutes, using your second factor if you have one."
 
 func (a *API) factorRoutes() []engine.Route {
 	return []engine.Route{

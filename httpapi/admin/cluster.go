@@ -51,7 +51,7 @@ func (a *API) clusterRoutes() []engine.Route {
 			Method: "POST", Path: "/cluster/nodes/{id}/demote", Handle: engine.Handle(a.demoteNode), Permission: iam.ScopeAdminCluster,
 			Doc: engine.Doc{
 				Tag: "Cluster", Summary: "Demote a node", ID: "demoteNode", Success: "The node is a non-voter: it answers requests, but does not vote or lead until you promote it. The node still stores all of the cluster's secrets.", InPath: inPathNode, Fails: []iam.Code{iam.Conflict, iam.TemporarilyUnavailable},
-				Text: "The request is refused unless the node to demote and more than half of the other voters answer.",
+				Text: "The node must be reachable. More than half of the other voting nodes must be reachable too.",
 			},
 		},
 		{

@@ -25,7 +25,8 @@ func (a *API) helpDeskRoutes() []engine.Route {
 			Method: "POST", Path: "/users/{id}/lock", Handle: engine.Handle(a.lockUser), Action: access.LockUser, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Users", Summary: "Lock a user", ID: "lockUser", Success: "The user is locked, and all sessions have ended.", InPath: "The user's id.", Versioned: true,
-				Text: "The lock lasts until an administrator unlocks the account. A new password does not lift the lock, and the help desk can't lift it. " + lastAdmin, Fails: []iam.Code{iam.Conflict, iam.Forbidden},
+				Text: "The lock lasts until an administrator unlocks the account. A new password does not lift the lock, and the help desk can't lift it. " +
+					"If you try to lock the last administrator, the response is 409.", Fails: []iam.Code{iam.Conflict, iam.Forbidden},
 			},
 		},
 	}

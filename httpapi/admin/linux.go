@@ -14,7 +14,7 @@ func (a *API) linuxRoutes() []engine.Route {
 		Method: "GET", Path: "/clients/{id}/linux", Handle: engine.Handle(a.linuxSettings), Permission: iam.ScopeReadClients,
 		Doc: engine.Doc{
 			Tag: "Clients", Summary: "Get the configuration files for the Linux hosts that use this client", ID: "readLinuxSettings",
-			Success: "The settings of SSSD, sshd, PAM and sudo, without the secret.", InPath: "The client_id.",
+			Success: "The configuration files for SSSD, sshd, PAM and sudo. They have a placeholder for the client secret, which you must fill in.", InPath: "The client_id.",
 		},
 	}}
 }

@@ -14,10 +14,10 @@ func (a *API) loadTestRoutes() []engine.Route {
 		Doc: engine.Doc{
 			Tag: "Cluster", Summary: "Exempt a load test from the rate limits", ID: "startLoadTest", Success: "The value for the header `Keystone-Load-Test`.", InPath: inPathClient,
 			Text: "Returns a value to send in the header `Keystone-Load-Test`. Requests with that header are exempt from the rate limits. " +
-				"Limits on password guessing, registration and messages still apply. The field `seconds` sets how long the exemption lasts. " +
+				"Limits on password guessing, registration and sending email or SMS still apply. The field `seconds` sets how long the exemption lasts. " +
 				"Deleting or disabling the client ends it early.\n\n" +
-				"The client's ID must begin with `bench-`. The exemption covers this client, and the users and clients that are named after it. " +
-				"For the client `bench-1`, those are all names that begin with `bench-1-`.\n\n" +
+				"The client's ID must begin with `bench-`, as in `bench-1`. The exemption then covers the client `bench-1`, " +
+				"and every user or client whose name begins with `bench-1-`.\n\n" +
 				"The command `keystone bench --exempt` uses this endpoint. The request is recorded in the audit log.",
 			Fails:  []iam.Code{iam.Forbidden},
 			Bodies: []engine.Sample{{Name: "hour", Summary: "For an hour", Value: api.LoadTestRequest{Seconds: 3600}}},

@@ -37,7 +37,8 @@ func (a *API) proxyRoutes() []engine.Route {
 					"Name the files after each host name, as in `wiki.example.com.pem` and `wiki.example.com.key`.", Schema: isText},
 				{Name: "node_ca", Text: "The file with the certificate authority that issued the nodes' certificates. " +
 					"Use this parameter if the nodes use TLS.", Schema: isText},
-				{Name: "verify_address", Text: "The address of the entry point through which Traefik sends its own requests to Keystone. Default: `127.0.0.1:8001`.", Schema: isText},
+				{Name: "verify_address", Text: "Traefik only: a loopback address and port on which Traefik also listens, to pass sign-in checks on to Keystone. " +
+					"Change it if the default, `127.0.0.1:8001`, is already in use.", Schema: isText},
 			},
 		},
 	}}

@@ -27,13 +27,13 @@ func (a *API) extensionRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/center/extension", Handle: engine.Handle(a.extendFeed), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true, AfterDeadline: true,
-			Doc: engine.Doc{Tag: "Center", Summary: "Delay the expiry of this remote site's user data with a code from the main cluster", ID: "extendFeed", Success: "The site's status, with the new expiry time of its copy of users and applications.", Fails: conflict},
+			Doc: engine.Doc{Tag: "Center", Summary: "Delay the expiry of this remote site's user data with a code from the main cluster", ID: "extendFeed", Success: "The remote site's status, which shows when its user data now expires.", Fails: conflict},
 		},
 		{
 			Method: "POST", Path: "/center/emergency-extension", Handle: engine.Handle(a.extendFeedInEmergency), Permission: iam.ScopeAdminCluster, Revokes: true, AfterDeadline: true,
 			Doc: engine.Doc{
-				Tag: "Center", Summary: "Request or confirm emergency use of this remote site's expired user data", ID: "extendFeedInEmergency", Fails: conflict,
-				Success: "The site's status. After the second administrator has confirmed the extension, the status shows the new expiry time.",
+				Tag: "Center", Summary: "Allow emergency sign-ins after this remote site's user data has expired", ID: "extendFeedInEmergency", Fails: conflict,
+				Success: "The remote site's status. Two administrators must each make this call. After the second call, the status shows the new expiry time.",
 				Text: "This call works only after the site's copy of the main cluster's users and applications (its feed) has expired. Two people with the role `admin` must each call this endpoint, " +
 					"within one hour of each other.",
 			},

@@ -41,8 +41,9 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/site-review", Handle: engine.Handle(a.siteReview), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "List the people whom remote sites block because a restored backup gave them back old access", ID: "siteReview",
-				Success: "The people who are blocked until you review their access. The list shows what each remote site last told this cluster.",
+				Tag: sitesTag, Summary: "List the people blocked at remote sites after a backup was restored", ID: "siteReview",
+				Success: "The people who are blocked at remote sites, according to each site's last report. " +
+					"They are blocked because restoring a backup of this cluster may have undone the removal of their access.",
 				Text: "Restoring this cluster from a backup can give people back access that you had removed. " +
 					"Remote sites therefore block those people until you have reviewed them.",
 			},
@@ -50,8 +51,8 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/site-review/lift", Handle: engine.Handle(a.endSiteReview), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "Unblock people at remote sites after reviewing the access that a restored backup gave back", ID: "endSiteReview", Success: "The people whom remote sites last reported as blocked. " +
-					"The field `lifted` is true for those you have unblocked. Each site unblocks them when it gets its next data update from this cluster.", Fails: conflict,
+				Tag: sitesTag, Summary: "Lift the blocks that remote sites set after a backup was restored", ID: "endSiteReview", Success: "The people whom remote sites blocked because a restored backup may have undone the removal of their access. " +
+					"The field `lifted` is true for those you have unblocked. This takes effect at each site with its next data update from this cluster.", Fails: conflict,
 				Text: "Restoring this cluster from a backup can give people back access that you had removed. " +
 					"Remote sites therefore block those people until you have reviewed them. " +
 					"This call lifts those blocks, but not blocks that a site's own administrators have set. " + allRights,

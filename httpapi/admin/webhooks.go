@@ -153,7 +153,7 @@ func (a *API) replayWebhook(ctx context.Context, x *engine.Exchange, r api.Webho
 	switch {
 	case r.After == nil && r.From.IsZero():
 		return api.Webhook{}, iam.Invalid("after", "is missing. "+
-			"Set it to the sequence number of the last event that should not be resent, or set the field \"from\" to the time of the first event to resend")
+			"Set it to a sequence number to resend all later events. Or set the field \"from\" to resend all events since a given time")
 	case r.After != nil && !r.From.IsZero():
 		return api.Webhook{}, iam.Invalid("after", "can't be combined with the field \"from\". Set only one of them")
 	}

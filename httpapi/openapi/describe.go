@@ -109,9 +109,10 @@ var sharedParameters = map[string]engine.Object{
 	"Consistency": {
 		{"name", engine.HeaderConsistency},
 		{"in", "header"},
-		{"description", "How current the response must be. With `strict`, the response reflects every change that completed before this call. With `bounded; ms=N`, the response may be up to N milliseconds out of date. With `local`, the response may be of " +
-			"any age. Without this header, the response reflects all completed revocations, but may miss other recent changes. The values " +
-			"`bounded` and `local` work only with client credentials. A response that may be outdated has the header `Keystone-Staleness-Ms`."},
+		{"description", "How current the response must be. By default, it reflects all completed revocations, but may miss other recent changes.\n\n" +
+			"Send `strict` to see every change that completed before this call.\n\n" +
+			"If you authenticate with client credentials, you can also accept older data. Send `bounded; ms=N` for data up to N milliseconds old, or `local` for data of any age. " +
+			"A response that may be outdated has the header `Keystone-Staleness-Ms`."},
 		{"schema", engine.Object{{"type", "string"}, {"pattern", `^\s*([Ss]trict|[Ll]ocal|[Bb]ounded\s*;\s*ms=[0-9]{1,7})\s*$`}}},
 		{"example", "bounded; ms=500"},
 	},

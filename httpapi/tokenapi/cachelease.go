@@ -33,13 +33,12 @@ func (a *API) cacheLeaseRoutes() []engine.Route {
 		Doc: engine.Doc{
 			Tag: "Authentication", Summary: "Get or renew a lease for caching introspection results", ID: "cacheLease", Success: "How long you may keep using your cache, and which cached results you must remove because of revocations. " +
 				"After removing them, send the response's `index` in the field `ack` of your next request. Until then, Keystone repeats these revocations.",
-			Text: "Keystone's SDKs use this endpoint to keep a cache of introspection results up to date. The client needs the option `cache_lease`. " +
+			Text: "Keystone's SDKs use this endpoint to learn which cached introspection results have been revoked. The client needs the option `cache_lease`. " +
 				"It authenticates with HTTP Basic, or with an access token from the client credentials grant.\n\n" +
-				"First, send a name for your process in the field `caller`. The response has an ID in the field `stream`. " +
-				"Then call this endpoint in a loop, with that ID in the field `stream`. " +
-				"Each call waits until there are revocations, or until your permission to cache (the lease) must be renewed.\n\n" +
-				"To get results that you may cache, call `/api/v1/auth/introspect-batch` with the same ID in the header `Keystone-Cache-Stream`. For the rules " +
-				"that your cache must follow, see the design page \"Caller leases\" in the manual.",
+				"First, call this endpoint with a name for your process in the field `caller`. You get a stream ID.\n\n" +
+				"Then keep calling it with that ID in the field `stream`. Each response lists new revocations, and says how long you may keep using your cache.\n\n" +
+				"To fill the cache, call `/api/v1/auth/introspect-batch` with the stream ID in the header `Keystone-Cache-Stream`. " +
+				"The manual's design page \"Caller leases\" has the rules that your cache must follow.",
 			Request: reflect.TypeFor[api.CacheLeaseRequest](), Response: reflect.TypeFor[api.CacheLease](),
 			Bodies:  []engine.Sample{{Name: "open", Summary: "Open a stream", Value: engine.Object{{"caller", "web-1:4711"}}}},
 			Answers: []engine.Sample{{Name: "renewed", Summary: "One notice", Value: engine.Object{{"stream", "N4XW2ZLQ7BHKD5RT"}, {"index", 18}, {"lease_ms", 812}, {"tags", []string{"q1Zr8mXw0aLk"}}}}},

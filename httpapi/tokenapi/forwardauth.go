@@ -20,32 +20,30 @@ func (a *API) verifyRoutes() []engine.Route {
 			Method: "GET", Path: engine.VerifyPath, Handle: engine.Handle(a.verify).Unless(a.verifyBrowser), Short: a.verifyShort, Auth: engine.Bearer, AnyAudience: true, Limit: engine.LimitRefused, NoStore: true, LogDebug: true,
 			Doc: engine.Doc{
 				Tag: "Authentication", Summary: "Tell a reverse proxy whether to allow a request", Success: "The request is allowed. The response headers identify the user.",
-				Text: "Use this endpoint with `auth_request` in nginx, `forward_auth` in Caddy, `ForwardAuth` in Traefik or `ext_authz` " +
-					"in Envoy. The proxy forwards the Authorization header of each request. You can also call any path below this endpoint, with any method.\n\n" +
-					"Keystone returns the result in the body, and " +
-					"also in the headers `X-Auth-Subject`, `X-Auth-Type`, `X-Auth-Client-Id`, " +
-					"`X-Auth-Username` (UTF-8), `X-Auth-Username-Encoded` (percent-encoded), `X-Auth-Scope` and `X-Auth-Roles`. These " +
-					"headers are always present. The application behind the proxy is registered as a client in Keystone. " +
-					"If that client has custom claims, each is in a header `X-Auth-Claim-NAME`, percent-encoded. If a request already has one of these headers with a different value, Keystone refuses the request with 403. " +
-					"This also applies to other spellings of the header name, such as `X_Auth_Roles`.\n\n" +
-					"Browsers can use a cookie instead of a token. For that, the client needs a redirect URI that has the host from `X-Forwarded-Host` and ends with `/.keystone/callback`. " +
+				Text: "Use this endpoint with `auth_request` in nginx, `forward_auth` in Caddy, `ForwardAuth` in Traefik or `ext_authz` in Envoy. " +
+					"Have the proxy send the Authorization header of each request. Any path below this endpoint works too, with any method.\n\n" +
+					"Keystone identifies the caller in the response body and in these headers: `X-Auth-Subject`, `X-Auth-Type`, `X-Auth-Client-Id`, " +
+					"`X-Auth-Username` in UTF-8, `X-Auth-Username-Encoded` with percent-encoding, `X-Auth-Scope` and `X-Auth-Roles`. " +
+					"Each custom claim of the protected application is in a header `X-Auth-Claim-NAME`, percent-encoded.\n\n" +
+					"Visitors can't forge these headers. A request that has one with a wrong value gets 403, even with a spelling such as `X_Auth_Roles`.\n\n" +
+					"Browsers can use a cookie instead of a token. For that, give the application a redirect URI that has the host from `X-Forwarded-Host` and ends with `/.keystone/callback`. " +
 					"If the proxy sends `X-Forwarded-Uri`, a browser without the cookie is redirected to sign in.\n\n" +
-					"The client's field `open_paths` lists public paths. Requests for these paths need no credentials and get no identity headers. " +
-					"This works only if the proxy sends the query parameter `mode`, which is described below.",
+					"To make paths public, list them in the application's field `open_paths`, and have the proxy send the query parameter `mode`. " +
+					"Keystone allows requests for these paths without identifying the caller.",
 				Query: []engine.Parameter{
 					{Name: "scope", Text: "Scopes that the token needs, separated by spaces. `admin:x` implies `read:x` and `write:x`.", Schema: engine.Object{{"type", "string"}}},
 					{Name: "audience", Text: "The audience that the token must have. If you leave this parameter out, Keystone refuses tokens that were issued to third-party applications.", Schema: engine.Object{{"type", "string"}}},
 					{Name: "application", Text: "The `client_id` of the application behind the proxy. " +
-						"You can also send this value in the header `X-Required-Application`. " +
-						"Keystone applies that application's access rules, second-factor requirement and claims, even if the token was issued to another client. " +
-						"The default is the value of the parameter `audience`, if that is a `client_id`. Otherwise, the default is the client that the token was issued to.", Schema: engine.Object{{"type", "string"}}},
+						"Keystone applies this application's access rules, second-factor requirement and claims. " +
+						"You can also send the value in the header `X-Required-Application`.\n\n" +
+						"By default, Keystone uses the application named in the parameter `audience`, or else the one that the token was issued to.", Schema: engine.Object{{"type", "string"}}},
 					{Name: "mode", Text: "How the proxy handles Keystone's responses. " +
-						"Use `forward` if the proxy relays " +
-						"Keystone's responses to the browser, including refusals and redirects. Use `check` if the proxy understands only two answers, " +
-						"\"allow\" and \"deny\". Use `explain` if the proxy sends a second request after a denial, and relays the second response " +
-						"to the browser.\n\n" +
-						"Two features need this parameter: public paths that need no sign-in (the client's field `open_paths`), and sharing one sign-in between several hosts. " +
-						"The parameter is safe only if the proxy overwrites the headers `X-Forwarded-Host` and `X-Forwarded-Uri`. The command `keystone proxy config` sets it for you.", Schema: engine.Object{{"type", "string"}}},
+						"Use `forward` if the proxy relays refusals and redirects to the browser. " +
+						"Use `check` if the proxy understands only \"allow\" and \"deny\". " +
+						"Use `explain` if the proxy sends a second request after a denial, and relays that response to the browser.\n\n" +
+						"Without this parameter, even public paths (`open_paths`) need a sign-in, and several hosts can't share one sign-in.\n\n" +
+						"Send this parameter only if the proxy overwrites the headers `X-Forwarded-Host` and `X-Forwarded-Uri`. " +
+						"Configurations generated by `keystone proxy config` already include the parameter.", Schema: engine.Object{{"type", "string"}}},
 				},
 				Headers: []string{"X-Auth-Subject", "X-Auth-Type", "X-Auth-Client-Id", "X-Auth-Username", "X-Auth-Username-Encoded", "X-Auth-Scope", "X-Auth-Roles"},
 				Fails:   []iam.Code{iam.InsufficientScope, iam.Forbidden, iam.RateLimitExceeded, iam.InvalidRequest},
@@ -67,8 +65,8 @@ func (a *API) verify(_ context.Context, x *engine.Exchange, _ engine.Nothing) (a
 	}
 	if client, known := a.View.Client(claims.ClientID); wanted == "" && known && client.ThirdParty {
 		// Else every application that people sign in to could open the operator's own, in their name or as itself.
-		return api.Verified{}, iam.Errorf(iam.InvalidToken, "The access token was issued to a third-party application. "+
-			"To accept such a token, send the token's audience in the audience parameter.")
+		return api.Verified{}, iam.Errorf(iam.InvalidToken, "The access token was issued to a third-party application, and Keystone refuses such tokens by default. "+
+			"To allow those that are meant for your service, have the proxy send your service's audience in the parameter audience.")
 	}
 	for _, wanted := range requiredScopes(x) {
 		if !iam.Grants(claims.Scope, wanted) {

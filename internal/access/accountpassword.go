@@ -47,7 +47,7 @@ func DescribePasswords(m Moment, u iam.User, client *iam.Client) string {
 	case !client.TakesDevicePasswords() && HasAuthenticatorApp(m.State, u.ID):
 		return "To sign in, this person types their account password, followed by the code from their authenticator app."
 	case !client.TakesDevicePasswords():
-		return "The application requires a code from an authenticator app. This person must first set up such an app."
+		return "However, this person can't sign in yet. Signing in requires a code from an authenticator app, and they have not set one up."
 	case !byPassword(false):
 		return "This person needs a device password (one that Keystone generates for a single device), because the application doesn't accept their account password."
 	case client.Protocol == iam.ProtocolRADIUS && !byPassword(true):
