@@ -204,8 +204,8 @@ func (x *exchange) finish(cmd *cobra.Command, status api.Cluster, held []secret.
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), cli.Wording(cmd.OutOrStdout(),
 		"Removed the old secret from %s. This node rejects it after a restart.\nRun this step on every machine, and restart the nodes one after the other.\n",
-		"Removed the secret that the nodes don't use from %s. In a normal rotation, that is the old secret. "+
-			"This node stops accepting it after a restart.\nRun \"keystone secret rotate --finish\" on the other machines too. "+
+		"The file %s now contains only the current cluster secret. "+
+			"This node still accepts the removed secret until you restart the node.\nRun \"keystone secret rotate --finish\" on the other machines too. "+
 			"Then restart the nodes one after the other.\n"), x.file)
 	return nil
 }
@@ -217,9 +217,13 @@ func (x *exchange) ready(status api.Cluster, counts, takes secret.ClusterSecret)
 		case n.State != "alive" || len(n.Secrets) == 0:
 			return fmt.Errorf("node %q does not report which secrets it uses: start the node, or remove it from the cluster if it is permanently lost; nothing was changed", n.Name)
 		case !slices.Contains(n.Secrets, takes.Fingerprint()):
-			return fmt.Errorf("node %q does not yet accept one of the secrets in %s (fingerprint %s), so nothing was changed. "+
-				"On that node's machine, pass the secret on standard input to \"keystone secret rotate --with -\". "+
-				"Then restart that node", n.Name, x.file, takes.Fingerprint())
+			position := "first"
+			if counts.IsZero() {
+				position = "second"
+			}
+			return fmt.Errorf("node %q does not yet accept the %s secret in %s (fingerprint %s), so nothing was changed. "+
+				"If that node's machine lacks this secret, pipe the secret into \"keystone secret rotate --with -\" there. "+
+				"Then restart that node", n.Name, position, x.file, takes.Fingerprint())
 		case !counts.IsZero() && n.Secrets[0] != counts.Fingerprint():
 			return fmt.Errorf("node %q has not yet switched to the first secret listed in %s, so nothing was changed. "+
 				"Run \"keystone secret rotate --use\" on each machine where you have not run it yet, and then restart the nodes", n.Name, x.file)

@@ -216,13 +216,13 @@ func (c upgradeCheck) print(cmd *cobra.Command) error {
 	p, n, out := c.Present, c.New, cmd.OutOrStdout()
 	err := cli.Present(cmd, c, table.Row{"", cli.Wording(out, "present", "current program"), cli.Wording(out, "new", "new program")}, []table.Row{
 		row("version", p.Program, n.Program),
-		row(cli.Wording(out, "commands/format", "format version of Raft log/data file (may differ)"), fmt.Sprintf("%d/%d", p.Commands, p.Format), fmt.Sprintf("%d/%d", n.Commands, n.Format)),
-		row(cli.Wording(out, "state at index", "last Raft log entry in the copied data"), p.Index, n.Index),
-		row(cli.Wording(out, "state hash", "hash of the copied data (must match)"), short(p.Hash), short(n.Hash)),
-		row(cli.Wording(out, "entries applied anew", "Raft log entries replayed from the start"), p.Anew, n.Anew),
-		row(cli.Wording(out, "hash of that", "hash after the replay (must match)"), short(p.AnewHash), short(n.AnewHash)),
-		row(cli.Wording(out, "entries behind the state", "later Raft log entries applied to the copy"), p.Tail, n.Tail),
-		row(cli.Wording(out, "hash after them", "hash after the later entries (must match)"), short(p.TailHash), short(n.TailHash)),
+		row(cli.Wording(out, "commands/format", "data format versions (may differ)"), fmt.Sprintf("%d/%d", p.Commands, p.Format), fmt.Sprintf("%d/%d", n.Commands, n.Format)),
+		row(cli.Wording(out, "state at index", "last Raft log entry in the node's data"), p.Index, n.Index),
+		row(cli.Wording(out, "state hash", "hash of the node's data (must match)"), short(p.Hash), short(n.Hash)),
+		row(cli.Wording(out, "entries applied anew", "past writes replayed as a test"), p.Anew, n.Anew),
+		row(cli.Wording(out, "hash of that", "hash after the past writes (must match)"), short(p.AnewHash), short(n.AnewHash)),
+		row(cli.Wording(out, "entries behind the state", "new writes applied as a test"), p.Tail, n.Tail),
+		row(cli.Wording(out, "hash after them", "hash after the new writes (must match)"), short(p.TailHash), short(n.TailHash)),
 	})
 	switch asJSON, _ := cmd.Flags().GetBool("json"); {
 	case err != nil:
@@ -230,8 +230,8 @@ func (c upgradeCheck) print(cmd *cobra.Command) error {
 	case !c.Same:
 		return errUpgradeDiffers
 	case cli.AtTerminal(cmd) && p.Anew+p.Tail == 0:
-		cli.Announce(cmd, "OK: the new version reads the same data. Writes were not tested, because the node no longer has the start of its Raft log to replay. "+
-			"To test new writes instead, run this command with --wait 1m while the node is in use. "+
+		cli.Announce(cmd, "OK: the new version reads the same data. Writes were not tested, because the node has no recorded writes that this check can replay. "+
+			"To test writes, run this command with --wait 1m while the node is in use. "+
 			"The command then records one minute of writes, and tests both versions with them.")
 	case cli.AtTerminal(cmd):
 		cli.Announce(cmd, "OK: the new version computes the same data as this version.")

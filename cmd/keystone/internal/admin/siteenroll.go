@@ -46,7 +46,7 @@ func requestEnrollment(ctx context.Context, s siteCall) error {
 	if asJSON, _ := s.cmd.Flags().GetBool("json"); !asJSON && out.pipe == nil {
 		fmt.Fprintln(s.cmd.OutOrStdout(), request.Request) // for whoever would rather paste it
 	}
-	defer s.say("\nSend the request file to the center's administrator. Give them the site's fingerprint separately, such as by phone. Next, at the center:\n"+
+	defer s.say("\nSend the request file to the administrator of the center (the main cluster). Give them the site's fingerprint separately, such as by phone. Next, at the center:\n"+
 		"  keystone site add NAME %s --group GROUP --client CLIENT_ID", wordAtOtherEnd(path))
 	return describe(s.cmd, struct {
 		api.SiteEnrollment
@@ -142,7 +142,7 @@ func addConfirmedSite(s siteCall, spec api.SiteSpec, out siteOutput) error {
 		return err
 	}
 	s.announce("Added the site %s, and wrote its users and applications to the feed file %s.", added.Name, feed.File)
-	defer s.say("\nSend the feed file to the site's administrator. Give them the center's fingerprint separately, such as by phone. Next, at the site:\n"+
+	defer s.say("\nSend the feed file to the site's administrator. Give them this cluster's fingerprint separately, such as by phone. Next, at the site:\n"+
 		"  keystone site join %s --fingerprint %s", wordAtOtherEnd(feed.File), feed.Fingerprint)
 	return describe(s.cmd, struct {
 		Site api.Site    `json:"site"`
@@ -190,7 +190,7 @@ func joinCenter(ctx context.Context, s siteCall) (err error) {
 		return err
 	}
 	if done.Trusted {
-		s.say("\nThe file was imported. This site had already joined the main cluster that signed the file, so the way the site gets its updates was not changed.")
+		s.say("\nThis site had already joined this main cluster, so the command only imported the file. To turn the connection to the main cluster on or off, use \"keystone site link\".")
 	} else {
 		s.say("\nThis cluster is now the site %q.", printable(done.Name))
 	}
@@ -215,12 +215,12 @@ func confirmCenter(ctx context.Context, s siteCall, feed []byte) (string, error)
 	}
 	s.showForReview(feedRows(seen))
 	if !cli.CanAsk(s.cmd) {
-		return "", errors.New("there is no terminal to ask for confirmation, so nothing was done. Get the center's fingerprint from its administrator, and pass the fingerprint with --fingerprint")
+		return "", errors.New("there is no terminal to ask for confirmation, so nothing was done. Ask the administrator of the center (the main cluster) for its fingerprint. Then pass the fingerprint with --fingerprint")
 	}
-	s.say("Compare the fingerprint with the value that the center's administrator gave you.")
-	question := "the center with this fingerprint will decide who can sign in here"
+	s.say("Compare the fingerprint with the one that you got from the administrator of the center (the main cluster).")
+	question := "the cluster with this fingerprint will decide who can sign in here"
 	if s.role == roleSite && !seen.Trusted {
-		question += ". That center will replace the site's current center"
+		question += ". It will replace this site's current main cluster"
 	}
 	return seen.Fingerprint, cli.Confirm(s.cmd, question)
 }

@@ -21,9 +21,9 @@ func definitionFlags(f *pflag.FlagSet) {
 	f.StringSlice("client", nil, "client_id of an application to send to the site; can be repeated")
 	f.StringArray("admin-group", nil, "make the members of this group administrators at the site; can be repeated. A member becomes an administrator only if their account is copied to the site")
 	f.String("max-age", "", "how long a feed (the site's copy of users and applications) is valid, from 1h to 365d (default: 14d)")
-	f.String("max-extension", "", "how much longer the site can keep signing people in after its copy of the users expires, if it is given a code from \"keystone site extension-code\". "+
+	f.String("max-extension", "", "how long the site may keep using an expired copy of the users. To do so, the site needs a code from \"keystone site extension-code\". "+
 		"Give 1h to 90d, or 0 to allow no codes (default: 14d)")
-	f.String("emergency-extension", "", "how much longer the site can keep signing people in after its copy of the users expires, if two of its administrators approve. "+
+	f.String("emergency-extension", "", "how long the site may keep using an expired copy of the users in an emergency. Two of the site's administrators must approve. "+
 		"They need no contact with the main cluster. Give 1h to 90d, or 0 to allow no emergency extension (default: 0)")
 	f.Bool("no-passwords", false, "send no password hashes to the site. People then sign in there with a passkey, or with a separate password that works only at the site")
 	f.Bool("all-roles", false, "send all roles and groups of the site's users. By default, a role or group is sent only if you chose it for the site, or if one of the site's applications uses it")
@@ -33,7 +33,7 @@ func definitionFlags(f *pflag.FlagSet) {
 // selectionFlags are definitionFlags with those that only a site has.
 func selectionFlags(f *pflag.FlagSet) {
 	definitionFlags(f)
-	f.String("profile", "", "profile (shared site configuration) to use. The site keeps its own groups, roles and applications, and also gets those of the profile")
+	f.String("profile", "", "name of a profile (a configuration that sites share). The site gets the profile's groups, roles and applications, plus any that you choose for this site")
 	f.StringArray("var", nil, "set a variable for the site, in the form NAME=VALUE; can be repeated. The value replaces {site.NAME} in application addresses such as https://wiki.{site.NAME}/. To remove the variable, pass \"NAME=\" without a value")
 	f.String("site-url", "", "address at which people sign in at the site (default: the address in the site's request)")
 }

@@ -31,13 +31,15 @@ func siteStatusCommand() *cobra.Command {
 
 // feedAdvice says what the states of a site mean that somebody has to act on.
 var feedAdvice = map[string]string{
-	api.FeedNone:      "This cluster is not a site. To enroll it as a site, first run \"keystone site request\".",
-	api.FeedRequested: "This cluster has not joined a center yet. At the center, run \"keystone site add\" with this cluster's request file. That command writes a feed file. Then run \"keystone site join\" here with the feed file.",
-	api.FeedApplying:  "This site is still importing its first copy of the users and applications from the main cluster.",
+	api.FeedNone: "This cluster is not a site. To enroll it as a site, first run \"keystone site request\".",
+	api.FeedRequested: "This cluster is not a remote site yet. To finish the setup:\n" +
+		"  1. At the main cluster, run \"keystone site add\" with the file that \"keystone site request\" wrote here.\n" +
+		"  2. Step 1 writes a file with the site's users. Bring that file here, and pass it to \"keystone site join\".",
+	api.FeedApplying: "This site is still importing its first copy of the users and applications from the main cluster.",
 	api.FeedEnding: "This site's copy of users and applications (its feed) is more than halfway to expiring. When it expires, users from the main cluster can't sign in here. " +
 		"Reconnect the site to the main cluster, or import a new feed file with \"keystone site import\".",
 	api.FeedExpired: "This site's copy of users and applications (its feed) has expired, so only accounts that were created at this site can use applications. " +
-		"Reconnect the site to the main cluster, import a new feed with keystone site import, or extend the expired feed with keystone site extend.",
+		"Reconnect the site to the main cluster, or import a new feed file with \"keystone site import\". To keep using the expired copy, see \"keystone site extend\".",
 	api.FeedClockBehind: "This site's clock seems to be behind: the last data update from the main cluster is dated in the future. " +
 		"Until you correct the clock, only accounts that were created at this site can sign in.",
 	api.FeedRetired: "The main cluster has permanently taken this site out of service. Only accounts that were created at this site can sign in.",
@@ -53,7 +55,8 @@ func (s siteCall) printStatus(status api.SiteStatus) error {
 			table.Row{"name", status.Name}, table.Row{"center", status.CenterURL}, table.Row{"center's fingerprint", status.CenterFingerprint},
 			table.Row{cli.Wording(s.cmd.OutOrStdout(), "link", "link to the main cluster"), shownLink(s.cmd.OutOrStdout(), status)},
 			table.Row{"feed as of", shownTime(status.AsOf)}, table.Row{"valid until", shownTime(status.ValidUntil)},
-			table.Row{cli.Wording(s.cmd.OutOrStdout(), "fed people", "people from the center"), status.People}, table.Row{"local people", status.LocalPeople}, table.Row{"blocks", status.BlockCount},
+			table.Row{cli.Wording(s.cmd.OutOrStdout(), "fed people", "people from the main cluster"), status.People},
+			table.Row{cli.Wording(s.cmd.OutOrStdout(), "local people", "people created at this site"), status.LocalPeople}, table.Row{"blocks", status.BlockCount},
 			table.Row{cli.Wording(s.cmd.OutOrStdout(), "passkeys of the center", "accepts passkeys from the main cluster"), yes(status.SharesPasskeys)})
 		rows = append(rows, extensionRows(status.Extensions)...)
 	}
@@ -61,7 +64,7 @@ func (s siteCall) printStatus(status api.SiteStatus) error {
 		return err
 	}
 	if s.role == roleCenter {
-		s.say("This cluster is a center. To see its sites, run \"keystone site list\".")
+		s.say("This is the main cluster, not a remote site. To see its remote sites, run \"keystone site list\".")
 	} else if advice := feedAdvice[status.State]; advice != "" {
 		s.say("%s", advice)
 	}
@@ -82,13 +85,13 @@ func shownLink(out io.Writer, status api.SiteStatus) string {
 
 func (s siteCall) suggestSecrets(status api.SiteStatus) {
 	if len(status.ClientsWithoutSecret) > 0 {
-		s.say("\nSome applications have no client secret at this site, because they are new or were locked down. The center never sends client secrets to sites. To create the secrets, run:")
+		s.say("\nSome applications have no client secret at this site yet. The main cluster never sends client secrets to sites. To create the secrets, run:")
 	}
 	for _, id := range status.ClientsWithoutSecret {
 		s.say("  %s", sameNode(s.cmd, "keystone client rotate-secret "+cli.ShellWord(printable(id))))
 	}
 	if len(status.ClientsWithoutSecret) > 0 {
-		s.say("To write the secrets of all new applications to files:\n  %s", sameNode(s.cmd, "keystone site secrets FOLDER"))
+		s.say("Or create all these secrets at once, and save them as files:\n  %s", sameNode(s.cmd, "keystone site secrets FOLDER"))
 	}
 }
 
@@ -106,9 +109,11 @@ func (s siteCall) sayFeedEffects(ctx context.Context, status api.SiteStatus, ren
 		}
 		was, is, _ := strings.Cut(strings.TrimPrefix(e.Reason, "-"), " +")
 		if was == "posix" && is == "posix" {
-			s.say("This site's own user or group %q got a new Linux name or ID number. The old value is now used by a user or group that was copied from the main cluster.", printable(e.TargetName))
+			s.say("The Linux name or ID number of %q conflicted with one from the main cluster, so Keystone changed it at this site. "+
+				"To see the new value, use \"keystone user show\" or \"keystone group show\".", printable(e.TargetName))
 		} else if was == is { // of a person, the audit log has only the name of the field
-			s.say("Changed the %[2]s of the local account %[1]s, because an account from the main cluster has the same %[2]s.", printable(e.TargetName), printable(was))
+			s.say("A local account had the same %[2]s as an account from the main cluster. Keystone changed the %[2]s of the local account, whose username is now %[1]q.",
+				printable(e.TargetName), printable(was))
 		} else {
 			s.say("The main cluster sent a role, group or client named %q, but this site already used that name. Keystone renamed this site's %[1]q to %[2]q.", printable(was), printable(is))
 		}
@@ -226,7 +231,7 @@ func blockReason(out io.Writer, b api.SiteBlock) string {
 	if b.Review {
 		return cli.Wording(out,
 			"to review: a restore of the center has undone something that was revoked",
-			"regained revoked access when the main cluster was restored\nfrom a backup; its administrator must review this user")
+			"as a precaution, because the main cluster was restored from a backup.\nAsk the main cluster's administrator to review this user.")
 	}
 	return Dash(b.Reason)
 }

@@ -85,7 +85,8 @@ func retireSite(ctx context.Context, s siteCall) error {
 	if writesFeed {
 		written, err := last.keep(s.LastSiteFeed(ctx, site.ID))
 		if err != nil {
-			return fmt.Errorf("the site is retired, but the file that tells the site to delete its copied users and applications was not written. Fix this problem and run the command again: %w", err)
+			return fmt.Errorf("the site is retired, but its last data update (feed) was not saved. That update tells the site to delete the data it got from this cluster. "+
+				"Fix the error, and run the command again. The error was: %w", err)
 		}
 		s.say("\nWrote a file that tells the site to delete the users and applications it got from this cluster. "+
 			"Take the file to the site, and run this command there:\n  keystone site import %s", wordAtOtherEnd(written.File))
@@ -208,13 +209,13 @@ func endExposedPasswords(s siteCall, site api.Site) error {
 			unlinked++
 		}
 	}
-	if failed == 0 {
+	if failed == 0 && links+unlinked > 0 {
 		s.announce("Revoked all passwords whose hashes were sent to the site %s.", site.Name)
 	}
 	if links == 0 {
 		why := ""
 		if failed+unlinked == 0 {
-			why = ", because no Keystone password was left to reset"
+			why = ", because there were no passwords left for Keystone to revoke"
 		}
 		s.say("Created no reset links%s. To create a link for a user, run keystone user reset-link USER.", why)
 	} else {

@@ -37,7 +37,7 @@ func (s siteCall) previewRows(p api.SitePreview) []table.Row {
 		{cli.Wording(out, "need a reset link there", "people with no password or passkey\nat the site (need a reset link)"), p.WithoutCredentials},
 		{cli.Wording(out, "need a setup code there", "people who need a code from the site\nto set up a second factor there"), p.NeedSetupCode},
 		{cli.Wording(out, "administrators, who stay here", "administrators (not copied)"), p.Administrators},
-		{cli.Wording(out, "removed from the site", "people removed from the site"), p.Dropped},
+		{cli.Wording(out, "removed from the site", "people whom this change\nwould remove from the site"), p.Dropped},
 	} {
 		if some.who.Count > 0 {
 			rows = append(rows, table.Row{some.title, shownPeople(some.who)})

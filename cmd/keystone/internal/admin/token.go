@@ -36,8 +36,8 @@ of a command.`,
 			return nil
 		},
 	}))
-	clientID := cmd.Flags().String("client", "", "show the introspection result that the service with this client_id would get. "+
-		"Without this flag, the command ignores limits on which tokens a client may introspect")
+	clientID := cmd.Flags().String("client", "", "client_id of the service that checks the token. The result can differ between services. "+
+		"By default, you get the result for a service that may check every token")
 	file := cmd.Flags().String("file", "-", "file with the token, or - for standard input")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		token, err := readToken(cmd, *file)

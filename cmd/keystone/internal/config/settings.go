@@ -91,7 +91,7 @@ var Settings = []Setting{
 	},
 	{
 		Env: "KEYSTONE_TRUSTED_PROXIES", list: true, Doc: "addresses of your proxies, comma-separated. For requests from these proxies, Keystone reads the client's address from the header X-Forwarded-For or Forwarded",
-		Want: "addresses and networks such as 10.0.0.7,192.168.0.0/16,2001:db8::/32, but not a network that covers every address, such as 0.0.0.0/0",
+		Want: "IP addresses or networks such as 10.0.0.7,192.168.0.0/16,2001:db8::/32 (/0 networks are not allowed)",
 		Set:  trustedProxies,
 	},
 	{

@@ -51,6 +51,6 @@ func printCachesAndSites(w io.Writer, done api.Effective) {
 		fmt.Fprintf(w, "  %s  %s\n", cli.UTC(site.Deadline), site.Name)
 	}
 	if more := pending.Count - len(pending.First); more > 0 {
-		fmt.Fprintf(w, "  and %d more, which will apply the change by these times or earlier. To see all sites, run: keystone site list\n", more)
+		fmt.Fprintf(w, "  and %d more. All sites will have applied the change by %s. To see all sites, run: keystone site list\n", more, cli.UTC(pending.Deadline))
 	}
 }
