@@ -35,8 +35,8 @@ export function AllCredentials({ id, service }: { id: string; service?: boolean 
 						{credentials.length > 0 ? <Lines all={credentials} detail={({ made_by }) => made_by && `made by ${partyName(made_by)}`} /> : <p className="quiet">None.</p>}
 						{made.length > 0 && (
 							<>
-								<p>Credentials that this account created for others{truncated && " (the first 1,000)"}:</p>
-								<Lines all={made} detail={(one) => `belongs to ${partyName(one.owner)} · ${one.ends_with_maker ? "is revoked" : "keeps working"} if you use “Lock down” on its creator`} />
+								<p>This account created the credentials below for others. If you block this account with “Lock down”, they may be revoked too.{truncated && " Only the first 1,000 are shown."}</p>
+								<Lines all={made} detail={(one) => `belongs to ${partyName(one.owner)} · ${one.ends_with_maker ? "would be revoked" : "would keep working"}`} />
 							</>
 						)}
 					</>
@@ -53,7 +53,7 @@ export function AfterLockDown({ made }: { made?: Credential[] }) {
 	}
 	return (
 		<Note tone="warn">
-			<p>The account that you just locked down had created these credentials for other users or clients, so it may know them. If a credential below still works and you don't trust it, revoke it.</p>
+			<p>The account that you just locked down created the credentials below for others. Whoever used that account may have kept a copy. If a credential still works and you don't trust it, revoke it.</p>
 			<Lines all={made} detail={(one) => `created by this account for ${partyName(one.owner)} · ${one.ends_with_maker ? "revoked" : "still works"}`} />
 		</Note>
 	);

@@ -50,7 +50,7 @@ function LDAPValues({ client }: { client: Client }) {
 						{ready ? (
 							<>
 								<p className="quiet">
-									{ready.note} {ready.tested ? "These settings were tested with the real application." : "These settings were not tested with the real application."}
+									{ready.note} {ready.tested ? `The Keystone project has tested these settings with ${ready.name}.` : `The Keystone project has not tested these settings with ${ready.name}.`}
 								</p>
 								<Values secret={client.client_secret} all={ready.settings.map(({ name, value }) => [name, value])} />
 							</>

@@ -71,7 +71,7 @@ export function SAMLValues() {
 	const may = useMay();
 	const query = api.useQuery("get", "/api/v1/admin/saml", {}, { enabled: may("read:keys") });
 	if (!may("read:keys")) {
-		return <p className="quiet">You need permission to see the signing keys. Ask another administrator for the values that you must enter in the application.</p>;
+		return <p className="quiet">To see the values for the application's SAML settings, you need the permission “read:keys”. Ask another administrator for these values.</p>;
 	}
 	return (
 		<section aria-labelledby="saml">

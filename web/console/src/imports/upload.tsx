@@ -66,7 +66,7 @@ export function UploadCard() {
 			{sending.isError && <Trouble error={sending.error} again={() => preview(file, options)} />}
 			{file && !imported && (unknownStatus || options.ignore_unknown_status) && (
 				<Check
-					label="Ignore unrecognized columns that look like an account status"
+					label="Import anyway, ignoring columns that may say which users are disabled"
 					name="ignore_unknown_status"
 					hint="The file has a column that may say who is disabled, but Keystone can't interpret it. If you ignore the column, those people are imported as enabled. To keep them disabled, choose the column's meaning in the preview instead."
 					checked={options.ignore_unknown_status ?? false}

@@ -16,7 +16,7 @@ export function SiteEvents({ site: { id, name } }: { site: Site }) {
 	});
 	return (
 		<Card title={`Audit log of ${name}`}>
-			<p>These entries come from the site's reports, and the center cannot verify them. The site's local accounts are shown by their IDs.</p>
+			<p>The remote site reported these entries, and this cluster can't verify them. Accounts that were created at the site are shown by their IDs.</p>
 			<Loaded query={query} size="10rem">
 				{({ pages }) => {
 					const events = pages.flatMap((page) => page.events);

@@ -29,7 +29,7 @@ export function Exposed({ site }: { site: Site }) {
 	const due = query.hasNextPage || listed.some((person) => person.needs_reset);
 	return (
 		<Card title="Passwords sent to this site">
-			<p>The site's machines store password hashes. A thief could try to crack these hashes, and then use the passwords to sign in to this cluster. {!retired && "If the site's machines are stolen, first retire the site. Then reset the passwords on this page."}</p>
+			<p>The site's machines store password hashes. A thief could try to crack these hashes, and then use the passwords to sign in to this cluster. If a person has a second factor, the password alone is not enough. {!retired && "If the site's machines are stolen, first retire the site. Then reset the passwords on this page."}</p>
 			{restored && <Note tone="warn">This list may be incomplete, because this cluster was restored from a backup. The list omits people who were first copied to the site after the backup was made.</Note>}
 			{retired && resets && <Actions actions={[due && resetAll(site)]} />}
 			<Loaded query={query} size="6rem">
@@ -39,8 +39,8 @@ export function Exposed({ site }: { site: Site }) {
 							{listed.map((person) => (
 								<li key={person.id}>
 									<span>
-										<Link href={`/users?open=${person.id}&tab=credentials`}>{person.username}</Link> <span className="quiet">{person.has_second_factor ? "has a second factor, so a cracked password is not enough to sign in." : "has no second factor."}
-											{person.directory && ` Keystone can't change this password. Change it in the LDAP directory “${person.directory}”.`}</span>
+										<Link href={`/users?open=${person.id}&tab=credentials`}>{person.username}</Link> <span className="quiet">{person.has_second_factor ? "has a second factor." : "has no second factor."}
+											{person.directory && ` If the site's machines are stolen, change this person's password in the LDAP directory “${person.directory}”. Keystone can't change it for you.`}</span>
 									</span>
 									{retired && (person.needs_reset ? <Badge tone="warn">Needs a reset</Badge> : <Badge tone="good">Old password revoked</Badge>)}
 								</li>

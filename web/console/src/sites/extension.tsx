@@ -38,7 +38,7 @@ const changes: Record<string, string> = { disabled: "disabled", removed: "access
 
 function Revocations({ made: { revocations, revocation_count: total } }: { made: Schemas["ExtensionCode"] }) {
 	if (total === 0) {
-		return <p>The site already knows about all access that was revoked in this cluster, so nobody needs to be blocked there.</p>;
+		return <p>The site has received all revocations so far. This code therefore doesn't prolong access for anybody who has lost it.</p>;
 	}
 	return (
 		<>
@@ -54,7 +54,7 @@ function Revocations({ made: { revocations, revocation_count: total } }: { made:
 					</li>
 				))}
 			</ul>
-			{total > revocations.length && <p>This list omits {count.format(total - revocations.length)} more cases of revoked access that may still work at the site.</p>}
+			{total > revocations.length && <p>This list shows only the first {count.format(revocations.length)} of {count.format(total)} revocations.</p>}
 		</>
 	);
 }
@@ -88,14 +88,14 @@ export function Extensions({ status, manages }: { status: Status; manages: boole
 	const left = status.extensions;
 	const takesCode = left.max_extension > 0 && !left.code_used;
 	const takesEmergency = left.emergency_extension > 0 && !left.emergency_used;
-	const without = (used: boolean) => (used ? "Already used. Available again after the next data update" : "Turned off by the center (your main cluster)");
+	const without = (used: boolean) => (used ? "Already used. Available again after the next data update" : "Turned off by the main cluster");
 	return (
 		<Card title="Extend this site's offline use">
-			<p>This site's copy of users and applications (its feed) expires unless the main cluster updates it. An extension postpones the expiry. You get extension codes from the main cluster's administrator.</p>
+			<p>This site's copy of users and applications expires unless the main cluster updates it. To postpone the expiry, get an extension code from the main cluster's administrator. An emergency extension needs no code, but two administrators of this site must agree.</p>
 			<Facts
 				facts={[
 					["Extension code", takesCode ? `Up to ${duration(left.max_extension)}` : without(left.code_used)],
-					["Emergency extension", takesEmergency ? `${duration(left.emergency_extension)}, available after this site's copy of users has expired` : without(left.emergency_used)],
+					["Emergency extension", takesEmergency ? `${duration(left.emergency_extension)}. Available only after the copy has expired` : without(left.emergency_used)],
 					["Requested by", left.emergency_requested_by],
 				]}
 			/>

@@ -29,11 +29,11 @@ export function Holdings({ id }: { id: string }) {
 }
 
 export const downloadLastFeed = (site: Site): Action => ({
-	label: "Download the file that empties the site",
+	label: "Download a file that tells the site it is retired",
 	icon: Download,
 	run: async () => {
 		const file = await must(call.POST("/api/v1/admin/sites/{id}/last-feed", { params: { path: { id: site.id } } }));
 		saveSiteFile(file);
-		return <Note tone="good">Your browser saves {file.file_name}. Import this file at {site.name}. The retired site then deletes all data that it received from this cluster.</Note>;
+		return <Note tone="good">Your browser saves {file.file_name}. This file tells {site.name} that it is retired. Import the file there. The site then deletes all data that it received from this cluster.</Note>;
 	},
 });

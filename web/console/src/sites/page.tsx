@@ -26,7 +26,7 @@ import { EditSite } from "./selection";
 
 const pathOf = (id: string) => ({ params: { path: { id } } });
 
-const states: Record<string, string> = { active: "Active", expired: "Expired", unconfirmed: "May have expired", paused: "Paused", retired: "Retired" };
+const states: Record<string, string> = { active: "Active", expired: "Expired", unconfirmed: "Data may have expired", paused: "Paused", retired: "Retired" };
 
 // SitePage is one site, as its center knows it.
 export function SitePage({ id }: { id: string }) {
@@ -85,7 +85,7 @@ function Concerns({ site }: { site: Site }) {
 }
 
 const downloadFeed = (site: Site): Action => ({
-	label: site.deadline ? "Download a feed" : "Download the site's users (first feed)",
+	label: site.deadline ? "Download a feed" : "Download users to send to the site",
 	icon: Download,
 	run: async () => {
 		const file = await must(call.POST("/api/v1/admin/sites/{id}/feed", pathOf(site.id)));

@@ -51,7 +51,7 @@ export function BlockList({ blocks }: { blocks: Schemas["SiteBlock"][] }) {
 				<li key={id}>
 					<span>
 						{username ? <Link href={`/users?open=${id}`}>{username}</Link> : `${id} (no account here)`} {review && <Badge tone="warn">To review</Badge>}{" "}
-						<span className="quiet">{review ? "Blocked automatically, because restoring the main cluster from a backup gave this person revoked access back. At the main cluster, revoke that access again, and then unblock the person on the Sites page." : reason}</span>
+						<span className="quiet">{review ? "Blocked automatically after the main cluster was restored from a backup. The restore may have brought back this person's old account, credentials or permissions. At the main cluster, remove any access that the person should not have. Then unblock them on the Sites page." : reason}</span>
 					</span>
 					<Time at={at} />
 				</li>

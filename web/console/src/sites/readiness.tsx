@@ -52,7 +52,7 @@ const endCredentials = (user: User): Action => ({
 	question: `Sign ${user.username} out at every remote site, and revoke the credentials that work only there? These include passwords, second factors, API keys, device passwords and password reset links. The person's credentials in this cluster keep working.`,
 	run: async () => {
 		await must(call.DELETE("/api/v1/admin/users/{id}/site-credentials", { params: { path: { id: user.id } } }));
-		return <Note tone="good">With its next data update (feed), each remote site signs this person out. It also revokes the person's passwords, second factors and keys that work only at remote sites.</Note>;
+		return <Note tone="good">Each remote site will sign this person out when it gets its next update from this cluster. Any credential that the person has only for remote sites will then stop working.</Note>;
 	},
 });
 
@@ -69,7 +69,7 @@ export function UserSites({ user }: { user: User }) {
 				<p>
 					{data.may_choose_password
 						? `On ${exactly(data.password_set_at)}, this person chose a separate password for remote sites (clusters that work offline). That password doesn't work at this cluster.`
-						: `On ${exactly(data.password_set_at)}, Keystone saved a hash of this person's password, so that remote sites can check the password while they are offline. This cluster doesn't use that hash.`}
+						: `On ${exactly(data.password_set_at)}, Keystone saved a separate hash of this person's password, for remote sites only. The sites use it to check the password while they are offline.`}
 				</p>
 			)}
 			<ul className="lines roomy">

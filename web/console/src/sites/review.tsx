@@ -13,7 +13,7 @@ const lift = (label: string, question: string, body: { users?: string[]; everybo
 	question,
 	run: async () => {
 		await must(call.POST("/api/v1/admin/site-review/lift", { body }));
-		return <Note tone="good">Saved. Each remote site will end the sign-in blocks that you lifted when it imports its next data update (feed).</Note>;
+		return <Note tone="good">Saved. The unblocking takes effect at each remote site when that site gets its next update from this cluster.</Note>;
 	},
 });
 
@@ -25,19 +25,19 @@ export function Review({ manages }: { manages: boolean }) {
 	}
 	return (
 		<Card title="Review after a restore">
-			<p>This cluster was restored from a backup, which undid some revocations. To keep the affected people out, sites have blocked them from signing in. First repeat those revocations in this cluster. Then lift the blocks.</p>
+			<p>This cluster was restored from a backup. The people below may have regained old accounts, credentials or permissions, so remote sites have blocked them. First remove any access that these people should not have. Then unblock them.</p>
 			<ul className="lines roomy">
 				{data.people.map(({ id, username, sites, lifted }) => (
 					<li key={id}>
 						<span>
 							{username ? <Link href={`/users?open=${id}`}>{username}</Link> : `${id} (no account here)`} <span className="quiet">{sites.join(", ")}</span>
 						</span>
-						{lifted ? <Badge tone="good">Block ends with each site's next update</Badge> : manages && username && <Actions actions={[lift("Unblock", `Unblock ${username} at every remote site? The sites blocked this person because restoring the backup brought back access that had been revoked. Revoke that access again first.`, { users: [id] })]} />}
+						{lifted ? <Badge tone="good">Block ends with each site's next update</Badge> : manages && username && <Actions actions={[lift("Unblock", `Unblock ${username} at every remote site? This cluster was restored from a backup, so this person may have regained old credentials or permissions. Before you unblock them, remove any access that they should not have.`, { users: [id] })]} />}
 					</li>
 				))}
 			</ul>
 			{manages && data.people.some((person) => !person.lifted) && (
-				<Actions actions={[lift("Unblock everybody", "Restoring the backup gave some people revoked access back, so remote sites blocked them. Unblock all these people? This includes people who are not listed here, because their site has not told this cluster about them yet. Blocks that a site's administrator added stay in place.", { everybody: true })]} />
+				<Actions actions={[lift("Unblock everybody", "Unblock everybody who was blocked because this cluster was restored from a backup? This includes people who are not in the list yet. First remove any access that they should not have. Blocks that a site's administrator added stay in place.", { everybody: true })]} />
 			)}
 		</Card>
 	);

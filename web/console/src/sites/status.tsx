@@ -22,7 +22,7 @@ const verdicts: Record<string, [tone: Tone, title: string, meaning: string]> = {
 	ending: ["warn", "The feed is more than halfway to its expiry date.", "The feed is a copy of users and applications from your main cluster. When the feed expires, these users can no longer sign in here. Import a new feed before then."],
 	expired: ["bad", "The feed has expired.", "Users from your main cluster can't sign in here. Import a new feed (a copy of users and applications), or extend the expired feed. Local accounts keep working."],
 	clock_behind: ["bad", "This site's clock is behind.", "Users from your main cluster can't sign in here until you correct the clock. It shows a time before the site's feed (its copy of users and applications) was created."],
-	retired: ["bad", "The center has retired this site.", "All data from the center is removed. Local accounts keep working."],
+	retired: ["bad", "The main cluster has retired this site.", "The users and applications that came from the main cluster have been deleted here. Accounts that were created at this site keep working."],
 };
 
 // ThisSite is how this cluster stands with its center.

@@ -60,12 +60,12 @@ export function EditForm<T extends object>({ start, latest, read, save, done, ca
 			{theirs.length > 0 && (
 				<Note tone="warn">
 					<p>
-						<strong>While you were editing, somebody else changed these fields:</strong>
+						<strong>While you were editing, somebody else changed these fields to the following values:</strong>
 					</p>
 					<ul>
 						{theirs.map(({ label, value, both }) => (
 							<li key={label}>
-								{label}: {value} {both && "– you changed it too"}
+								{both ? `${label} (you also edited this field)` : label}: {value}
 							</li>
 						))}
 					</ul>

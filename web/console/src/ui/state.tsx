@@ -118,5 +118,5 @@ export function Pending({ sites }: { sites?: Schemas["PendingSites"] }) {
 	}
 	const names = sites.first.slice(0, 5).map(({ name }) => name);
 	const more = sites.count > names.length ? ` and ${sites.count - names.length} more` : "";
-	return ` Pending at ${counted(sites.count, "site")}: ${names.join(", ")}${more}. Each site applies the change when it gets its next update (feed). If a site gets no update, the revoked access still ends there by ${exactly(sites.deadline)}.`;
+	return ` Pending at ${counted(sites.count, "remote site")}: ${names.join(", ")}${more}. Each site applies the change when it gets its next update from this cluster. Without an update, a site can keep allowing access until ${exactly(sites.deadline)} at the latest.`;
 }
