@@ -164,7 +164,7 @@ func init() {
 
 // mayChoosePosixIdentity is holdsEverything with the reason that applies to Linux hosts.
 func mayChoosePosixIdentity(a *Actor, _ Target) *obstacle {
-	return a.lacksAny(missingScope + "Linux hosts grant access by these names and numbers, so a new value could give the access of a host's administrator")
+	return a.lacksAny("you do not have all administrative scopes. You need them because a name or number may carry administrator rights on Linux hosts")
 }
 
 func (a Action) rule() (actionRule, bool) {

@@ -47,8 +47,8 @@ func narrowAudience(settings iam.Settings, allowed, want []string) ([]string, er
 	ownAllowed := slices.ContainsFunc(allowed, settings.IsOwnAudience)
 	for _, audience := range want {
 		if !slices.Contains(allowed, audience) && !(ownAllowed && settings.IsOwnAudience(audience)) {
-			return nil, iam.Errorf(iam.InvalidTarget, "The client cannot get tokens for this audience. The audience must be in the client's list of audiences. "+
-				"If the token is for a user whose sign-in requested specific audiences, it must also be one of those.")
+			return nil, iam.Errorf(iam.InvalidTarget, "The client cannot get tokens for this audience. Request one from the client's list of audiences. "+
+				"If the user's sign-in was limited to certain audiences, request one of those.")
 		}
 	}
 	return slices.Compact(slices.Sorted(slices.Values(want))), nil

@@ -26,7 +26,7 @@ func (a *Actor) cannotCheckPasswords(c iam.Client) *obstacle {
 	if c.Protocol == "" {
 		return nil
 	}
-	return a.lacksClientsOrUsers("Anybody with the client's secret can check people's passwords and read their profiles")
+	return a.lacksClientsOrUsers("do this. Anybody with the client's secret can check people's passwords and read their profiles")
 }
 
 // cannotGetServiceRoles refuses an actor who could not have given the client the roles in its own tokens.
@@ -34,18 +34,23 @@ func (a *Actor) cannotGetServiceRoles(c iam.Client) *obstacle {
 	if len(c.ServiceRoles) == 0 {
 		return nil
 	}
-	return a.lacksClientsOrUsers("Anybody with this client's secret or keys gets tokens with the roles in its field \"service_roles\"")
+	return a.lacksClientsOrUsers("do this. Anybody with this client's secret or keys gets tokens with the roles in its field \"service_roles\"")
 }
 
 // missingScope begins a reason whose next sentence says why the action needs more scopes than usual.
 const missingScope = "you lack a required scope. "
 
-func (a *Actor) lacksClientsOrUsers(because string) *obstacle {
-	return a.lacksEither(iam.ScopeAdminClients, iam.ScopeAdminUsers, missingScope+because)
+// lacksClientsOrUsers refuses an actor who does not hold both scopes. purpose completes "you need both … to".
+func (a *Actor) lacksClientsOrUsers(purpose string) *obstacle {
+	o := a.lacksEither(iam.ScopeAdminClients, iam.ScopeAdminUsers, "you need both "+iam.ScopeAdminClients+" and "+iam.ScopeAdminUsers+" to "+purpose)
+	if o != nil {
+		o.remedy = askAdministrator + "both scopes."
+	}
+	return o
 }
 
 func decidesForPeople(a *Actor, _ Target) *obstacle {
-	return a.lacksClientsOrUsers("This change affects people's permissions in the application")
+	return a.lacksClientsOrUsers("change people's permissions in an application")
 }
 
 // couldDropItsRules refuses an actor who could get around OpenClient by deleting a client and creating it again.
@@ -53,39 +58,39 @@ func couldDropItsRules(a *Actor, t Target) *obstacle {
 	if !t.client.HasAccessRules() && t.client.SAML == nil {
 		return nil
 	}
-	return a.lacksClientsOrUsers("Deleting the client also deletes its access rules, claims or SAML settings, which control people's permissions in the application")
+	return a.lacksClientsOrUsers("delete a client that has access rules, claims or SAML settings")
 }
 
 // clientEffects classifies the fields of a client, also of a new one, that are rights of people. Changing one needs admin:users
 // beside admin:clients. iam.ClientFields has the fields that affect only the client.
 var clientEffects = []struct {
-	because string
+	purpose string
 	has     func(old, next *iam.Client) bool
 }{
-	{"This change to allowed_groups or allowed_roles would let more people use the application", admitsMore},
-	{"You are setting how the client uses LDAP or RADIUS, with which it can check people's passwords and read their profiles", func(old, next *iam.Client) bool {
+	{"let more people use the application. Your change to the field \"allowed_groups\" or \"allowed_roles\" would do that", admitsMore},
+	{"set how a client uses LDAP or RADIUS. Such a client can check people's passwords and read their profiles", func(old, next *iam.Client) bool {
 		return old.Protocol != next.Protocol || old.Passwords != next.Passwords
 	}},
-	{"You are setting the field \"radius\" or \"allowed_ips\", and these fields control people's access to networks and devices", func(old, next *iam.Client) bool {
+	{"set the field \"radius\" or \"allowed_ips\". These fields control people's access to networks and devices", func(old, next *iam.Client) bool {
 		return !reflect.DeepEqual(old.RADIUS, next.RADIUS) || (next.Protocol == iam.ProtocolRADIUS && len(iam.Without(next.AllowedIPs, old.AllowedIPs)) > 0)
 	}},
-	{"You are setting the field \"sudo_group\", which decides who can become root on the client's Linux hosts", func(old, next *iam.Client) bool {
+	{"set the field \"sudo_group\". That field decides who can become root on the client's Linux hosts", func(old, next *iam.Client) bool {
 		return next.SudoGroup != old.SudoGroup
 	}},
-	{"You are adding paths to the field \"open_paths\", so anybody could reach them without signing in", func(old, next *iam.Client) bool { return len(iam.Without(next.OpenPaths, old.OpenPaths)) > 0 }},
-	{"Turning second_factor off would let people sign in with only a password", func(old, next *iam.Client) bool { return old.SecondFactor && !next.SecondFactor }},
-	{"You are setting the field \"claims\", which decides what people may do in the application", func(old, next *iam.Client) bool {
+	{"add paths to the field \"open_paths\". Anybody can reach those paths without signing in", func(old, next *iam.Client) bool { return len(iam.Without(next.OpenPaths, old.OpenPaths)) > 0 }},
+	{"turn off the field \"second_factor\". People could then sign in with only a password", func(old, next *iam.Client) bool { return old.SecondFactor && !next.SecondFactor }},
+	{"set the field \"claims\". That field decides what people may do in the application", func(old, next *iam.Client) bool {
 		return len(old.Claims)+len(next.Claims) > 0 && !reflect.DeepEqual(old.Claims, next.Claims)
 	}},
-	{"You are setting one of the fields \"keycloak_tokens\", \"service_roles\" and \"role_names\", which control the roles that applications see in tokens", func(old, next *iam.Client) bool {
+	{"set the field \"keycloak_tokens\", \"service_roles\" or \"role_names\". These fields control the roles in tokens", func(old, next *iam.Client) bool {
 		return old.KeycloakTokens != next.KeycloakTokens || !slices.Equal(old.ServiceRoles, next.ServiceRoles) || !slices.Equal(old.RoleNames, next.RoleNames)
 	}},
-	{"Changing limit_roles or token_roles would reveal more of the users' roles to the application", namesMoreRoles},
-	{"You are setting the field \"saml.attributes\", which controls people's permissions in the application", func(old, next *iam.Client) bool {
+	{"show an application more of its users' roles. Your change to the field \"limit_roles\" or \"token_roles\" would do that", namesMoreRoles},
+	{"set the field \"saml.attributes\". That field controls people's permissions in the application", func(old, next *iam.Client) bool {
 		mine, theirs := samlAttributesOf(old), samlAttributesOf(next)
 		return len(iam.Without(mine, theirs))+len(iam.Without(theirs, mine)) > 0
 	}},
-	{"You are changing the field \"saml.name_id\", which decides whose account each person gets in the application", func(old, next *iam.Client) bool {
+	{"change the field \"saml.name_id\". That field decides whose account each person gets in the application", func(old, next *iam.Client) bool {
 		return !old.ID.IsZero() && nameIDOf(old) != nameIDOf(next)
 	}},
 }
@@ -139,7 +144,7 @@ func givenToClient(a *Actor, t Target) *obstacle {
 	}
 	how := "the client would have"
 	if next.Trusted {
-		how = "the field \"is_trusted\" lets this client use the permissions of administrators who sign in to it. After this change, the client would have"
+		how = "it would be a trusted client (the field \"is_trusted\") that can use"
 	}
 	o := cmp.Or(a.cannotGive(how, gets), a.cannotOpenFirstParty(before, next), a.cannotAssociate(before, next), a.cannotLeaseCache(old, next))
 	if next.WaivesSecondFactor() && (reopened || !old.WaivesSecondFactor()) {
@@ -154,7 +159,7 @@ func givenToClient(a *Actor, t Target) *obstacle {
 	}
 	for _, effect := range clientEffects {
 		if o == nil && effect.has(&old, &next) {
-			o = a.lacksClientsOrUsers(effect.because)
+			o = a.lacksClientsOrUsers(effect.purpose)
 		}
 	}
 	if o == nil && !old.ID.IsZero() {
@@ -189,7 +194,7 @@ func (a *Actor) cannotOpenFirstParty(old, next iam.Client) *obstacle {
 		return nil
 	}
 	opened := old.ThirdParty || gainsTokenSource(old, next)
-	if o := a.lacksClientsOrUsers("This client would be first-party, so it would get tokens with all of its users' scopes"); opened && o != nil {
+	if o := a.lacksClientsOrUsers("set up sign-in for a first-party client. Such a client gets tokens with all of its users' scopes"); opened && o != nil {
 		o.remedy += " For a third-party application, set first_party to false."
 		return o
 	}
@@ -232,15 +237,16 @@ func (a *Actor) cannotReach(old, next iam.Client) *obstacle {
 		}
 	}
 	if len(services) > 0 && (len(tokenSources(next)) > 0 || takesPasswords) {
-		if o := a.lacksClientsOrUsers("Your change would let the client act as its users at every service in its field \"audiences\""); o != nil {
+		if o := a.lacksClientsOrUsers("let the client act as its users at the services in its field \"audiences\""); o != nil {
 			if len(tokenSources(next)) == 0 {
-				o.remedy += " The client gets its users' tokens only through the password grant. If it doesn't need that grant, remove \"password\" from the field \"grant_types\" instead."
+				o.remedy += " Or remove \"password\" from the field \"grant_types\", so that the client gets no tokens for users."
 			}
 			return o
 		}
 	}
 	if len(services) > 0 && len(next.Audiences) > 0 && !a.holds.Grants(iam.ScopeAdminClients) {
-		o := forbidden(iam.ScopeAdminClients, missingScope+"Your change would let the client get and introspect tokens for more services, which are listed in its field \"audiences\"")
+		o := forbidden(iam.ScopeAdminClients, "you need the scope %s to add services to the field \"audiences\". "+
+			"The client could get and introspect tokens for those services", iam.ScopeAdminClients)
 		o.code = iam.InsufficientScope
 		return o
 	}

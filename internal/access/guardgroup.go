@@ -10,8 +10,8 @@ import (
 
 // These sentences end a reason, and say which rule the actor has met.
 const (
-	onlyOwnAccess     = "You need extra permissions to grant or take over access that you don't have yourself"
-	onlyLastingAccess = "You need extra permissions for this, since you could use another account to keep that access longer"
+	onlyLastingRole  = "You would need to have it permanently"
+	onlyLastingGroup = "You would need to be a permanent member"
 )
 
 // cannotGiveRoles refuses an actor who could gain something by giving one of the roles. how completes "because … the role". Roles
@@ -36,10 +36,10 @@ func (a *Actor) cannotGiveRoles(how string, roles []iam.ID) *obstacle {
 			return forbidden(scope, "%[2]s the role %[3]q. That role has the scope %[1]s, which you do not have", scope, how, role.Name)
 		}
 		if need := a.holds.MissingForRoleName(role.Name); need != "" && !isDefault {
-			return forbidden(need, "%s the role %q, which you do not have. "+onlyOwnAccess, how, role.Name)
+			return forbidden(need, "%s the role %q, and you don't have that role yourself", how, role.Name)
 		}
 		if !isDefault && a.holdsOnlyForNow(id) {
-			return forbidden(iam.ScopeAdminRoles, "%s the role %q, and you have that role yourself only for a limited time. "+onlyLastingAccess, how, role.Name)
+			return forbidden(iam.ScopeAdminRoles, "%s the role %q, and you have that role yourself only for a limited time. "+onlyLastingRole, how, role.Name)
 		}
 	}
 	return nil
@@ -62,10 +62,10 @@ func (a *Actor) cannotGiveGroups(how string, groups []iam.ID) *obstacle {
 // cannotGiveGroup does not look at the group's parents. A group counts even without roles, because it opens applications.
 func (a *Actor) cannotGiveGroup(how string, g iam.Group) *obstacle {
 	if !a.holds.Grants(iam.ScopeAdminRoles) && !a.memberships().now[g.ID] {
-		return forbidden(iam.ScopeAdminRoles, "%syou are not in that group yourself. "+onlyOwnAccess, introduceGroup(how, g))
+		return forbidden(iam.ScopeAdminRoles, "%syou are not in that group yourself", introduceGroup(how, g))
 	}
 	if a.holdsOnlyForNow(g.ID) {
-		return forbidden(iam.ScopeAdminRoles, "%syou are in that group yourself only for a limited time. "+onlyLastingAccess, introduceGroup(how, g))
+		return forbidden(iam.ScopeAdminRoles, "%syou are in that group yourself only for a limited time. "+onlyLastingGroup, introduceGroup(how, g))
 	}
 	return cmp.Or(a.cannotGiveRoles(introduceGroup(how, g)+"that group gives", g.Roles), a.cannotGiveManagement(how, g))
 }
@@ -105,7 +105,7 @@ func (a *Actor) holdsOnlyForNow(id iam.ID) bool {
 }
 
 func holdsAllOfGroup(a *Actor, t Target) *obstacle {
-	return cmp.Or(a.cannotGiveGroup(alreadyNamed, t.group), a.cannotGiveGroups("they would also belong to", t.group.Parents))
+	return cmp.Or(a.cannotGiveGroup(alreadyNamed, t.group), a.cannotGiveGroups("they would also get the access of its parent groups. These include", t.group.Parents))
 }
 
 // memberNotAbove passes for a target without a member.
@@ -141,7 +141,7 @@ func givenToGroup(a *Actor, t Target) *obstacle {
 	if handedOver || newManagers {
 		roles, parents = next.Roles, next.Parents
 	}
-	o := cmp.Or(a.cannotGiveRoles("its members would get", roles), a.cannotGiveGroups("its members would also belong to", parents))
+	o := cmp.Or(a.cannotGiveRoles("its members would get", roles), a.cannotGiveGroups("its members would get the access of its parent groups. These include", parents))
 	if o == nil && handedOver {
 		o = a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, missingScope+"Your change would let an identity provider decide who the group's members are")
 	}

@@ -59,8 +59,8 @@ func holdsAllOfUser(a *Actor, t Target) *obstacle {
 	if t.user.Superuser {
 		return isSuperuser(a, t)
 	}
-	const who = "this person has"
-	return cmp.Or(a.cannotGiveRoles(who, t.user.Roles), a.cannotGiveGroups("this person is in", t.user.Groups), a.lacksAttributesOf(t.user))
+	const risk = "that could let you gain this person's access. "
+	return cmp.Or(a.cannotGiveRoles(risk+"This person has", t.user.Roles), a.cannotGiveGroups(risk+"This person is in", t.user.Groups), a.lacksAttributesOf(t.user))
 }
 
 // holdsAllOfDirectory refuses an actor who could tie an account of their own to the directory entry of an administrator.
@@ -183,7 +183,7 @@ func removedFromUser(a *Actor, t Target) *obstacle {
 // provider gives it back at the next sign-in, so the actor could remove it, reset the password, and wait.
 func (a *Actor) cannotRemoveProvided(u iam.User, roles, groups []iam.ID) *obstacle {
 	isLocal := func(id iam.ID) bool { return !u.IsMember(id) || TermsOf(a.at.State, u, id).Provider.IsZero() }
-	const how = "the removal could let you take over this account. At the next sign-in, its identity provider would give back"
+	const how = "you are removing access that came from an identity provider. That access includes"
 	return cmp.Or(
 		a.cannotGiveRoles(how, slices.DeleteFunc(slices.Clone(roles), isLocal)),
 		a.cannotGiveGroups(how, slices.DeleteFunc(slices.Clone(groups), isLocal)),
@@ -209,7 +209,8 @@ func (a *Actor) lacksAttributesOf(u iam.User) *obstacle {
 	}
 	for _, m := range a.mappedAttributes() {
 		if value := u.Attributes[m.name]; value != "" && value != a.self.Attributes[m.name] {
-			return forbidden(setsAttributes, "the application %q grants access based on the attribute %q, and this person's value differs from yours. "+onlyOwnAccess, m.client, m.name)
+			return forbidden(setsAttributes, "that could let you gain this person's access to the application %q. "+
+				"That access depends on the attribute %q, and this person's value differs from yours", m.client, m.name)
 		}
 	}
 	return nil
@@ -225,7 +226,8 @@ func (a *Actor) cannotSetAttributes(old, next iam.User) *obstacle {
 		value := next.Attributes[m.name]
 		removedFromOther := value == "" && !a.is(old)
 		if value != old.Attributes[m.name] && value != a.self.Attributes[m.name] && !removedFromOther {
-			return forbidden(setsAttributes, "the application %q grants access based on the attribute %q. You can set this attribute only to the value that your own account has", m.client, m.name)
+			return forbidden(setsAttributes, "your scopes let you set the attribute %[2]q only to the value that your own account has. "+
+				"The application %[1]q uses this attribute to grant access", m.client, m.name)
 		}
 	}
 	return nil

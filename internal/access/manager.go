@@ -74,7 +74,7 @@ func managerDoesNotOutstay(a *Actor, t Target) *obstacle {
 	for _, m := range a.reachableGroups(t.group.ID) {
 		if slices.Contains(managers, m.ID) {
 			return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time. " +
-				"This group's members can manage it too, so the new members would keep that right longer than you", remedy: remedy}
+				"New members could become managers too, and temporary managers may not add other managers", remedy: remedy}
 		}
 	}
 	return nil
@@ -100,7 +100,7 @@ func (a *Actor) cannotGiveManagement(how string, g iam.Group) *obstacle {
 		return nil
 	}
 	for _, reached := range a.reachableGroups(g.ID) {
-		if o := a.cannotGiveRoles(introduceGroup(how, g)+"that group's members can join the group "+quoted(reached.Name)+". There they get", reached.Roles); o != nil {
+		if o := a.cannotGiveRoles(introduceGroup(how, g)+"that group's members can add themselves to the group "+quoted(reached.Name)+". That would give them", reached.Roles); o != nil {
 			return o
 		}
 	}

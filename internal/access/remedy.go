@@ -36,8 +36,7 @@ func (d Decision) Remedy(r *store.Reader, u iam.User, client *iam.Client) string
 		return remedy
 	}
 	if u.Fed && !client.Fed {
-		return strings.TrimSpace(remedy + " This person's account is a copy from the main cluster. " +
-			"To let them in, change the application to allow one of their roles or groups.")
+		return strings.TrimSpace(remedy + " To let the person in, change the application to allow a role or group that they already have.")
 	}
 	remedy += lapsedWayIn(r, u, client)
 	var ways []string
@@ -68,14 +67,13 @@ func lapsedWayIn(r *store.Reader, u iam.User, client *iam.Client) string {
 		}
 		name := quoted(strings.Join(append(RoleNames(r, []iam.ID{id}), GroupNames(r, []iam.ID{id})...), ""))
 		what := " Their membership of " + name
-		const byHand = " If you add them to a group yourself, that membership does count."
 		switch p, _ := r.Provider(terms.Provider); state {
 		case MembershipEnded:
 			return what + " has ended."
 		case MembershipProviderDisabled:
-			return what + " came from the identity provider " + quoted(p.Name) + ", which is disabled, so it doesn't count." + byHand
+			return what + " has no effect, because it came from the disabled identity provider " + quoted(p.Name) + "."
 		default:
-			return what + " came from an identity provider that is no longer linked to their account, so it doesn't count." + byHand
+			return what + " has no effect, because it came from an identity provider that is no longer linked to their account."
 		}
 	}
 	return ""

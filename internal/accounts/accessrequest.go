@@ -54,8 +54,8 @@ func (w AccessWish) resolve(m access.Moment, user iam.ID) (group, client iam.ID,
 	groups := access.GroupsToRequest(m, u, &c)
 	switch {
 	case len(groups) == 0:
-		return group, client, iam.Invalid("application", "must name an enabled application that you don't have access to yet. "+
-			"At least one group that gives access to it must accept requests to join")
+		return group, client, iam.Invalid("application", "is a field that must name an application for which you can request access. "+
+			"Either you already have access, or this application is unknown, disabled or closed to requests")
 	case w.Group == "" && len(groups) == 1:
 		return groups[0].ID, c.ID, nil
 	case slices.ContainsFunc(groups, func(g iam.Group) bool { return g.ID == named.ID }):

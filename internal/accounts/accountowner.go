@@ -45,7 +45,7 @@ func (s *Service) planTransfer(ctx context.Context, u iam.User, named *string, b
 	case err != nil:
 		return nil, iam.Unavailable(time.Second, "The directory cannot be reached: run keystone provider test to find out why.")
 	case !found:
-		return nil, iam.Invalid("owner", "must name the LDAP directory that will check the user's password, and that directory must have exactly one entry for this user. "+
+		return nil, iam.Invalid("owner", "is set to an LDAP directory that can't check this user's password. The directory must have exactly one entry for the user. "+
 			"Keystone searches by email address, or by username if the user has no email address")
 	}
 	return &fsm.NewOwner{Link: &iam.Link{User: u.ID, Provider: p.ID, Subject: entry.Subject, Account: entry.Account()}}, nil

@@ -67,7 +67,7 @@ func (s *Service) People(ctx context.Context, field string, refs []string) ([]ia
 	for i, ref := range refs {
 		u, err := s.Person(ctx, ref)
 		if errors.Is(err, errUnprovenAddress) {
-			return nil, iam.Invalid(field, "must be a list without unverified email addresses, but entry %d is not verified. "+
+			return nil, iam.Invalid(field, "is a field that has an unverified email address in entry %d. "+
 				"The account with that address may belong to somebody else. Check whose account it is, then use its username instead", i+1)
 		}
 		if iam.CodeOf(err) == iam.NotFound {

@@ -40,8 +40,8 @@ func (s *Service) OwnerOf(ctx context.Context, origin fsm.Origin, c *token.Claim
 // MayChangeFactors refuses somebody who may not change how the account is opened: by factors, linked identities or its address.
 func (s *Service) MayChangeFactors(ctx context.Context, o Owner) error {
 	if o.Limited {
-		return iam.Errorf(iam.Forbidden, "This token is not allowed to change how its user signs in. Make the change on the account page. "+
-			"Or get a new token by sending the username and password to the API, without limiting its scopes. Tokens from a client that has the field is_trusted set also work.")
+		return iam.Errorf(iam.Forbidden, "This token is not allowed to change how the user signs in. Make the change on the account page. "+
+			"Or sign in through the API with the username and password, without limiting the scopes, and use the new token.")
 	}
 	return s.JustLoggedIn(ctx, o)
 }

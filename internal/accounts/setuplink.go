@@ -54,7 +54,7 @@ func (s *Service) CreateSetupLink(ctx context.Context, t Target, seconds int64, 
 	t.Origin.RequestID = iam.ID{} // a stored outcome would belong to another token
 	res, err := s.on(ctx, t, access.CreateSetupLink, func(u iam.User) (fsm.Command, error) {
 		if mail && u.Email == "" {
-			return nil, iam.Invalid("send_email", "can't be used, because the user has no email address: create the link without sending it, and give the user the link yourself")
+			return nil, iam.Invalid("send_email", "can't be used, because the user has no email address. Create the link without sending it, and give the user the link yourself")
 		}
 		link.User, link.Invitation = u, isNewcomer(u)
 		usual := iam.ResetLinkLifetime

@@ -51,8 +51,8 @@ func (s *Service) endKeptPassword(ctx context.Context, t Target, user iam.User) 
 	}
 	if directory := s.Login.PasswordAt(user); directory != "" {
 		return true, iam.Errorf(iam.Conflict, "No reset link was created, because the directory \"%s\" checks this user's password. "+
-			"The password no longer works at your remote sites, but the directory still accepts it. Change the password in that directory.", directory)
+			"Change the password in that directory. Until you do, the old password still works, except at remote sites.", directory)
 	}
-	return true, iam.Errorf(iam.Conflict, "No reset link was created, because this user has no password at the main cluster. "+
-		"Their separate password for your remote sites no longer works. They can sign in here as usual, and choose a new one on their account page.")
+	return true, iam.Errorf(iam.Conflict, "No reset link was created, because this user signs in to the main cluster without a Keystone password. "+
+		"The reset removed only their password for remote sites. They can choose a new one on their account page.")
 }

@@ -123,9 +123,9 @@ func (looksSection) prune(ctx context.Context, x *run) error {
 		return err
 	}
 	for _, one := range doomed {
-		about := "(the section for branding) has no entry for the organization, but pruning can't delete the organization's branding"
+		about := "section does not list the branding for your whole organization. Pruning that branding failed"
 		if id := one.client.ClientID; id != "" {
-			about = "(the section for branding) has no entry for the client \"" + id + "\", but pruning can't delete that client's branding"
+			about = "section does not list branding for the client \"" + id + "\". Pruning that branding failed"
 		}
 		if stop := x.refused("looks", about, changeLook(ctx, x, one, iam.Look{})); stop != nil {
 			return stop

@@ -124,21 +124,21 @@ func checkPreview(s *resource.Service, r api.AccessPreviewRequest) error {
 	case !slices.Contains(kinds, r.Kind):
 		return iam.Invalid("kind", "must be one of %s", strings.Join(kinds, ", "))
 	case len(r.Names) > maxPreviewNames:
-		return iam.Invalid("names", "is a field that can list at most %d items to preview", maxPreviewNames)
+		return iam.Invalid("names", "is a field with too many entries: one preview can cover at most %d users, groups or other resources", maxPreviewNames)
 	case len(r.Names) > 0 && r.Name != "":
-		return iam.Invalid("names", "can't be set together with the field \"name\": send only one of these two fields")
+		return iam.Invalid("names", "is a field that can't be combined with the field \"name\": send only one of the two")
 	case len(r.Names) > 1 && (r.Kind == kindMembers || r.Kind == "settings"):
-		return iam.Invalid("names", "must be a list with a single entry when the field \"kind\" is \"members\" or \"settings\"")
+		return iam.Invalid("names", "is a field that allows only one entry when the field \"kind\" is \"members\" or \"settings\"")
 	case r.Action != "" && r.Kind != kindUser:
 		return iam.Invalid("action", "is a field for previews of users only: leave it out, or set the field \"kind\" to \"user\"")
 	case r.Action != "" && (r.Delete || r.Change != nil):
-		return iam.Invalid("action", "can't be set together with the field \"change\" or \"delete\": send only one of these three fields")
+		return iam.Invalid("action", "is a field that can't be combined with the field \"change\" or \"delete\": send only one of these three fields")
 	case r.Delete && r.Change != nil:
-		return iam.Invalid("change", "can't be set when the field \"delete\" is true: send only one of these two fields")
+		return iam.Invalid("change", "is a field that must be left out when the field \"delete\" is true")
 	case r.Action == "" && !r.Delete && r.Change == nil:
 		return iam.Invalid("change", "is a required field, unless the field \"delete\" is true")
 	case r.Delete && (r.Kind == kindMembers || r.Kind == "settings" || r.Kind == "site"):
-		return iam.Invalid("delete", "can't be set to true when the field \"kind\" is \"settings\", \"members\" or \"site\"")
+		return iam.Invalid("delete", "is a field that can't be true when the field \"kind\" is \"settings\", \"members\" or \"site\"")
 	}
 	return nil
 }

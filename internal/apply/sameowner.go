@@ -32,11 +32,11 @@ func checkGroupIdentity(r *store.Reader, file *api.Configuration, old iam.Group,
 		return nil
 	case filled:
 		return iam.Invalid("name", "is already used by a group from the identity provider %q. "+
-			"Its members would get the access that this file gives to the group. If you mean "+
-			"that group, add provider: %s and external_id: %q to the entry. Otherwise rename that group first", provider.Name, provider.Name, old.ExternalID)
+			"To give that group's members the access in this file, add provider: %s and external_id: %q to the entry. "+
+			"To create a separate group, rename the existing one first", provider.Name, provider.Name, old.ExternalID)
 	}
-	return iam.Invalid("name", "is already used by a group from a SCIM directory. Its members would get the access that this file gives to the group. "+
-		"If you mean that group, add external_id: %q to the entry. Otherwise choose another name", old.ExternalID)
+	return iam.Invalid("name", "is already used by a group from a SCIM directory. "+
+		"To give that group's members the access in this file, add external_id: %q to the entry. To create a separate group, choose another name", old.ExternalID)
 }
 
 // checkRoleIdentity is checkGroupIdentity for the role that SCIM creates with a group.

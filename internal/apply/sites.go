@@ -81,8 +81,8 @@ func shortenSite(spec *api.SiteSpec) {
 // remarkOnNewSite skips the entries that cannot add a site, so that one file serves before an enrollment and after a retirement.
 func remarkOnNewSite(s *resource.Service, spec api.SiteSpec) (note string, skip bool) {
 	if spec.Request == "" {
-		return "has not been added to this cluster yet, so its entry in the file is ignored. To add it, run keystone site request at that site. " +
-			"Put the enrollment request that it prints into the entry's field \"request\", or pass the request file to keystone site add.", true
+		return "has not been added to this cluster yet, so its entry is ignored. " +
+			"To add the site, run keystone site request there, and paste the output into the entry's field \"request\".", true
 	}
 	_ = s.State.Read(func(r *store.Reader) error { // planning the entry reports a state that cannot be read
 		if known, _ := site.RequestedSite(r, spec.Request); known.Retired() {

@@ -99,7 +99,7 @@ func hostReviews(c store.Census) []Loss {
 		{"ssh_key", "SSH keys in the backup", c.SSHKeys, Review, "If one of these keys was removed after the backup, that key works again. " +
 			"Remove each such key with keystone ssh key remove, or block its user with keystone user lock-down."},
 		{"posix_name", "POSIX names", c.PosixNames, Review, "Users and groups created after the backup are gone, but Linux hosts may still grant access to their names. " +
-			"So that nobody else gets those names, create these users and groups again. Give them their old names with keystone user set-posix and keystone group update."},
+			"Recreate the missing users and groups, or somebody else could get that access. Set each old name with keystone user set-posix or keystone group update."},
 	}
 }
 
@@ -139,14 +139,14 @@ func sealedLosses(r *store.Reader, c store.Census) []Loss {
 		{"mail_password", "password of the mail server", oneIf(settings.Mail.Password != ""), Lost, "Enter it again with keystone settings mail. No email is sent until then."},
 		{"authenticator_app", "authenticator apps", c.AuthenticatorApps, Lost, "Users must sign in with a recovery code and set up their authenticator app again."},
 		{"provider_secret", "secrets of identity providers", providers, Lost, "Enter each secret again; keystone provider list shows the providers."},
-		{"workload_bearer_token", "Keystone's access tokens for platforms such as Kubernetes", bearerTokens, Lost, "Keystone needs them to fetch the keys with which it checks applications on those platforms. " +
-			"Enter each token again with keystone client update --workload-bearer-token-file."},
+		{"workload_bearer_token", "Keystone's access tokens for platforms such as Kubernetes", bearerTokens, Lost, "Enter each token again with keystone client update --workload-bearer-token-file. " +
+			"Until then, applications on those platforms may fail to authenticate."},
 		{"radius_secret", "shared secrets of RADIUS clients", sharedSecrets, Lost, "Set each secret again with keystone apply. Or create a new secret with keystone client rotate-secret, and enter it on the devices."},
 		{"wifi_password", "device passwords for Wi-Fi with PEAP", c.WiFiPasswords, Lost, "These passwords will never work with PEAP again, so users must create new ones. " +
 			"For PAP and EAP-TTLS, the old passwords are only suspended, and work again if you resume them."},
 		{"webhook_key", "webhook signing keys", webhooks, Lost, "Run keystone webhook rotate-key for each webhook, and give its receiver the new key."},
-		{"signal_authorization", "authorization headers for sending security events (OpenID Shared Signals)", receivers, Lost, "Each application that receives these events from Keystone " +
-			"must set the authorization header in its stream configuration again."},
+		{"signal_authorization", "credentials for sending security events to applications", receivers, Lost, "Keystone sends these events with OpenID Shared Signals. " +
+			"Each receiving application must update its event stream to give Keystone the authorization header again."},
 		{"saml_key", "SAML signing keys", len(r.SAMLKeys()), Lost, "Run keystone saml rotate, and give each SAML application the new certificate."},
 		{"authority_key", "certificate authority for LDAP and RADIUS", oneIf(hasAuthority), Lost, "The cluster creates a new authority. Run keystone authority export, and give the output to each application and device."},
 		{"ssh_authority_key", "SSH authority", oneIf(hasSSHAuthority), Lost, "The cluster creates a new authority. If a host doesn't fetch the new key itself, give it the output of keystone ssh authority export."},
