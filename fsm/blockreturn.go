@@ -146,7 +146,8 @@ func (c *EndSiteReview) Validate() error {
 func (c *EndSiteReview) apply(tx *store.Tx, m Meta) (any, error) {
 	source, _ := tx.FeedSource()
 	if len(source.Restores) == 0 {
-		return nil, iam.Errorf(iam.Conflict, "There are no blocked users to review, because this center was never restored from a backup. Sites block users for review only after such a restore.")
+		return nil, iam.Errorf(iam.Conflict, "There are no blocked users to review, because this cluster was never restored from a backup. "+
+			"A restore can bring back revoked access, so remote sites then block the affected users until you review them.")
 	}
 	restore := source.Restores[len(source.Restores)-1].Epoch
 	if len(c.Users) == 0 {

@@ -211,13 +211,13 @@ func decode(entry []byte, known uint64) (envelope, Command, error) {
 		return e, nil, fmt.Errorf("the entry cannot be read (%w). It is damaged, or a newer Keystone wrote it. Check the disk, and check that this node runs the same release as the other nodes", err)
 	}
 	if e.Format != envelopeFormat || e.MinVersion > known {
-		return e, nil, fmt.Errorf("a newer Keystone wrote an entry in the Raft log, and this release can't read it: start the newer version on this node too "+
-			"(the entry has format %d and needs command version %d; this release supports format %d and command version %d)",
+		return e, nil, fmt.Errorf("a newer release of Keystone wrote this entry. Upgrade this node "+
+			"(the entry needs format %d and command version %d, but this release has %d and %d)",
 			e.Format, e.MinVersion, envelopeFormat, known)
 	}
 	build, exists := registry[e.Kind]
 	if !exists {
-		return e, nil, fmt.Errorf("a newer Keystone wrote an entry in the Raft log (command kind %d), and this release can't read it: start the newer version on this node too", e.Kind)
+		return e, nil, fmt.Errorf("a newer release of Keystone wrote this entry. Upgrade this node (this release does not know changes of type %d)", e.Kind)
 	}
 	cmd := build()
 	if err := store.DecodeStrict(e.Payload, cmd); err != nil {

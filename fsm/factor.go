@@ -268,7 +268,7 @@ func (c *PutDataKey) Validate() error {
 
 func (c *PutDataKey) apply(tx *store.Tx, _ Meta) (any, error) {
 	if is, exists := tx.DataKey(c.Key.Name); exists && !equal(is.Sealed, c.Was) {
-		return nil, iam.Errorf(iam.Conflict, "Keystone was saving one of its internal encryption keys, but another request saved that key first. Try again.")
+		return nil, iam.Errorf(iam.Conflict, "Your request collided with another request that was changing Keystone's encryption keys. Try again.")
 	}
 	tx.PutDataKey(c.Key)
 	return nil, nil

@@ -64,7 +64,7 @@ func (c *PutCenter) apply(tx *store.Tx, _ Meta) (any, error) {
 	case tx.SiteCount() > 0:
 		return nil, errIsCenter()
 	case !equal(center.Keys.ReportKey, c.Was):
-		return nil, iam.Errorf(iam.PreconditionFailed, "Keystone was creating the keys that identify this site to the main cluster, but another request created them first. To use those keys, try again.")
+		return nil, iam.Errorf(iam.PreconditionFailed, "Somebody else was setting up this site at the same moment. Try again.")
 	default:
 		center.Keys = *c.Keys
 	}
@@ -231,8 +231,7 @@ func (c *BeginFeed) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Errorf(iam.Conflict, "This cluster needs its own administrator before it can become a site. Run keystone admin create first. "+
 			"Accounts that are copied from the main cluster expire if no updates arrive, but the site's own administrator can still sign in.")
 	case c.SharesPasskeys != settings.SharesPasskeysWith(c.Head.PasskeyDomain, tx.HasPasskeys()):
-		return nil, iam.Errorf(iam.PreconditionFailed, "The data update (feed) from the main cluster was not imported, because this site's passkeys or passkey settings changed during the import. "+
-			"Try again.")
+		return nil, iam.Errorf(iam.PreconditionFailed, "The data update (feed) from the main cluster was not imported, because it collided with another change at this site. Try again.")
 	}
 	c.takeSettings(tx, m, settings, center)
 	center.Intake = iam.FeedIntake{Upload: c.Upload, Parts: c.Parts, Applying: true}

@@ -107,7 +107,7 @@ func (f *FSM) ApplyBatch(entries []*raft.Log) []any {
 			}
 			response, err := f.applyEntry(tx, entry)
 			if err != nil {
-				return fmt.Errorf("log entry %d: %w", entry.Index, err)
+				return fmt.Errorf("entry %d of the Raft log: %w", entry.Index, err)
 			}
 			responses[i] = response
 			tx.Meta.Index, tx.Meta.Term = entry.Index, entry.Term
@@ -134,7 +134,7 @@ func (f *FSM) ApplyBatch(entries []*raft.Log) []any {
 // although the state has passed its index. Terms never decrease along a log.
 func CheckSameHistory(state store.Meta, entry *raft.Log) error {
 	if (entry.Index < state.Index && entry.Term > state.Term) || (entry.Index == state.Index && entry.Term != state.Term) {
-		return fmt.Errorf("the stored data is %w: it does not belong to the same history as the Raft log (the data ends at entry %d from election term %d, but the log has entry %d from term %d)",
+		return fmt.Errorf("the stored data is %w and does not match the Raft log (the data ends at entry %d of Raft term %d, but the log has entry %d of term %d)",
 			store.ErrDamaged, state.Index, state.Term, entry.Index, entry.Term)
 	}
 	return nil
@@ -290,7 +290,7 @@ func record(tx *store.Tx, m Meta, e subject, refusal *iam.Error) {
 // die ends this node's part in the cluster: after an error of the disk, or a command that it does
 // not know, whatever it would apply next could differ from what the others apply.
 func (f *FSM) die(err error) {
-	f.Fatal(fmt.Errorf("this node stops, because it cannot apply the cluster's changes from the Raft log: %w", err))
+	f.Fatal(fmt.Errorf("this node stops, because it cannot apply the cluster's changes. Cause: %w", err))
 	runtime.Goexit() // Fatal does not return in production; a test's may, and nothing may be applied after it
 }
 

@@ -385,7 +385,7 @@ func (b *importing) dropLeakedSecrets(old iam.Client, c *iam.Client) {
 		return
 	}
 	b.note("client_secret_hash", "the secret was not imported, because it may have leaked. "+
-		"The client had this secret before an administrator blocked the client with \"keystone client lock-down\", which is meant for stolen credentials")
+		"An administrator revoked this secret with \"keystone client lock-down\"")
 	if c.SecretDigest, c.SecretHash = old.SecretDigest, old.SecretHash; currentSecret(old) == nil {
 		c.SecretDigest, c.SecretHash = nil, iam.UnusableHash // which the next secret of the source replaces
 	}

@@ -18,7 +18,8 @@ func checkImportedFactors(r ImportedUser) error {
 	for i, f := range r.Factors {
 		added := AddFactor{Factor: f, Code: make([]byte, sha256.Size)} // the source has checked the code
 		if !r.TellsFactors || f.User != r.User.ID || f.Kind == iam.FactorTOTP || min(f.CreatedAt, f.LastUsed) < 0 || added.Validate() != nil {
-			return iam.Invalid(fieldFactors, "must each have a UUID, a kind and the data for that kind, such as a passkey's public key. The kind must be \"passkey\", \"recovery_codes\", \"email\" or \"sms\"")
+			return iam.Invalid(fieldFactors, "has an invalid entry. Each entry needs a UUID in the field \"id\", and the factor's data, such as a passkey's public key. "+
+				"The field \"kind\" must be \"passkey\", \"recovery_codes\", \"email\" or \"sms\"")
 		}
 		if slices.ContainsFunc(r.Factors[:i], func(other iam.Factor) bool { return excludes(f, other) }) {
 			return iam.Invalid(fieldFactors, "must each have a different id. A user can have several passkeys, but only one factor of each other kind")

@@ -10,8 +10,8 @@ import (
 // get past it.
 
 const (
-	fedHere    = "this row comes from the center (your main cluster), so you must change the row there"
-	heldByFeed = "this row was deleted in the source, but Keystone keeps it, because users, roles or clients that come from the center (your main cluster) still use it"
+	fedHere    = "Keystone already has this record as a read-only copy from the main cluster. Make the change at the main cluster"
+	heldByFeed = "this role or scope was not deleted, because records copied from the main cluster still use it"
 )
 
 // refusesFed leaves the row at hand out if the one that it would change is fed.

@@ -26,11 +26,12 @@ func checkImportedMemberships(r ImportedUser) error {
 	for _, t := range r.Memberships {
 		switch {
 		case (t.Role == "") == (t.Group == ""):
-			return iam.Invalid("memberships", "must each name either a role or a group")
+			return iam.Invalid("memberships", "has an entry with both a role and a group, or with neither. Give each entry exactly one of the two")
 		case t.Source > iam.SourceProvider:
 			return iam.Invalid("memberships", "must each have \"administrator\", \"scim\", \"import\" or \"provider\" in the field \"source\", which says who assigned the role or group")
 		case (t.Source == iam.SourceProvider) != (t.Provider != ""):
-			return iam.Invalid("memberships", "must set the field \"provider\" if the field \"source\" has the value \"provider\". For any other value, leave the field \"provider\" out")
+			return iam.Invalid("memberships", "has an entry whose identity provider is missing or not allowed. "+
+				"Entries with \"source\": \"provider\" must name an identity provider. Other entries must not")
 		case !t.Until.IsDate():
 			return iam.Invalid("memberships", "must have an end time between the years 1970 and 9998")
 		}

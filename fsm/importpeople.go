@@ -73,7 +73,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	if _, taken := b.tx.ClientByClientID(id.String()); taken && !exists {
 		// Whoever reads the subject of a token must not take a program for a person.
 		return refuse("id", b.m.wording("is the client_id of a client",
-			"a client already uses this id as its client_id"))
+			"this user's id is the same as the client_id of an existing client. They must differ, or tokens for the two would have the same subject"))
 	}
 	rec.Kind, rec.ID = iam.ImportUser, id
 	u := b.merged(row, old, exists, p, &rec)
@@ -94,7 +94,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	}
 	if exists && keepAnAdmin(b.tx, old, u) != nil {
 		return refuse("is_active", b.m.wording("this is the last active administrator here: appoint another one first",
-			"the row would disable Keystone's last active administrator, give their account an expiry date, or remove their rights: create another administrator first"))
+			"the row would leave Keystone without a permanent administrator. First create another administrator whose account does not expire"))
 	}
 	outcome := b.putUser(old, u, exists)
 	if !row.Posix.IsZero() {

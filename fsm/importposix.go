@@ -40,10 +40,10 @@ func (b *importing) takePosix(owner posixOwner, theirs iam.PosixChoice, outcome 
 
 func checkFormerPosix(f iam.FormerPosix) error {
 	if len(f.Names) > iam.MaxFormerPosix || slices.Contains(f.Names, iam.ID{}) {
-		return iam.Invalid("name_digests", "must list at most %d hashes of Linux names that the user or group had earlier, each in the format of a UUID", iam.MaxFormerPosix)
+		return iam.Invalid("name_digests", "must have at most %d entries. Each entry is the hash of an old Linux user or group name, and must be written as a UUID", iam.MaxFormerPosix)
 	}
 	if len(f.Numbers) > iam.MaxFormerPosix || slices.Contains(f.Numbers, 0) {
-		return iam.Invalid("numbers", "must list at most %d Linux ID numbers (UIDs or GIDs) that the user or group had earlier, and must not include 0", iam.MaxFormerPosix)
+		return iam.Invalid("numbers", "must have at most %d entries, and must not include 0. This field lists old Linux UIDs or GIDs, so that Keystone does not reuse them", iam.MaxFormerPosix)
 	}
 	return nil
 }
@@ -56,7 +56,7 @@ func (b *importing) formerPosix(theirs iam.FormerPosix) {
 	}
 	p, usable := owner.row(tx)
 	if !usable {
-		b.refuse(iam.ImportFormerPosix, theirs.Owner, "is_group", "must be true if the row lists the earlier Linux names and ID numbers of a group, and false if it lists those of a user")
+		b.refuse(iam.ImportFormerPosix, theirs.Owner, "is_group", "is wrong for this id. Set it to true if the id is a group's, or to false if the id is a user's")
 		return
 	}
 	names := reserveFormer(b, "name_digests", owner, &p.FormerNames, theirs.Names, tx.PosixDigestHolder)
@@ -83,13 +83,17 @@ func reserveFormer[T comparable](b *importing, field string, owner posixOwner, f
 			*former, added = append(slices.Clip(*former), one), true
 		}
 	}
+	what := "ID number"
+	if field == "name_digests" {
+		what = "name"
+	}
 	if taken {
-		b.note(field, "this "+owner.kind()+" once had a Linux name or ID number that another "+owner.kind()+" in Keystone has or had. "+
-			"The name or number stays with the other "+owner.kind()+". Check file ownership and access rules on your Linux hosts")
+		b.note(field, "an old Linux "+what+" of this "+owner.kind()+" was not imported, because Keystone has reserved it for another "+owner.kind()+". "+
+			"Check file ownership and access rules on your Linux hosts")
 	}
 	if full {
-		b.note(field, "this "+owner.kind()+" has more earlier Linux names or ID numbers than Keystone can store. "+
-			"Some were not imported, so Keystone can't prevent their reuse by another "+owner.kind())
+		b.note(field, "this "+owner.kind()+" has too many old Linux "+what+"s, so some were not imported. "+
+			"Keystone can't prevent another "+owner.kind()+" from getting those "+what+"s")
 	}
 	return added
 }

@@ -184,7 +184,8 @@ func checkPosixChoice(tx *store.Tx, owner posixOwner, choice iam.PosixChoice) er
 	}
 	old, usable := owner.row(tx)
 	if !usable {
-		return iam.Errorf(iam.Conflict, "A user and a group have the same Keystone id (UUID). Only one of them can have a name and number for Linux hosts, and the other one got them first.")
+		other := posixOwner{isGroup: !owner.isGroup}
+		return iam.Errorf(iam.Conflict, "This %s can't get a Linux name or number, because a %s with the same Keystone id (UUID) already has or had one.", owner.kind(), other.kind())
 	}
 	p, field := withPosixChoice(old, choice), iam.PosixNumberField(owner.isGroup)
 	taken := func(field, what string, isCurrent bool) error {

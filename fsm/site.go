@@ -67,7 +67,7 @@ func CheckSitePlace(r *store.Reader, s iam.Site, isNew bool) error {
 	_, isSite := r.FeedTerm()
 	switch other, taken := r.SiteByName(s.Name); {
 	case isSite:
-		return iam.Errorf(iam.Conflict, "This cluster is itself a site, so it can't have sites. Add the new site at the center.")
+		return iam.Errorf(iam.Conflict, "This cluster is a remote site. Only the main cluster can add sites, so add the new site there.")
 	case old.Retired():
 		return iam.Errorf(iam.Conflict, "This enrollment request contains the keys of a retired site. Those keys may have leaked. Set the site up again with an empty data folder.")
 	case exists && isNew:
@@ -81,7 +81,7 @@ func CheckSitePlace(r *store.Reader, s iam.Site, isNew bool) error {
 func checkRoomForSite(tx *store.Tx, exists bool) error {
 	switch _, hasKeys := tx.FeedSource(); {
 	case !hasKeys:
-		return iam.Errorf(iam.Conflict, "This cluster does not yet have the key that signs data updates (feeds) for its sites. Keystone creates the key when you add a site. Try again.")
+		return iam.Errorf(iam.Conflict, "The key that signs data updates for remote sites is not ready yet. Try again.")
 	case !exists && tx.SiteCount() >= iam.MaxSites:
 		return iam.Errorf(iam.Conflict, "You can't add another site, because the limit of %d sites has been reached. Retired sites count toward this limit.", iam.MaxSites)
 	}

@@ -70,8 +70,8 @@ func (c *DisableSiteAccount) checkAccount(s iam.Site, status iam.SiteStatus) err
 		return iam.Errorf(iam.Conflict, "This account is the last local administrator of the site %s, according to the site's last status report. "+
 			"Ask the site's staff to create another administrator, and to send you a new report with \"keystone site report\". Then try again.", s.Name)
 	case len(status.DisabledAccounts) >= iam.MaxDisabledLocalAccounts:
-		return iam.Errorf(iam.Conflict, "You can disable at most %d accounts that were created at the site %s, and that limit has been reached. Accounts that the site has since deleted still count. "+
-			"Take them off the list of disabled accounts with \"keystone site release-account\".", iam.MaxDisabledLocalAccounts, s.Name)
+		return iam.Errorf(iam.Conflict, "You have already disabled %d local accounts of the site %s, which is the limit. Accounts that the site later deleted still count. "+
+			"To make room, run \"keystone site release-account\" for an account that no longer needs to be disabled.", iam.MaxDisabledLocalAccounts, s.Name)
 	}
 	return nil
 }
@@ -166,11 +166,11 @@ func checkFedUser(before *store.Reader, m Meta, old, u iam.User) error {
 		}
 		switch gives := access.Resolve(before, holder); {
 		case slices.ContainsFunc(gives.Scopes(), before.RulesKeystone):
-			return iam.Errorf(iam.Conflict, "This account comes from the center, so only the center can give the account administrative rights. "+
-				"At the center, add the account to one of this site's admin groups. To set those groups, run: keystone site update SITE --admin-group GROUP")
+			return iam.Errorf(iam.Conflict, "This account comes from the center (the main cluster), so you can't give it administrative rights here. "+
+				"At the main cluster, add the account to a group that administers this site. To choose those groups, run there: keystone site update SITE --admin-group GROUP")
 		case t.Until == 0 && len(g.ManagedBy) == 0:
-			return iam.Errorf(iam.Conflict, "This account comes from the center (the main cluster), so a membership that you add at this site needs an end time. "+
-				"Set an end time, or add the membership at the center. Only a group that has managers can get permanent members here.")
+			return iam.Errorf(iam.Conflict, "This membership needs an end time, because the account comes from the center (the main cluster). "+
+				"Set an end time, or add the membership at the main cluster.")
 		}
 	}
 	return nil

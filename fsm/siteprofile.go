@@ -35,7 +35,7 @@ func (c *PutSiteProfile) apply(tx *store.Tx, m Meta) (any, error) {
 	old, exists := tx.SiteProfile(p.ID)
 	switch other, taken := tx.SiteProfileByName(p.Name); {
 	case tx.IsSite():
-		return nil, iam.Errorf(iam.Conflict, "This cluster is a site itself: create the profile at its center.")
+		return nil, iam.Errorf(iam.Conflict, "This cluster is a remote site. Only the main cluster can have site profiles, so create the profile there.")
 	case !exists && c.IfVersion != 0:
 		return nil, NoSiteProfile()
 	case taken && (other.ID != p.ID || c.IfVersion == 0):

@@ -40,7 +40,7 @@ func (c *WithdrawKey) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Errorf(iam.Conflict, "The key was not withdrawn. Keystone generated a new key to replace it, but the new key's id is already in use. Try again.")
 	}
 	if !follows(c.Next, k) {
-		return nil, iam.Errorf(iam.Conflict, "The key was not withdrawn. Keystone generated a new key to replace it, but the new key has a different algorithm or purpose. Try again.")
+		return nil, iam.Errorf(iam.Conflict, "The key was not withdrawn, because Keystone failed to create a suitable replacement key. Try again.")
 	}
 	others := slices.DeleteFunc(tx.Keys(), func(other iam.Key) bool { return other.ID == k.ID || !follows(k, other) })
 	slices.SortFunc(others, func(a, b iam.Key) int { return int(min(max(a.SignFrom-b.SignFrom, -1), 1)) })

@@ -207,7 +207,8 @@ func (c Claim) check() error {
 	}
 	for _, one := range c.When {
 		if one.Role.IsZero() == one.Group.IsZero() || one.Value == "" {
-			return Invalid(field, "has an invalid entry in the list \"when\". Each entry needs the field \"value\", and exactly one of the fields \"role\" and \"group\"")
+			return Invalid(field, "has an invalid entry in its field \"when\". "+
+				`Write each entry as {"role": "…", "value": "…"} or {"group": "…", "value": "…"}`)
 		}
 		if err := c.checkValue(field, one.Value); err != nil {
 			return err

@@ -95,7 +95,7 @@ func (c *AuditChain) pass() error {
 	case next.Sequence < c.Last:
 		return &AuditBreak{next.Sequence, "the entry does not exist, although the log has a signed record (checkpoint) of it"}
 	case next.Removed:
-		return &AuditBreak{next.Sequence, "the entry exists, although a signed record (checkpoint) says that it was removed when Keystone cleaned up old entries"}
+		return &AuditBreak{next.Sequence, "the log contradicts itself. It contains this entry, but also a signed record (checkpoint) that says the entry was deleted"}
 	case next.Hash != c.Head:
 		return &AuditBreak{next.Sequence, fmt.Sprintf("the log was rewritten. The entry has the hash %s, but a checkpoint recorded the hash %s", c.Head, next.Hash)}
 	}

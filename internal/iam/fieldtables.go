@@ -6,14 +6,13 @@ import (
 
 // RoleFields classifies the fields of a role that exists. Tokens are worth what their roles hold now, so none is revoked.
 var RoleFields = Fields[Role]{
-	{Go: "Name", Name: "name", Needs: Need{Scope: ScopeAdminRoles, Why: "changes the name that applications use to recognize the role"}},
+	{Go: "Name", Name: "name", Needs: Need{Scope: ScopeAdminRoles, Why: "renames the role"}},
 	{Go: "Description", Name: "description"},
 	{
 		Go: "Scopes", Name: "scopes", Needs: Need{ScopeAdminRoles, "takes access away", InsufficientScope}, Audit: "role.scopes_changed",
 		When: func(old, next *Role) bool { return losesAny(old.Scopes, next.Scopes) },
 	},
-	{Go: "SecondFactor", Name: "second_factor", Needs: Need{ScopeAdminRoles, "decides whether users with the role need a second factor. " +
-		"A change can weaken their sign-in or sign them out", InsufficientScope}},
+	{Go: "SecondFactor", Name: "second_factor", Needs: Need{ScopeAdminRoles, "can weaken sign-in security for users with this role, or sign them out", InsufficientScope}},
 	{Go: "Protected", Name: "protected", Needs: decidesOnHelpDesk},
 	{Go: "BuiltIn"},
 	{Go: "DirectoryName", Name: "displayName"},
@@ -42,7 +41,7 @@ var ScopeFields = Fields[Scope]{
 var (
 	AffectsSignIn = Need{Scope: ScopeAdminUsers, Why: "affects how people sign in"}
 	// OpensAccounts is for changes that affect administrators too, whose rights the caller could gain.
-	OpensAccounts = Need{Scope: allRights, Why: "can expose the data of any account, or give access to it"}
+	OpensAccounts = Need{Scope: allRights, Why: "can give access to any account or its data"}
 	HearsAudit    = Need{ScopeReadAudit, "sends the audit log to another system", InsufficientScope}
 	DivertsAudit  = Need{ScopeAdminAudit, "can suppress or forge the events that a receiver relies on", InsufficientScope}
 )

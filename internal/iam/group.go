@@ -83,7 +83,7 @@ var changesMembers = Need{ScopeAdminRoles, "changes the permissions of the group
 
 // GroupFields classifies the fields of a group that exists. What a change gives or takes is checked by package resource.
 var GroupFields = Fields[Group]{
-	{Go: "Name", Name: "name", Needs: Need{ScopeAdminRoles, "changes the name that applications use to recognize the group", InsufficientScope}},
+	{Go: "Name", Name: "name", Needs: Need{ScopeAdminRoles, "renames the group", InsufficientScope}},
 	{Go: "Description", Name: "description"},
 	{Go: "Roles", Name: "roles", Needs: changesMembers, Audit: "group.roles_changed"},
 	{Go: "Parents", Name: "parents", Needs: changesMembers, Audit: "group.parents_changed"},

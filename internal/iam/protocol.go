@@ -80,7 +80,8 @@ func (c Client) checkProtocol() error {
 		when(len(c.Grants) > 0, "grant_types", unlessOAuth),
 		when(len(c.Scopes) > 0, "scopes", unlessOAuth),
 		when(c.SAML != nil, "saml", unlessOAuth),
-		when(c.Trusted || c.CacheLease, "is_trusted", "must be false for a client that uses LDAP or RADIUS. The field \"cache_lease\" (--cache-lease), which allows caching token checks, must be false too"),
+		when(c.Trusted && !c.CacheLease, "is_trusted", "must be false for a client that uses LDAP or RADIUS"),
+		when(c.CacheLease, "is_trusted", "and cache_lease must both be false for a client that uses LDAP or RADIUS"),
 		when(c.AuthMethod() != AuthBasic, "protocol", "can't be \"ldap\" or \"radius\" (--ldap, --radius) for a client that authenticates with keys, a certificate or a workload identity. "+
 			"LDAP and RADIUS clients use a secret"),
 	)

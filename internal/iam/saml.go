@@ -92,7 +92,7 @@ type SAMLLogin struct {
 // Check refuses a login that cannot be named.
 func (l SAMLLogin) Check() error {
 	if l.Provider.IsZero() || l.Subject.NameID == "" {
-		return Errorf(InternalError, "A login at a SAML identity provider needs a provider and a name ID.")
+		return Errorf(InternalError, "The record of this SAML sign-in is incomplete. The identity provider's id or the user's NameID is missing.")
 	}
 	for _, text := range []string{l.Subject.NameID, l.Subject.Format, l.Subject.NameQualifier, l.Subject.SPNameQualifier, l.Session} {
 		if len(text) > MaxSubject {

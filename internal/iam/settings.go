@@ -237,9 +237,11 @@ func (s Settings) CheckAll() error {
 	case s.KeyDays < 0 || s.KeyDays > 3650:
 		return Invalid("key_rotation", "must be 0 to 3650 days")
 	case s.KeyPublishSeconds < 0 || s.KeyPublishSeconds > int64(MaxKeyPublish.Seconds()):
-		return Invalid("key_publish", "must be at most 30 days")
-	case p.MinLength < 1 || p.MaxLength < p.MinLength || p.MaxLength > 1024:
-		return Invalid("password_length", "is out of range. The setting PASSWORD_MIN_LENGTH must be at least 1, and PASSWORD_MAX_LENGTH must be between that minimum and 1024")
+		return Invalid("key_publish", "must be at most 30 days. This is the delay between publishing a new signing key and using it (the setting KEYSTONE_KEY_PUBLISH)")
+	case p.MinLength < 1 || p.MaxLength > 1024:
+		return Invalid("password_length", "is out of range. The setting PASSWORD_MIN_LENGTH must be at least 1, and PASSWORD_MAX_LENGTH must be at most 1024")
+	case p.MaxLength < p.MinLength:
+		return Invalid("password_length", "can't have a minimum above its maximum. The setting PASSWORD_MIN_LENGTH would be %d, but PASSWORD_MAX_LENGTH would be %d", p.MinLength, p.MaxLength)
 	case p.PreventReuse < 0 || p.PreventReuse > MaxPreviousHashes+1 || p.MaxAgeDays < 0 || p.MaxAgeDays > 3650:
 		return Invalid("password", "history must be at most %d passwords, and the maximum password age must be at most 3650 days", MaxPreviousHashes+1)
 	case s.SecondFactor != "" && s.SecondFactor != PolicyOptional && s.SecondFactor != PolicyRequired:
@@ -250,7 +252,7 @@ func (s Settings) CheckAll() error {
 		return Invalid("passphrase_length", "must be %d to 1024, or 0. Passwords of at least this length are exempt from the rules that require digits, special characters and the like. "+
 			"With 0, no password is exempt", MinPassphraseLength)
 	case s.DeviceDays < 0 || s.DeviceDays > MaxDeviceDays:
-		return Invalid("known_devices", "must be 0 to %d days. It is how long a trusted browser can skip the second factor (the setting KEYSTONE_KNOWN_DEVICE_DAYS)", MaxDeviceDays)
+		return Invalid("known_devices", "has a time limit that is out of range. The setting KEYSTONE_KNOWN_DEVICE_DAYS must be 0 to %d", MaxDeviceDays)
 	case l.Attempts < 0 || l.Attempts > 1000 || l.Minutes < 1 || l.Minutes > 525_600:
 		return Invalid("lockout", "has a value that is out of range. The setting MAX_LOGIN_ATTEMPTS must be 0 to 1000, and ACCOUNT_LOCKOUT_MINUTES must be 1 to 525600 (one year)")
 	}

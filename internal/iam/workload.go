@@ -109,11 +109,10 @@ func (c Client) checkWorkload() error {
 	case w == nil:
 		return nil
 	case c.Type == Public || c.Registrant != "":
-		return Invalid("workload", "can't be set for a public client or a self-registered client. "+
-			"This field (the --workload-* flags) lets a client authenticate with a token from a platform such as Kubernetes")
+		return Invalid("workload", "settings (the --workload-* flags) can't be used for a public client or a self-registered client")
 	case c.HasKeys() || len(c.CertThumbprints) > 0 || c.CertName != "":
-		return Invalid("workload", "can't be set for a client that authenticates with its own keys or a certificate. "+
-			"This field (the --workload-* flags) makes a client use a token from a platform such as Kubernetes instead")
+		return Invalid("workload", "settings (the --workload-* flags) can't be combined with a client's own keys or certificate. "+
+			"Choose one way for the client to authenticate")
 	}
 	return cmp.Or(
 		when(w.Issuer == "", "workload.issuer", "is missing (--workload-issuer). Set it to the iss claim of the tokens that the client gets from its platform, such as Kubernetes"),
@@ -150,7 +149,8 @@ func (w *Workload) checkKeySource() error {
 	}
 	field, address, otherwise := "workload.jwks_uri", w.KeysURI, ""
 	if address == "" {
-		field, address, otherwise = "workload.issuer", w.Issuer, ", unless you also give the platform's public keys or their URL in the field \"jwks\" or \"jwks_uri\" (--workload-jwks, --workload-jwks-uri)"
+		field, address, otherwise = "workload.issuer", w.Issuer, ". Keystone uses this URL to find the issuer's public keys. "+
+			"To supply the keys another way, use --workload-jwks or --workload-jwks-uri (in the API, \"jwks\" or \"jwks_uri\")"
 	}
 	u, problem := parseURI(address)
 	if problem == "" && u.Scheme != "https" {
