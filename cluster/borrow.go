@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -87,7 +88,7 @@ func (l *stateLender) begin(from caller, request loanRequest) error {
 		return errors.New("it is busy sending its data to a third node")
 	}
 	if applied := l.fsm.Applied(); applied < request.AtLeast {
-		return fmt.Errorf("its data is too old: it has the changes up to Raft log entry %d, but the copy must reach entry %d", applied, request.AtLeast)
+		return fmt.Errorf("its data is too old (it ends at Raft log entry %d, but entry %d is needed)", applied, request.AtLeast)
 	}
 	l.dropCopy()
 	meta, copied, err := l.snapshots.OpenLive()
@@ -167,13 +168,18 @@ func (n *Node) borrowFromAny(ctx context.Context, peers []target) bool {
 			n.config.Logger.Info("replaced this node's lost database with a copy from another node", "from", nameOf(peer.nodeID))
 			return true
 		}
-		failures = append(failures, fmt.Errorf("node %q: %w", nameOf(peer.nodeID), err))
+		failures = append(failures, fmt.Errorf("no copy from node %q: %s", nameOf(peer.nodeID), plainReason(err)))
 	}
 	if !n.bootstrapper.said.before("borrow") {
 		n.config.Logger.Warn("this node has lost its database (the state file), and keeps trying to get a usable copy from another node. "+
 			"If any nodes are stopped, start them. If no node can provide a copy, see keystone cluster recover --help", "error", errors.Join(failures...))
 	}
 	return false
+}
+
+// plainReason is the text of err without the words of errRemote, for a message that already says which node was asked.
+func plainReason(err error) string {
+	return strings.TrimPrefix(err.Error(), errRemote.Error()+": ")
 }
 
 // borrowState puts a copy of another node's state in the place of this node's. Raft is not running yet.

@@ -53,9 +53,8 @@ func (c *Callers) Publish(after uint64, n lease.Notice) {
 // this answer would be abandoned at once.
 func (c *Callers) Open(who lease.Caller) (stream string, index uint64, err error) {
 	if err := c.marker.set(c.config.AtMost(c.config.Length)); err != nil {
-		c.leases.logger.Error("services cannot cache introspection results from this node, because the node cannot record in its data folder that such caches exist", "error", err)
-		return "", 0, iam.Unavailable(10*time.Second, "This node cannot let you cache introspection answers. "+
-			"It must first record on disk that such caches exist, and writing to its data folder failed. Ask another node.")
+		c.leases.logger.Error("services cannot cache introspection results from this node, because the node cannot write to its data folder", "error", err)
+		return "", 0, iam.Unavailable(10*time.Second, "This node cannot let you cache introspection answers, because it cannot write to its data folder. Ask another node.")
 	}
 	stream = rand.Text()
 	index, err = c.record.Open(c.now(), stream, who)
@@ -126,10 +125,10 @@ func callerRefusal(err error) error {
 		refusal.RetryAfter = 10 * time.Second
 		return refusal
 	case errors.Is(err, lease.ErrUnknownStream):
-		return iam.Errorf(iam.Conflict, "This node does not know the ID in the field \"stream\", so it cannot renew your permission to cache. "+
-			"Empty your cache, then send a request without that field to get a new ID. Send all requests with that ID to the same node.")
+		return iam.Errorf(iam.Conflict, "This node cannot renew your permission to cache, because it does not know your value in the field \"stream\". "+
+			"Empty your cache, and start again without that field. From then on, send all requests to the same node.")
 	case errors.Is(err, lease.ErrUnsentNotice):
-		return iam.Invalid("ack", "must be the value of the field \"index\" from an earlier response with the same \"stream\" value")
+		return iam.Invalid("ack", "must be an index that this node has already sent you. Copy the field \"index\" from the last response that you processed")
 	}
 	return err
 }
@@ -179,8 +178,8 @@ func (n *Node) sweepCallers() {
 	for waitFor(n.ctx, c.config.Length) {
 		for _, clientID := range c.record.Sweep(c.now()) {
 			if err := n.suspendCacheLease(clientID); err != nil {
-				n.config.Logger.Warn("cannot turn off token caching for a client whose services are slow to drop revoked tokens from their caches. "+
-					"These services may keep delaying revocations", "client_id", clientID, "error", err)
+				n.config.Logger.Warn("a client is slow to drop revoked tokens from its cache, and revocations have to wait for it. "+
+					"Keystone tried to turn off caching for this client, but failed", "client_id", clientID, "error", err)
 			}
 		}
 		if c.record.Idle(c.now()) {
@@ -197,8 +196,8 @@ func (n *Node) suspendCacheLease(clientID string) error {
 	}); err != nil {
 		return fmt.Errorf("the stored client record cannot be read: %w", err)
 	}
-	n.config.Logger.Warn("temporarily turning off token caching for a client. Revocations had to wait for the client's services, "+
-		"which were repeatedly slow to drop revoked tokens from their caches", "client_id", clientID, "for", iam.CacheLeaseSuspension)
+	n.config.Logger.Warn("temporarily turning off token caching for a client. Keystone waits for the client to drop each revoked token from its cache, "+
+		"and this client was repeatedly too slow", "client_id", clientID, "for", iam.CacheLeaseSuspension)
 	_, err := n.Propose(n.ctx, fsm.Origin{Actor: iam.ActorSystem}, &fsm.SuspendCacheLease{ID: client.ID})
 	return err
 }

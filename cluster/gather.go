@@ -110,9 +110,9 @@ func (g *Gathered) checkOneHistory(s Sources) error {
 	ends := g.ends()
 	for _, end := range ends {
 		if end.index > g.LastIndex+restoreJump {
-			return fmt.Errorf("%s is too old for this recovery, so nothing was changed. The cluster has since been restored from a different backup. "+
-				"Going back would lose the newer changes in %s. "+
-				"Use the backup of that restore, or data from after the restore", chosen, end.name)
+			return fmt.Errorf("can't recover from %s, because the cluster was later restored from another backup. "+
+				"Nothing was changed, to protect the newer data in %s. "+
+				"Recover from that other backup, or from data that was saved after the restore", chosen, end.name)
 		}
 	}
 	var ownEnd uint64
@@ -122,9 +122,9 @@ func (g *Gathered) checkOneHistory(s Sources) error {
 		}
 	}
 	if jump, restored := g.Meta.LastJump(); restored && ownEnd > jump.KeptIndex && ownEnd < jump.NextIndex {
-		return fmt.Errorf("%s can't be used for this recovery, so nothing was changed. The cluster was once restored from a backup, and this node was left out. "+
-			"The file comes from the restored cluster, so it lacks changes that this node has. "+
-			"To keep this node's data, run the recovery without the file. To keep the restored cluster's data, run the recovery on one of its nodes", g.Used[0])
+		return fmt.Errorf("%s and this node have conflicting data, so nothing was changed. "+
+			"The file comes from a cluster that was restored from a backup without this node. "+
+			"To keep this node's data, run the recovery without the file. To keep the file's data, run the recovery on a node of the restored cluster", g.Used[0])
 	}
 	return nil
 }

@@ -81,9 +81,9 @@ func (p location) nextHealing(peers []string) (*healing, error) {
 		next.Attempts += p.Healing.Attempts
 	}
 	if next.Attempts > maxDamagedCopies {
-		return nil, fmt.Errorf("this node's disk is probably failing: the node has tried to repair its data %d times in a row, and found new damage each time. "+
+		return nil, fmt.Errorf("this node's disk is probably failing. The node tried %d repairs in a row, and found new damage each time. "+
 			"Save the data folder elsewhere, and replace the disk. "+
-			"Then start the node on an empty data folder with --join. If the cluster has lost its majority, the node can't join, so run keystone cluster recover on the saved folder", maxDamagedCopies)
+			"If a majority of the nodes is still running, start this node on an empty data folder with --join. Otherwise, run keystone cluster recover on the saved folder", maxDamagedCopies)
 	}
 	return next, nil
 }

@@ -29,9 +29,9 @@ const (
 
 // Why a node at the other end is not the one that was wanted.
 var (
-	errForeignSecret = errors.New("that node has a different cluster secret than this node: give both nodes the same secret")
+	errForeignSecret = errors.New("that node has a different cluster secret. Give both nodes the same secret")
 	errOtherCluster  = errors.New("that node belongs to another cluster")
-	errOtherNode     = errors.New("its node ID is not the ID that the cluster has recorded for the member at that address")
+	errOtherNode     = errors.New("the cluster expects a different node at that address")
 	errNoMember      = errors.New("that node is not a member of the cluster")
 )
 

@@ -198,7 +198,7 @@ func (l *leases) renew(ctx context.Context) {
 			l.link.heardLeader()
 		}
 		if err != nil && !errors.Is(err, errNotLeader) && ctx.Err() == nil && !l.said.before("refused") {
-			l.logger.Warn("got no lease from the leader", "error", err,
+			l.logger.Warn("got no lease from the leader", "error", plainReason(err),
 				"detail", "This node cannot get the leader's confirmation that its data is up to date. Until that works again, this node may delay or refuse requests.")
 		}
 		if err != nil || reply.Sent != request.Sent {
@@ -310,9 +310,9 @@ type leaseRequest struct {
 // receive is the leader's side of renew.
 func (l *leases) receive(_ context.Context, from caller, asked leaseRequest) (lease.Reply, error) {
 	if asked.Rules != l.config {
-		return lease.Reply{}, fmt.Errorf("node %q has KEYSTONE_LEASE=%s and KEYSTONE_LEASE_MARGIN=%v, but the leader has %s and %v: "+
-			"give all nodes the same KEYSTONE_LEASE and KEYSTONE_LEASE_MARGIN",
-			nameOf(from.nodeID), asked.Rules.Length, asked.Rules.Margin, l.config.Length, l.config.Margin)
+		return lease.Reply{}, fmt.Errorf("this node (%q) has KEYSTONE_LEASE=%s and KEYSTONE_LEASE_MARGIN=%.6g%%, but the leader has %s and %.6g%%. "+
+			"Give all nodes the same values",
+			nameOf(from.nodeID), asked.Rules.Length, 100*asked.Rules.Margin, l.config.Length, 100*l.config.Margin)
 	}
 	request, term := asked.Lease, l.term()
 	if request.Term != term || !l.members.leads() || !l.admitted(from.nodeID) {

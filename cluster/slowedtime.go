@@ -57,8 +57,8 @@ func (l *leases) slowDown(now lease.Stamp, day time.Duration) {
 			l.logger.Info("Keystone's internal time matches this machine's clock again. Keystone had slowed its time down after the clock was set back")
 		}
 	case slowed == nil:
-		l.logger.Warn("the clock of this machine was set back. Keystone does not set its internal time back, because expired tokens would become valid again. "+
-			"Instead, it runs that time at half speed until it matches the clock. The node keeps serving requests",
+		l.logger.Warn("the system clock was set back. Keystone's own clock never goes backward, so that expired tokens stay expired. "+
+			"Keystone's clock now runs at half speed until the system clock catches up. The node keeps serving requests",
 			"ahead", ahead.Round(time.Second))
 		fallthrough
 	case shown > slowed.at(now):

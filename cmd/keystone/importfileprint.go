@@ -75,8 +75,8 @@ func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
 	case slices.ContainsFunc(r.Notes, isNameConflict):
 		fmt.Fprintln(out, cli.Wording(out,
 			"If these people came with another file, update them under the --name of that import.",
-			"Some entries in the file conflict with existing ones, for example by having the same username. If an earlier import created those people, you can update them instead. "+
-				"Every import has a name, which it prints at the start. Pass the earlier import's name to --name."))
+			"Some entries in the file conflict with existing ones, for example by having the same username. "+
+				"To update users that an earlier import created, run the command again with --name NAME. Use the name that the earlier import printed at its start."))
 		fmt.Fprintln(out, "If the file contains different people who happen to have the same names as existing users, add --on-conflict rename.")
 	}
 	if r.Resumed {

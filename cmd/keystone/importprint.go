@@ -155,12 +155,12 @@ func formAtSource(ctx context.Context, url string, mapping importer.Mapping, use
 	form, err := secret.Recognize(hash)
 	if err != nil {
 		form = "it"
-		sentence := "Keystone can't use the user's password hash from the source database"
+		sentence := "Keystone can't verify even the correct password from the source database, because " + err.Error()
 		if beginning := secret.Beginning(hash); beginning != "" {
 			form = "a hash that begins with " + beginning
-			sentence += ", which begins with " + beginning
+			sentence += ". The hash begins with " + beginning
 		}
-		return hashForm{fmt.Sprintf("nobody can log in with %s: %s", form, err), fmt.Sprintf("%s. The reason: %s", sentence, err)}, nil
+		return hashForm{fmt.Sprintf("nobody can log in with %s: %s", form, err), sentence}, nil
 	}
 	sentence := "In the source database, the user's password hash has the format " + form
 	if strings.HasPrefix(form, "Firebase") {

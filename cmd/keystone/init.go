@@ -272,7 +272,7 @@ func (s *firstSteps) meet(cmd *cobra.Command) error {
 			silent = err
 			continue
 		case err != nil:
-			return fmt.Errorf("the node at %s does not belong to this cluster: %w; nothing was changed", address, err)
+			return fmt.Errorf("can't join %s, because %w. Nothing was changed", address, err)
 		}
 		return s.among(members)
 	}

@@ -48,7 +48,7 @@ keystone_data: %s
 keystone_secret_file: %s
 
 %s
-# These settings must be the same on every node.
+# If you use any of the settings below, set the same values on every node.
 #allowed_origins: [https://app.example.com]
 #keystone_smtp_host: mail.example.com
 #keystone_smtp_from: auth@example.com
@@ -58,7 +58,7 @@ keystone_secret_file: %s
 // yamlShared has the settings with which a new cluster starts. A node that joins one does not have them.
 func (s *firstSteps) yamlShared() string {
 	if len(s.join) > 0 {
-		return "# All nodes share the other settings, such as the password policy: see \"keystone settings show\".\n"
+		return "# The password policy and other cluster-wide settings are not in this file, because the node gets them from the cluster.\n# To list them, run \"keystone settings show\".\n"
 	}
 	url := "#keystone_public_url: https://auth.example.com"
 	if s.url != "" {

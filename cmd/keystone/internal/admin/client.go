@@ -128,7 +128,8 @@ func showClient(cmd *cobra.Command, c api.Client) error {
 	}
 	rows = slices.Concat(rows, protocolRows(c.ClientOptions), radiusRows(c.ClientOptions), workloadRows(cmd, c.Workload.Value), signInRows(c), samlRows(c), accessRows(c.ClientOptions), associationRows(c.ClientOptions))
 	if c.CacheLeaseSuspendedUntil != nil {
-		rows = append(rows, table.Row{"may not cache introspection results until", moment(c.CacheLeaseSuspendedUntil)})
+		rows = append(rows, table.Row{"token caching suspended until", moment(c.CacheLeaseSuspendedUntil)},
+			table.Row{"reason for the suspension", "the client was slow to drop revoked tokens from its cache"})
 	}
 	return describe(cmd, c, append(rows,
 		table.Row{"last used", moment(c.LastUsed)}, table.Row{"requests", c.TotalRequests}, table.Row{"created", moment(&c.CreatedAt)}, table.Row{"updated", moment(&c.UpdatedAt)})...)
@@ -178,11 +179,11 @@ func clientFlags(f *pflag.FlagSet) {
 	associationFlags(f)
 	workloadFlags(f)
 	radiusFlags(f)
-	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. A device password is an extra password that Keystone generates for one of a user's devices. "+
-		"\"device\": device passwords only. "+
-		"\"default\": device passwords, and the account password if the user neither has nor needs a second factor. "+
-		"\"alone\": device passwords, and every user's account password on its own, with no second factor. "+
-		"\"with-code\": only the account password plus a code from an authenticator app")
+	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. Device passwords are extra passwords that Keystone generates for a user's devices.\n"+
+		"--passwords=device accepts only device passwords.\n"+
+		"--passwords=default also accepts the account password, except from users who have or need a second factor.\n"+
+		"--passwords=alone accepts device passwords and every user's account password, without a second factor.\n"+
+		"--passwords=with-code accepts only the account password together with a code from an authenticator app")
 	f.String("sudo-group", "", `for Linux hosts: the group whose members may use sudo; pass "" to allow nobody`)
 }
 
@@ -352,8 +353,8 @@ func clientRotateCommand() *cobra.Command {
 		if length > 0 && made.Fed { // it came without one
 			fmt.Fprintf(cmd.ErrOrStderr(), "If the client already had a secret at this site, the old secret works for another %s.\n", grace)
 		} else if length > 0 && !made.IsActive {
-			fmt.Fprintf(cmd.ErrOrStderr(), "The client is disabled, so no secret works until you enable it. "+
-				"If you enable it within %s, the old secret also works for the rest of that time, unless \"keystone client lock-down\" has revoked it.\n", grace)
+			fmt.Fprintf(cmd.ErrOrStderr(), "The client is disabled, so no secret works until you enable the client. "+
+				"The old secret expires in %s, unless \"keystone client lock-down\" has already revoked it.\n", grace)
 		} else if length > 0 {
 			fmt.Fprintf(cmd.ErrOrStderr(), "The old secret works for another %s.\n", grace)
 		}

@@ -14,14 +14,15 @@ import (
 // keycloakFlags are the flags for applications that were written for Keycloak.
 func keycloakFlags(f *pflag.FlagSet) {
 	f.Bool("allow-wildcard-redirects", false, "allow redirect and logout URIs that end with /*; every page below that path can then receive authorization codes")
-	f.StringSlice("web-origin", nil, "allow pages from this origin, such as https://shop.example, to call the OAuth endpoints with credentials (CORS); can be repeated; replaces the current list")
-	f.StringSlice("default-scope", nil, "scope that is added to every sign-in request: \"profile\", \"email\", \"phone\", \"address\" or \"groups\"; can be repeated; replaces the current list")
+	f.StringSlice("web-origin", nil, "allow pages from this origin, such as https://shop.example, to call the OAuth endpoints with credentials (CORS); can be repeated")
+	f.StringSlice("default-scope", nil, "scope that is added to every sign-in request: \"profile\", \"email\", \"phone\", \"address\" or \"groups\"; can be repeated")
 	f.Bool("keycloak-tokens", false, "add Keycloak's claims, such as realm_access, to the client's access tokens, and issue its refresh tokens as JWTs")
 	f.Bool("limit-roles", false, "put no roles into the client's tokens and claims, except the roles that you list with --token-role")
-	f.StringSlice("token-role", nil, "role that may appear in the client's tokens and claims (default: all); can be repeated; replaces the current list")
-	f.StringSlice("service-role", nil, "role to put into the tokens that the client gets for itself (client credentials grant); works only with --keycloak-tokens; can be repeated; replaces the current list")
-	f.StringArray("role-name", nil, `for applications that were written for Keycloak: rename a role in Keycloak-style claims such as realm_access. `+
-		`Write ROLE=NAME, such as app-admin=admin; can be repeated; replaces the current list. For a Keycloak client role, use JSON, such as 'refunds={"client":"shop","name":"refund"}'`)
+	f.StringSlice("token-role", nil, "role that may appear in the client's tokens and claims (default: all); can be repeated")
+	f.StringSlice("service-role", nil, "role to put into the tokens that the client gets for itself (client credentials grant); works only with --keycloak-tokens; can be repeated")
+	f.StringArray("role-name", nil, "rename a role in Keycloak-style claims such as realm_access; can be repeated. Examples:\n"+
+		"app-admin=admin renames the role app-admin to admin.\n"+
+		`'refunds={"client":"shop","name":"refund"}' makes the role refunds appear as the Keycloak client role refund of the client shop`)
 }
 
 func readKeycloakFlags(f *pflag.FlagSet, o *api.ClientOptions) error {

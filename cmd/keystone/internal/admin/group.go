@@ -230,13 +230,17 @@ func describeMembersChanged(verb, group string, people []string, done api.Member
 		return fmt.Sprintf("Removed %d of these %d people from %s. The others were not direct members.", done.Removed, len(people), group)
 	case done.Added == 0 && done.Updated == 0:
 		return fmt.Sprintf("Nothing was changed, because the group %s already includes %s.", group, who)
+	case done.Updated == len(people) && until == nil:
+		return fmt.Sprintf("The group %s already included %s. The membership is now permanent.", group, who)
+	case done.Updated == len(people):
+		return fmt.Sprintf("The group %s already included %s. The membership now lasts%s.", group, who, end)
 	}
 	text := fmt.Sprintf("The group %s now includes %s%s.", group, who, end)
 	if done.Added > 0 {
 		text += " Added " + plural.People(done.Added) + "; the rest were already members."
 	}
 	if done.Updated > 0 {
-		text += " Changed the membership's end time for " + plural.People(done.Updated) + "."
+		text += " This changed the end time for " + plural.Count(done.Updated, "existing member", "existing members") + "."
 	}
 	return text
 }

@@ -44,7 +44,7 @@ func listSites(_ context.Context, s siteCall) error {
 	if all.Fingerprint == "" {
 		defer s.say("This cluster has no sites: add one with keystone site add.")
 	} else {
-		defer s.say("The center's fingerprint is %s.", all.Fingerprint)
+		defer s.say("This cluster signs the data that it sends to its remote sites. The fingerprint of the signing key is %s.", all.Fingerprint)
 	}
 	return cli.Present(s.cmd, all, table.Row{"name", "state", "people", "last contact", "feed as of", "deadline", "pending", "blocks", "profile", "attention"}, rows)
 }

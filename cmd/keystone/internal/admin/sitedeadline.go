@@ -40,7 +40,7 @@ the site's administrator, who can then block the listed people.`,
 		s.announce("Created a code that lets the site %s use its copy of users and applications for longer.", code.Site)
 		defer s.say("\nGive the code to an administrator of the site. The administrator enters the code in the site's console under Sites, or runs: keystone site extend CODE")
 		return describe(s.cmd, code, table.Row{"site", code.Site}, table.Row{"code", code.Code},
-			table.Row{"delays expiry of the site's data by", shownFeedAge(code.Duration)}, table.Row{"revoked access that may still work at the site", revocationLines(code)})
+			table.Row{"extra time that the site can work offline", shownFeedAge(code.Duration)}, table.Row{"revocations to tell the site about", revocationLines(code)})
 	})
 	cmd.Flags().StringVar(&length, "for", "", "how much longer the site may use its copy of users and applications, such as 36h or 5d (default: the longest extension allowed for the site)")
 	return cmd
@@ -91,8 +91,8 @@ If the copy has already expired and you can't get a code, use --emergency, here 
 			defer s.say("This site's copy of users and applications is now valid until %s. The copy was not updated, so it may include people who have since lost access. "+
 				"Ask the main cluster's administrator who they are, and block them with \"keystone site block\".", shownTime(status.ValidUntil))
 		} else {
-			s.announce("Requested more time for this site's expired copy of users and applications. " +
-				"To confirm the request, a second administrator must run the same command within an hour.")
+			s.announce("Requested an emergency extension, so that the main cluster's users can sign in at this site for a while longer. " +
+				"The extension takes effect only if a second administrator runs the same command within an hour.")
 		}
 		return s.printStatus(status)
 	})
@@ -129,7 +129,8 @@ func extensionRows(e api.FeedExtensions) []table.Row {
 	}
 	emergency := shown(e.EmergencyExtension, e.EmergencyUsed, "")
 	if e.EmergencyRequestedBy != "" {
-		emergency += " more for the site's expired copy of users, requested by the user \"" + printable(e.EmergencyRequestedBy) + "\".\nA second administrator must confirm within an hour"
+		emergency += ", requested by the user \"" + printable(e.EmergencyRequestedBy) + "\".\n" +
+			"If a second administrator confirms within an hour,\nthis site can work offline that much longer"
 	}
 	return []table.Row{{"extension code", shown(e.MaxExtension, e.CodeUsed, "up to ")}, {"emergency extension", emergency}}
 }
@@ -197,18 +198,18 @@ func (s siteCall) printSiteAccounts(all api.SiteAccounts) error {
 		})
 	}
 	if all.ReportedAt == nil {
-		defer s.say("The site has not reported its accounts to this cluster yet. Check the site's version with \"keystone site show\": " +
-			"Keystone 0.3.0 never reports accounts, and later releases send them with their next report.")
+		defer s.say("This cluster has not received the site's list of accounts yet. The list comes with the site's next report. " +
+			"Sites that run Keystone 0.3.0 never send the list. To check the site's version, run \"keystone site show\".")
 	} else if more := all.Total - len(all.Accounts); more > 0 {
 		defer s.say("This list is incomplete, because the site's report had no room for %d more accounts. To see all accounts, run \"keystone user list\" at the site.", more)
 	}
-	return cli.Present(s.cmd, all, table.Row{"username", "created by", "state", "administrator", "second factor", "roles", "roles and groups assigned at the site"}, rows)
+	return cli.Present(s.cmd, all, table.Row{"username", "created by", "state", "administrator", "second factor", "effective roles granted at the site", "direct assignments at the site"}, rows)
 }
 
 func siteAccountState(a api.SiteAccount) string {
 	switch {
 	case a.DisabledByCenter && a.Active:
-		return "active; waiting for the site to disable it"
+		return "still active; the main cluster has asked the site to disable it"
 	case a.DisabledByCenter:
 		return "disabled at the main cluster's request"
 	case a.Active:
