@@ -23,7 +23,7 @@ var searchScript []byte
 // fetch no data from a disk. Without JavaScript it is a list of all headings.
 func (s *Site) searchPage() []byte {
 	var b strings.Builder
-	b.WriteString(`<h1>Search</h1><p role="status">All sections of the manual.</p><ol id="results">`)
+	b.WriteString(`<h1>Search</h1><p role="status">All sections of the manual are listed below.</p><ol id="results">`)
 	for _, name := range slices.Sorted(maps.Keys(s.documents)) {
 		if name != s.Contents {
 			s.documents[name].writeSections(&b)

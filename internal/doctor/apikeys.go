@@ -19,7 +19,7 @@ var keysSuspendedText = text{
 var devicePasswordsSuspendedText = text{
 	devicePasswordsSuspended, warning, "%d device {password was|passwords were} suspended when the cluster was restored or recovered.",
 	"These passwords for LDAP and RADIUS don't work for now, because the backup may have brought back passwords that you had revoked. " +
-		"Review each password, then resume or discard it. The command for API keys lists these passwords too.",
+		"Review each password, then resume or discard it. The following command lists them, together with any suspended API keys.",
 	"keystone api-key suspended", "guides/device-passwords.html",
 }
 

@@ -50,21 +50,20 @@ var warningsAtCenter = []text{
 		"Ask each site's administrators what happened. Restoring a site from a backup causes a fork. Entries that expire before the site sends them cause a gap.", "keystone site audit NAME", "operator/site-watch.html",
 	},
 	{
-		clientKeysEnding, warning, "The keys, certificates or workload identity of %d {client|clients} are about to be sent to a remote site. " +
-			"They could be stolen there, so this cluster will then refuse them permanently.",
-		"If an application also needs to authenticate at this cluster, create a second client for it with different keys. " +
-			"Do this before the site gets its next data update (feed). If you are upgrading Keystone, do it before you run keystone upgrade finish.",
+		clientKeysEnding, warning, "%d {client|clients} will soon be unable to authenticate at this cluster, because {its|their} credentials are about to be copied to a remote site.",
+		"Keys, certificates and workload identities could be stolen at a site, so this cluster never accepts them again. " +
+			"For each application that still needs this cluster, create a second client with different credentials. " +
+			"Do this now, before the site's next data update and before you finish any Keystone upgrade.",
 		"keystone client create CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
-		clientKeysRefused, warning, "%d {client|clients} can't authenticate at this cluster. {Its|Their} keys, certificates or workload identity " +
-			"were sent to a remote site and could be stolen there, so this cluster refuses them permanently.",
-		"Give each client new credentials that were never sent to a site, or disable the client.",
+		clientKeysRefused, warning, "%d {client|clients} can't authenticate at this cluster. {Its|Their} credentials were copied to a remote site, where they could be stolen.",
+		"This cluster will never accept those keys, certificates or workload identities again. Give each client new credentials, or disable the client.",
 		"keystone client update CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
-		inactiveAtCenter, warning, "The setting KEYSTONE_INACTIVE_DAYS does not count sign-ins at remote sites yet. People who sign in only there will be disabled as inactive.",
-		"This cluster's upgrade to a new Keystone release is not finished, and those sign-ins count only afterwards. Until then, turn the setting off if some users sign in only at remote sites.",
+		inactiveAtCenter, warning, "People who sign in only at remote sites will be disabled as inactive, because the setting KEYSTONE_INACTIVE_DAYS does not count those sign-ins yet.",
+		"This cluster is in the middle of a Keystone upgrade. Sign-ins at remote sites will count once the upgrade is finished. If you have such users, turn the setting off until then.",
 		"keystone settings unset KEYSTONE_INACTIVE_DAYS", "operator/site-passwords.html",
 	},
 }

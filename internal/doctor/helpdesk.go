@@ -9,10 +9,9 @@ import (
 const openedByHelpDesk code = "protected_opened_by_help_desk"
 
 var openedByHelpDeskText = text{
-	openedByHelpDesk, warning, "%d {user|users} whom the help desk may no longer manage {has|have} a password or passkey that was set through a link from the help desk.",
-	"The help desk created the links before these accounts became too sensitive for it, for example by getting an administrative role. " +
-		"Somebody at the help desk may have used a link to take over the account. Give each " +
-		"user a new link yourself, and remove any passkeys that the user doesn't recognize.",
+	openedByHelpDesk, warning, "%d sensitive {account has|accounts have} a password or passkey that was set through a link from the help desk.",
+	"The help desk is no longer allowed to manage these accounts. But an employee who created such a link could have used it, and could still sign in as the user. " +
+		"Give each user a new link yourself, and remove any passkeys that the user doesn't recognize.",
 	"keystone user invite NAME", "guides/help-desk.html",
 }
 

@@ -119,7 +119,8 @@ func (m *move) checkApplications(r *store.Reader) {
 	m.addEach("services", scope, services, "%d other {client, such as a service,|clients, such as services,} may use the old URL.",
 		"Give them the new URL, unless they use one of KEYSTONE_INTERNAL_URLS.")
 	m.addEach("linux_hosts", scope, hosts, "%d {group of Linux hosts uses|groups of Linux hosts use} Keystone.",
-		"After you change the URL, run keystone client linux CLIENT_ID --output FOLDER, and then run install.sh on each host. A host that can't reach the old URL is not told about revoked SSH certificates.")
+		"After you change the URL, run keystone client linux CLIENT_ID --output FOLDER, and then run install.sh on each host. "+
+			"Keep the old URL working until all hosts are updated, because they download the list of revoked SSH certificates from it.")
 	if old := hostOf(m.now.Provider()); old != hostOf(m.next.Provider()) {
 		keepName := "Before you change the URL, add " + old + " to KEYSTONE_LISTENER_HOSTS, so that the nodes' TLS certificate keeps that name. " +
 			"A certificate that you supply yourself must include that name too. "
@@ -127,7 +128,8 @@ func (m *move) checkApplications(r *store.Reader) {
 			"%d {LDAP application or Linux host group|LDAP applications or Linux host groups} may be connecting to "+old+".",
 			keepName+"Connections to the old host name fail if the certificate lacks it.")
 		m.addEach("radius_devices", scope, radius, "%d RADIUS {client|clients} may be connecting to "+old+".",
-			keepName+"RadSec devices check for that name. Switching your own certificate to another name also makes users set up Wi-Fi on their phones again.")
+			"RadSec devices can connect only while the nodes' TLS certificate includes "+old+". To keep it there, add it to KEYSTONE_LISTENER_HOSTS before you change the URL. "+
+				"If you supply your own certificate, keep "+old+" in it. Otherwise users must also set up Wi-Fi on their phones again.")
 	}
 }
 

@@ -45,7 +45,7 @@ var criticalAtSite = []text{
 		"Check the site's status. To connect the site to the main cluster again, set it up from the start with an empty data folder.", showSite, pageSiteRetiring,
 	},
 	{
-		siteWithoutAdmin, critical, "No administrator can sign in at this site. The users that the main cluster sends to this site include no administrator.", "Create an administrator on a node of this site.",
+		siteWithoutAdmin, critical, "No administrator can sign in at this site. None of the accounts copied from the main cluster is an administrator.", "Create an administrator on a node of this site.",
 		"keystone admin create --username NAME --email ADDRESS", pageSiteEnroll,
 	},
 }
@@ -62,14 +62,14 @@ var warningsAtSite = []text{
 	},
 	{
 		siteRestored, warning, "This site was restored from a backup, so people who were removed or blocked after the backup may be able to sign in.",
-		"Import a new data update (feed) from the main cluster. Users whom you blocked here are then blocked again, if this site had reported them to the main cluster. " +
-			"Then check every user whom you blocked or locked out after the backup, and repeat the action if it is missing.",
+		"Import a new data update (feed) from the main cluster. The update may not bring back all of this site's own blocks. " +
+			"So check everybody whom you blocked or locked out here since the backup, and block or lock them again where needed.",
 		importFeed, pageSiteRecovery + "#after-a-restore-of-a-site",
 	},
 	{
-		blocksToReview, warning, "%d {person is|people are} blocked at this site automatically, until you review their access. " +
-			"The main cluster was restored from a backup, which gave them back access that had been revoked.",
-		"Ask the main cluster's administrators which of these people should have access, and unblock those people. For the others, confirm the automatic block with keystone site block.",
+		blocksToReview, warning, "The main cluster was restored from a backup, and %d {person|people} regained access that had been revoked. This site has blocked them as a precaution.",
+		"Ask the main cluster's administrators who should have access, and unblock those people. " +
+			"For the others, run keystone site block, so that the main cluster can't lift their blocks.",
 		"keystone site blocks", pageSiteRecovery + "#after-a-restore-of-the-center",
 	},
 	{
@@ -78,9 +78,8 @@ var warningsAtSite = []text{
 		"keystone site secrets FOLDER", pageSiteEnroll + "#client-secrets",
 	},
 	{
-		passkeysNotShared, warning, "Passkeys from the main cluster do not work here. They belong to the domain %s. " +
-			"This site can use only one domain for passkeys, and can't switch while it has passkeys for its own domain.",
-		"In the console, remove all passkeys that were created at this site. The main cluster's passkeys then arrive with the next data update (feed). Check the site's status afterwards.",
+		passkeysNotShared, warning, "Passkeys created at the main cluster (domain %s) do not work at this site. The site already has passkeys for its own domain, and can't use both kinds.",
+		"To use the main cluster's passkeys instead, remove all of this site's passkeys in the console. Wait for the next data update from the main cluster, then check the site's status.",
 		showSite, pageSiteEnroll + "#passkeys",
 	},
 	{
@@ -95,8 +94,8 @@ var remediesAtSite = map[code]string{
 	noPeople:      "At the main cluster, choose whose accounts are copied to this site: keystone site update NAME --add-group GROUP. Or create local accounts here.",
 	peerCertificateEnding: "Get new metadata from these applications or providers. Enter it in Keystone before they start using their new keys. " +
 		"If an application or provider comes from the main cluster, enter its metadata there.",
-	settingsIgnored: "The nodes ignore their own values. They use this site's shared settings, and the password rules that the site gets from the main cluster. " +
-		"Remove the differing values from each node's configuration.",
+	settingsIgnored: "These nodes use the cluster's settings and ignore their own. Remove the differing values from each node's configuration. " +
+		"This cluster is a remote site, so its password rules can be changed only at the main cluster.",
 }
 
 // checkSite comes after the other checks, some of whose findings it puts differently.

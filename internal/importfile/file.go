@@ -244,7 +244,7 @@ func (f *File) name() error {
 		f.original = sourceOf(copyMark.ReplaceAllString(base, "$1"))
 	}
 	if name = cmp.Or(name, base); name == "" {
-		return &Error{Reason: "the import needs a name, and there is no file name to use instead: specify a name", Option: "name"}
+		return &Error{Reason: "this import needs a name", Option: "name"}
 	}
 	f.source = sourceOf(name)
 	return nil

@@ -81,7 +81,7 @@ func (k *realm) readClient(r *row, v jsontext.Value) {
 	k.readTokenOptions(r, from)
 	for _, scope := range slices.Concat(k.scopesOf(from), from.OptionalScopes) {
 		if !slices.Contains(builtInScopes, scope) {
-			r.leave("the client scope \"" + scope + "\". Applications can't request this scope in Keystone. But clients that had it as a default scope keep the claims from its mappers")
+			r.leave("the client scope \"" + scope + "\". Clients can no longer request it. Clients that had it as a default scope still get its claims")
 		}
 	}
 	for what, is := range map[string]bool{
@@ -136,7 +136,7 @@ func (r *row) usableURIs(field, root string, uris []string) (usable []string) {
 				if c.RequirePushedRequests {
 					required = "pushed authorization requests"
 				}
-				r.note(field, printable(uri)+" was left out, because it has a wildcard. This client requires "+required+", and Keystone allows only exact URIs for such high-security clients")
+				r.note(field, printable(uri)+" was left out, because Keystone allows no wildcards for a client that requires "+required+". Add the exact URIs to the client instead")
 				continue
 			}
 			insecure := probe.Check() != nil

@@ -223,8 +223,8 @@ func (k *realm) readRoleNames(r *row) {
 			}
 		}
 	case len(k.renamed) > iam.MaxListedRoles:
-		r.refuse("role_names", fmt.Sprintf("the import had to rename more than %d roles, and this client's tokens can't keep the Keycloak names of that many roles. "+
-			"In Keycloak, turn off \"Full scope allowed\" for this client, so that its tokens have only the roles that it needs", iam.MaxListedRoles))
+		r.refuse("role_names", fmt.Sprintf("this client's tokens can contain too many different roles. "+
+			"In Keycloak, turn off \"Full scope allowed\" for the client, and select at most %d roles for it. Then export and import the realm again", iam.MaxListedRoles))
 	default:
 		c.RoleNames = k.renamed
 	}

@@ -119,7 +119,7 @@ func (k *realm) readUser(r *row, v jsontext.Value) {
 		r.leave("consents")
 	}
 	if !k.hasRoles {
-		r.leave("roles that users get through composite roles and groups. To get these roles too, import the realm's export file and this file together, with the realm's file first")
+		r.leave("users' roles from groups and composite roles. To get them, append this file to the realm's export and import the result")
 	}
 }
 
@@ -135,7 +135,7 @@ func (r *row) readKeycloakAttributes(all map[string]api.StringList) {
 		switch values := all[name]; {
 		case len(values) == 0:
 		case len(values) > 1:
-			r.leave("the attribute \"" + name + "\", for users who have more than one value in it")
+			r.leave("users' \"" + name + "\" attributes that have several values")
 		case name == fieldLocale:
 			r.setLocale(values[0])
 		default:

@@ -148,7 +148,7 @@ func (r *run) keepDisabledOut(one *row) {
 	switch {
 	case one.kind != kindUser || !isDisabled:
 	case one.refused() && one.saysDisabled():
-		one.refusal.Message += ". The row also marks the user as disabled, but a refused row changes nothing. If the user already has a Keystone account, check that it is disabled"
+		one.refusal.Message += ". Because of this error, Keystone can't disable the user as the row asks. If the user already has a Keystone account, check that it is disabled"
 	case one.user.Active && r.o.OnConflict != api.ConflictRename: // with rename, the two rows are two people
 		one.user.Active = false
 		one.note(fieldActive, fmt.Sprintf("was set to false, because line %d disables a user with the same username", line))
@@ -206,7 +206,7 @@ func errUnknownStatus(r *row) error {
 func checkChosenStatus(format string, chosen map[string]string) error {
 	for _, field := range chosen {
 		if !slices.Contains(statusFields, field) {
-			return &Error{Option: "columns", Reason: fmt.Sprintf("for a file in the %s format, a mapping can only set the account status. Map to one of %s, or to an empty value to ignore the data",
+			return &Error{Option: "columns", Reason: fmt.Sprintf("in a file in the %s format, you can map a column only to one of these account status fields: %s. To ignore a column, leave the field empty",
 				format, strings.Join(statusFields[:len(statusFields)-1], ", "))}
 		}
 	}

@@ -152,9 +152,9 @@ func (f *File) role(r *row) *row {
 		return first
 	}
 	name, reason := f.roleName(written)
-	if f.roles.byName[iam.Fold(name)] != nil {
+	if other := f.roles.byName[iam.Fold(name)]; other != nil {
 		name = fmt.Sprintf("%.40s-%.4s", name, strings.ReplaceAll(iam.DerivedID("role", key).String(), "-", ""))
-		reason = "would have the same name as another role in the file, so it was renamed to " + name
+		reason = "the file's role \"" + printable(written) + "\" was renamed to \"" + name + "\", to keep it separate from another imported role named \"" + other.name + "\""
 	}
 	if reason != "" {
 		r.note("name", reason)
@@ -175,7 +175,7 @@ func (f *File) roleName(text string) (name, reason string) {
 			"Choose Keystone's administrators after the import"
 	case isShared && (f.format == api.FormatKeycloak || f.format == api.FormatAuth0):
 		name = "app-" + strings.ToLower(name)
-		return name, "the file's role \"" + printable(text) + "\" was renamed to \"" + name + "\", because Keystone has a built-in role with the original name, which other users already have"
+		return name, "the file's role \"" + printable(text) + "\" was renamed to \"" + name + "\", to keep it separate from Keystone's built-in role \"" + strings.TrimPrefix(name, "app-") + "\""
 	}
 	return name, reason
 }

@@ -106,7 +106,11 @@ func (in *importIn) refuse(kind, id, field, reason string) {
 func (in *importIn) hash(kind iam.ImportKind, id iam.ID, field, hash string) (kept string, digest []byte) {
 	sum := sha256.Sum256([]byte(hash))
 	if hash == "" {
-		in.reasons[rowField{kind, id, field}] = "is missing in the source, so a new one must be set"
+		remedy := "Give the user a new password"
+		if kind == iam.ImportClient {
+			remedy = "Give the client a new secret"
+		}
+		in.reasons[rowField{kind, id, field}] = "is missing in the source. " + remedy
 		return iam.UnusableHash, sum[:]
 	}
 	kept, err := secret.Keep(hash)

@@ -38,8 +38,8 @@ func (s *Service) CheckDirectories(ctx context.Context, people []iam.ID) {
 		}
 	}
 	if err := round.problem(); err != nil {
-		s.Federation.Log.Warn("cannot check users in an LDAP directory before a data update (feed) for a remote site. "+
-			"People who were removed from the directory may still be able to sign in at that site", "error", err)
+		s.Federation.Log.Warn("cannot check whether users still exist in an LDAP directory. "+
+			"People who were removed from the directory may still be able to sign in at a remote site", "error", err)
 	}
 }
 

@@ -151,8 +151,8 @@ func (s *Service) applyStanding(ctx context.Context, asked access.AccountOwner, 
 		// This comes first, while the roles and groups still show that a site selects the person.
 		answer := fsm.NoteDirectoryAnswer{Link: asked.Link, AskedAfter: askedAfter, Left: !standing.Present, Stamp: standing.Stamp}
 		if problem := s.noteForSites(ctx, answer, ""); problem != nil { // the next round tries again
-			s.Federation.Log.Warn("cannot save a user's current status in the LDAP directory for remote sites. "+
-				"Until the next check succeeds, the sites may go by the user's earlier status", "provider", asked.Directory, "error", problem)
+			s.Federation.Log.Warn("Keystone read a user's status from the LDAP directory, but cannot record it. "+
+				"Remote sites may use the old status until a later attempt succeeds", "provider", asked.Directory, "error", problem)
 		}
 		_, err = s.takeRoles(ctx, system, user, asked.Provider, standing.Roles)
 		err = cmp.Or(err, s.TakeGroups(ctx, system, user.ID, asked.Provider, standing.Groups))

@@ -17,7 +17,7 @@ func (s *Service) ConfirmPassword(ctx context.Context, o fsm.Origin, id iam.ID, 
 	}
 	if directory := s.PasswordAt(user); directory != "" {
 		refusal := iam.Invalid("current_password", "cannot be checked here, because your password is managed by %s. "+
-			"Change your password there. For any other change to your account, sign in to Keystone again and then retry", directory)
+			"Confirm your identity by signing in to Keystone again, then retry without the password. The password itself can be changed only in %s", directory, directory)
 		refusal.Code = iam.InvalidRequest
 		return user, refusal
 	}

@@ -46,8 +46,8 @@ func whatNewPeopleGet(p iam.Provider) string {
 	case !p.SignUp:
 		return "get no account, because sign-up is off"
 	case p.Kind == iam.ProviderSAML && !p.TrustEmail:
-		return "get no account, because Keystone is not set to trust email addresses from this provider (--trust-email). " +
-			"Only people for whom the provider sends no email address get an account"
+		return "get no account if they have an email address, because Keystone does not trust this provider's email addresses. " +
+			"To trust them, update the provider with --trust-email"
 	}
 	return "get an account"
 }
@@ -64,7 +64,8 @@ func (s *Service) testAccount(r *store.Reader, p iam.Provider, person federation
 		return "", errors.New("the provider is disabled")
 	case !local.ID.IsZero() && local.ID != user.ID:
 		return "", fmt.Errorf("the Keystone account %q has the same name or email address as this directory entry, but is not linked to the entry. "+
-			"Either rename the account, or make this directory responsible for the account's password. To do the latter, run: keystone user update %s --owner ldap:%s", local.Username, local.Username, p.Name)
+			"If they are different people, rename the account. If they are the same person, link them with \"keystone user update %s --owner ldap:%s\". "+
+			"The person then signs in with the directory's password", local.Username, local.Username, p.Name)
 	case !linked && !p.SignUp:
 		return "", errors.New("the person has no account and gets none, because sign-up is off")
 	case !linked:

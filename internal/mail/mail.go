@@ -228,6 +228,7 @@ type LogSender struct{ Log *slog.Logger }
 // Send implements Sender.
 func (l LogSender) Send(_ context.Context, m Message) error {
 	l.Log.Warn("e-mail not sent, but logged with its secrets, because KEYSTONE_MAIL_TO_LOG is set",
+		"detail", "Keystone writes emails to this log instead of sending them. Anybody who reads the log can use their links and codes.",
 		"to", m.To, "subject", m.Subject, "text", m.Text)
 	return nil
 }

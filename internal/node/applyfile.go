@@ -56,7 +56,8 @@ func (n *Node) applyUntilDone(ctx context.Context, memory *view.View) {
 			}
 			if err.Error() != said {
 				said = err.Error()
-				log.Error("the configuration file is not applied, and is tried again", "error", err)
+				log.Error("the configuration file is not applied, and is tried again", "error", err,
+					"detail", "Keystone could not apply the configuration file, and will keep retrying. Fix the error. You don't need to restart the node.")
 			}
 			pause = min(2*pause, lastApplyPause)
 		}

@@ -26,10 +26,10 @@ func (n *Node) clearCallers() { n.callers.Publish(n.applied(), lease.Notice{Clea
 var (
 	callersDesc      = prometheus.NewDesc("keystone_callers", "Services that currently have this node's permission (a cache lease) to cache introspection answers.", nil, nil)
 	callerLateDesc   = prometheus.NewDesc("keystone_caller_late_acks_total", "Revocation notices that were acknowledged late (after more than 100 ms) or never. Keystone sends these notices to services that cache introspection answers.", nil, nil)
-	callerPausesDesc = prometheus.NewDesc("keystone_caller_pauses_total", "How often Keystone stopped a service from caching introspection answers for one minute. "+
-		"Keystone tells such services about each revocation, and stops a service that was too slow to confirm three times.", nil, nil)
-	slowCallerDesc = prometheus.NewDesc("keystone_slow_caller_late_acks", "For each service that caches introspection answers: how often it took more than 100 ms to confirm that it had learned of a revocation. "+
-		"Only the 20 slowest services that were late in the last ten minutes are listed.",
+	callerPausesDesc = prometheus.NewDesc("keystone_caller_pauses_total", "How often Keystone paused a service's caching of introspection answers. "+
+		"Caching services must acknowledge each revocation. Three late acknowledgments within a minute cause a one-minute pause.", nil, nil)
+	slowCallerDesc = prometheus.NewDesc("keystone_slow_caller_late_acks", "Late acknowledgments of revocations, for each service that caches introspection answers. Late means after more than 100 ms. "+
+		"Lists only the 20 services with the highest counts. A service leaves the list after ten minutes without a late acknowledgment.",
 		[]string{"client_id", "caller"}, nil)
 )
 

@@ -134,7 +134,7 @@ func (f *folder) clusterSecret(given secret.ClusterSecret, first bool) (current 
 	case err == nil:
 		current, others, err := secret.ParseClusterSecrets(string(text))
 		if err != nil {
-			return given, nil, fmt.Errorf("%s: %w; put the right file back, or copy it from another node of the cluster", path, err)
+			return given, nil, fmt.Errorf("can't use the file %s, because %w. If you can't get the secret from another node, use your saved copy", path, err)
 		}
 		return current, others, nil
 	case !errors.Is(err, fs.ErrNotExist):

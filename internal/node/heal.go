@@ -73,7 +73,7 @@ func startHealing(ctx context.Context, c Config, damage error) (*Node, error) {
 	}, f.statePath(), damage)
 	switch err = errors.Join(err, f.close()); {
 	case errors.Is(err, cluster.ErrNoPeers):
-		return nil, fmt.Errorf("%w, and %w. %s", damage, err, recoveryAdvice(c))
+		return nil, fmt.Errorf("%w. Automatic repair is not possible, because %w. %s", damage, err, recoveryAdvice(c))
 	case err != nil:
 		return nil, fmt.Errorf("%w, and %w", damage, err)
 	}
@@ -102,17 +102,16 @@ func recoveryAdvice(c Config) string {
 	if found.LastIndex > 0 && len(found.Missing) == 0 {
 		return fmt.Sprintf("Check the disk, then run \"%s\". This recovers all changes that the node can still read, up to Raft log entry %d. Any later changes are lost", recoverCommand, found.LastIndex)
 	}
-	file, note := "BACKUP", ". Replace BACKUP with the path of your backup file, because Keystone found no scheduled backup to suggest"
+	file, note := "BACKUP", ". BACKUP is the path of your backup file"
 	if latest, ok := backup.Latest(c.Backup.Folder, found.ClusterID); ok {
 		file, note = filepath.Join(c.Backup.Folder, latest.Name), ""
 	}
 	if found.LastIndex > 0 {
-		return fmt.Sprintf("The node can't rebuild the data by itself either, because the Raft log entries %s are missing. Check the disk. "+
-			"Then, to combine your latest backup with the remaining log entries, run %s --with %s%s",
-			found.MissingText(), recoverCommand, file, note)
+		return fmt.Sprintf("Check the disk, then run \"%s --with %s\"%s. The command combines your latest backup with the changes that the node can still read",
+			recoverCommand, file, note)
 	}
-	return fmt.Sprintf("Check the disk, then restore your latest backup into an empty data folder with keystone restore %s%s. To reuse the current folder path, first move %s aside",
-		file, note, c.DataDir)
+	return fmt.Sprintf("Check the disk, and move the data folder %s aside. Then restore your latest backup with \"keystone restore %s\"%s",
+		c.DataDir, file, note)
 }
 
 // finishHealing waits until a healing node has caught up, and records that.

@@ -88,7 +88,7 @@ func (n *Node) disconnectHere(ctx context.Context, r disconnectRequest) (left []
 		left = append(left, api.UnconfirmedDevice{ClientID: u.ClientID, Address: u.Device.String(), Station: u.Station, Reason: u.Reason})
 	}
 	if more := len(all) - len(left); more > 0 {
-		reason := fmt.Sprintf("This list is too long to show in full. It omits %d of the connections that the node %q tried to end and that may still be open.", more, n.config.Name)
+		reason := fmt.Sprintf("More connections may still be open. The list has no room for %d of those reported by the Keystone node %q.", more, n.config.Name)
 		left = append(left, api.UnconfirmedDevice{Reason: reason})
 	}
 	return left, nil
@@ -104,7 +104,7 @@ func (n *Node) disconnectDevices(ctx context.Context, user iam.ID, clientID stri
 	defer cancel()
 	left, silent := askAllNodes(ctx, n, disconnectPath, disconnectRequest{user, clientID, index}, n.disconnectHere)
 	if silent > 0 {
-		left = append(left, api.UnconfirmedDevice{Reason: fmt.Sprintf("This list may be incomplete, because %d of Keystone's nodes did not answer. Check your other access points and switches too.", silent)})
+		left = append(left, api.UnconfirmedDevice{Reason: fmt.Sprintf("%d of Keystone's nodes did not answer, so any of your access points and switches may still have an open connection.", silent)})
 	}
 	return left
 }

@@ -45,7 +45,7 @@ func newSiteGauge(name, help string, value func(siteFigures) float64) siteGauge 
 }
 
 var siteGauges = []siteGauge{
-	newSiteGauge("keystone_site_joined", "1 if this cluster is a site.", func(f siteFigures) float64 { return oneIf(f.joined) }),
+	newSiteGauge("keystone_site_joined", "1 if this cluster is a remote site, which gets its users and applications from a main cluster.", func(f siteFigures) float64 { return oneIf(f.joined) }),
 	newSiteGauge("keystone_site_feed_age_seconds", "At a remote site: age of its copy of the main cluster's users and applications (its feed). Negative if the site's clock is behind.",
 		func(f siteFigures) float64 { return f.age }),
 	newSiteGauge("keystone_site_feed_left_seconds", "At a remote site: time until its copy of the main cluster's users and applications (its feed) expires. Negative after the copy has expired.",

@@ -40,7 +40,7 @@ func (f *folder) openSocket() (l net.Listener, warning string) {
 			tempErr = WriteFile(f.join(socketPlaceName), []byte(filepath.Join(elsewhere, socketName)+"\n"))
 		}
 		if tempErr == nil {
-			return l, fmt.Sprintf("the socket for keystone commands on this machine is in %s, because it cannot be created in the data folder: %v", elsewhere, err)
+			return l, fmt.Sprintf("keystone commands on this machine will use a socket in %s, because the socket cannot be created in the data folder (%v)", elsewhere, err)
 		}
 		if l != nil {
 			_ = l.Close()
@@ -55,7 +55,7 @@ func (f *folder) openSocket() (l net.Listener, warning string) {
 func listenPrivately(folder string) (net.Listener, error) {
 	path := filepath.Join(folder, socketName)
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("the socket that was left at %s cannot be removed: %w", path, err)
+		return nil, fmt.Errorf("the old file %s can't be deleted: %w", path, errors.Unwrap(err))
 	}
 	dir, err := os.Open(folder)
 	if err != nil {
