@@ -226,12 +226,13 @@ func verdictOnRules(m access.Moment, c *token.Claims, reader *iam.Client) tokenV
 	switch {
 	case c.Type == token.TypeService:
 		return tokenVerdict{
-			"service_not_allowed", limited + "This is another client's service token, which has no user, so it is refused.",
-			"Send a user's token instead. Or, to accept service tokens, let your service introspect them with a second client that requires no role, group or second factor.",
+			"service_not_allowed", limited + "This token has no user, because it is a service token.",
+			"Send a user's token instead. If your service must accept service tokens, create a client without these limits, and use that client for introspection.",
 		}
 	case c.APIKey && c.ClientID != "":
 		return tokenVerdict{
-			"other_application", limited + "Such a client accepts no API key that was created for another client, and this key was created for \"" + c.ClientID + "\".",
+			"other_application", "This API key was created for the client \"" + c.ClientID + "\", not for \"" + reader.ClientID + "\". " +
+				limited + "Clients with such limits refuse the API keys of other clients.",
 			"Create an API key for " + reader.ClientID + ".",
 		}
 	}

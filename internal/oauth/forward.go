@@ -18,7 +18,7 @@ func (s *Service) AdmitForwarded(c *token.Claims, app *iam.Client) (mapped map[s
 		return nil, iam.Errorf(iam.Forbidden, "The application is disabled.").Because(iam.CauseClientDisabled)
 	case c.Type == token.TypeService && !own && (app.Restricted() || app.SecondFactor):
 		return nil, iam.Errorf(iam.Forbidden, "The application is limited to users who have a certain role, group or second factor. "+
-			"This token or key belongs to another client and not to a user, so it is refused.")
+			"This token or API key does not belong to a user, so it is refused.")
 	case c.APIKey && c.Type == token.TypeAccess && c.ClientID != "" && !own:
 		return nil, iam.Errorf(iam.Forbidden, "The API key is for another application.")
 	case c.Type == token.TypeService, !app.HasAccessRules(), own && len(app.Claims) == 0:

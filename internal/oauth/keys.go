@@ -128,7 +128,8 @@ func (s *Service) addKey(ctx context.Context, origin fsm.Origin, key iam.Key, al
 	}
 	stored, known, err := state.Get(s.State, func(r *store.Reader) (iam.Key, bool) { return r.Key(key.ID) })
 	if err == nil && !known {
-		err = iam.Errorf(iam.Conflict, "Another key rotation ran at the same time, and has already replaced the key from your rotation.")
+		err = iam.Errorf(iam.Conflict, "Your new signing key is not in use, because another key rotation ran at the same time and replaced it. "+
+			"To see the current keys, run \"keystone key list\".")
 	}
 	return stored, res.Index, err
 }

@@ -16,8 +16,8 @@ func (s *Service) refuseKeysOfSites(c *iam.Client) error {
 	}
 	return s.State.Read(func(r *store.Reader) error {
 		if r.HasSites() && slices.ContainsFunc(token.CredentialDigests(c), r.IsLeakedSecret) {
-			return iam.Errorf(iam.InvalidClient, "The client's key, certificate or workload identity is also set up at a remote site (a separate Keystone cluster), where it could be stolen. "+
-				"This cluster therefore no longer accepts it. Use a separate client with its own key here, and don't copy that client to any remote site.")
+			return iam.Errorf(iam.InvalidClient, "This cluster no longer accepts the client's key, certificate or workload identity. "+
+				"That credential is also set up at a remote site, where it could be stolen. Create a new client with a new key, and use it only with this cluster.")
 		}
 		return nil
 	})

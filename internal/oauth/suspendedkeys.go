@@ -67,7 +67,7 @@ func (s *Service) chooseSuspendedKeys(ctx context.Context, choice KeyChoice) (ch
 		for i, text := range choice.IDs {
 			id, _ := iam.ParseID(text) // no key has the zero id
 			if k, exists := r.APIKey(id); !exists || access.APIKeyEnded(s.moment(r), k) || !access.APIKeySuspended(r, k) {
-				return iam.Invalid("ids", "must all belong to suspended API keys, but the ID at position %d does not", i+1)
+				return iam.Invalid("ids", "must contain only suspended API keys. Entry %d is not a suspended key", i+1)
 			}
 			chosen = append(chosen, id)
 		}

@@ -159,7 +159,7 @@ func (c *Client) Get(ctx context.Context, uri string) ([]byte, error) {
 func (c *Client) GetWithBearer(ctx context.Context, uri, token string) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, uri, http.NoBody)
 	if err != nil {
-		return nil, errors.New("the URI is not valid")
+		return nil, errors.New("cannot download a document, because its URL is not valid")
 	}
 	if token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)

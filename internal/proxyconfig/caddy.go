@@ -97,11 +97,12 @@ func (w *writer) caddyWebsite(s *site) {
 		w.caddyPreflights(s)
 	}
 	w.write(`
-			# The website trusts the X-Auth headers, so these lines stop visitors from forging or removing them.
+			# Remove any X-Auth headers that the visitor sent, because the website trusts these headers.
 			# Keystone refuses requests with variants of their names, such as X_Auth_Roles.`)
 	w.writeEach(removed, `
 			request_header -{{each}}`)
 	w.write(`
+			# Refuse requests that list X-Auth headers in the Connection header. Caddy would drop the listed headers.
 			@{{id}}-removes header_regexp Connection (?i)x-auth-
 			respond @{{id}}-removes "The Connection header must not name X-Auth headers." 400
 			# Remove the Upgrade header, except for WebSockets. After an upgrade to h2c, later requests would bypass Keystone's check.
@@ -135,8 +136,8 @@ func (w *writer) caddyWebsite(s *site) {
 
 func (w *writer) caddyPreflights(s *site) {
 	w.write(`
-			# Send CORS preflights to Keystone if they come from another website of the same application.
-			# Preflights have no cookie, and must not reach the website.
+			# Keystone answers CORS preflights from this application's other origins.
+			# Preflights carry no cookie, so passing them on would let anybody reach the website without signing in.
 			@{{id}}-preflight {
 				method OPTIONS
 				header Access-Control-Request-Method *`)

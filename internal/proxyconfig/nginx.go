@@ -188,8 +188,8 @@ func (w *writer) nginxChecks(s *site) {
 	if len(s.Origins) > 0 {
 		w.write(`
 
-    # Sends CORS preflights to Keystone if they come from another website of the same application.
-    # Preflights have no cookie, and must not reach the website.
+    # Keystone answers CORS preflights from this application's other origins.
+    # Preflights carry no cookie, so passing them on would let anybody reach the website without signing in.
     location = /_keystone/{{id}}/preflight {
         internal;
         proxy_pass {{nodes}}/api/v1/auth/preflight?;

@@ -28,8 +28,8 @@ func Write(o api.ProxyOptions, publicURL string, clients []iam.Client) (api.Prox
 		return api.ProxyConfig{}, err
 	}
 	if o.Proxy == "envoy" && (p.NodesTLS() || slices.ContainsFunc(p.Sites, func(s *site) bool { return s.Upstream.TLS() })) {
-		return api.ProxyConfig{}, iam.Invalid("proxy", "can't be \"envoy\" when a node or website is reached over TLS, "+
-			"because Keystone's Envoy configuration does not support that. Use \"nginx\", \"caddy\" or \"traefik\"")
+		return api.ProxyConfig{}, iam.Invalid("proxy", "must be \"nginx\", \"caddy\" or \"traefik\" when a node or website is reached over TLS. "+
+			"Keystone can't generate an Envoy configuration for that case")
 	}
 	w := newWriter(p)
 	map[string]func(){"nginx": w.nginx, "caddy": w.caddy, "traefik": w.traefik, "envoy": w.envoy}[o.Proxy]()

@@ -95,7 +95,7 @@ func (w *writer) traefikRouters(h *host) {
 		})
 		if len(s.Origins) > 0 {
 			w.traefikRouter(h, s.Path, traefikRouter{
-				comment: "Sends CORS preflights to Keystone if they come from another website of the same application. Preflights have no cookie, and must not reach the website.",
+				comment: "Keystone answers CORS preflights from this application's other origins. Preflights carry no cookie, so passing them on would let anybody reach the website without signing in.",
 				name:    "{{id}}-preflight", rank: 2, middlewares: "{{id}}-preflight-path, {{id}}-preflight-client, " + toNodes, service: "{{name}}",
 				rule: rule + " && Method(`OPTIONS`) && HeaderRegexp(`Origin`, `^{{anyOrigin}}$`) && HeaderRegexp(`Access-Control-Request-Method`, `.`)",
 			})

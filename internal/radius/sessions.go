@@ -241,7 +241,7 @@ func (s *Server) disconnect(ctx context.Context, one *session) (reason string) {
 		return ""
 	}
 	if ctx.Err() != nil { // which is no fault of the device
-		return "The device has not answered yet. Keystone keeps trying."
+		return "The access point or switch has not answered yet. Keystone keeps trying."
 	}
 	s.unconfirmed.Add(1)
 	one.failedAt.Store(time.Now().UnixNano())
@@ -254,14 +254,14 @@ func (s *Server) disconnect(ctx context.Context, one *session) (reason string) {
 // sendDisconnect sends a Disconnect-Request (RFC 5176) with each secret. The identifier of a packet is the index of its secret. An answer
 // that the device has no such session counts as a confirmation, and sets unknown.
 func sendDisconnect(ctx context.Context, from netip.Addr, to netip.AddrPort, secrets [][]byte, identifier []Attribute) (reason string, unknown bool) {
-	const silent, sessionNotFound = "The device did not answer the Disconnect-Request.", 503
+	const silent, sessionNotFound = "The access point or switch did not answer Keystone's Disconnect-Request.", 503
 	// Devices take these requests only from the addresses of their servers.
 	conn, err := net.DialUDP("udp", &net.UDPAddr{IP: from.AsSlice()}, net.UDPAddrFromAddrPort(to))
 	if err != nil { // the address may have moved to another machine
 		conn, err = net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(to))
 	}
 	if err != nil {
-		return "The device can't be reached from this node.", false
+		return "The access point or switch can't be reached from this node.", false
 	}
 	hangUp := func() { _ = conn.Close() }
 	defer hangUp()
@@ -288,7 +288,7 @@ func sendDisconnect(ctx context.Context, from netip.Addr, to netip.AddrPort, sec
 			case p.code() == codeDisconnectACK, p.code() == codeDisconnectNAK && p.integer(attrErrorCause) == sessionNotFound:
 				return "", p.code() == codeDisconnectNAK
 			case p.code() == codeDisconnectNAK:
-				return fmt.Sprintf("The device refused the Disconnect-Request with Error-Cause %d.", p.integer(attrErrorCause)), false
+				return fmt.Sprintf("The access point or switch refused the Disconnect-Request with Error-Cause %d.", p.integer(attrErrorCause)), false
 			}
 		}
 	}

@@ -73,7 +73,7 @@ func (s *Service) checkIdentity(old, next iam.Client, spec api.ClientSpec) error
 	case spec.ClientID != "" && next.ClientID != spec.ClientID:
 		return iam.Invalid("client_id", "must be left out, or match the entityID in the SAML metadata")
 	case iam.Fold(next.ClientID) == iam.Fold(s.View.Issuer()):
-		return iam.Invalid("client_id", "is reserved, because it is the value of the setting JWT_ISSUER. Keystone uses that value as the client_id of sign-ins that involve no client")
+		return iam.Invalid("client_id", "is reserved, because it is Keystone's own name in tokens (the setting JWT_ISSUER). Choose another client_id")
 	}
 	return next.CheckNewID()
 }

@@ -108,8 +108,9 @@ func permitMorePeople(by iam.Permissions, old, next iam.Provider) error {
 	trusted := next.Directory != nil || next.TrustMFA || next.TrustEmail || next.SyncGroups
 	opened := old.Disabled && !next.Disabled || next.SignUp && !old.SignUp || next.ClientID != old.ClientID || !slices.Equal(old.Organizations, next.Organizations)
 	if trusted && opened {
-		return iam.OpensAccounts.Check(by, "Keystone relies on this provider for passwords, email addresses, second factors or groups. "+
-			"Letting more people sign in through the provider")
+		need := iam.OpensAccounts
+		need.Why = "can give people access to any account, because Keystone trusts what this provider says about users"
+		return need.Check(by, "Enabling this identity provider or changing who can use it")
 	}
 	return nil
 }

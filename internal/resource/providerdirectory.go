@@ -61,7 +61,9 @@ func permitMove(by iam.Permissions, old, next iam.Provider) error {
 	if slices.Equal(old.Addresses(), next.Addresses()) {
 		return nil
 	}
-	return iam.OpensAccounts.Check(by, "A directory's LDAP servers receive people's passwords and decide who signs in. Setting the server URLs")
+	need := iam.OpensAccounts
+	need.Why = "decides where Keystone sends people's passwords"
+	return need.Check(by, "Setting the URLs of LDAP servers")
 }
 
 // groupsOf reads the roles for groups.

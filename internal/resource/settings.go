@@ -88,7 +88,7 @@ func (s *Service) permitSettings(by iam.Permissions, old, next iam.Settings) err
 	}
 	if len(wordsWithout(next.ClientRules.Resources, old.ClientRules.Resources)) > 0 && !by.Grants(iam.ScopeAdminUsers) {
 		return iam.Errorf(iam.Forbidden, "To add a service to KEYSTONE_CLIENT_RESOURCES, you also need the scope %s. "+
-			"The change affects users, because self-registered applications can then get tokens to use that service on a user's behalf.", iam.ScopeAdminUsers)
+			"This setting lets self-registered applications access the listed services on behalf of your users.", iam.ScopeAdminUsers)
 	}
 	if err := by.MayGive(wordsWithout(next.ClientRules.Scopes, old.ClientRules.Scopes)); err != nil {
 		return err

@@ -62,8 +62,8 @@ func (n *AuditSigner) Check(c iam.AuditCheckpoint) error {
 		if ed25519.Verify(key, c.Message(), c.Signature) {
 			return nil
 		}
-		return errors.New("its signature is not valid, so the checkpoint was altered or damaged. Compare the log with an earlier export or backup")
+		return errors.New("it was altered or damaged. Compare the log with an earlier export or backup")
 	}
 	return fmt.Errorf("it was not signed with the current cluster secret. If the secret was rotated, set KEYSTONE_SECRET_PREVIOUS to the earlier secret. "+
-		"The checkpoint names the signing key %x", c.Key)
+		"The record claims to be signed with the key %x", c.Key)
 }

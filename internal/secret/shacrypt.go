@@ -126,7 +126,7 @@ func parseYescrypt(text string) (stored, error) {
 		return stored{}, malformed(form)
 	}
 	if power > 18 || r > 32 || 128*r<<power > maxScryptWork {
-		return stored{}, tooCostly(form, fmt.Sprintf("the limits for its cost parameters are 2^18 for N, 32 for r, and %d for the product 128·N·r", maxScryptWork))
+		return stored{}, tooCostly(form, fmt.Sprintf("its cost is too high (limits: N = 2^18, r = 32, 128·N·r = %d)", maxScryptWork))
 	}
 	sum := []byte(parts[4])
 	return stored{form: form, memoryKiB: uint32(128 * r << power >> 10), sum: sum, derive: func(password []byte) []byte {

@@ -58,10 +58,9 @@ func clientSettings() []Setting {
 		},
 		{
 			Name: "KEYSTONE_OAUTH_ISSUER", Default: "public_url",
-			Doc: "issuer (iss) of the tokens that /oauth2/token issues for the client_credentials and password grants: " +
-				"public_url = Keystone's public URL; jwt_issuer = the value of JWT_ISSUER. " +
-				"The same issuer is published in /.well-known/oauth-authorization-server. OpenID Connect is not affected. " +
-				"Clusters that were upgraded from 0.1.0 start with jwt_issuer",
+			Doc: "issuer (iss) in the OAuth metadata, and in tokens from the client_credentials and password grants. " +
+				"Choose public_url to use Keystone's public URL, or jwt_issuer to use the setting JWT_ISSUER. " +
+				"An upgrade from release 0.1.0 chooses jwt_issuer for you. OpenID Connect is not affected",
 			Want: "public_url or jwt_issuer",
 			set: func(s *iam.Settings, v string) error {
 				s.KeepIssuer = v == "jwt_issuer"

@@ -15,7 +15,7 @@ func passphraseLength() Setting {
 	return Setting{
 		Name: PassphraseName, Default: "20",
 		Doc: "passwords with at least this many characters are exempt from the PASSWORD_REQUIRE settings, so that people can use passphrases; 0 = no exemption. " +
-			"If you explicitly set a PASSWORD_REQUIRE setting to true, the default is 0",
+			"Setting any PASSWORD_REQUIRE setting to true turns the exemption off, unless you also set this length",
 		Want: "0, or a whole number from 12 to 1024",
 		set: func(s *iam.Settings, v string) error {
 			n, err := strconv.ParseInt(v, 10, 64)

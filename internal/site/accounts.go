@@ -213,8 +213,8 @@ func AccessAtSites(r *store.Reader, c *iam.Client) (users []api.SiteAccessUser) 
 // DisableAccount has a site's feeds disable one of its local accounts, named by id or username. With lift they stop doing so.
 func (c *Center) DisableAccount(ctx context.Context, by iam.Permissions, o fsm.Origin, siteRef, account string, lift bool) error {
 	need := iam.OpensAccounts
-	need.Why = "can change who administers that site"
-	if err := need.Check(by, "Disabling a remote site's own account, or allowing it to be enabled again,"); err != nil {
+	need.Why = "can change who administers the site"
+	if err := need.Check(by, "Disabling a user who was created at a remote site, or undoing that,"); err != nil {
 		return err
 	}
 	cmd := &fsm.DisableSiteAccount{Lift: lift}

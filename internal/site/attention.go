@@ -118,9 +118,9 @@ func (f *Fleet) warnings(s iam.Site) []string {
 	}
 	if f.isOlder(s) {
 		all = append(all, "The site has not reported that it runs release 0.4.0 or later. "+
-			"Until you upgrade the site, it has these limits. It gets no administrators from the center (the main cluster), and no security settings except the password rules. "+
-			"It accepts no codes that extend how long it can work offline. "+
-			"It ignores group and role memberships that end before the person's account expires.")
+			"Until you upgrade it, the main cluster can't appoint its administrators or extend its offline time. "+
+			"Password rules are the only security settings that reach the site. "+
+			"People don't get their temporary groups and roles there, unless their account expires first or at the same time.")
 	}
 	disabled := f.disabledClients(s)
 	for _, name := range slices.Sorted(maps.Keys(disabled)) {

@@ -31,9 +31,10 @@ type sealedKeys struct {
 const keysLabel = "site keys"
 
 // errKeysLost says that the keys were sealed under a cluster secret that is gone.
-var errKeysLost = iam.Errorf(iam.Conflict, "This cluster was restored with a different cluster secret, so it has lost the keys that protect the data "+
-	"between the main cluster and its remote sites. If this is the main cluster, run \"keystone site rotate-key\". Then create a file for each site with "+
-	"\"keystone site feed\", and run \"keystone site join\" with that file at the site. If this is a remote site, run \"keystone site request\" and enroll again.")
+var errKeysLost = iam.Errorf(iam.Conflict, "Data updates for remote sites no longer work, because this cluster was restored with a different cluster secret. "+
+	"If you restored a remote site, run \"keystone site request\" and enroll the site again. "+
+	"If you restored the main cluster, first run \"keystone site rotate-key\". "+
+	"Then create a file for each site with \"keystone site feed\", and load it at that site with \"keystone site join\".")
 
 func newKeyPair() (keyPair, error) {
 	_, signer, err := ed25519.GenerateKey(nil)

@@ -15,7 +15,9 @@ import (
 
 // mayChoose refuses whoever could not set everybody's password: a site gets hashes, and sees passwords as they are typed.
 func mayChoose(by iam.Permissions) error {
-	return iam.OpensAccounts.Check(by, "Choosing the data that is sent to a site")
+	need := iam.OpensAccounts
+	need.Why = "could gain access to any account"
+	return need.Check(by, "Remote sites handle people's passwords, so anybody who configures a site")
 }
 
 // Preview returns who and what would travel to a site that exists, or with an empty ref to a new one.

@@ -51,8 +51,8 @@ func previewOf(r *store.Reader, old, site iam.Site) (api.SitePreview, error) {
 		p.Losses = append(p.Losses, newLossFinder(r, r).of(old, site)...)
 	} else {
 		for _, text := range newLossFinder(r, r).keysEndingAtCenter(old, site) {
-			p.Warnings = append(p.Warnings, text+". If the application must keep working at the main cluster, don't send this client. "+
-				"Instead, create a separate client with different keys for the sites.")
+			p.Warnings = append(p.Warnings, text+". To keep this client working at the main cluster, leave it out. "+
+				"Give the site a separate client with its own keys.")
 		}
 	}
 	for _, names := range []*[]string{

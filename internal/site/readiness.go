@@ -91,14 +91,14 @@ var advice = map[string]string{
 	api.NotReadyLeftDirectory:        "The LDAP directory no longer lets this person sign in. If they should have access, restore their account in the directory.",
 	api.NotReadyProviderDisabled:     "This person can't sign in anywhere, because their identity provider is disabled, deleted or no longer linked. Enable the provider, or link the account again.",
 	api.NotReadyUnconfirmed:          "Ask this person to confirm their email address. They can't sign in until they do.",
-	api.NotReadyExpired:              "Extend this person's account, or the role or group membership that gives them access to the site. One of these has expired.",
+	api.NotReadyExpired:              "This person's access to the site has expired. Check the end dates of their account, groups and roles, and extend the one that has passed.",
 	api.NotReadyBlocked:              "The site has blocked this person. To lift the block, run \"keystone site unblock\" at the site.",
 	api.NotReadyNeedsDirectorySignIn: "Ask this person to sign in once at the main cluster with their current LDAP password. Keystone can then send a hash of that password to the site.",
 	api.NotReadyPasswordNotCached: "Keystone does not cache passwords from this person's LDAP directory, so the site cannot check the password. " +
 		"Turn on \"cache_passwords\" for the provider. Or let the person choose a separate password for the site: run \"keystone user reset-link\" there.",
 	api.NotReadyNeedsChosenPassword: "This person signs in through an identity provider, which the site cannot use. " +
 		"Ask them to choose a password for remote sites, on their account page at the main cluster.",
-	api.NotReadyWeakHash:       "The imported password hash is too weak to send to a site. This person must sign in at the center one time, so that Keystone can store a stronger hash.",
+	api.NotReadyWeakHash:       "The imported password hash is too weak to send to a site. Ask this person to sign in once at the main cluster, so that Keystone can store a stronger hash.",
 	api.NotReadyNoPassword:     "This person has no password or passkey that works at the site. Create a reset link at the site.",
 	api.NotReadyNeedsSetupCode: "This person must set up a second factor at the site, and needs a code to do so. To create the code, run \"keystone site setup-code\" at the site.",
 	api.NotReadyNeedsFeed: "The site does not have this account or its current password yet. " +

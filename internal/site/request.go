@@ -41,7 +41,7 @@ func parseRequest(text string) (r request, err error) {
 	joined := strings.Join(strings.Fields(strings.ReplaceAll(text, ">", " ")), "")
 	_, rest, found := strings.Cut(joined, requestPrefix)
 	if !found {
-		return r, iam.Invalid("request", "must be a site's enrollment request, but the given file or text contains none. To create one, run \"keystone site request\" at the site")
+		return r, iam.Invalid("request", "does not contain a site's enrollment request. To create one, run \"keystone site request\" at the site")
 	}
 	encoded, _, _ := strings.Cut(rest, ".")
 	raw, err := base64.RawURLEncoding.DecodeString(encoded)

@@ -50,8 +50,8 @@ func (c *Center) LastFeedFile(ctx context.Context, o fsm.Origin, ref string) (ap
 	asOf := c.Now()
 	site, err := c.findLatest(ctx, ref)
 	if err == nil && !site.Retired() {
-		err = iam.Errorf(iam.Conflict, "The last feed is a final, empty data update that removes the main cluster's users and applications from a retired site. "+
-			"This site is not retired. To retire it, run: keystone site retire %s", site.Name)
+		err = iam.Errorf(iam.Conflict, "This site is not retired, so you can't create its final data update (last feed). That update removes the main cluster's users and applications from the site. "+
+			"To retire the site, run: keystone site retire %s", site.Name)
 	}
 	if err != nil {
 		return api.SiteFile{}, err
@@ -189,7 +189,7 @@ func (c *Center) checkOwnSecret(text string) error {
 	}
 	for _, mark := range c.Keys.Sealer.Marks(req.ReportKey) {
 		if slices.ContainsFunc(req.SecretMarks, func(theirs []byte) bool { return slices.Equal(mark, theirs) }) {
-			return iam.Invalid("request", "is the enrollment request of a site that has the same cluster secret as this cluster. Each site needs its own secret. "+
+			return iam.Invalid("request", "comes from a site that has the same cluster secret as this cluster. Each site needs its own secret. "+
 				"At the site, create one with \"keystone secret new\". Then set the site up again with that secret and an empty data folder")
 		}
 	}

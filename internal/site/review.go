@@ -45,7 +45,8 @@ func (c *Center) EndReview(ctx context.Context, by iam.Permissions, o fsm.Origin
 	}
 	need := iam.OpensAccounts
 	need.Why = "can bring back access that was revoked"
-	if err := cmp.Or(need.Check(by, "Remote sites blocked these people because this cluster was restored from a backup. Unblocking them"), c.needsNewCommands()); err != nil {
+	const action = "Restoring this cluster from a backup may have undone revocations, so remote sites blocked the affected people. Unblocking them"
+	if err := cmp.Or(need.Check(by, action), c.needsNewCommands()); err != nil {
 		return err
 	}
 	cmd := new(fsm.EndSiteReview)

@@ -63,9 +63,9 @@ func describeRevocation(rules *selection, status iam.SiteStatus, id iam.ID, now 
 	}
 	switch id {
 	case rules.site.ID, rules.site.Profile:
-		return entry("other", "access at the site "+rules.site.Name+", because the site's configuration was made stricter", "reduced")
+		return entry("other", "an administrator made the configuration of the site "+rules.site.Name+" stricter, so some people or applications will have less access there", "reduced")
 	case fsm.AllSites:
-		return entry("other", "some people's access at all sites, because an administrator changed a setting, role, group or identity provider", "reduced")
+		return entry("other", "an administrator changed a setting, role, group or identity provider, so some people will have less access at all sites", "reduced")
 	}
 	deleted := r.Withdrawal(iam.DeletedNameID(id))
 	return entry(cmp.Or(deletedKinds[deleted.DeletedKind], "other"), deleted.DeletedName, "deleted")

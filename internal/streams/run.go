@@ -114,7 +114,7 @@ func (d *delivery) run(ctx context.Context) {
 		switch {
 		case err != nil:
 			d.Log.Warn("cannot read the events for a receiver", "stream", d.stream.ID, "error", err,
-				"detail", "Keystone cannot read the audit events that are due to be sent to a webhook, syslog server or Shared Signals receiver.")
+				"detail", "Keystone cannot read the next audit events, so it cannot send them. The receiver is a webhook, syslog server or Shared Signals service.")
 		case !on:
 			if d.sent {
 				d.move(ctx)
@@ -269,7 +269,7 @@ func (d *delivery) move(ctx context.Context) {
 	}
 	if err != nil && ctx.Err() == nil && iam.CodeOf(err) != iam.PreconditionFailed && iam.CodeOf(err) != iam.NotFound {
 		d.Log.Warn("cannot save the position of a receiver", "stream", d.stream.ID, "error", err,
-			"detail", "Keystone cannot save which events were already delivered to a webhook, syslog server or Shared Signals receiver.")
+			"detail", "Keystone cannot record which audit events it has sent, so it may send some twice. The receiver is a webhook, syslog server or Shared Signals service.")
 	}
 	d.saved, d.sent = d.Now(), false
 }

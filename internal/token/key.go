@@ -167,7 +167,7 @@ func openKey(row iam.Key, open func(sealed, aad []byte) ([]byte, error)) (*key, 
 	}
 	private, err := x509.ParsePKCS8PrivateKey(plaintext)
 	if err != nil {
-		return nil, fmt.Errorf("signing key %s cannot be read", row.ID) // the cause might quote the key
+		return nil, fmt.Errorf("the stored signing key %s is damaged: it is not a valid private key", row.ID) // the cause might quote the key
 	}
 	signer, ok := private.(crypto.Signer)
 	if !ok || !fits(row.Algorithm, signer.Public()) || thumbprint(signer.Public()) != row.ID {
