@@ -15,7 +15,7 @@ import (
 
 func (a *API) ldapRoutes() []engine.Route {
 	return []engine.Route{{
-		Method: "GET", Path: "/clients/{id}/ldap", Handle: engine.Handle(a.ldapSettings), Permission: iam.ScopeReadClients,
+		Method: "GET", Path: "/clients/{id}/ldap", Handle: engine.Handle(a.ldapSettings), Permission: iam.ScopeReadClients, Timeout: engine.KeyTimeout,
 		Doc: engine.Doc{
 			Tag: "Clients", Summary: "Get the values to enter in an LDAP application", ID: "readLDAPSettings",
 			Success: "The values, without the secret.", InPath: "The client_id.",

@@ -11,7 +11,7 @@ import (
 
 func (a *API) linuxRoutes() []engine.Route {
 	return []engine.Route{{
-		Method: "GET", Path: "/clients/{id}/linux", Handle: engine.Handle(a.linuxSettings), Permission: iam.ScopeReadClients,
+		Method: "GET", Path: "/clients/{id}/linux", Handle: engine.Handle(a.linuxSettings), Permission: iam.ScopeReadClients, Timeout: engine.KeyTimeout,
 		Doc: engine.Doc{
 			Tag: "Clients", Summary: "Get the configuration files for the Linux hosts that use this client", ID: "readLinuxSettings",
 			Success: "The configuration files for SSSD, sshd, PAM and sudo. They have a placeholder for the client secret, which you must fill in.", InPath: "The client_id.",

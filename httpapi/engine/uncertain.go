@@ -30,6 +30,10 @@ const RequestTimeout = 5 * time.Second
 // and a new password is compared with the last ones.
 const HashTimeout = 3 * RequestTimeout
 
+// KeyTimeout is for requests that may wait until the cluster's certificate authority is created. On a slow or busy machine,
+// generating its RSA keys takes longer than RequestTimeout.
+const KeyTimeout = time.Minute
+
 // ImportTimeout is how long a batch of an import may take: 32 MiB of it are more than a hundred log entries, each of which
 // has to be on the disks of a majority before the next.
 const ImportTimeout = time.Minute
