@@ -39,8 +39,8 @@ func TestAsk(t *testing.T) {
 	f(b.ID(), "/echo", "hello", "hello hello", "")
 	f(b.ID(), "/echo", "refuse", "", "No.")
 	f(b.ID(), "/echo", "fail", "", "broken")
-	f(b.ID(), "/nothing", "hello", "", "another version")
-	f(nodes[2].ID(), "/echo", "hello", "", "another version")
+	f(b.ID(), "/nothing", "hello", "", "a different version")
+	f(nodes[2].ID(), "/echo", "hello", "", "a different version")
 	f("nobody", "/echo", "hello", "", "not a member")
 	for _, n := range nodes {
 		ids := n.Members()

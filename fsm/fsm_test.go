@@ -50,17 +50,17 @@ func TestUnknownEntriesStopTheNode(t *testing.T) {
 			m.fatalBy(want, raw(m.index+1, good), raw(m.index+2, bad), raw(m.index+3, good))
 		})
 	}
-	f("kind 0", "kind 0", func(e *envelope) { e.Kind = 0 })
-	f("a kind of the future", "newer version", func(e *envelope) { e.Kind = 9999 })
-	f("a version of the future", "newer version", func(e *envelope) { e.MinVersion = Version() + 1 })
-	f("a format of the future", "newer version", func(e *envelope) { e.Format = envelopeFormat + 1 })
+	f("kind 0", "type 0", func(e *envelope) { e.Kind = 0 })
+	f("a kind of the future", "newer release", func(e *envelope) { e.Kind = 9999 })
+	f("a version of the future", "newer release", func(e *envelope) { e.MinVersion = Version() + 1 })
+	f("a format of the future", "newer release", func(e *envelope) { e.Format = envelopeFormat + 1 })
 	f("no format", "format 0", func(e *envelope) { e.Format = 0 })
 	f("no payload", "cannot be read", func(e *envelope) { e.Payload = nil })
 	f("a payload of another kind", "cannot be read", func(e *envelope) { e.Payload = store.Encode([]int{1}) })
 	f("a payload with a tail", "cannot be read", func(e *envelope) { e.Payload = append(slices.Clone(e.Payload), 0) })
 
 	m := peopled(t)
-	m.fatalBy("log entry 5", &raft.Log{Index: m.index + 1, Type: raft.LogCommand})
+	m.fatalBy("Cause: entry 5", &raft.Log{Index: m.index + 1, Type: raft.LogCommand})
 	m.fatalBy("cannot be read", &raft.Log{Index: m.index + 1, Type: raft.LogCommand, Data: []byte("garbage")})
 	m.deliver(raw(m.index+1, good))
 	if m.fatal != nil {
@@ -75,9 +75,9 @@ func TestImpossibleRowsStopTheNode(t *testing.T) {
 	entry := func(cmd Command) *raft.Log {
 		return raw(m.index+1, envelope{Format: envelopeFormat, Kind: cmd.Kind(), MinVersion: 1, At: epoch, Payload: store.Encode(cmd)})
 	}
-	m.fatalBy("log entry 5", entry(&PutScope{}))
-	m.fatalBy("log entry 5", entry(&RevokeToken{Jti: strings.Repeat("x", 40_000)}))
-	m.fatalBy("log entry 5", entry(&CreateUser{User: iam.User{ID: id('u', 7)}}))
+	m.fatalBy("Cause: entry 5", entry(&PutScope{}))
+	m.fatalBy("Cause: entry 5", entry(&RevokeToken{Jti: strings.Repeat("x", 40_000)}))
+	m.fatalBy("Cause: entry 5", entry(&CreateUser{User: iam.User{ID: id('u', 7)}}))
 }
 
 func TestNoEntryPoisonsTheLog(t *testing.T) {

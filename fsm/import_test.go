@@ -386,7 +386,7 @@ func TestImportKeepsAnAdministrator(t *testing.T) {
 	s := importInto(m)
 	boss := theirs(1, "boss", "h", "admin")
 	s.want("+1 ~0 =0 -0 !0", people(boss))
-	const last = "; user refused is_active: the row would disable Keystone's last active administrator, give their account an expiry date, or remove their rights: create another administrator first"
+	const last = "; user refused is_active: the row would leave Keystone without a permanent administrator. First create another administrator whose account does not expire"
 	s.want("+0 ~0 =0 -0 !1"+last, people(with(boss, func(u *iam.User) { u.Active = false })))
 	fired := theirs(1, "boss", "h")
 	s.want("+0 ~0 =0 -0 !1"+last, people(fired))

@@ -25,6 +25,7 @@ var firstWordings = []struct{ today, first string }{
 		"Somebody else changed this item in the meantime. Read the item again, then repeat your change.",
 		"It was changed by somebody else meanwhile: read it again.",
 	},
+	{"The application that this login is for is disabled or no longer exists: ask an administrator.", "The client is not valid."},
 	{"The checkpoint does not match any entry of this audit log.", "The checkpoint is not about an entry of this audit log."},
 	{"The client_id is already taken.", "The client_id is taken."},
 	{"The cluster is already initialized.", "The cluster is initialized."},

@@ -170,7 +170,7 @@ func (s *Source) refusal(e *pgconn.PgError) error {
 	case "3D000":
 		return errors.New("does not exist: correct the name in the URL")
 	case "42501":
-		return fmt.Errorf("does not let the user %q read everything (%s): grant the missing privilege, or connect as another user", s.user, e.Message)
+		return fmt.Errorf("denied permission to the user %q (%s): grant the missing privilege, or connect as another user", s.user, e.Message)
 	case "53300":
 		return errors.New("has no free connection: close other connections, or raise max_connections")
 	case "57P01", "57P02", "57P03":

@@ -341,7 +341,7 @@ func TestOddValues(t *testing.T) {
 	reasons, nameless := map[string]string{}, false
 	for _, b := range readAll(t, s, position{}) {
 		for _, n := range b.notes {
-			if n.Reason == "is required, but is null in 2 rows. This note counts them together as one" {
+			if n.Reason == "is required, but is null in 2 rows. All of them were refused, although the count beside this note is 1" {
 				nameless = true
 				continue
 			}

@@ -380,7 +380,7 @@ func TestSyncPolls(t *testing.T) {
 		t.Errorf("it says %s", text)
 	}
 	o.Method = importer.SyncLogical
-	if err := open(t, poor).Sync(t.Context(), o); err == nil || !strings.Contains(err.Error(), "cannot be followed by logical replication") {
+	if err := open(t, poor).Sync(t.Context(), o); err == nil || !strings.Contains(err.Error(), "cannot use logical replication") {
 		t.Errorf("logical replication without the right ended with %v", err)
 	}
 	o.Method = importer.SyncAuto

@@ -109,7 +109,7 @@ func TestSyncLeavesTheSourceWritable(t *testing.T) {
 	t.Run("key dropped later", func(t *testing.T) {
 		database, o := fiftyUsers(t, n, keyed)
 		o.Method = logical
-		wantError(t, whileFollowing(t, database, o, func() { execute(t, database, "ALTER TABLE users DROP CONSTRAINT users_pkey") }), "the primary key is missing")
+		wantError(t, whileFollowing(t, database, o, func() { execute(t, database, "ALTER TABLE users DROP CONSTRAINT users_pkey") }), "has no key that replication can use")
 		execute(t, database, "UPDATE users SET bio = 'new'")
 	})
 	t.Run("no slot", func(t *testing.T) {

@@ -111,7 +111,7 @@ func flagRows(cmd *cobra.Command) (rows []flagRow) {
 		if !slices.Contains([]string{"", "false", "[]", "0"}, f.DefValue) {
 			std = "`" + f.DefValue + "`"
 		}
-		rows = append(rows, flagRow{f.Name, fmt.Sprintf("| `--%s` | %s | %s | %s |\n", f.Name, kind, std, cell(usage))})
+		rows = append(rows, flagRow{f.Name, fmt.Sprintf("| `--%s` | %s | %s | %s |\n", f.Name, kind, std, cell(strings.ReplaceAll(usage, "\n", " ")))})
 	})
 	return rows
 }

@@ -54,7 +54,12 @@ func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
 	if len(r.LeftBehind) > 0 {
 		fmt.Fprintln(out, cli.Wording(out, "Left behind:", "The file also has this data, which Keystone does not import:"))
 	}
+	plainer := map[string]string{
+		"users of external storage": "data about users whose accounts are stored outside Keycloak, such as in LDAP",
+		"keys and user federation":  "Keycloak components, such as the realm's signing keys and its connections to LDAP or Kerberos",
+	}
 	for _, left := range r.LeftBehind {
+		left.What = cli.Wording(out, left.What, cmp.Or(plainer[left.What], left.What))
 		fmt.Fprintf(out, cli.Wording(out, "  %s (%d)\n", "  %s (occurrences in the file: %d)\n"), left.What, left.Count)
 	}
 	if r.UnverifiedAddresses > 0 {

@@ -107,6 +107,13 @@ func printNotes(out io.Writer, r *importer.Report, file string) {
 		if reason == "is not the JSON that an export writes" {
 			reason = cli.Wording(out, reason, `this column does not contain valid JSON in the format that "keystone export" writes`)
 		}
+		switch reason { // release 0.3.0 printed these
+		case "a client that registered itself cannot have apps or passkey origins":
+			reason = cli.Wording(out, reason, "this client registered itself, so the fields android_apps, apple_apps and passkey_origins must be empty")
+		case "only a superuser or the operator may import superusers":
+			reason = cli.Wording(out, reason, "you may not import or change superusers. Run the import as a superuser, or on one of the cluster's nodes")
+		}
+		reason = cli.Wording(out, reason, strings.Replace(reason, "is not a time of the years 1 to 9999", "is not a valid date or time", 1))
 		t.AppendRow(table.Row{n.Kind, shownOutcome(out, n.Outcome), n.Field, reason, n.Rows, n.First})
 	}
 	t.Render()

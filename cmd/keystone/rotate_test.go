@@ -86,7 +86,7 @@ func TestRotateTheClusterSecret(t *testing.T) {
 	for _, n := range c.Nodes[1:] {
 		step(fresh, n, "--with", "-")
 	}
-	refused("does not yet accept one of the secrets in", c.Nodes[0], "--use")
+	refused("does not yet accept the second secret in", c.Nodes[0], "--use")
 	refused("already contains two secrets", c.Nodes[0])
 	rolling()
 	step("", c.Nodes[0], "--use")

@@ -108,7 +108,7 @@ func (c *AuditChain) met(checkpoint AuditCheckpoint) error {
 		return nil
 	}
 	if err := c.Signed(checkpoint); err != nil {
-		return &AuditBreak{checkpoint.Sequence, "the signed record (checkpoint) of this entry's hash is not valid: " + err.Error()}
+		return &AuditBreak{checkpoint.Sequence, "the signed record of this entry is not valid, because " + err.Error()}
 	}
 	return nil
 }

@@ -142,7 +142,7 @@ func (s *Jobs) signAgain(ctx context.Context) error {
 		for i, c := range part {
 			// What somebody else has put there must not become good by our signature.
 			if err := s.AuditSigner.Check(c); err != nil {
-				return &iam.AuditBreak{Sequence: c.Sequence, What: "the signed record (checkpoint) of this entry's hash is not valid: " + err.Error()}
+				return &iam.AuditBreak{Sequence: c.Sequence, What: "the signed record of this entry is not valid, because " + err.Error()}
 			}
 			part[i] = s.AuditSigner.Sign(c)
 		}

@@ -40,14 +40,13 @@ func (f *folder) openSocket() (l net.Listener, warning string) {
 			tempErr = WriteFile(f.join(socketPlaceName), []byte(filepath.Join(elsewhere, socketName)+"\n"))
 		}
 		if tempErr == nil {
-			return l, fmt.Sprintf("keystone commands on this machine will use a socket in %s, because the socket cannot be created in the data folder (%v)", elsewhere, err)
+			return l, fmt.Sprintf("the operator's socket is in %s, for the data folder cannot have it: %v", elsewhere, err)
 		}
 		if l != nil {
 			_ = l.Close()
 		}
 	}
-	return nil, fmt.Sprintf("keystone commands on this machine need --url and a token, because the node can't create their socket "+
-		"in the data folder (%v) or in a temporary folder (%v)", err, tempErr)
+	return nil, fmt.Sprintf("there is no socket for the operator, so commands on this machine need --url and a token: %v; and elsewhere: %v", err, tempErr)
 }
 
 // listenPrivately opens the socket in a folder. One that a crash left behind is in the way and answers nobody: it may

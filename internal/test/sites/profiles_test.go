@@ -87,7 +87,7 @@ func TestRulesOfProfiles(t *testing.T) {
 	refused(t, second(admin.CreateSiteProfile(ctx, api.SiteProfileSpec{Name: api.To("Ships")})), "with this name already exists")
 	refused(t, second(admin.UpdateSiteProfile(ctx, "ships", api.SiteProfileSpec{Groups: list()})), "drop_people")
 	refused(t, second(admin.UpdateSiteProfile(ctx, "ships", api.SiteProfileSpec{Settings: api.To(map[string]string{"JWT_ISSUER": "x"})})), "security settings, which are sent to sites")
-	refused(t, second(ship.admin().CreateSiteProfile(ctx, api.SiteProfileSpec{Name: api.To("boats")})), "is a site itself")
+	refused(t, second(ship.admin().CreateSiteProfile(ctx, api.SiteProfileSpec{Name: api.To("boats")})), "This cluster is a remote site")
 	refused(t, admin.DeleteSiteProfile(ctx, "ships"), "The site ship7 uses this profile")
 	refused(t, admin.DeleteGroup(ctx, "crew"), `The site profile "ships" uses this group`)
 

@@ -65,7 +65,7 @@ func TestClientKeysOfASiteNeverWorkAtTheCenter(t *testing.T) {
 	setKey(key)
 	before := must(f.tokenBy("sync", key))(t)
 	stolen, other := f.startSite("ship7", 1), f.startSite("ship8", 1)
-	const warning = `the client "sync" to a remote site, where its keys, certificates or workload identity could be stolen. So the main cluster permanently stops accepting these credentials`
+	const warning = `the main cluster will permanently refuse the keys, certificates or workload identity of the client "sync". The reason is that these credentials will be used at a remote site, where they could be stolen`
 	sending := api.SiteSpec{Clients: list("log", "sync")}
 	if p := must(f.admin().PreviewSite(ctx, api.SitePreviewRequest{Site: "ship7", SiteSpec: sending}))(t); !strings.Contains(strings.Join(p.Losses, "\n"), warning) {
 		t.Errorf("the preview of the change has only %q", p.Losses)

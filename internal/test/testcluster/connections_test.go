@@ -160,7 +160,7 @@ func checkPasswordsExplained(r *radiusCase) {
 		{"", "except for Wi-Fi", 0, 0},
 		{"default", "with their account password, or with a device password", 0, 0},
 		{"device", "This person needs a device password", 0, 0},
-		{"with-code", "must first set up such an app", 1, 1},
+		{"with-code", "an authenticator app, and they have not set one up", 1, 1},
 		{"default", "with their account password, or with a device password", 0, 0},
 		{"device", "This person needs a device password", 1, 0},
 	} {

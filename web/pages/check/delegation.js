@@ -173,7 +173,7 @@ const steps = {
 
 		const plain = await browser.newPage({ javaScriptEnabled: false, storageState: await lead.context().storageState() });
 		await plain.goto(lead.url());
-		await plain.getByLabel("Or choose the last day").fill("2099-06-30");
+		await plain.getByLabel("Or choose the last day of access").fill("2099-06-30");
 		await plain.getByRole("button", { name: "Approve" }).click();
 		await plain.locator("#requests-none").waitFor();
 		await plain.close();

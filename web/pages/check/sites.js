@@ -89,7 +89,7 @@ const steps = {
 		await look("add", atCenter);
 		await atCenter.getByLabel("The site shows the same fingerprint").check();
 		await button(atCenter, "Add the site").click();
-		feed = await saved(atCenter, "Download the site's users (first feed)");
+		feed = await saved(atCenter, "Download users to send to the site");
 		centerFingerprint = await fingerprintOf(atCenter, "main cluster");
 		await card(atCenter, "What the site gets").getByText("7 days").waitFor();
 		await look("first feed", atCenter);
@@ -169,7 +169,7 @@ const steps = {
 		await openTab(atCenter, "Blocked people (1)");
 		await atCenter.getByRole("link", { name: "bruno" }).click();
 		await confirm(atCenter, "Disable");
-		await atCenter.getByText(/Pending at 1 site: ship7\. Each site applies the change when it gets its next update \(feed\)\. If a site gets no update, the revoked access still ends there by \w+ \d/).waitFor();
+		await atCenter.getByText(/Pending at 1 remote site: ship7\. Each site applies the change when it gets its next update from this cluster\. Without an update, a site can keep allowing access until \w+ \d/).waitFor();
 		await go(atCenter, "Sites");
 		await atCenter.getByRole("row", { name: /ship7.* in 21 days 1 1 Active/ }).waitFor(); // the deadline includes 14 days for an extension code
 		await look("sites", atCenter);
@@ -262,7 +262,7 @@ const steps = {
 		expect("who has a link", linked.toSorted().join(), "ada,clara,david"); // Bruno is disabled
 		expect("Ada and Elif sign in", `${await signsIn(center, "ada")} ${await signsIn(center, "elif")}`, "false true");
 		await look("retired", atCenter);
-		await atSite.getByText("The center has retired this site").waitFor();
+		await atSite.getByText("The main cluster has retired this site").waitFor();
 	},
 };
 

@@ -197,10 +197,20 @@ func printUnconfirmedDevices(cmd *cobra.Command, devices *[]api.UnconfirmedDevic
 		return
 	}
 	var rows []table.Row
+	var notes []string
 	for _, d := range *devices {
-		rows = append(rows, table.Row{d.ClientID, d.Address, d.Station, d.Reason})
+		if d.Address == "" {
+			notes = append(notes, d.Reason)
+		} else {
+			rows = append(rows, table.Row{d.ClientID, d.Address, d.Station, d.Reason})
+		}
 	}
-	fmt.Fprintln(cmd.OutOrStdout(), "\nKeystone could not confirm that these access points or switches have closed the person's network connections. "+
-		"Close the connections on that equipment yourself.")
-	cli.Table(cmd.OutOrStdout(), table.Row{"client", "access point or switch", "person's device", "reason"}, rows)
+	fmt.Fprintln(cmd.OutOrStdout(), "\nKeystone could not confirm that all of the person's network connections are closed. "+
+		"Close them yourself on the access points or switches.")
+	if len(rows) > 0 {
+		cli.Table(cmd.OutOrStdout(), table.Row{"client", "access point or switch", "person's device", "reason"}, rows)
+	}
+	for _, note := range notes {
+		fmt.Fprintln(cmd.OutOrStdout(), note)
+	}
 }

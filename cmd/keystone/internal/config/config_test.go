@@ -180,7 +180,7 @@ func TestRefusals(t *testing.T) {
 	f("--name a --initial a=10.0.0.1:7400 --advertise 10.0.0.2:7400", "", "--initial lists the node \"a\" at 10.0.0.1:7400, but --advertise gives the address 10.0.0.2:7400")
 	f("--name a --initial a=10.0.0.1:7400 --cluster :7400,10.0.0.2:7400", "", "--initial lists the node \"a\" at 10.0.0.1:7400, but --cluster gives the address 10.0.0.2:7400")
 	for _, proxies := range []string{"proxy", "10.0.0.0/33", "0.0.0.0/0", "::/0", "10.0.0.1,", "fe80::1%eth0", "::ffff:0:0/96", "10.0.0.1:80"} {
-		f("", "KEYSTONE_TRUSTED_PROXIES="+proxies, "KEYSTONE_TRUSTED_PROXIES must be addresses and networks such as 10.0.0.7,192.168.0.0/16")
+		f("", "KEYSTONE_TRUSTED_PROXIES="+proxies, "KEYSTONE_TRUSTED_PROXIES must be IP addresses or networks such as 10.0.0.7,192.168.0.0/16")
 	}
 	for _, url := range []string{"auth.example.com", "ftp://auth.example.com", "https://", "https://auth.example.com/login", "https://auth.example.com?x", "https://auth.example.com#x", "https://me@auth.example.com", "https://auth.example.com//"} {
 		f("", "KEYSTONE_PUBLIC_URL="+url, "KEYSTONE_PUBLIC_URL must be a URL such as https://auth.example.com")

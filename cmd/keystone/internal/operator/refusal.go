@@ -88,6 +88,12 @@ func describeArgument(cmd *cobra.Command, field string) string {
 	switch {
 	case isCreated || isAdded:
 		return fmt.Sprintf("the %s %q", field, args[0])
+	case field == "ids":
+		return "the list of IDs"
+	case field == "proxy" && cmd.Name() == "config":
+		return "the proxy type"
+	case field == "request" && cmd.Name() == "add":
+		return "the request file"
 	case field == "code": // a secret, so it is not repeated
 		return "the code"
 	}
