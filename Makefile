@@ -79,7 +79,7 @@ manifests: ## Write deploy/kubernetes from the chart
 check: export REQUIRE_TOOLS := 1
 check: ## Everything that CI runs, with the time of each stage; needs root on Linux
 	@CGO_ENABLED=1 nice -n 19 go list -race -tags $(TAGS) -p 1 -export -deps -test ./... >/dev/null 2>&1 & \
-	compiling=$$!; trap 'kill $$compiling 2>/dev/null' EXIT; trap 'exit 130' INT TERM; \
+	trap 'pkill -P $$$$ -x go 2>/dev/null' EXIT; trap 'exit 130' INT TERM; \
 	times=; for stage in need-tools check-types lint check-deploy check-artifacts check-pages check-console check-login check-sdks test-sockets test-race; do \
 	  began=$$(date +%s); \
 	  $(MAKE) --no-print-directory $$stage || { echo "make check: the stage $$stage failed" >&2; exit 1; }; \

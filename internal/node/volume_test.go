@@ -81,7 +81,7 @@ func TestSocketElsewhere(t *testing.T) {
 	}
 	write(t, filepath.Join(path, socketName, "in the way"), "x")
 	l, warning := f.openSocket()
-	if l == nil || !strings.Contains(warning, "cannot be created in the data folder") || filepath.Dir(Socket(path)) != f.elsewhere {
+	if l == nil || !strings.Contains(warning, "the data folder cannot have it") || filepath.Dir(Socket(path)) != f.elsewhere {
 		t.Fatalf("%q, and the socket is at %s", warning, Socket(path))
 	}
 	if info, err := os.Stat(f.elsewhere); err != nil || info.Mode().Perm() != 0o700 {
