@@ -190,7 +190,7 @@ func (r *row) addClaim(name string, claim api.Claim) (problem string) {
 	case claim.Nested && escaped > 0:
 		return `its claim name has both "." for nesting and "\." for a literal dot. Keystone supports only one of the two in a name`
 	case name == "roles":
-		return "it sets the claim \"roles\", which Keystone fills itself. Check applications that read this claim, because some roles have a different name in Keystone. For example, admin becomes app-admin"
+		return "Keystone sets the claim \"roles\" itself. The import renames some roles, such as \"admin\" to \"app-admin\". Check that your applications accept the new names in this claim"
 	}
 	probe := iam.Client{ClientID: "probe", Name: "probe", Type: iam.Confidential}
 	for other, c := range r.client.Claims {

@@ -119,7 +119,7 @@ func (k *realm) readUser(r *row, v jsontext.Value) {
 		r.leave("consents")
 	}
 	if !k.hasRoles {
-		r.leave("users' roles from groups and composite roles. To get them, append this file to the realm's export and import the result")
+		r.leave("roles that users inherit from a group or a composite role. To import these too, merge all exported files with \"cat REALM-*.json > all.json\", and import all.json")
 	}
 }
 

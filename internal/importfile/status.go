@@ -148,7 +148,7 @@ func (r *run) keepDisabledOut(one *row) {
 	switch {
 	case one.kind != kindUser || !isDisabled:
 	case one.refused() && one.saysDisabled():
-		one.refusal.Message += ". Because of this error, Keystone can't disable the user as the row asks. If the user already has a Keystone account, check that it is disabled"
+		one.refusal.Message += ". This row also marks the user as disabled, but it was not imported. If the user already exists in Keystone, make sure that the account is disabled"
 	case one.user.Active && r.o.OnConflict != api.ConflictRename: // with rename, the two rows are two people
 		one.user.Active = false
 		one.note(fieldActive, fmt.Sprintf("was set to false, because line %d disables a user with the same username", line))
@@ -204,10 +204,10 @@ func errUnknownStatus(r *row) error {
 
 // checkChosenStatus refuses other choices than a status, for files whose fields have fixed names.
 func checkChosenStatus(format string, chosen map[string]string) error {
-	for _, field := range chosen {
+	for column, field := range chosen {
 		if !slices.Contains(statusFields, field) {
-			return &Error{Option: "columns", Reason: fmt.Sprintf("in a file in the %s format, you can map a column only to one of these account status fields: %s. To ignore a column, leave the field empty",
-				format, strings.Join(statusFields[:len(statusFields)-1], ", "))}
+			return &Error{Option: "columns", Reason: fmt.Sprintf("cannot map %[3]q to %[4]q. For %[1]s files, a mapping can only set the account status: %[2]s. To ignore %[3]q, map it to an empty value",
+				format, strings.Join(statusFields[:len(statusFields)-1], ", "), printable(column), printable(field))}
 		}
 	}
 	return nil

@@ -56,8 +56,8 @@ func (s Service) postponePosix(in *importIn) error {
 			}
 		}
 		for _, f := range in.batch.FormerPosix {
-			in.refuse(iam.ImportFormerPosix.String(), f.Owner.String(), "id", "this row can't be imported until the upgrade of the cluster is finished. "+
-				"It reserves the Linux names and IDs that a user or group had in the past. Finish the upgrade on all nodes, then import again")
+			in.refuse(iam.ImportFormerPosix.String(), f.Owner.String(), "id", "this row lists the former Linux names and IDs of a user or group. "+
+				"The cluster can't store them until its upgrade is finished. Finish the upgrade on all nodes, then import again")
 		}
 		in.batch.Refused, in.batch.FormerPosix = in.batch.Refused+len(in.batch.FormerPosix), nil
 		for i := range in.batch.Users {

@@ -88,9 +88,9 @@ func (v values) jellyfin() api.LDAPApplication {
 }
 
 func (v values) nextcloud() api.LDAPApplication {
-	return application("nextcloud", "Run occ app:enable user_ldap and occ ldap:create-empty-config, which prints an ID such as s01. Then set each value with occ "+
-		"ldap:set-config s01 NAME 'VALUE'. Don't use \"--passwords with-code\" for this Keystone client: Nextcloud resends "+
-		"the same password every few minutes, and a one-time code in it works only once. Add Keystone's CA certificate to the operating system's trust store.",
+	return application("nextcloud", "On the Nextcloud server, add Keystone's CA certificate to the system's trust store, and run \"occ app:enable user_ldap\". "+
+		"Run \"occ ldap:create-empty-config\" to get an ID such as s01. Then set each value below with \"occ ldap:set-config s01 NAME 'VALUE'\". "+
+		"Nextcloud resends each user's password every few minutes, so one-time codes don't work. Don't require them for this client with \"--passwords with-code\".",
 		"ldapHost", v.scheme+"://"+net.JoinHostPort(v.host, v.port), "ldapPort", v.port, "ldapTLS", v.byScheme("0", "1"),
 		"ldapAgentName", v.BindDN, "ldapAgentPassword", api.LDAPSecretPlaceholder,
 		"ldapBase", v.BaseDN, "ldapBaseUsers", v.PeopleDN, "ldapBaseGroups", v.GroupsDN,

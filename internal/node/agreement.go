@@ -98,7 +98,7 @@ func (a *agreement) warn(names []string) {
 	if slices.Contains(names, sharedKeyName) {
 		a.config.Logger.Warn("the JWT_SECRET_KEY of this node is not the one in use: when all nodes have the new one, run the command to use it, or correct the key on this node",
 			"command", "keystone key rotate",
-			"detail", "The cluster uses a different key than this node's JWT_SECRET_KEY. If that is a mistake, correct the key on this node. "+
-				"To change the cluster's key, set the new key on all nodes, then run the command in the field 'command'.")
+			"detail", "If you are replacing the cluster's signing key, set the new JWT_SECRET_KEY on every node, then run 'keystone key rotate'. "+
+				"Otherwise, give this node the JWT_SECRET_KEY that the cluster uses.")
 	}
 }

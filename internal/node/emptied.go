@@ -81,7 +81,7 @@ func (n *Node) recreateFilesIfEmptied() (err error) {
 		n.config.Logger.Error("this remote site was taken out of service (retired), but the node could not erase the deleted accounts from its data files. "+
 			"To erase them, restart the node or wipe its disk", "error", err)
 	} else {
-		n.config.Logger.Info("this remote site was taken out of service (retired), so the node has recreated its data files without the accounts that came from the main cluster")
+		n.config.Logger.Info("this node erased the main cluster's accounts from its data files, because this remote site was taken out of service")
 	}
 	n.store, err = store.Open(n.folder.statePath())
 	return err

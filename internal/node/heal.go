@@ -92,7 +92,7 @@ func startHealing(ctx context.Context, c Config, damage error) (*Node, error) {
 
 var remedyText = map[cluster.Remedy]string{
 	cluster.RebuildState: "The node will rebuild the data from its Raft log. If log entries are missing, it will get the missing data from another node",
-	cluster.NewLog:       "The node will start a new Raft log and continue with its state file, which contains every change",
+	cluster.NewLog:       "No changes were lost. The node continues with a new Raft log",
 }
 
 // recoveryAdvice tells the operator of a lone node how to get back as much data as possible.

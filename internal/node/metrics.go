@@ -86,7 +86,7 @@ var samples = []sample{
 var counters = []sample{
 	{"keystone_lease_losses_total", "How often this node lost its lease (its permission to answer without asking the leader). Causes are network failures, pauses and elections.", func(f figures) float64 { return float64(f.cluster.LeasesLost) }},
 	{"keystone_clock_jumps_total", "Jumps of the system clock. Each jump ends the node's lease, which is its permission to answer without asking the leader.", func(f figures) float64 { return float64(f.cluster.ClockJumps) }},
-	{"keystone_reads_asked_total", "Requests for which this node had to ask the leader. This happens if the caller asks for the latest data, or while the node has no permission (lease) to answer from its own copy.", func(f figures) float64 { return float64(f.cluster.ReadsAsked) }},
+	{"keystone_reads_asked_total", "Requests for which this node first asked the leader whether the node's data was up to date. The node asks if the caller demands the latest data, or if the node has no recent confirmation from the leader.", func(f figures) float64 { return float64(f.cluster.ReadsAsked) }},
 	{"keystone_reads_refused_total", "Requests that were refused because this node could not reach the leader.", func(f figures) float64 { return float64(f.cluster.ReadsRefused) }},
 	{"keystone_reads_stale_total", "Requests that were answered from possibly outdated data, because the caller or the settings allowed that.", func(f figures) float64 { return float64(f.cluster.ReadsStale) }},
 	{"keystone_logout_tokens_delivered_total", "On the leader: logout tokens that applications accepted.", func(f figures) float64 { return float64(f.outbox.Delivered) }},

@@ -58,8 +58,8 @@ var siteGauges = []siteGauge{
 		func(f siteFigures) float64 { return float64(f.nextDeadline.Unix()) }),
 }
 
-var sitesDesc = prometheus.NewDesc("keystone_sites", "At the main cluster: the number of remote sites in each state: new, valid, ending, expired, paused or retired. "+
-	"A site is \"ending\" if its copy of users and applications (its feed) is past half of its lifetime.", []string{"state"}, nil)
+var sitesDesc = prometheus.NewDesc("keystone_sites", "Number of remote sites of this main cluster, by state (new, valid, ending, expired, paused or retired). "+
+	"A site can work only for a limited time without a data update. \"ending\" means that half of that time has passed.", []string{"state"}, nil)
 
 func oneIf(yes bool) float64 {
 	if yes {

@@ -226,8 +226,9 @@ func verdictOnRules(m access.Moment, c *token.Claims, reader *iam.Client) tokenV
 	switch {
 	case c.Type == token.TypeService:
 		return tokenVerdict{
-			"service_not_allowed", limited + "This token has no user, because it is a service token.",
-			"Send a user's token instead. If your service must accept service tokens, create a client without these limits, and use that client for introspection.",
+			"service_not_allowed", "This is a service token, which has no user. " +
+				"The client that checks the token, \"" + reader.ClientID + "\", accepts only users with a certain role, group or second factor.",
+			"Send a user's token instead. To accept service tokens, your service must check them with another client that has no such requirement.",
 		}
 	case c.APIKey && c.ClientID != "":
 		return tokenVerdict{

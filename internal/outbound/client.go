@@ -135,7 +135,7 @@ func (c *Client) Send(ctx context.Context, uri string, header http.Header, body 
 func (c *Client) sendWithin(ctx context.Context, limit time.Duration, uri string, header http.Header, body []byte) (Answer, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, uri, bytes.NewReader(body))
 	if err != nil {
-		return Answer{}, errors.New("the URI is not valid")
+		return Answer{}, errors.New("cannot send a request, because the destination URL is not valid")
 	}
 	r.Header = header
 	r.Header.Set("User-Agent", "Keystone")

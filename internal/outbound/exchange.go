@@ -18,7 +18,7 @@ func (c *Client) Exchange(ctx context.Context, uri string, body []byte, most int
 	defer cancel(nil)
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, uri, bytes.NewReader(body))
 	if err != nil {
-		return 0, nil, errors.New("the URI is not valid")
+		return 0, nil, errors.New("the configured URL of the main cluster is not valid")
 	}
 	r.Header = http.Header{"Content-Type": {"application/octet-stream"}, "User-Agent": {"Keystone"}}
 	silent := time.AfterFunc(patience, func() { cancel(context.DeadlineExceeded) })

@@ -48,7 +48,7 @@ func (g guard) checkForProxy(ctx context.Context, address string) (string, error
 	case !g.Public:
 		return address, nil
 	case len(ips) == 0:
-		return "", errors.New("the DNS lookup failed on this node. This application registered itself, so Keystone must check that its IP address is public before connecting through the proxy")
+		return "", errors.New("the DNS lookup failed on this node. Even with an outbound proxy, the node needs DNS to check that a self-registered application has a public IP address")
 	}
 	ipv4 := max(0, slices.IndexFunc(ips, func(ip netip.Addr) bool { return ip.Unmap().Is4() })) // which every proxy can reach
 	return netip.AddrPortFrom(ips[ipv4].Unmap(), uint16(port)).String(), nil
@@ -87,7 +87,10 @@ func (g guard) checkName(host string, port uint16) error {
 	case !hostForm.MatchString(name), numericHost.MatchString(name):
 		return errors.New("the configured host is neither a host name nor an IP address in its usual form, such as 192.0.2.1")
 	case localHost.MatchString(name):
-		why = "the outbound proxy's own machine or a cloud metadata service"
+		why = "a cloud metadata service"
+		if strings.Contains(name, "localhost") || name == "ip6-loopback" {
+			why = "a loopback address"
+		}
 	case g.isCluster(port):
 		why = "on a port that Keystone nodes use to talk to each other"
 	default:

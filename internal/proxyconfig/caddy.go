@@ -136,8 +136,8 @@ func (w *writer) caddyWebsite(s *site) {
 
 func (w *writer) caddyPreflights(s *site) {
 	w.write(`
-			# Keystone answers CORS preflights from this application's other origins.
-			# Preflights carry no cookie, so passing them on would let anybody reach the website without signing in.
+			# Sends CORS preflights to Keystone, so that this application's pages on other hosts can call this website.
+			# Preflights have no cookie and can't be authenticated, so Keystone answers them in place of the website.
 			@{{id}}-preflight {
 				method OPTIONS
 				header Access-Control-Request-Method *`)

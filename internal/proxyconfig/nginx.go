@@ -188,8 +188,8 @@ func (w *writer) nginxChecks(s *site) {
 	if len(s.Origins) > 0 {
 		w.write(`
 
-    # Keystone answers CORS preflights from this application's other origins.
-    # Preflights carry no cookie, so passing them on would let anybody reach the website without signing in.
+    # Sends CORS preflights to Keystone, so that this application's pages on other hosts can call this website.
+    # Preflights have no cookie and can't be authenticated, so Keystone answers them in place of the website.
     location = /_keystone/{{id}}/preflight {
         internal;
         proxy_pass {{nodes}}/api/v1/auth/preflight?;

@@ -95,8 +95,9 @@ func (w *writer) traefikRouters(h *host) {
 		})
 		if len(s.Origins) > 0 {
 			w.traefikRouter(h, s.Path, traefikRouter{
-				comment: "Keystone answers CORS preflights from this application's other origins. Preflights carry no cookie, so passing them on would let anybody reach the website without signing in.",
-				name:    "{{id}}-preflight", rank: 2, middlewares: "{{id}}-preflight-path, {{id}}-preflight-client, " + toNodes, service: "{{name}}",
+				comment: "Sends CORS preflights to Keystone, so that this application's pages on other hosts can call this website. " +
+					"Preflights have no cookie and can't be authenticated, so Keystone answers them in place of the website.",
+				name: "{{id}}-preflight", rank: 2, middlewares: "{{id}}-preflight-path, {{id}}-preflight-client, " + toNodes, service: "{{name}}",
 				rule: rule + " && Method(`OPTIONS`) && HeaderRegexp(`Origin`, `^{{anyOrigin}}$`) && HeaderRegexp(`Access-Control-Request-Method`, `.`)",
 			})
 		}

@@ -33,8 +33,8 @@ func (s *Server) loadSessions(saved []byte) {
 	}
 	if s.saved.stale = true; json.Unmarshal(saved, &s.saved.waiting) != nil {
 		s.saved.waiting = nil
-		s.log.Warn("the file that lists open RADIUS connections is damaged. This node can't disconnect people who connected before its restart, " +
-			"until their network device reports the connection in an accounting message")
+		s.log.Warn("the file that lists open RADIUS connections is damaged. This node has forgotten the connections from before its restart, so it can't close them. " +
+			"It learns of each connection again with the next RADIUS accounting message for it")
 	}
 }
 

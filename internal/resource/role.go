@@ -53,12 +53,12 @@ func (s *Service) planRole(ctx context.Context, by iam.Permissions, old iam.Role
 		err = cmp.Or(iam.RoleFields.Permit(by, &old, &next, p.Differences), permitForHolders(by, old, next, scopes))
 	}
 	if _, shadows := s.groupNamed(next.Name); shadows && next.Name != old.Name {
-		err = cmp.Or(err, shadowsGroup.Check(by, "A group already has this name. Using the same name for a role"))
+		err = cmp.Or(err, shadowsGroup.Check(by, "Giving a role the same name as a group"))
 	}
 	return p, cmp.Or(err, by.MayGive(iam.Without(scopes.names, scopes.was)), cmd.Validate())
 }
 
-var shadowsGroup = iam.Need{Scope: iam.ScopeAdminRoles, Why: "can rename the group to \"" + iam.GroupMark + "NAME\" in tokens, which can break applications"}
+var shadowsGroup = iam.Need{Scope: iam.ScopeAdminRoles, Why: "can break applications, because tokens may then call the group \"" + iam.GroupMark + "NAME\""}
 
 func (s *Service) groupNamed(name string) (iam.Group, bool) {
 	g, exists, _ := state.Get(s.State, func(r *store.Reader) (iam.Group, bool) { return r.GroupByName(name) }) // fails only when the node stops

@@ -64,6 +64,6 @@ func (n *AuditSigner) Check(c iam.AuditCheckpoint) error {
 		}
 		return errors.New("it was altered or damaged. Compare the log with an earlier export or backup")
 	}
-	return fmt.Errorf("it was not signed with the current cluster secret. If the secret was rotated, set KEYSTONE_SECRET_PREVIOUS to the earlier secret. "+
-		"The record claims to be signed with the key %x", c.Key)
+	return fmt.Errorf("it names an unknown signing key (%x). "+
+		"Keystone derives these keys from the cluster secret. If you changed that secret, set KEYSTONE_SECRET_PREVIOUS to the old one", c.Key)
 }

@@ -58,9 +58,9 @@ func clientSettings() []Setting {
 		},
 		{
 			Name: "KEYSTONE_OAUTH_ISSUER", Default: "public_url",
-			Doc: "issuer (iss) in the OAuth metadata, and in tokens from the client_credentials and password grants. " +
-				"Choose public_url to use Keystone's public URL, or jwt_issuer to use the setting JWT_ISSUER. " +
-				"An upgrade from release 0.1.0 chooses jwt_issuer for you. OpenID Connect is not affected",
+			Doc: "where the issuer (iss) comes from for OAuth without OpenID Connect. \"public_url\" uses Keystone's public URL. " +
+				"\"jwt_issuer\" uses the setting JWT_ISSUER, as clusters upgraded from release 0.1.0 do. " +
+				"Applies to the OAuth metadata and to the client_credentials and password grants",
 			Want: "public_url or jwt_issuer",
 			set: func(s *iam.Settings, v string) error {
 				s.KeepIssuer = v == "jwt_issuer"

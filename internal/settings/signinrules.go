@@ -14,8 +14,8 @@ const PassphraseName = "PASSWORD_PASSPHRASE_LENGTH"
 func passphraseLength() Setting {
 	return Setting{
 		Name: PassphraseName, Default: "20",
-		Doc: "passwords with at least this many characters are exempt from the PASSWORD_REQUIRE settings, so that people can use passphrases; 0 = no exemption. " +
-			"Setting any PASSWORD_REQUIRE setting to true turns the exemption off, unless you also set this length",
+		Doc: "passwords of at least this length don't have to follow the PASSWORD_REQUIRE_* rules. With 0, all passwords must follow them. " +
+			"Turning on one of those rules resets this length to 0. To keep a length, set it together with the rule",
 		Want: "0, or a whole number from 12 to 1024",
 		set: func(s *iam.Settings, v string) error {
 			n, err := strconv.ParseInt(v, 10, 64)

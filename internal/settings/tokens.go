@@ -32,8 +32,8 @@ func refreshRetry() Setting {
 	std, none := int64(iam.RefreshRetry.Seconds()), int64(iam.RefreshGrace.Seconds())
 	return Setting{
 		Name: "KEYSTONE_REFRESH_RETRY_MINUTES", Default: "1440",
-		Doc: "for how many minutes a client can retry a refresh request and get the same response, such as after a dropped connection. " +
-			"Retries stop working once the client uses the new refresh token. Even with 0, Keystone allows retries for 10 seconds",
+		Doc: "time limit in minutes for repeating a refresh request whose response was lost; 0 = 10 seconds. " +
+			"The client gets the same response again, as long as it has not used the new refresh token",
 		Want: "a whole number of minutes from 0 to 525600, such as 60",
 		set: func(s *iam.Settings, v string) error {
 			minutes, err := strconv.ParseInt(v, 10, 64)

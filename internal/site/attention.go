@@ -117,10 +117,10 @@ func (f *Fleet) warnings(s iam.Site) []string {
 		return all
 	}
 	if f.isOlder(s) {
-		all = append(all, "The site has not reported that it runs release 0.4.0 or later. "+
-			"Until you upgrade it, the main cluster can't appoint its administrators or extend its offline time. "+
-			"Password rules are the only security settings that reach the site. "+
-			"People don't get their temporary groups and roles there, unless their account expires first or at the same time.")
+		all = append(all, "The site has not reported that it runs release 0.4.0 or later. Upgrade it. "+
+			"Until then, you can't appoint its administrators or extend its offline time from here. "+
+			"The site also ignores your security settings, except for the password rules. "+
+			"And it ignores any group membership or role that ends before the person's account does.")
 	}
 	disabled := f.disabledClients(s)
 	for _, name := range slices.Sorted(maps.Keys(disabled)) {

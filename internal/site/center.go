@@ -75,7 +75,7 @@ func (c *Center) makeFeedFile(ctx context.Context, o fsm.Origin, site iam.Site, 
 	if size > api.MaxSiteFileBytes-api.MaxSiteFileBytes/100 {
 		return api.SiteFile{}, iam.Errorf(iam.Conflict, "The feed file with the site's users would be larger than the limit of %d MiB. "+
 			"To send fewer users, remove groups or roles from the site with \"keystone site update\". "+
-			"The limit applies only to files, so you can add them again once the site gets its users over the network.", api.MaxSiteFileBytes>>20)
+			"This limit does not apply if the site gets its users over the network.", api.MaxSiteFileBytes>>20)
 	}
 	head, content, err := c.issueFeed(ctx, o, s, iam.FeedMark{AsOf: asOf}, body)
 	return api.SiteFile{

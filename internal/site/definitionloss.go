@@ -68,12 +68,13 @@ func (l lossFinder) of(old, s iam.Site) (texts []string) {
 	for _, name := range removed.AdminGroups {
 		say(true, "Members of the group %q are no longer administrators of the site", name)
 	}
-	say(old.AllRoles && !s.AllRoles, "At the site, people lose all roles and groups except those that you chose for the site and those that its applications use")
+	say(old.AllRoles && !s.AllRoles, "The site no longer gets all of each person's roles and groups. "+
+		"People keep a role or group there only if you selected it for the site, or if an application there uses it")
 	say(s.NoPasswords && !old.NoPasswords, "People can no longer sign in at the site with their password from the main cluster, because password hashes are no longer sent to the site")
 	say(s.MaxAgeSeconds < old.MaxAgeSeconds, "The site's copy of users and applications expires sooner")
-	say(s.MaxExtensionSeconds < old.MaxExtensionSeconds, "A lower limit applies when you extend the site's offline time with \"keystone site extension-code\"")
+	say(s.MaxExtensionSeconds < old.MaxExtensionSeconds, "Codes from \"keystone site extension-code\" can give the site less extra time offline than before")
 	lessInEmergency := s.EmergencyExtensionSeconds < old.EmergencyExtensionSeconds
-	say(lessInEmergency && s.EmergencyExtensionSeconds > 0, "A lower limit applies when the site's administrators extend its offline time in an emergency")
+	say(lessInEmergency && s.EmergencyExtensionSeconds > 0, "In an emergency, the site's administrators can't keep the site working offline for as long as before")
 	say(lessInEmergency && s.EmergencyExtensionSeconds <= 0, "In an emergency, the site's administrators can no longer extend how long the site works offline")
 	stricter := requiredSecurity(l.after.r, s.Definition()).StricterThan(requiredSecurity(l.before.r, old.Definition()))
 	for _, name := range stricter.Names() {
@@ -103,8 +104,8 @@ func (l lossFinder) keysEndingAtCenter(old, s iam.Site) (texts []string) {
 		digests := token.CredentialDigests(&is)
 		sameKeys := wasSelected && slices.EqualFunc(digests, token.CredentialDigests(&was), bytes.Equal)
 		if len(digests) > 0 && !sameKeys && !slices.ContainsFunc(digests, l.after.r.IsLeakedSecret) {
-			texts = append(texts, fmt.Sprintf("After this change, the main cluster will permanently refuse the keys, certificates or workload identity of the client %q. "+
-				"The reason is that these credentials will be used at a remote site, where they could be stolen", is.ClientID))
+			texts = append(texts, fmt.Sprintf("The client %q will be used at the site, where its keys, certificates or workload identity could be stolen. "+
+				"As a precaution, the main cluster will permanently refuse these credentials", is.ClientID))
 		}
 	}
 	return texts

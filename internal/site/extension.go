@@ -99,7 +99,7 @@ func allowanceOf(s iam.Site, center keyPair) (a iam.FeedAllowance, err error) {
 func (c *Center) NewExtensionCode(ctx context.Context, by iam.Permissions, o fsm.Origin, ref string, seconds int64) (out api.ExtensionCode, err error) {
 	if !by.Grants(iam.ScopeReadUsers) {
 		return out, iam.Errorf(iam.InsufficientScope, "To create a code that lets a site work offline for longer, you also need the scope %s. "+
-			"This is because the response lists the users who lost access since the site last reported.", iam.ScopeReadUsers)
+			"The code comes with a list of users whom the site should block, and that list requires this scope.", iam.ScopeReadUsers)
 	}
 	var site iam.Site
 	var source iam.FeedSource
@@ -134,9 +134,9 @@ func (c *Center) NewExtensionCode(ctx context.Context, by iam.Permissions, o fsm
 func checkExtension(r *store.Reader, s iam.Site, seconds int64) error {
 	switch {
 	case r.SiteFormat(s) < iam.FleetFormat:
-		return iam.Errorf(iam.Conflict, "The site %q runs Keystone 0.3.0, which does not accept codes that let it work offline for longer. "+
-			"Send the site a new copy of its users and applications instead, with \"keystone site feed\". "+
-			"If the site was upgraded, this cluster does not know yet: run \"keystone site report\" at the site, and import that file here.", s.Name)
+		return iam.Errorf(iam.Conflict, "The site %q was last known to run Keystone 0.3.0, which does not accept extension codes. "+
+			"To keep the site working, send it a data update with \"keystone site feed\". "+
+			"If you have already upgraded the site, create a report file there with \"keystone site report\", and import it here.", s.Name)
 	case s.MaxExtensionSeconds == 0:
 		return iam.Errorf(iam.Conflict, "Extension codes, which let a site work offline for longer, are turned off for the site %q. "+
 			"To allow up to 14 extra days, run \"keystone site update %[1]s --max-extension 14d\". "+
@@ -174,9 +174,8 @@ func (f *Follower) ExtendByCode(ctx context.Context, o fsm.Origin, text string) 
 // ExtendInEmergency asks for an emergency extension, or confirms the request of another administrator.
 func (f *Follower) ExtendInEmergency(ctx context.Context, by iam.Permissions, o fsm.Origin) error {
 	if by.Person.IsZero() {
-		return iam.Errorf(iam.Forbidden, "To extend how long this site works offline, you must be signed in with your own account. "+
-			"Use the console, or run \"keystone login\" and repeat this command with --url. "+
-			"An emergency extension needs two administrators, so a second one must then do the same within an hour.")
+		return iam.Errorf(iam.Forbidden, "You are not signed in as a person. An emergency extension must be requested by two different administrators within one hour. "+
+			"Sign in to the console and request it there. Or run \"keystone login\", then repeat this command with --url and this site's URL.")
 	}
 	_, err := f.State.Propose(ctx, o, &fsm.ExtendFeed{Administrator: by.Person})
 	return err

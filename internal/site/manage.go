@@ -112,8 +112,8 @@ func (c *Center) bindSite(r *store.Reader, ref string, spec api.SiteSpec) (old, 
 
 func siteToChange(r *store.Reader, ref, text string) (iam.Site, error) {
 	if ref != "" && text != "" {
-		return iam.Site{}, iam.Invalid("request", "is the field for an enrollment request, and can be given only when you add a new site. "+
-			"If you have reinstalled the site, retire it first. Then add it again with its new enrollment request")
+		return iam.Site{}, iam.Invalid("request", "must be left out when you change an existing site. This field is only for enrolling a new site. "+
+			"If you have reinstalled the site, retire it and then add it again")
 	}
 	if ref != "" {
 		return Find(r, ref)

@@ -51,7 +51,7 @@ func previewOf(r *store.Reader, old, site iam.Site) (api.SitePreview, error) {
 		p.Losses = append(p.Losses, newLossFinder(r, r).of(old, site)...)
 	} else {
 		for _, text := range newLossFinder(r, r).keysEndingAtCenter(old, site) {
-			p.Warnings = append(p.Warnings, text+". To keep this client working at the main cluster, leave it out. "+
+			p.Warnings = append(p.Warnings, text+". To avoid that, don't add this client to the site. "+
 				"Give the site a separate client with its own keys.")
 		}
 	}

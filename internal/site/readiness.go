@@ -94,10 +94,10 @@ var advice = map[string]string{
 	api.NotReadyExpired:              "This person's access to the site has expired. Check the end dates of their account, groups and roles, and extend the one that has passed.",
 	api.NotReadyBlocked:              "The site has blocked this person. To lift the block, run \"keystone site unblock\" at the site.",
 	api.NotReadyNeedsDirectorySignIn: "Ask this person to sign in once at the main cluster with their current LDAP password. Keystone can then send a hash of that password to the site.",
-	api.NotReadyPasswordNotCached: "Keystone does not cache passwords from this person's LDAP directory, so the site cannot check the password. " +
-		"Turn on \"cache_passwords\" for the provider. Or let the person choose a separate password for the site: run \"keystone user reset-link\" there.",
-	api.NotReadyNeedsChosenPassword: "This person signs in through an identity provider, which the site cannot use. " +
-		"Ask them to choose a password for remote sites, on their account page at the main cluster.",
+	api.NotReadyPasswordNotCached: "The site can't check this person's LDAP password. To allow that, turn on \"cache_passwords\" in Keystone's settings for the LDAP directory. " +
+		"Or run \"keystone user reset-link\" at the site. With that link, the person can set a password that works only there.",
+	api.NotReadyNeedsChosenPassword: "This person needs a password to sign in at the site, because their usual identity provider does not work there. " +
+		"Ask them to open their account page at the main cluster and choose one.",
 	api.NotReadyWeakHash:       "The imported password hash is too weak to send to a site. Ask this person to sign in once at the main cluster, so that Keystone can store a stronger hash.",
 	api.NotReadyNoPassword:     "This person has no password or passkey that works at the site. Create a reset link at the site.",
 	api.NotReadyNeedsSetupCode: "This person must set up a second factor at the site, and needs a code to do so. To create the code, run \"keystone site setup-code\" at the site.",

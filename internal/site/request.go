@@ -51,7 +51,7 @@ func parseRequest(text string) (r request, err error) {
 		return request{}, iam.Invalid("request", "is damaged or truncated. Copy the site's enrollment request again, with everything that \"keystone site request\" printed")
 	}
 	if _, err := age.ParseX25519Recipient(r.Recipient); err != nil {
-		return request{}, iam.Invalid("request", "is an enrollment request whose encryption key this version of Keystone cannot use. "+
+		return request{}, iam.Invalid("request", "contains an encryption key that this version of Keystone cannot use. "+
 			"Check whether the site runs a newer version than this cluster")
 	}
 	return r, nil

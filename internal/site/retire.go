@@ -50,8 +50,8 @@ func (c *Center) LastFeedFile(ctx context.Context, o fsm.Origin, ref string) (ap
 	asOf := c.Now()
 	site, err := c.findLatest(ctx, ref)
 	if err == nil && !site.Retired() {
-		err = iam.Errorf(iam.Conflict, "This site is not retired, so you can't create its final data update (last feed). That update removes the main cluster's users and applications from the site. "+
-			"To retire the site, run: keystone site retire %s", site.Name)
+		err = iam.Errorf(iam.Conflict, "This file would erase the main cluster's users and applications from the site, so you can create it only for a retired site. "+
+			"To take the site out of service for good, run: keystone site retire %s", site.Name)
 	}
 	if err != nil {
 		return api.SiteFile{}, err

@@ -45,7 +45,7 @@ func (c *Center) EndReview(ctx context.Context, by iam.Permissions, o fsm.Origin
 	}
 	need := iam.OpensAccounts
 	need.Why = "can bring back access that was revoked"
-	const action = "Restoring this cluster from a backup may have undone revocations, so remote sites blocked the affected people. Unblocking them"
+	const action = "Unblocking people after a restore from a backup"
 	if err := cmp.Or(need.Check(by, action), c.needsNewCommands()); err != nil {
 		return err
 	}

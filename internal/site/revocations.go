@@ -63,9 +63,9 @@ func describeRevocation(rules *selection, status iam.SiteStatus, id iam.ID, now 
 	}
 	switch id {
 	case rules.site.ID, rules.site.Profile:
-		return entry("other", "an administrator made the configuration of the site "+rules.site.Name+" stricter, so some people or applications will have less access there", "reduced")
+		return entry("other", "access of some people or applications, because the configuration of the site "+rules.site.Name+" was made stricter", "reduced")
 	case fsm.AllSites:
-		return entry("other", "an administrator changed a setting, role, group or identity provider, so some people will have less access at all sites", "reduced")
+		return entry("other", "access of some people at all sites, because a setting, role, group or identity provider was changed", "reduced")
 	}
 	deleted := r.Withdrawal(iam.DeletedNameID(id))
 	return entry(cmp.Or(deletedKinds[deleted.DeletedKind], "other"), deleted.DeletedName, "deleted")

@@ -269,7 +269,7 @@ func (d *delivery) move(ctx context.Context) {
 	}
 	if err != nil && ctx.Err() == nil && iam.CodeOf(err) != iam.PreconditionFailed && iam.CodeOf(err) != iam.NotFound {
 		d.Log.Warn("cannot save the position of a receiver", "stream", d.stream.ID, "error", err,
-			"detail", "Keystone cannot record which audit events it has sent, so it may send some twice. The receiver is a webhook, syslog server or Shared Signals service.")
+			"detail", "Keystone could not record which audit events it has already sent to a webhook, syslog server or Shared Signals receiver. Some events may be sent twice.")
 	}
 	d.saved, d.sent = d.Now(), false
 }

@@ -142,7 +142,7 @@ func generate(algorithm string) (crypto.Signer, error) {
 	case hs256:
 		return nil, iam.Invalid("algorithm", "must not be HS256. Keystone cannot generate an HS256 key, because that key is a secret shared with other services")
 	}
-	return nil, iam.Invalid("algorithm", "is not a signature algorithm that Keystone supports")
+	return nil, iam.Invalid("algorithm", "must be ES256, EdDSA, RS256 or PS256")
 }
 
 // openKey turns a row into a key that can be used. The public half comes from the private one: the

@@ -30,8 +30,8 @@ func (k Keys) WorkloadBearer(ctx context.Context, c *iam.Client) (secret.Text, e
 	}
 	token, err := secret.OpenUnder(key, workloadLabel(c.Workload), c.WorkloadBearer)
 	if err != nil {
-		return secret.Text{}, errors.New("cannot decrypt the bearer token that Keystone sends when it fetches the public keys of this client's token issuer. " +
-			"The issuer's settings or the cluster secret have changed since the token was saved. " +
+		return secret.Text{}, errors.New("cannot fetch the public keys of the workload's issuer, because the saved bearer token cannot be decrypted. " +
+			"The issuer's settings or the cluster secret have changed. " +
 			"Enter the bearer token again in the console, on the client's Workload tab")
 	}
 	return secret.NewText(string(token)), nil

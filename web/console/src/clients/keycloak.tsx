@@ -40,7 +40,7 @@ export default function ClientKeycloak({ client }: { client: Editable<Client> })
 						name="role_names"
 						values={linesOf(client.role_names)}
 						placeholder="app-admin = admin"
-						hint="Renames roles in tokens, one role per line. “app-admin = admin” renames app-admin to admin. “app-admin = admin @ shop” also lists the role under the client shop. A role named shop:admin is listed there automatically."
+						hint="Renames roles in tokens. Write one per line, as ROLE = NAME IN TOKENS. To put the role in the claim resource_access.CLIENT.roles, add “@ CLIENT” to the line. Roles named CLIENT:NAME go into that claim automatically."
 					/>
 					<Several legend="Default scopes" name="default_scopes" chosen={client.default_scopes ?? []} options={defaultScopes} hint="These scopes are added to every sign-in request." />
 					<Lines label="Web origins" name="web_origins" values={client.web_origins ?? []} placeholder="https://shop.example" hint="Web pages at these origins can request tokens with keycloak-js. One origin per line." />

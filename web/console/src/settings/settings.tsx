@@ -180,7 +180,7 @@ function SettingSheet({ setting, all, changeable, close }: { setting: Setting; a
 				<p>{value || "Not set"}</p>
 			)}
 			{configured !== undefined && configured !== value && (
-				<Note>The value saved on this page applies, although a node's own configuration has {configured ? `the value “${configured}”` : "an empty value"}. Keystone takes this setting from a node's configuration only when the cluster starts for the first time.</Note>
+				<Note>A node's configuration sets this to {configured ? `“${configured}”` : "an empty value"}, but Keystone ignores that. After the cluster's first start, only the value on this page counts.</Note>
 			)}
 			{!fed && <p className="hint">On the command line: keystone settings set {name}=VALUE</p>}
 		</Sheet>

@@ -136,7 +136,7 @@ function Introduction({ manages, requested }: { manages: boolean; requested: boo
 			</header>
 			{requested && manages && (
 				<Note>
-					This cluster has asked to become a remote site of your main cluster. In reply, you get a file with users and applications (the feed). <Link href="/sites?open=join">Import that file to finish</Link>
+					This cluster's enrollment as a remote site is not finished. Ask the administrator of your main cluster for the feed file with this site's users and applications. <Link href="/sites?open=join">Import that file to finish</Link>
 				</Note>
 			)}
 			<div className="card">

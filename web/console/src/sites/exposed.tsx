@@ -40,7 +40,7 @@ export function Exposed({ site }: { site: Site }) {
 								<li key={person.id}>
 									<span>
 										<Link href={`/users?open=${person.id}&tab=credentials`}>{person.username}</Link> <span className="quiet">{person.has_second_factor ? "has a second factor." : "has no second factor."}
-											{person.directory && ` If the site's machines are stolen, change this person's password in the LDAP directory “${person.directory}”. Keystone can't change it for you.`}</span>
+											{person.directory && ` Keystone can't reset this person's password, because it belongs to the LDAP directory “${person.directory}”. If the site's machines are stolen, change it there.`}</span>
 									</span>
 									{retired && (person.needs_reset ? <Badge tone="warn">Needs a reset</Badge> : <Badge tone="good">Old password revoked</Badge>)}
 								</li>

@@ -34,15 +34,15 @@ export const extensionCode = (site: Schemas["Site"]): Action => ({
 	},
 });
 
-const changes: Record<string, string> = { disabled: "disabled", removed: "access to the site was revoked", deleted: "deleted", reduced: "a credential or permission was revoked" };
+const changes: Record<string, string> = { disabled: "disabled", removed: "lost access to the site, but the site may not know yet", deleted: "deleted", reduced: "lost a credential or permission, but the site may not know yet" };
 
 function Revocations({ made: { revocations, revocation_count: total } }: { made: Schemas["ExtensionCode"] }) {
 	if (total === 0) {
-		return <p>The site has received all revocations so far. This code therefore doesn't prolong access for anybody who has lost it.</p>;
+		return <p>The site has received all revocations so far, so its administrator doesn't need to block anybody.</p>;
 	}
 	return (
 		<>
-			<p>The access listed below was revoked in this cluster, but may still work at the site. The code would keep it working for longer. So give this list to the site's administrator together with the code, and ask them to block these people at the site.</p>
+			<p>The site may not know about the revocations below. While it stays offline, these people could keep their old access there. Give this list to the site's administrator together with the code, and ask them to block these people.</p>
 			<ul className="lines">
 				{revocations.map(({ id, kind, name, change }) => (
 					<li key={id}>
@@ -88,7 +88,7 @@ export function Extensions({ status, manages }: { status: Status; manages: boole
 	const left = status.extensions;
 	const takesCode = left.max_extension > 0 && !left.code_used;
 	const takesEmergency = left.emergency_extension > 0 && !left.emergency_used;
-	const without = (used: boolean) => (used ? "Already used. Available again after the next data update" : "Turned off by the main cluster");
+	const without = (used: boolean) => (used ? "Already used. You can get a new one after the main cluster next updates this site" : "Turned off by the main cluster");
 	return (
 		<Card title="Extend this site's offline use">
 			<p>This site's copy of users and applications expires unless the main cluster updates it. To postpone the expiry, get an extension code from the main cluster's administrator. An emergency extension needs no code, but two administrators of this site must agree.</p>

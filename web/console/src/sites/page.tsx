@@ -156,7 +156,7 @@ function Overview({ site }: { site: Site }) {
 						["Version", site.version],
 					]}
 				/>
-				<p className="hint">The site works from a copy of users and applications (its feed). Access that you revoke ends there when the site gets a new copy, or at the latest when the old copy expires. A revocation is shown as pending until the site confirms it.</p>
+				<p className="hint">The feed is the site's copy of users and applications. It expires unless the site gets an update. If you revoke access, the site still allows that access until the next update or the expiry. The revocation is pending until the site confirms it.</p>
 			</Card>
 			<Card title="What the site gets">
 				<Facts
@@ -173,7 +173,7 @@ function Overview({ site }: { site: Site }) {
 						["Emergency extension", site.emergency_extension > 0 && duration(site.emergency_extension)],
 						["Variables", pairLines(site.variables).join(", ")],
 						["Security settings", pairLines(site.settings).join(", ")],
-						["Made stricter by the site", site.stricter_settings.map((setting) => `${setting.name}=${setting.at_site} (this cluster asks only for ${setting.required})`).join(", ")],
+						["Settings that the site made stricter", site.stricter_settings.map((setting) => `${setting.name}=${setting.at_site} (instead of ${setting.required})`).join(", ")],
 						["Fingerprint", site.fingerprint],
 						["Added", exactly(site.created_at)],
 					]}

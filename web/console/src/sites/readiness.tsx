@@ -52,7 +52,7 @@ const endCredentials = (user: User): Action => ({
 	question: `Sign ${user.username} out at every remote site, and revoke the credentials that work only there? These include passwords, second factors, API keys, device passwords and password reset links. The person's credentials in this cluster keep working.`,
 	run: async () => {
 		await must(call.DELETE("/api/v1/admin/users/{id}/site-credentials", { params: { path: { id: user.id } } }));
-		return <Note tone="good">Each remote site will sign this person out when it gets its next update from this cluster. Any credential that the person has only for remote sites will then stop working.</Note>;
+		return <Note tone="good">Each remote site will sign this person out when it gets its next update from this cluster. It will also revoke the person's site-only credentials, such as a password or API key that was created there.</Note>;
 	},
 });
 

@@ -25,7 +25,7 @@ export function Review({ manages }: { manages: boolean }) {
 	}
 	return (
 		<Card title="Review after a restore">
-			<p>This cluster was restored from a backup. The people below may have regained old accounts, credentials or permissions, so remote sites have blocked them. First remove any access that these people should not have. Then unblock them.</p>
+			<p>This cluster was restored from a backup, which may have brought back access that you had revoked. As a precaution, remote sites have blocked the people below. Remove any access that a person should not have, then unblock that person.</p>
 			<ul className="lines roomy">
 				{data.people.map(({ id, username, sites, lifted }) => (
 					<li key={id}>
