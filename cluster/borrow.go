@@ -168,11 +168,11 @@ func (n *Node) borrowFromAny(ctx context.Context, peers []target) bool {
 			n.config.Logger.Info("replaced this node's lost database with a copy from another node", "from", nameOf(peer.nodeID))
 			return true
 		}
-		failures = append(failures, fmt.Errorf("no copy from node %q: %s", nameOf(peer.nodeID), plainReason(err)))
+		failures = append(failures, fmt.Errorf("no copy from node %s: %s", nameOf(peer.nodeID), plainReason(err)))
 	}
 	if !n.bootstrapper.said.before("borrow") {
-		n.config.Logger.Warn("this node has lost its database (the state file), and keeps trying to get a usable copy from another node. "+
-			"If any nodes are stopped, start them. If no node can provide a copy, see keystone cluster recover --help", "error", errors.Join(failures...))
+		n.config.Logger.Warn("this node has lost its database, and is waiting for a copy from another node. "+
+			"Start any nodes that are stopped. If this warning continues, see keystone cluster recover --help", "error", errors.Join(failures...))
 	}
 	return false
 }
@@ -193,7 +193,7 @@ func (n *Node) borrowState(ctx context.Context, peer target) error {
 		return err
 	}
 	if err := n.log.checkLeadsTo(store.Meta{Index: part.Index, Term: part.Term}); err != nil {
-		return errors.New("its copy is not usable, because it does not match the changes in this node's Raft log")
+		return errors.New("its data conflicts with the local Raft log")
 	}
 	sink, err := n.config.Snapshots.Create(raft.SnapshotVersionMax, part.Index, part.Term, raft.DecodeConfiguration(part.Configuration), part.ConfigurationIndex, nil)
 	if err != nil {

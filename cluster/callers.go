@@ -125,8 +125,8 @@ func callerRefusal(err error) error {
 		refusal.RetryAfter = 10 * time.Second
 		return refusal
 	case errors.Is(err, lease.ErrUnknownStream):
-		return iam.Errorf(iam.Conflict, "This node cannot renew your permission to cache, because it does not know your value in the field \"stream\". "+
-			"Empty your cache, and start again without that field. From then on, send all requests to the same node.")
+		return iam.Errorf(iam.Conflict, "Your permission to cache can't be renewed. The ID in the field \"stream\" is no longer valid, or was issued by another node. "+
+			"Empty your cache, and send the request without that field to get a new ID. Use the new ID only with the node that issued it.")
 	case errors.Is(err, lease.ErrUnsentNotice):
 		return iam.Invalid("ack", "must be an index that this node has already sent you. Copy the field \"index\" from the last response that you processed")
 	}
@@ -178,8 +178,8 @@ func (n *Node) sweepCallers() {
 	for waitFor(n.ctx, c.config.Length) {
 		for _, clientID := range c.record.Sweep(c.now()) {
 			if err := n.suspendCacheLease(clientID); err != nil {
-				n.config.Logger.Warn("a client is slow to drop revoked tokens from its cache, and revocations have to wait for it. "+
-					"Keystone tried to turn off caching for this client, but failed", "client_id", clientID, "error", err)
+				n.config.Logger.Warn("could not turn off token caching for a slow client. "+
+					"Keystone confirms a revocation only after clients have updated their caches, so this client can delay revocations. Check why the client is slow", "client_id", clientID, "error", err)
 			}
 		}
 		if c.record.Idle(c.now()) {

@@ -16,7 +16,8 @@ import (
 const placeFormat = 1
 
 // orRecover ends the advice to join anew, which would lose the only copy of a single node.
-const orRecover = ". If the cluster has lost its majority, joining can't work, so keep the folder and run keystone cluster recover"
+const orRecover = ". If you can't, check whether the cluster still works without this node. " +
+	"If it works, empty the data folder and let this node join again. If not, keep the folder and run keystone cluster recover"
 
 // location is cluster.json: who the owner of this data folder is, in which cluster.
 type location struct {
@@ -72,13 +73,13 @@ func openDataDir(path, name string) (*dataDir, error) {
 		return nil, fmt.Errorf("the data folder %s cannot be read: %w", path, err)
 	}
 	if d.location, err = decodeLocation(data); err != nil {
-		return nil, fmt.Errorf("%s cannot be read (%w). Restore the file, or let this node join again with an empty data folder%s", d.file(), err, orRecover)
+		return nil, fmt.Errorf("%s cannot be read (%w). Restore the file%s", d.file(), err, orRecover)
 	}
 	switch {
 	case d.location.Format > placeFormat:
 		return nil, fmt.Errorf("%s was written by a newer Keystone, so nothing was changed. Use the newer version", d.file())
 	case d.location.Format < 1 || d.location.NodeID == "" || nameOf(d.location.NodeID) != d.location.Name:
-		return nil, fmt.Errorf("%s is not complete: restore the file, or let this node join again with an empty data folder%s", d.file(), orRecover)
+		return nil, fmt.Errorf("%s is not complete. Restore the file%s", d.file(), orRecover)
 	case d.location.Name != name:
 		return nil, fmt.Errorf("the data in %s belongs to the node called %q, but this node is called %q: start this node with the name that the data belongs to, or use another data folder", path, d.location.Name, name)
 	}
@@ -89,7 +90,7 @@ func openDataDir(path, name string) (*dataDir, error) {
 // with votes that the old id gave.
 func (d *dataDir) begin(name string) error {
 	if _, err := os.Stat(d.logFile()); err == nil {
-		return fmt.Errorf("%s is missing although %s exists: restore the missing file, or let this node join again with an empty data folder%s", d.file(), d.logFile(), orRecover)
+		return fmt.Errorf("%s is missing although %s exists. Restore the missing file%s", d.file(), d.logFile(), orRecover)
 	}
 	return d.write(location{Format: placeFormat, NodeID: newNodeID(name), Name: name})
 }
@@ -148,10 +149,10 @@ func (d *dataDir) settle(hasLog, hasState bool) error {
 	case p.Joined && !hasLog:
 		return boltfile.Damaged("the data in "+d.path, errors.New("the Raft log of this node is gone, although the node is a member of a cluster"))
 	case !p.Joined && !hasLog && hasState:
-		return fmt.Errorf("the data folder %s is incomplete: it has the database (state file), but no Raft log. Restore the whole folder, or empty it and let this node join again%s", d.path, orRecover)
+		return fmt.Errorf("the data folder %s is incomplete: it has the database (state file), but no Raft log. Restore the whole folder%s", d.path, orRecover)
 	case !p.Joined && hasLog && p.ClusterID == "":
-		return fmt.Errorf("the files in the data folder %s don't belong together: there is a Raft log, but %s names no cluster. "+
-			"Restore the whole folder, or empty it and let this node join again%s", d.path, d.file(), orRecover)
+		return fmt.Errorf("the files in the data folder %s don't belong together. There is a Raft log, but %s has no cluster ID. "+
+			"Restore the whole folder%s", d.path, d.file(), orRecover)
 	case !p.Joined && hasLog:
 		p.Joined = true
 	case !p.Joined:

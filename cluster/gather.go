@@ -110,9 +110,9 @@ func (g *Gathered) checkOneHistory(s Sources) error {
 	ends := g.ends()
 	for _, end := range ends {
 		if end.index > g.LastIndex+restoreJump {
-			return fmt.Errorf("can't recover from %s, because the cluster was later restored from another backup. "+
+			return fmt.Errorf("can't recover from %s, because it is out of date. Since it was saved, the cluster was restored from another backup. "+
 				"Nothing was changed, to protect the newer data in %s. "+
-				"Recover from that other backup, or from data that was saved after the restore", chosen, end.name)
+				"Use that other backup, or a backup that was made after the restore", chosen, end.name)
 		}
 	}
 	var ownEnd uint64
@@ -123,7 +123,7 @@ func (g *Gathered) checkOneHistory(s Sources) error {
 	}
 	if jump, restored := g.Meta.LastJump(); restored && ownEnd > jump.KeptIndex && ownEnd < jump.NextIndex {
 		return fmt.Errorf("%s and this node have conflicting data, so nothing was changed. "+
-			"The file comes from a cluster that was restored from a backup without this node. "+
+			"The file was saved after a restore of the cluster, and this node missed that restore. "+
 			"To keep this node's data, run the recovery without the file. To keep the file's data, run the recovery on a node of the restored cluster", g.Used[0])
 	}
 	return nil

@@ -150,8 +150,8 @@ func (g *Gathered) findName(configured string) error {
 	case len(names) == 1:
 		g.Name = names[0]
 	default:
-		return fmt.Errorf("this node's name is unknown, because its file cluster.json is lost. The command tried KEYSTONE_NAME or the host name, "+
-			"but the cluster has no node called %q, so nothing was changed. Set KEYSTONE_NAME to the name of this node (one of %s)",
+		return fmt.Errorf("this node's name is unknown, because its file cluster.json is lost. Nothing was changed. "+
+			"The command assumed the name %q, but the cluster has no such node. Set KEYSTONE_NAME to the name of this node (one of %s)",
 			configured, strings.Join(names, ", "))
 	}
 	return nil

@@ -72,6 +72,6 @@ func (n *Node) compareHistory(ctx context.Context) {
 
 // markForgotten makes this node give up its log, because the cluster has continued without an entry that it has applied.
 func (l *raftLog) markForgotten(index uint64) error {
-	return l.file.MarkDamaged(fmt.Errorf("it has entry %d, which the leader no longer has. "+
-		"The other nodes have lost confirmed changes, so check their disks first", index))
+	return l.file.MarkDamaged(fmt.Errorf("it has entry %d, which the other nodes have lost. "+
+		"In this case, the fault is probably in the disks of the other nodes", index))
 }

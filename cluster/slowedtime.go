@@ -54,7 +54,7 @@ func (l *leases) slowDown(now lease.Stamp, day time.Duration) {
 	case slowed == nil && ahead <= lease.MaxApart:
 	case ahead <= 0 || !absorbs(l.members, l.nodeID, ahead):
 		if l.slowed.Swap(nil) != nil && ahead <= 0 {
-			l.logger.Info("Keystone's internal time matches this machine's clock again. Keystone had slowed its time down after the clock was set back")
+			l.logger.Info("the system clock was set back earlier, and has now caught up. Keystone uses the system time again")
 		}
 	case slowed == nil:
 		l.logger.Warn("the system clock was set back. Keystone's own clock never goes backward, so that expired tokens stay expired. "+

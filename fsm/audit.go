@@ -92,11 +92,11 @@ func (c *SignAudit) apply(tx *store.Tx, _ Meta) (any, error) {
 		old, again := tx.Checkpoint(checkpoint.Sequence)
 		switch {
 		case again && (old.Hash != checkpoint.Hash || old.Removed != checkpoint.Removed):
-			return nil, iam.Errorf(iam.Conflict, "The audit log has another checkpoint there.")
+			return nil, iam.Errorf(iam.Conflict, "The audit log was not signed this time, because a conflicting signature is already stored for the same entry.")
 		case again:
 			continue
 		case checkpoint.Removed || checkpoint.Sequence < newest.Sequence:
-			return nil, iam.Errorf(iam.Conflict, "The audit log has a later checkpoint by now.")
+			return nil, iam.Errorf(iam.Conflict, "The audit log was not signed this time, because a newer signature was stored in the meantime.")
 		}
 		if err := fitsAudit(tx, checkpoint); err != nil {
 			return nil, err

@@ -126,7 +126,7 @@ func (c *SetSettings) Validate() error { return c.Settings.Check() }
 
 func (c *SetSettings) apply(tx *store.Tx, _ Meta) (any, error) {
 	if is, _ := tx.Settings(); is.Version != 0 { // which takes a command of version 2
-		return nil, iam.Errorf(iam.Conflict, "A node tried to replace the cluster's settings with those from its own configuration, which this cluster no longer allows. "+
+		return nil, iam.Errorf(iam.Conflict, "The cluster's settings were not changed. A node with an old Keystone release tried to overwrite them with its own configuration. "+
 			"To change the settings, use \"keystone settings set\".")
 	}
 	tx.PutSettings(c.Settings)

@@ -211,13 +211,13 @@ func decode(entry []byte, known uint64) (envelope, Command, error) {
 		return e, nil, fmt.Errorf("the entry cannot be read (%w). It is damaged, or a newer Keystone wrote it. Check the disk, and check that this node runs the same release as the other nodes", err)
 	}
 	if e.Format != envelopeFormat || e.MinVersion > known {
-		return e, nil, fmt.Errorf("a newer release of Keystone wrote this entry. Upgrade this node "+
-			"(the entry needs format %d and command version %d, but this release has %d and %d)",
+		return e, nil, fmt.Errorf("this node found a change from a newer release of Keystone. Upgrade this node. "+
+			"The change has format %d and version %d, but this release can read only format %d up to version %d",
 			e.Format, e.MinVersion, envelopeFormat, known)
 	}
 	build, exists := registry[e.Kind]
 	if !exists {
-		return e, nil, fmt.Errorf("a newer release of Keystone wrote this entry. Upgrade this node (this release does not know changes of type %d)", e.Kind)
+		return e, nil, fmt.Errorf("this node found a change of the unknown type %d. The change comes from a newer release of Keystone. Upgrade this node", e.Kind)
 	}
 	cmd := build()
 	if err := store.DecodeStrict(e.Payload, cmd); err != nil {

@@ -55,7 +55,7 @@ func (c *OpenConsole) apply(tx *store.Tx, m Meta) (any, error) {
 		return s, nil
 	}
 	if _, exists := tx.Session(c.Session.ID); exists {
-		return nil, iam.Errorf(iam.Conflict, "A session with this id exists.")
+		return nil, iam.Errorf(iam.Conflict, "Keystone could not sign you in to the console, because it generated a session ID that is already in use. Try again.")
 	}
 	s := c.Session
 	inheritLogin(&s, b)

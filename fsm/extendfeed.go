@@ -43,10 +43,10 @@ func (c *ExtendFeed) apply(tx *store.Tx, m Meta) (any, error) {
 	case !center.Joined():
 		err = NotJoined()
 	case center.Intake.Applying:
-		err = iam.Errorf(iam.Conflict, "This site is importing a new copy of its users and applications (a feed), which has its own expiry time. The old copy can't be extended now. "+
+		err = iam.Errorf(iam.Conflict, "You can't postpone the expiry of this site's data now, because the site is importing new data with its own expiry time. "+
 			"Run \"keystone site status\" to check the import.")
 	case center.Applied.Retired:
-		err = iam.Errorf(iam.Conflict, "The main cluster has retired this site, which takes the site out of service for good. The site's copy of users and applications (its feed) can't be extended.")
+		err = iam.Errorf(iam.Conflict, "The main cluster has retired this site, which takes the site out of service for good. You can't postpone the expiry of the site's data.")
 	case c.Administrator.IsZero():
 		err = c.extendByCode(tx, m, center.Applied, &term)
 	default:
@@ -68,8 +68,8 @@ func (c *ExtendFeed) extendByCode(tx *store.Tx, m Meta, head iam.FeedHead, term 
 	case c.CodeIssuedAt == term.LastCode:
 		return iam.Errorf(iam.Conflict, "This code has been used already.")
 	case term.Extensions.ByCode:
-		return iam.Errorf(iam.Conflict, "This site's copy of users and applications (its feed) has already been extended with a code, which is possible only once. "+
-			"Get a new feed from the main cluster, and import it.")
+		return iam.Errorf(iam.Conflict, "The expiry of this site's data was already postponed with a code. You can do that only once. "+
+			"Import a new data update (feed) from the main cluster.")
 	case c.CodeIssuedAt < head.Mark.AsOf:
 		return iam.Errorf(iam.Conflict, "This code was made for an earlier copy of the site's users and applications (an earlier feed). Ask the main cluster's administrator for a new code.")
 	case until <= m.At:
@@ -83,8 +83,8 @@ func (c *ExtendFeed) extendByCode(tx *store.Tx, m Meta, head iam.FeedHead, term 
 
 // NoExtensionAllowed is the refusal of a code at a site whose feed allows none.
 func NoExtensionAllowed() *iam.Error {
-	return iam.Errorf(iam.Conflict, "This site does not allow extension codes, which delay the expiry of its copy of users and applications (its feed). "+
-		"To allow them, run \"keystone site update NAME --max-extension 14d\" at the main cluster. Then import a new feed here.")
+	return iam.Errorf(iam.Conflict, "This site is not allowed to postpone the expiry of its data with a code. "+
+		"To allow it, run \"keystone site update NAME --max-extension 14d\" at the main cluster. Then import a new data update (feed) here.")
 }
 
 func errExtensionTooShort(until, now iam.Time) error {
@@ -96,19 +96,19 @@ func (c *ExtendFeed) extendInEmergency(tx *store.Tx, m Meta, head iam.FeedHead, 
 	until, request := term.ValidUntil.Add(head.Allowance.Emergency()), term.Extensions
 	switch {
 	case head.Allowance.Emergency() == 0:
-		return iam.Errorf(iam.Conflict, "This site does not allow an emergency extension, which delays the expiry of its copy of users and applications (its feed). "+
-			"To allow one, run \"keystone site update NAME --emergency-extension 7d\" at the main cluster. Then import a new feed here.")
+		return iam.Errorf(iam.Conflict, "This site is not allowed to postpone the expiry of its data in an emergency. "+
+			"To allow it, run \"keystone site update NAME --emergency-extension 7d\" at the main cluster. Then import a new data update (feed) here.")
 	case request.Emergency:
-		return iam.Errorf(iam.Conflict, "This site's copy of users and applications (its feed) has already had an emergency extension, which is possible only once. "+
-			"Get a new feed from the main cluster, and import it.")
+		return iam.Errorf(iam.Conflict, "The expiry of this site's data was already postponed by an emergency extension. You can do that only once. "+
+			"Import a new data update (feed) from the main cluster.")
 	case !term.Expired(m.At):
 		return iam.Errorf(iam.Conflict, "This site's copy of users and applications (its feed) is still valid until %s. An emergency extension is possible only after that time.", feedDate(term.ValidUntil))
 	case until <= m.At:
 		return errExtensionTooShort(until, m.At)
 	case !countsInEmergency(tx, m, c.Administrator, *term):
-		return iam.Errorf(iam.Forbidden, "Your account can't request an emergency extension. "+
-			"The account must have the role admin, and must have been created before the site's copy of users and applications (its feed) expired. "+
-			"The extension needs two administrators with such accounts, who each request it.")
+		return iam.Errorf(iam.Forbidden, "This site's data has expired, and your account can't request an emergency extension of its validity. "+
+			"Two users with the role admin must each request the extension. "+
+			"Accounts that were created after the data expired don't count.")
 	}
 	waiting := request.AwaitsConfirmation(m.At) && countsInEmergency(tx, m, request.RequestedBy, *term)
 	switch {

@@ -182,8 +182,8 @@ func (c *BeginFeed) Validate() error {
 	h := c.Head
 	dated := h.Mark.AsOf > 0 && h.ValidUntil > h.Mark.AsOf && h.ValidUntil.IsDate() && h.ValidUntil <= h.Mark.AsOf.Add(iam.MaxFeedAge)
 	if len(c.FeedKey) != ed25519.PublicKeySize || !dated || len(h.Name) > 255 || c.Parts < 0 || len(h.DisabledAccounts) > iam.MaxDisabledLocalAccounts {
-		return iam.Errorf(iam.InvalidRequest, "The data update (feed) from the main cluster has an invalid header. "+
-			"Its signing key, site name, validity period or list of disabled accounts is missing or out of range. Report this to the main cluster's administrator.")
+		return iam.Errorf(iam.InvalidRequest, "The data update (feed) from the main cluster can't be imported, because it has an invalid header. "+
+			"Report this to the main cluster's administrator.")
 	}
 	return iam.CheckURL("link", c.Link)
 }
@@ -228,8 +228,8 @@ func (c *BeginFeed) apply(tx *store.Tx, m Meta) (any, error) {
 	case err != nil:
 		return nil, err
 	case c.Join && !hasAdmin(tx, iam.ID{}):
-		return nil, iam.Errorf(iam.Conflict, "This cluster needs its own administrator before it can become a site. Run keystone admin create first. "+
-			"Accounts that are copied from the main cluster expire if no updates arrive, but the site's own administrator can still sign in.")
+		return nil, iam.Errorf(iam.Conflict, "This cluster needs its own administrator before it can become a remote site. "+
+			"The reason is that accounts from the main cluster expire if the site stays offline too long. Run keystone admin create first.")
 	case c.SharesPasskeys != settings.SharesPasskeysWith(c.Head.PasskeyDomain, tx.HasPasskeys()):
 		return nil, iam.Errorf(iam.PreconditionFailed, "The data update (feed) from the main cluster was not imported, because it collided with another change at this site. Try again.")
 	}

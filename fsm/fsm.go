@@ -107,7 +107,7 @@ func (f *FSM) ApplyBatch(entries []*raft.Log) []any {
 			}
 			response, err := f.applyEntry(tx, entry)
 			if err != nil {
-				return fmt.Errorf("entry %d of the Raft log: %w", entry.Index, err)
+				return fmt.Errorf("at entry %d of the Raft log, %w", entry.Index, err)
 			}
 			responses[i] = response
 			tx.Meta.Index, tx.Meta.Term = entry.Index, entry.Term
@@ -134,7 +134,8 @@ func (f *FSM) ApplyBatch(entries []*raft.Log) []any {
 // although the state has passed its index. Terms never decrease along a log.
 func CheckSameHistory(state store.Meta, entry *raft.Log) error {
 	if (entry.Index < state.Index && entry.Term > state.Term) || (entry.Index == state.Index && entry.Term != state.Term) {
-		return fmt.Errorf("the stored data is %w and does not match the Raft log (the data ends at entry %d of Raft term %d, but the log has entry %d of term %d)",
+		return fmt.Errorf("the stored data is %w and does not match the Raft log. Check this node's disk. "+
+			"The last change in the data (entry %d, term %d) conflicts with the Raft log's entry %d from term %d",
 			store.ErrDamaged, state.Index, state.Term, entry.Index, entry.Term)
 	}
 	return nil
@@ -346,7 +347,7 @@ func (f *FSM) Restore(source io.ReadCloser) error {
 	}
 	if err != nil {
 		// raft would log the error and go on with a state of which nobody knows what it is.
-		f.die(fmt.Errorf("this node cannot replace its data with a snapshot: %w", err))
+		f.die(fmt.Errorf("loading a snapshot of the cluster's data failed, because %w", err))
 	}
 	f.Restored()
 	f.hashes.add(meta.Index, meta.Hash)

@@ -37,8 +37,8 @@ func (b *importing) makeRoomForScope(s iam.Scope) bool {
 		removeHelpDeskScope(b.tx, b.m)
 		clear(b.roles)
 		delete(b.scopes, s.Name)
-		b.note("name", "this scope replaces Keystone's built-in scope \"support:users\", which had the same name. "+
-			"As a result, this cluster no longer has the help desk role, which lets staff help users with sign-in problems")
+		b.note("name", "this scope replaces Keystone's built-in scope \"support:users\". "+
+			"The built-in help desk role depends on the replaced scope, so that role is removed. Nobody was using it")
 	}
 	if _, inUse := b.tx.Scope(iam.HelpDeskScopeID); inUse && b.m.Version >= iam.DelegationSince && isNamesakeOfHelpDeskScope(s) {
 		b.refuse(iam.ImportScope, s.ID, "name", "this name belongs to Keystone's built-in help desk scope, which is in use. Rename your scope in the source system")

@@ -16,7 +16,7 @@ func (b *importing) delete(key ImportedKey) {
 	if !known || rec.Source != b.batch.Source {
 		if b.exists(key) {
 			b.refuse(key.Kind, key.ID, "id", b.m.wording("this import has not brought it",
-				"this row was deleted in the source, but Keystone keeps it, because it was not created by this import or sync"))
+				"the source deleted this row, but Keystone refused the deletion. An import or sync can delete only rows that it created"))
 		} else {
 			b.done(key.Kind, key.ID, iam.ImportUnchanged)
 		}
@@ -69,8 +69,8 @@ func (b *importing) remove(key ImportedKey) (reason string) {
 		reason = b.removeRole(key.ID)
 	case iam.ImportGroup:
 		if removeGroup(b.tx, b.m, key.ID) != nil {
-			return "this group was deleted in the source, but Keystone keeps it, because it is still in use. " +
-				"A client or a site refers to it, it contains other groups, or it gives the last administrator the role \"admin\""
+			return "the source deleted this group, but Keystone refused the deletion, because the group is still in use. " +
+				"Check whether it contains other groups, whether a client or a site uses it, and whether your last administrator depends on it"
 		}
 	case iam.ImportUser:
 		u, _ := b.tx.User(key.ID)
@@ -98,7 +98,7 @@ func (b *importing) remove(key ImportedKey) (reason string) {
 }
 
 // tooMuchAtOnce is why a row stays that others refer to, after a batch has changed thousands of rows.
-const tooMuchAtOnce = "this row was deleted in the source, but not yet in Keystone, because too many rows changed at once. The next run of \"keystone import\" will delete it"
+const tooMuchAtOnce = "the source deleted this row, but Keystone put off the deletion, because too many rows changed at once. To finish the deletion, run \"keystone import\""
 
 func (b *importing) removeScope(id iam.ID) (reason string) {
 	s, _ := b.tx.Scope(id)

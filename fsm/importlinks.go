@@ -65,7 +65,7 @@ func (b *importing) links(row ImportedUser, rec *iam.Imported) (changed bool) {
 		switch {
 		case taken && holder.User == l.User:
 		case taken:
-			b.note(fieldLinks, "the account at "+p.Name+" is already linked to another user in Keystone")
+			b.note(fieldLinks, "the link to the account at "+p.Name+" was not imported, because that account is already linked to another user in Keystone")
 		case has:
 			b.note(fieldLinks, "the user is already linked to another account at "+p.Name+", so Keystone keeps that link and does not import the new link")
 		default:

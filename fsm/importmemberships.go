@@ -28,10 +28,10 @@ func checkImportedMemberships(r ImportedUser) error {
 		case (t.Role == "") == (t.Group == ""):
 			return iam.Invalid("memberships", "has an entry with both a role and a group, or with neither. Give each entry exactly one of the two")
 		case t.Source > iam.SourceProvider:
-			return iam.Invalid("memberships", "must each have \"administrator\", \"scim\", \"import\" or \"provider\" in the field \"source\", which says who assigned the role or group")
+			return iam.Invalid("memberships", "has an entry with an invalid value in the field \"source\". Use \"administrator\", \"scim\", \"import\" or \"provider\"")
 		case (t.Source == iam.SourceProvider) != (t.Provider != ""):
-			return iam.Invalid("memberships", "has an entry whose identity provider is missing or not allowed. "+
-				"Entries with \"source\": \"provider\" must name an identity provider. Other entries must not")
+			return iam.Invalid("memberships", "has an entry whose fields \"source\" and \"provider\" don't match. "+
+				"If the source is \"provider\", give the identity provider's name. For any other source, leave out the field \"provider\"")
 		case !t.Until.IsDate():
 			return iam.Invalid("memberships", "must have an end time between the years 1970 and 9998")
 		}

@@ -40,10 +40,11 @@ func (b *importing) takePosix(owner posixOwner, theirs iam.PosixChoice, outcome 
 
 func checkFormerPosix(f iam.FormerPosix) error {
 	if len(f.Names) > iam.MaxFormerPosix || slices.Contains(f.Names, iam.ID{}) {
-		return iam.Invalid("name_digests", "must have at most %d entries. Each entry is the hash of an old Linux user or group name, and must be written as a UUID", iam.MaxFormerPosix)
+		return iam.Invalid("name_digests", "is not a valid list of the Linux names that this user or group had in the past. "+
+			"Use the encoded names exactly as \"keystone export\" wrote them. The limit is %d names", iam.MaxFormerPosix)
 	}
 	if len(f.Numbers) > iam.MaxFormerPosix || slices.Contains(f.Numbers, 0) {
-		return iam.Invalid("numbers", "must have at most %d entries, and must not include 0. This field lists old Linux UIDs or GIDs, so that Keystone does not reuse them", iam.MaxFormerPosix)
+		return iam.Invalid("numbers", "is not a valid list of the Linux UIDs or GIDs that this user or group had in the past. List at most %d, and don't include 0", iam.MaxFormerPosix)
 	}
 	return nil
 }
@@ -56,7 +57,7 @@ func (b *importing) formerPosix(theirs iam.FormerPosix) {
 	}
 	p, usable := owner.row(tx)
 	if !usable {
-		b.refuse(iam.ImportFormerPosix, theirs.Owner, "is_group", "is wrong for this id. Set it to true if the id is a group's, or to false if the id is a user's")
+		b.refuse(iam.ImportFormerPosix, theirs.Owner, "is_group", "must be true if this row lists the past Linux names and IDs of a group, and false if it lists those of a user")
 		return
 	}
 	names := reserveFormer(b, "name_digests", owner, &p.FormerNames, theirs.Names, tx.PosixDigestHolder)
@@ -88,12 +89,12 @@ func reserveFormer[T comparable](b *importing, field string, owner posixOwner, f
 		what = "name"
 	}
 	if taken {
-		b.note(field, "an old Linux "+what+" of this "+owner.kind()+" was not imported, because Keystone has reserved it for another "+owner.kind()+". "+
-			"Check file ownership and access rules on your Linux hosts")
+		b.note(field, "a Linux "+what+" that this "+owner.kind()+" had in the past was not imported, because Keystone has reserved it for another "+owner.kind()+". "+
+			"On your Linux hosts, check that no old files or access rules still use that "+what)
 	}
 	if full {
-		b.note(field, "this "+owner.kind()+" has too many old Linux "+what+"s, so some were not imported. "+
-			"Keystone can't prevent another "+owner.kind()+" from getting those "+what+"s")
+		b.note(field, "this "+owner.kind()+" had more Linux "+what+"s in the past than Keystone can remember. "+
+			"Some were not imported, so another "+owner.kind()+" could get them later")
 	}
 	return added
 }

@@ -210,10 +210,10 @@ func checkPosixChoice(tx *store.Tx, owner posixOwner, choice iam.PosixChoice) er
 	case isNew && tx.SiteCount() > 0 && isOfSites:
 		return iam.Invalid(field, "must be below %d, because the higher numbers are reserved for this cluster's sites", iam.FirstSitePosixNumber)
 	case choice.Name != "" && len(p.FormerNames) > iam.MaxPosixChanges:
-		return iam.Invalid("posix_name", "must be a name that this %s has had before, because the limit of %d name changes has been reached",
+		return iam.Invalid("posix_name", "can't be set to a new name, because this %s has reached the limit of %d name changes. You can still go back to an earlier name",
 			owner.kind(), iam.MaxPosixChanges)
 	case len(p.FormerNumbers) > iam.MaxPosixChanges:
-		return iam.Invalid(field, "must be a number that this %s has had before, because the limit of %d number changes has been reached",
+		return iam.Invalid(field, "can't be set to a new number, because this %s has reached the limit of %d number changes. You can still go back to an earlier number",
 			owner.kind(), iam.MaxPosixChanges)
 	}
 	return nil

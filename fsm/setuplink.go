@@ -166,8 +166,8 @@ func (c *RedeemSetupLink) fits(tx *store.Tx, m Meta, u iam.User) error {
 		return c.Password.fits(u)
 	}
 	if !access.SetupLinkAddsPasskey(momentOf(tx, m), u) {
-		return iam.Errorf(iam.Forbidden, "You can't add a passkey with this link, because a passkey would bypass the account's second factor. Use the link to choose a password instead. "+
-			"Then sign in, and add the passkey.")
+		return iam.Errorf(iam.Forbidden, "You can't add a passkey with this link, because the link does not check your second factor. Use the link to choose a password instead. "+
+			"Then sign in with the password and your second factor, and add the passkey.")
 	}
 	if _, taken := tx.FactorByCredential(c.Passkey.Credential); taken {
 		return iam.Errorf(iam.Conflict, "This passkey is set up already.")

@@ -133,7 +133,7 @@ func (c *ChoosePasswordForSites) event() Event {
 // Validate implements Command.
 func (c *ChoosePasswordForSites) Validate() error {
 	if !isKeptHash(c.Hash) {
-		return iam.Errorf(iam.InternalError, "A password for sites needs an Argon2id hash.")
+		return iam.Errorf(iam.InternalError, "Your password for remote sites was not saved, because Keystone failed to hash it correctly. Report this to your administrator.")
 	}
 	return nil
 }
@@ -160,10 +160,10 @@ func (c *ChoosePasswordForSites) apply(tx *store.Tx, m Meta) (any, error) {
 func CheckPasswordForSites(r *store.Reader, u iam.User) error {
 	switch {
 	case !access.SendsPasswordToSites(r, u):
-		return iam.Errorf(iam.Conflict, "You don't need a password for your organization's remote sites, because Keystone doesn't send your password to any of them.")
+		return iam.Errorf(iam.Conflict, "You can't choose a password for your organization's remote sites, because none of them lets you sign in with a password.")
 	case !access.ChoosesPasswordForSites(r, u):
-		return iam.Errorf(iam.Conflict, "You can't choose a password for your organization's remote sites. "+
-			"Such a password is only for people who sign in through an OpenID Connect or SAML provider and have no Keystone password.")
+		return iam.Errorf(iam.Conflict, "You can't choose a separate password for your organization's remote sites. If you have a Keystone password, use it there too. "+
+			"A separate password is only for people who sign in through an OpenID Connect or SAML provider instead.")
 	}
 	return nil
 }

@@ -32,7 +32,8 @@ func (c *PutStream) needsVersion() uint64 { return withField(c.Stream.IsSyslog()
 // Validate implements Command.
 func (c *PutStream) Validate() error {
 	if c.Stream.ID.IsZero() || len(c.Stream.Secret) > 4<<10 || len(c.Stream.OldSecret) > 4<<10 {
-		return iam.Errorf(iam.InternalError, "The webhook or Shared Signals stream can't be saved, because it has no id, or one of its secrets is larger than 4 KiB.")
+		return iam.Errorf(iam.InternalError, "The event receiver, such as a webhook, was not saved. If its secret is about 4 KiB or longer, use a shorter secret. "+
+			"Otherwise, report this as a fault in Keystone.")
 	}
 	return c.Stream.Check()
 }

@@ -26,6 +26,11 @@ var firstWordings = []struct{ today, first string }{
 		"It was changed by somebody else meanwhile: read it again.",
 	},
 	{"The application that this login is for is disabled or no longer exists: ask an administrator.", "The client is not valid."},
+	{
+		"The audit log was not signed this time, because a conflicting signature is already stored for the same entry.",
+		"The audit log has another checkpoint there.",
+	},
+	{"The audit log was not signed this time, because a newer signature was stored in the meantime.", "The audit log has a later checkpoint by now."},
 	{"The checkpoint does not match any entry of this audit log.", "The checkpoint is not about an entry of this audit log."},
 	{"The client_id is already taken.", "The client_id is taken."},
 	{"The cluster is already initialized.", "The cluster is initialized."},

@@ -111,7 +111,7 @@ func (r *Reader) followAudit(chain *iam.AuditChain, meta Meta) error {
 	err := r.bucket(checkpoints.bucket).each(func(k, data []byte) error {
 		var c iam.AuditCheckpoint
 		if Decode(data, &c) != nil || !bytes.Equal(Encode(c), data) || !bytes.Equal(sequenceKey(c.Sequence), k) {
-			return &iam.AuditBreak{Sequence: sequenceOf(k), What: "the signed record (checkpoint) of this entry's hash was changed and cannot be read"}
+			return &iam.AuditBreak{Sequence: sequenceOf(k), What: "the stored signature for this entry was changed and cannot be read"}
 		}
 		chain.Checkpoints = append(chain.Checkpoints, c)
 		return nil

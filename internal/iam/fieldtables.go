@@ -41,9 +41,9 @@ var ScopeFields = Fields[Scope]{
 var (
 	AffectsSignIn = Need{Scope: ScopeAdminUsers, Why: "affects how people sign in"}
 	// OpensAccounts is for changes that affect administrators too, whose rights the caller could gain.
-	OpensAccounts = Need{Scope: allRights, Why: "can give access to any account or its data"}
+	OpensAccounts = Need{Scope: allRights, Why: "could be misused to get into other people's accounts or data"}
 	HearsAudit    = Need{ScopeReadAudit, "sends the audit log to another system", InsufficientScope}
-	DivertsAudit  = Need{ScopeAdminAudit, "can suppress or forge the events that a receiver relies on", InsufficientScope}
+	DivertsAudit  = Need{ScopeAdminAudit, "affects the delivery of audit events", InsufficientScope}
 )
 
 // ProviderFields classifies the fields of an identity provider, also of a new one. access.WithdrawnByChange says which end sessions.
@@ -107,11 +107,12 @@ var WebhookFields = Fields[Stream]{
 }
 
 var (
-	movesCluster   = Need{Scope: allRights, Why: "changes the address of the cluster, which links, secrets and tokens depend on"}
-	erasesAudit    = Need{Scope: allRights, Why: "can erase the audit log"}
-	affectsTokens  = Need{Scope: ScopeAdminTokens, Why: "affects everybody's tokens"}
-	affectsKeys    = Need{Scope: ScopeAdminKeys, Why: "affects the signing keys"}
-	affectsClients = Need{Scope: ScopeAdminClients, Why: "affects which applications can register or authenticate"}
+	movesCluster    = Need{Scope: allRights, Why: "changes the address of the cluster, which links, secrets and tokens depend on"}
+	erasesAudit     = Need{Scope: allRights, Why: "can erase the audit log"}
+	affectsTokens   = Need{Scope: ScopeAdminTokens, Why: "affects everybody's tokens"}
+	affectsAccounts = Need{Scope: ScopeAdminUsers, Why: "(a text shown at sign-in) affects how people sign in"}
+	affectsKeys     = Need{Scope: ScopeAdminKeys, Why: "affects the signing keys"}
+	affectsClients  = Need{Scope: ScopeAdminClients, Why: "is only for administrators who manage clients"}
 )
 
 // SettingsFields classifies the settings of the cluster. The audit entry names each one that changed.
@@ -138,7 +139,7 @@ var SettingsFields = Fields[Settings]{
 	{Go: "NoPersonalKeys", Name: "KEYSTONE_PERSONAL_API_KEYS", Needs: AffectsSignIn},
 	{Go: "NoPasswordGrant", Name: "KEYSTONE_PASSWORD_GRANT", Needs: AffectsSignIn},
 	{Go: "Passwords", Name: "the password rules", Needs: AffectsSignIn},
-	{Go: "Accounts", Name: "the inactivity limit, session limit or notice", Needs: AffectsSignIn},
+	{Go: "Accounts", Name: "the inactivity limit, session limit or notice", Needs: affectsAccounts},
 	{Go: "InactiveFrom"},
 	{Go: "Lockout", Name: "the lockout", Needs: AffectsSignIn},
 	{Go: "SignIn", Name: "the sign-in times", Needs: AffectsSignIn},

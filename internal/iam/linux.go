@@ -28,7 +28,7 @@ func (c Client) checkLinux() error {
 		return when(!c.SudoGroup.IsZero(), "sudo_group", "is only for a group of Linux hosts, which is a client with linux set to true")
 	}
 	return cmp.Or(
-		when(c.Protocol != ProtocolLDAP, "linux", "can be true only if the field \"protocol\" is \"ldap\", because Linux hosts connect to Keystone with LDAP"),
+		when(c.Protocol != ProtocolLDAP, "linux", "(the option for Linux hosts) needs an LDAP client. Set the field \"protocol\" to \"ldap\""),
 		when(!linuxClientIDForm.MatchString(c.ClientID), "client_id", "must begin with a letter or digit if the client is for Linux hosts. It may contain only letters, digits and . _ -"),
 	)
 }

@@ -82,7 +82,7 @@ func (c Client) checkProtocol() error {
 		when(c.SAML != nil, "saml", unlessOAuth),
 		when(c.Trusted && !c.CacheLease, "is_trusted", "must be false for a client that uses LDAP or RADIUS"),
 		when(c.CacheLease, "is_trusted", "and cache_lease must both be false for a client that uses LDAP or RADIUS"),
-		when(c.AuthMethod() != AuthBasic, "protocol", "can't be \"ldap\" or \"radius\" (--ldap, --radius) for a client that authenticates with keys, a certificate or a workload identity. "+
-			"LDAP and RADIUS clients use a secret"),
+		when(c.AuthMethod() != AuthBasic, "protocol", "LDAP or RADIUS works only with a client secret. "+
+			"Don't give this client keys, a certificate or a workload identity"),
 	)
 }

@@ -213,7 +213,7 @@ func (s Settings) Check() error {
 	case !slices.Contains(Algorithms, s.Algorithm):
 		return Invalid("algorithm", "must be one of %s", strings.Join(Algorithms, ", "))
 	case s.RetrySeconds < 0 || s.RetrySeconds > 10*365*86400:
-		return Invalid("refresh_retry", "must be between 0 and ten years. It is how long a client can repeat a refresh request, in minutes (the setting KEYSTONE_REFRESH_RETRY_MINUTES)")
+		return Invalid("refresh_retry", "is out of range. The setting KEYSTONE_REFRESH_RETRY_MINUTES must not be negative or longer than ten years")
 	case s.TokenFormat != "" && !slices.Contains(TokenFormats, s.TokenFormat):
 		return Invalid("token_format", "must be one of %s", strings.Join(TokenFormats, ", "))
 	case s.AccessSeconds < 1 || s.AccessSeconds > longest || s.ServiceSeconds < 1 || s.ServiceSeconds > longest:
@@ -249,12 +249,13 @@ func (s Settings) CheckAll() error {
 	case s.SecondFactorFrom < 0:
 		return Invalid("second_factor_from", "must be a date after 1970. It is the date from which a second factor is enforced (the setting KEYSTONE_SECOND_FACTOR_FROM)")
 	case p.PassphraseLength != 0 && (p.PassphraseLength < MinPassphraseLength || p.PassphraseLength > 1024):
-		return Invalid("passphrase_length", "must be %d to 1024, or 0. Passwords of at least this length are exempt from the rules that require digits, special characters and the like. "+
-			"With 0, no password is exempt", MinPassphraseLength)
+		return Invalid("passphrase_length", "is the length at which a password no longer needs digits, special characters and the like. "+
+			"It must be %d to 1024, or 0 to require them in every password", MinPassphraseLength)
 	case s.DeviceDays < 0 || s.DeviceDays > MaxDeviceDays:
 		return Invalid("known_devices", "has a time limit that is out of range. The setting KEYSTONE_KNOWN_DEVICE_DAYS must be 0 to %d", MaxDeviceDays)
 	case l.Attempts < 0 || l.Attempts > 1000 || l.Minutes < 1 || l.Minutes > 525_600:
-		return Invalid("lockout", "has a value that is out of range. The setting MAX_LOGIN_ATTEMPTS must be 0 to 1000, and ACCOUNT_LOCKOUT_MINUTES must be 1 to 525600 (one year)")
+		return Invalid("lockout", "settings are out of range. MAX_LOGIN_ATTEMPTS would be %d, and must be 0 to 1000. "+
+			"ACCOUNT_LOCKOUT_MINUTES would be %d, and must be 1 to 525600 (one year)", l.Attempts, l.Minutes)
 	}
 	for _, r := range []Rate{s.Rates.Login, s.Rates.Refresh, s.Rates.ServiceToken, s.Rates.Register, s.Rates.Mail, s.Rates.API} {
 		if r.Count < 0 || r.Milliseconds < 0 || r.Count > 1_000_000 {
