@@ -116,7 +116,7 @@ func runLimits(cmd *cobra.Command, o limits.Options, report string) error {
 func benchBareCommand() *cobra.Command {
 	var certificate string
 	cmd := &cobra.Command{
-		Use: "bare", Short: "Run a minimal HTTP server with fixed responses, which \"keystone bench limits\" compares Keystone with", Hidden: true, Args: cobra.NoArgs,
+		Use: "bare", Short: "Run a minimal HTTP server as a baseline for \"keystone bench limits\"", Hidden: true, Args: cobra.NoArgs,
 		Example: "  keystone bench bare",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			l, err := net.Listen("tcp", "127.0.0.1:0")

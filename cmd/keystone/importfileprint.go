@@ -81,7 +81,7 @@ func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
 		fmt.Fprintln(out, cli.Wording(out,
 			"If these people came with another file, update them under the --name of that import.",
 			"Some entries in the file conflict with existing ones, for example by having the same username. "+
-				"To update users that an earlier import created, run the command again with --name NAME. Use the name that the earlier import printed at its start."))
+				"If you imported these people before and want to update them, add --name with the name of that earlier import. Each import prints its name in its first line."))
 		fmt.Fprintln(out, "If the file contains different people who happen to have the same names as existing users, add --on-conflict rename.")
 	}
 	if r.Resumed {

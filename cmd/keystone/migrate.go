@@ -86,9 +86,9 @@ func migrate(cmd *cobra.Command, run func(ctx context.Context, url string) ([]im
 	steps, err := run(ctx, url)
 	if err != nil {
 		if len(steps) == 1 {
-			err = errors.Join(errors.New("1 migration was completed before the error"), err)
+			err = errors.Join(errors.New("1 migration was completed and stays in effect. The following error is about the next migration only"), err)
 		} else if len(steps) > 1 {
-			err = errors.Join(fmt.Errorf("%d migrations were completed before the error", len(steps)), err)
+			err = errors.Join(fmt.Errorf("%d migrations were completed and stay in effect. The following error is about the next migration only", len(steps)), err)
 		}
 		return err
 	}

@@ -49,7 +49,7 @@ func warnOfDamage(cmd *cobra.Command, s backup.Standing) {
 	if len(s.Damaged) > 0 {
 		fmt.Fprintf(w, "These files are damaged: %s.\n", strings.Join(s.Damaged, ", "))
 		if len(s.Sources) > 0 {
-			fmt.Fprintf(w, "Recovery does not use the damaged data. It takes the cluster's data from these files: %s.\n", strings.Join(s.Sources, ", "))
+			fmt.Fprintf(w, "Recovery uses only intact data, which it found in: %s.\n", strings.Join(s.Sources, ", "))
 		}
 	}
 	if len(s.Missing) > 0 {

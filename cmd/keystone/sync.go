@@ -89,8 +89,8 @@ func (r *syncRun) flags(cmd *cobra.Command) {
 	f.StringVar(&r.full, "full-every", "10m", "with polling: time between full comparisons")
 	f.StringVar(&r.overlap, "overlap", "1m", "with polling: how much each poll's time range overlaps the previous one, so that rows from slow transactions are not missed. "+
 		"Set it longer than your slowest transaction")
-	f.StringVar(&r.most, "most-deleted", "0", "maximum number of rows to delete from one table at a time. If there are more, the command stops. "+
-		"With 0, Keystone chooses the limit: 5% to 10% of the table's rows, but at least 3")
+	f.StringVar(&r.most, "most-deleted", "0", "safety limit: stop instead of deleting if more than this many rows disappear from a source table at once. "+
+		"0 sets the limit by table size, from 10% of a small table to 5% of a large one, but at least 3 rows")
 	f.BoolVar(&r.s.Sessions, "sessions", false, "also import the refresh tokens that are still valid, so that users stay signed in. "+
 		"For these tokens to work, create the cluster with JWT_ALGORITHM=HS256 and the source system's JWT_SECRET_KEY and JWT_ISSUER")
 	f.BoolVar(&r.s.RateLimits, "rate-limits", false, rateLimitsUsage)

@@ -103,7 +103,7 @@ The copies are created in TMPDIR, where only your user can read them, and are de
 
 func upgradeReplayCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "replay", Short: "Compute hashes of a copy of a node's data (internal: keystone upgrade check runs this for you)", Hidden: true, Args: cobra.NoArgs,
+		Use: "replay", Short: "Replay the Raft log in a copied data folder, and print hashes of the result (used internally by \"keystone upgrade check\")", Hidden: true, Args: cobra.NoArgs,
 		Example: "  keystone upgrade replay --data ./copy",
 	}
 	config.AddFlags(cmd.Flags(), "data")

@@ -26,15 +26,15 @@ func verifyCommand() *cobra.Command {
 check an export. It reports which fields differ, but never shows their values. It exits with an error if it finds any
 difference.
 
-The following cases don't count as differences:
+These are never reported as differences:
   - roles and scopes with the same name but another ID
   - usernames and email addresses that differ in upper and lower case
   - a client that has no access_token_lifetime on one side, and the cluster's default lifetime on the other
   - address ranges in another order
   - a password hash in a format that Keystone cannot verify, so that the user needs a new password (column "must reset")
 
-Keystone's data also changes when people use Keystone. Such changes count as differences only with --strict.
-Otherwise, the table of results just counts them, in these columns:
+Changes made in Keystone since the import are expected. To treat them as differences, add --strict. Without that flag,
+they appear in three columns of the results:
   "own"           rows that were created in Keystone
   "moved on"      rows in which Keystone has a newer value than the database: a newer password, or a newer
                   last_login, locked_until, last_used, total_requests or updated_at

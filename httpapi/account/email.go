@@ -33,10 +33,11 @@ func (a *API) emailRoutes() []engine.Route {
 			Method: "POST", Path: "/users/email-verification/confirm", Handle: engine.Handle(a.confirmEmail), Timeout: engine.HashTimeout, Limit: engine.LimitAPI, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
 				Tag: "Account", Summary: "Confirm an email address", ID: "confirmEmailVerification", Success: "The email address is confirmed.",
-				Text: "The token in the link works only once. Also send the field `current_password` or your access token, to prove that the account is yours.\n\n" +
-					"If you send neither, a changed email address stays unverified.\n\n" +
-					"If you send neither for a self-registered account, Keystone removes its password, sessions and other credentials, " +
-					"in case a stranger registered with your email address. You then get an email with a link to choose a new password.",
+				Text: "Send the token from the emailed link. It works only once. To prove that the account is yours, also send your access token or the field `current_password`.\n\n" +
+					"Without that proof, the result depends on why the link was sent:\n\n" +
+					"- After a change of email address, the new address is saved but stays unverified.\n" +
+					"- After self-registration, Keystone can't tell whether you or a stranger chose the password. " +
+					"So it removes the account's password, sessions and other credentials, and emails you a link to choose a new password.",
 			},
 		},
 	}
@@ -63,8 +64,8 @@ func (a *API) confirmEmail(ctx context.Context, x *engine.Exchange, r api.Confir
 	x.Reflects(done.Index)
 	switch {
 	case done.Unverified:
-		return api.Message{Message: "The account has this e-mail address, but it is not verified yet. The link alone does not prove that the account is yours. " +
-			"Request a new verification link, and confirm it with your access token or with your password in the field current_password"}, err
+		return api.Message{Message: "The new e-mail address is saved. It is still unverified, because this request had no password or access token for the account. " +
+			"To verify the address, request a new link. Then send that link's token together with your access token or the field current_password"}, err
 	case done.PasswordRemoved:
 		return api.Message{Message: "E-mail address verified successfully. A link to choose a password is on its way"}, err
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-const freshLogin = "You need either an access token from a trusted client (`is_trusted`), or a password grant token with all of your scopes. " +
-	"In both cases, you must have signed in within the last ten minutes, using your second factor if you have one."
+const freshLogin = "To make this call, you must have signed in within the last ten minutes. If you have a second factor, you must have used it. " +
+	"Use an access token from a trusted client (`is_trusted`), or get one with the password grant and leave out the parameter `scope`."
 
 func (a *API) factorRoutes() []engine.Route {
 	return []engine.Route{

@@ -48,8 +48,8 @@ func (a *API) auditRoutes() []engine.Route {
 
 var auditSites = engine.Parameter{
 	Name: "sites", Schema: engine.Object{{"type", "boolean"}},
-	Text: "Also export the audit events of remote sites, which are separate clusters that get their users from this cluster. " +
-		"Their events come first, grouped by site, and have the field `site`. The parameters `after` and `view` filter only this cluster's own events.",
+	Text: "Also export the audit events of remote sites. These events come first, grouped by site, and have the field `site`. " +
+		"The parameters `after` and `view` don't apply to them.",
 }
 
 const (

@@ -25,10 +25,9 @@ func (a *API) explainRoutes() []engine.Route {
 			Method: "GET", Path: "/clients/{id}/access", Handle: engine.Handle(a.accessReport), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
 				Tag: "Clients", Summary: "List who can use a client", ID: "accessReport", Success: "One page of people.", InPath: inPathClient,
-				Text: "Lists the people who can use the client. " +
-					"The rest of this description matters only if you run remote sites, which are clusters that copy their users from a main cluster.\n\n" +
-					"At the main cluster, the last page also lists the people who got access from a remote site's own administrators.\n\n" +
-					"At a remote site, the list leaves out the people whom that site has blocked. The list is based on the site's latest copy of the users, even an expired one.",
+				Text: "Lists the people who can use the client, one page at a time.\n\n" +
+					"If you run remote sites, the last page also has the people who were given access by a site's own administrators.\n\n" +
+					"If you call this endpoint at a remote site, the list leaves out people who are blocked there. The list may be out of date if the site has been offline.",
 				Query: partQuery, Fails: []iam.Code{iam.ValidationError},
 			},
 		},

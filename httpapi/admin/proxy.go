@@ -37,7 +37,8 @@ func (a *API) proxyRoutes() []engine.Route {
 					"Name the files after each host name, as in `wiki.example.com.pem` and `wiki.example.com.key`.", Schema: isText},
 				{Name: "node_ca", Text: "The file with the certificate authority that issued the nodes' certificates. " +
 					"Use this parameter if the nodes use TLS.", Schema: isText},
-				{Name: "verify_address", Text: "Traefik only: a loopback address and port on which Traefik also listens, to pass sign-in checks on to Keystone. " +
+				{Name: "verify_address", Text: "Traefik only: the loopback address and port of an extra Traefik entry point. " +
+					"Traefik's `forwardAuth` accepts only one address, so it calls this entry point, which balances the calls across Keystone's nodes. " +
 					"Change it if the default, `127.0.0.1:8001`, is already in use.", Schema: isText},
 			},
 		},
@@ -59,8 +60,8 @@ func (a *API) proxyConfig(ctx context.Context, x *engine.Exchange, _ engine.Noth
 	}
 	if len(o.Nodes) == 0 {
 		if !x.Caller.Grants(iam.ScopeReadCluster) {
-			return out, iam.Invalid("node", "is required. Give it once for each Keystone server, with the address at which the proxy reaches that server. "+
-				"You can leave it out only if you have the scope %s", iam.ScopeReadCluster)
+			return out, iam.Invalid("node", "is required. Add one parameter for each Keystone server, such as node=10.0.0.7:8000. Use addresses that the proxy can reach. "+
+				"You can leave these parameters out only if you have the scope %s", iam.ScopeReadCluster)
 		}
 		if o.Nodes, err = announcedAddresses(a.Cluster.Status(ctx)); err != nil {
 			return out, err
@@ -74,7 +75,7 @@ func announcedAddresses(c api.Cluster) (all []string, err error) {
 	for _, n := range c.Nodes {
 		if n.HTTP == "" {
 			return nil, iam.Invalid("node", "is required, because the Keystone server %q does not answer and its address is unknown. "+
-				"Give it once for each Keystone server, with the address at which the proxy reaches that server", n.Name)
+				"Add one parameter for each Keystone server, such as node=10.0.0.7:8000. Use addresses that the proxy can reach", n.Name)
 		}
 		all = append(all, n.HTTP)
 	}

@@ -18,8 +18,8 @@ func (a *API) extensionRoutes() []engine.Route {
 			Method: "POST", Path: "/sites/{id}/extension-code", Handle: engine.Handle(a.createExtensionCode), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Created: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Create a code that delays the expiry of a remote site's user data", ID: "createExtensionCode", InPath: siteRef, Fails: conflict,
-				Success: "The code that delays the expiry. " +
-					"The response also lists revocations that may not have reached the site, so that the site's administrators can block the affected users by hand.",
+				Success: "A code that lets the remote site keep working offline for longer. " +
+					"The response also lists revoked access that may still work at the site, so that the site's administrators can block those users by hand.",
 				Text: "A remote site works with a copy of this cluster's users and applications, and that copy expires. " +
 					"If the site can't get a new copy in time, its administrator can enter this code to delay the expiry. The code works only once. " +
 					"You need the scope `read:users` in addition to the one named below.",
@@ -32,7 +32,7 @@ func (a *API) extensionRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/center/emergency-extension", Handle: engine.Handle(a.extendFeedInEmergency), Permission: iam.ScopeAdminCluster, Revokes: true, AfterDeadline: true,
 			Doc: engine.Doc{
-				Tag: "Center", Summary: "Allow emergency sign-ins after this remote site's user data has expired", ID: "extendFeedInEmergency", Fails: conflict,
+				Tag: "Center", Summary: "Let an offline site keep signing people in during an emergency", ID: "extendFeedInEmergency", Fails: conflict,
 				Success: "The remote site's status. Two administrators must each make this call. After the second call, the status shows the new expiry time.",
 				Text: "This call works only after the site's copy of the main cluster's users and applications (its feed) has expired. Two people with the role `admin` must each call this endpoint, " +
 					"within one hour of each other.",
@@ -61,8 +61,8 @@ func (a *API) siteAccountRoutes() []engine.Route {
 			Method: "POST", Path: "/sites/{id}/accounts/release", Handle: engine.Handle(a.releaseSiteAccount), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Allow a remote site to re-enable an account that the main cluster disabled", ID: "releaseSiteAccount", Success: "The accounts.", InPath: siteRef, Fails: fails,
-				Text: "If you have disabled a remote site's own account from this cluster, the site's administrators can't enable it. This call lifts that restriction. " +
-					"The account stays disabled until an administrator of the site enables it. You need all administrative scopes, not only the one named below.",
+				Text: "When the main cluster disables a user account that was created at a remote site, the site's administrators can't enable it again. This call allows them to. " +
+					"The account stays disabled until they do. You need all administrative scopes, not only the one named below.",
 			},
 		},
 	}

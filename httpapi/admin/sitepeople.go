@@ -32,7 +32,7 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		{
 			Method: "DELETE", Path: "/users/{id}/site-credentials", Handle: engine.Handle(a.endSiteCredentials), Action: access.RemoveFactors, Revokes: true,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "Revoke a user's credentials at all sites", ID: "endSiteCredentials", Success: "Each remote site revokes the credentials when it gets its next data update from this cluster.", InPath: person, Fails: conflict,
+				Tag: sitesTag, Summary: "Revoke a user's credentials at all sites", ID: "endSiteCredentials", Success: "The user's credentials for remote sites, such as passwords and sessions, will stop working when each site gets its next data update from this cluster.", InPath: person, Fails: conflict,
 				Text: "Revokes the user's credentials that were created at remote sites: passwords, second factors, sessions, API keys, passwords for single devices, and password reset links. " +
 					"If the user has chosen a separate password for signing in at remote sites, that password is revoked too. " +
 					"The user's access to this main cluster does not change.",
@@ -41,9 +41,9 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/site-review", Handle: engine.Handle(a.siteReview), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "List the people blocked at remote sites after a backup was restored", ID: "siteReview",
-				Success: "The people who are blocked at remote sites, according to each site's last report. " +
-					"They are blocked because restoring a backup of this cluster may have undone the removal of their access.",
+				Tag: sitesTag, Summary: "List users blocked by remote sites because a restored backup gave them old access back", ID: "siteReview",
+				Success: "The blocked people, according to each remote site's last report. " +
+					"A restored backup may have given these people their old access back, so the sites blocked them as a precaution.",
 				Text: "Restoring this cluster from a backup can give people back access that you had removed. " +
 					"Remote sites therefore block those people until you have reviewed them.",
 			},
@@ -51,8 +51,8 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/site-review/lift", Handle: engine.Handle(a.endSiteReview), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "Lift the blocks that remote sites set after a backup was restored", ID: "endSiteReview", Success: "The people whom remote sites blocked because a restored backup may have undone the removal of their access. " +
-					"The field `lifted` is true for those you have unblocked. This takes effect at each site with its next data update from this cluster.", Fails: conflict,
+				Tag: sitesTag, Summary: "Lift the blocks that remote sites set after a backup was restored", ID: "endSiteReview", Success: "The list of blocked people. The field `lifted` is true for those you have unblocked. " +
+					"Each remote site unblocks them when it gets its next data update from this cluster.", Fails: conflict,
 				Text: "Restoring this cluster from a backup can give people back access that you had removed. " +
 					"Remote sites therefore block those people until you have reviewed them. " +
 					"This call lifts those blocks, but not blocks that a site's own administrators have set. " + allRights,
@@ -60,13 +60,14 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		},
 		{
 			Method: "GET", Path: "/sites/{id}/holdings", Handle: engine.Handle(a.siteHoldings), Permission: iam.ScopeReadClients,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Preview which client keys and URIs would be removed by retiring a remote site", ID: "siteHoldings", Success: "The remote site's clients, each with the URIs that it would lose and whether it would lose its keys. " +
-				"Retiring a site removes URIs that point to the site and keys that may be stored there, because somebody at the site could misuse them.", InPath: siteRef},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Preview which client keys and URIs would be removed by retiring a remote site", ID: "siteHoldings", Success: "The clients that were copied to the remote site. For each client, `addresses` lists the URIs that point to the site. " +
+				"The field `keys` is true if the client authenticates with keys or certificates that were copied there. " +
+				"Retiring the site removes these URIs, keys and certificates from the client, because somebody at the site could misuse them.", InPath: siteRef},
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/last-feed", Handle: engine.Handle(a.createLastFeed), Permission: iam.ScopeAdminCluster, Timeout: feedTimeout,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Create a file that makes a retired site delete the main cluster's data", ID: "createLastFeed", Success: "An empty data update (feed file). " +
-				"When the retired site imports it, the site deletes all users and applications that it got from this cluster.", InPath: siteRef, Fails: conflict},
+			Doc: engine.Doc{Tag: sitesTag, Summary: "Create a file that makes a retired site delete the main cluster's data", ID: "createLastFeed", Success: "A file to import at the retired site. " +
+				"It tells the site to delete all users and applications that came from the main cluster.", InPath: siteRef, Fails: conflict},
 		},
 	}
 }
@@ -100,7 +101,7 @@ func (a *API) userSites(ctx context.Context, x *engine.Exchange, _ engine.Nothin
 
 func (a *API) endSiteCredentials(ctx context.Context, x *engine.Exchange, _ engine.Nothing) (api.Message, error) {
 	err := a.Accounts.EndSiteCredentials(ctx, accounts.Target{Ref: x.Key("id"), By: by(x), Origin: x.Origin()})
-	return api.Message{Message: "Each remote site revokes the credentials when it gets its next data update from this cluster."}, err
+	return api.Message{Message: "The user's credentials for remote sites, such as passwords and sessions, will stop working when each site gets its next data update from this cluster."}, err
 }
 
 func (a *API) siteReview(_ context.Context, _ *engine.Exchange, _ engine.Nothing) (out api.SiteReview, err error) {

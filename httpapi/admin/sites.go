@@ -79,7 +79,7 @@ func (a *API) siteRoutes() []engine.Route {
 			Method: "POST", Path: "/sites/{id}/retire", Handle: engine.Handle(a.retireSite), Permission: iam.ScopeAdminCluster, Revokes: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Retire a site", ID: "retireSite", Success: "The retired site.", InPath: siteRef, Versioned: true,
-				Text: "Permanently stops sending users and applications to the remote site. " +
+				Text: "Takes the remote site out of service for good. The site gets no more updates to its copy of users and applications. " +
 					"Keystone also removes the client keys and redirect URIs that somebody at the site could misuse. " +
 					"If the site is still connected, it deletes all data that it got from this cluster. This cannot be undone.",
 			},
@@ -93,7 +93,8 @@ func (a *API) siteRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Reset the passwords whose hashes were copied to a retired site", ID: "resetExposed", Success: "The affected people, with a reset link for each person whose password was reset. " +
 					"One call handles up to 100 people. To continue, repeat the call with the value of `next_cursor`.", InPath: siteRef, Fails: conflict,
-				Text: "Keystone also ends the sessions of each person whose password is reset. To continue with more people, repeat the call with the response's `next_cursor`. You need the same permissions as for setting each person's password.",
+				Text: "Each call resets the passwords of up to 100 people, and ends their sessions. For the next 100, repeat the call with the response's `next_cursor`. " +
+					"You need the same permissions as for setting each person's password.",
 			},
 		},
 		{

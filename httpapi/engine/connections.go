@@ -127,7 +127,7 @@ func (g *gate) refuse(c net.Conn, peer netip.Addr, reason string) {
 			"address", peer.String(), "most", g.server.Connections.PerPeer)
 	default:
 		g.server.Logger.Warn("connections are refused: there are too many (KEYSTONE_MAX_CONNECTIONS)", "most", g.server.Connections.Most,
-			"detail", "The field 'most' shows the node's connection limit. "+
+			"detail", "The node has reached its connection limit. "+
 				"To allow more connections, raise KEYSTONE_MAX_CONNECTIONS, and make sure that the system allows enough open files.")
 	}
 }

@@ -53,7 +53,8 @@ func newMetrics(c Config) *metrics {
 	c.Registry.MustRegister(m.requests, m.duration, m.attempts, m.tokens, m.refusedConnections)
 	c.Registry.MustRegister(
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "keystone_http_requests_in_flight", Help: "Requests in progress."}, func() float64 { return float64(m.inFlight.Load()) }),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "keystone_http_requests_held", Help: "Open long-polling requests in which remote sites (clusters that copy their users from this one) wait for new data. The metrics for requests in progress and for request durations don't count these requests."}, func() float64 { return float64(m.held.Load()) }),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "keystone_http_requests_held", Help: "Number of long-polling requests that are waiting for new data. Remote sites send such requests, as do services that cache token checks. " +
+			"These requests are left out of keystone_http_requests_in_flight and of the duration metrics."}, func() float64 { return float64(m.held.Load()) }),
 	)
 	return m
 }

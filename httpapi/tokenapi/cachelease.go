@@ -31,8 +31,8 @@ func (a *API) cacheLeaseRoutes() []engine.Route {
 		Method: "POST", Path: engine.BasePath + "/auth/cache-lease", Handle: engine.Raw(a.cacheLease), Auth: engine.ClientOrBearer, AnyAudience: true, Body: engine.BodyJSON,
 		NoStore: true, NoLease: true, Held: true, LogDebug: true,
 		Doc: engine.Doc{
-			Tag: "Authentication", Summary: "Get or renew a lease for caching introspection results", ID: "cacheLease", Success: "How long you may keep using your cache, and which cached results you must remove because of revocations. " +
-				"After removing them, send the response's `index` in the field `ack` of your next request. Until then, Keystone repeats these revocations.",
+			Tag: "Authentication", Summary: "Get or renew a lease for caching introspection results", ID: "cacheLease", Success: "The response says how long you may keep using your cache, and lists new revocations. Remove the revoked results from your cache. " +
+				"Then confirm this in your next request, by setting `ack` to this response's `index`. Keystone sends the same revocations again until you confirm.",
 			Text: "Keystone's SDKs use this endpoint to learn which cached introspection results have been revoked. The client needs the option `cache_lease`. " +
 				"It authenticates with HTTP Basic, or with an access token from the client credentials grant.\n\n" +
 				"First, call this endpoint with a name for your process in the field `caller`. You get a stream ID.\n\n" +
@@ -109,8 +109,8 @@ func cacheLeaseRefusal(client *iam.Client, now iam.Time) error {
 	case !client.CacheLease:
 		return iam.Errorf(iam.Forbidden, "This client does not have the option cache_lease. An administrator can turn it on with keystone client update --cache-lease.")
 	case !client.MayLeaseCache(now):
-		return iam.Errorf(iam.Forbidden, "This client may not cache introspection results until %s. Processes that cache results with this client's credentials were repeatedly too slow to acknowledge revocations. "+
-			"To see which processes were slow, run keystone cluster status.",
+		return iam.Errorf(iam.Forbidden, "Caching of introspection results is suspended for this client until %s. The client was repeatedly too slow to confirm that it had removed revoked tokens from its cache. "+
+			"To see which of its processes were slow, run keystone cluster status.",
 			client.CacheLeaseSuspendedUntil.Std().Format(time.RFC3339))
 	}
 	return nil

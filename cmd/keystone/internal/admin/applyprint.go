@@ -110,10 +110,10 @@ func printLoss(out io.Writer, loss *api.AccessLoss) {
 	}
 	if later := loss.AfterGracePeriod; later != nil {
 		fmt.Fprintf(out, "With this change, the grace period for setting up a second factor would end at %s. Before that time, %s would have to set up a second factor.\n", moment(&later.At), people(later.SecondFactor))
-		fmt.Fprintln(out, "When the time for setting up a second factor is over, Keystone would end all sessions that were started without a second factor.")
-		fmt.Fprintln(out, plural.Count(later.APIKeys, "API key", "API keys"), "would then stop working.")
+		fmt.Fprintln(out, "After the grace period for setting up a second factor, Keystone would end all sessions that were started without one.")
+		fmt.Fprintln(out, plural.Count(later.APIKeys, "API key", "API keys"), "would stop working after the grace period.")
 		if later.DevicePasswords > 0 {
-			fmt.Fprintln(out, plural.Count(later.DevicePasswords, "device password", "device passwords"), "(for Wi-Fi, mail programs and similar) would stop working at the same time.")
+			fmt.Fprintln(out, plural.Count(later.DevicePasswords, "device password", "device passwords"), "(for Wi-Fi, mail programs and similar) would stop working after the grace period for setting up a second factor.")
 		}
 	}
 }

@@ -179,11 +179,11 @@ func clientFlags(f *pflag.FlagSet) {
 	associationFlags(f)
 	workloadFlags(f)
 	radiusFlags(f)
-	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. Device passwords are extra passwords that Keystone generates for a user's devices.\n"+
-		"--passwords=device accepts only device passwords.\n"+
-		"--passwords=default also accepts the account password, except from users who have or need a second factor.\n"+
-		"--passwords=alone accepts device passwords and every user's account password, without a second factor.\n"+
-		"--passwords=with-code accepts only the account password together with a code from an authenticator app")
+	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. Device passwords are extra passwords that Keystone generates for a user's devices. The values are:\n"+
+		"\"device\": only device passwords.\n"+
+		"\"alone\": device passwords or the account password. No second factor is checked.\n"+
+		"\"default\": like \"alone\", but users who have or need a second factor must use a device password.\n"+
+		"\"with-code\": only the account password plus a code from an authenticator app")
 	f.String("sudo-group", "", `for Linux hosts: the group whose members may use sudo; pass "" to allow nobody`)
 }
 
@@ -354,7 +354,7 @@ func clientRotateCommand() *cobra.Command {
 			fmt.Fprintf(cmd.ErrOrStderr(), "If the client already had a secret at this site, the old secret works for another %s.\n", grace)
 		} else if length > 0 && !made.IsActive {
 			fmt.Fprintf(cmd.ErrOrStderr(), "The client is disabled, so no secret works until you enable the client. "+
-				"The old secret expires in %s, unless \"keystone client lock-down\" has already revoked it.\n", grace)
+				"The old secret will stop working for good in %s at the latest.\n", grace)
 		} else if length > 0 {
 			fmt.Fprintf(cmd.ErrOrStderr(), "The old secret works for another %s.\n", grace)
 		}

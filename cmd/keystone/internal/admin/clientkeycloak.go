@@ -21,8 +21,8 @@ func keycloakFlags(f *pflag.FlagSet) {
 	f.StringSlice("token-role", nil, "role that may appear in the client's tokens and claims (default: all); can be repeated")
 	f.StringSlice("service-role", nil, "role to put into the tokens that the client gets for itself (client credentials grant); works only with --keycloak-tokens; can be repeated")
 	f.StringArray("role-name", nil, "rename a role in Keycloak-style claims such as realm_access; can be repeated. Examples:\n"+
-		"app-admin=admin renames the role app-admin to admin.\n"+
-		`'refunds={"client":"shop","name":"refund"}' makes the role refunds appear as the Keycloak client role refund of the client shop`)
+		"app-admin=admin shows the role \"app-admin\" as \"admin\".\n"+
+		`'refunds={"client":"shop","name":"refund"}' shows the role "refunds" as "refund", listed under the client "shop"`)
 }
 
 func readKeycloakFlags(f *pflag.FlagSet, o *api.ClientOptions) error {

@@ -140,7 +140,7 @@ func resumeKeysCommand() *cobra.Command {
 
 func discardKeysCommand() *cobra.Command {
 	return keyDecision{"these API keys will be revoked permanently", "API keys revoked", "Revoked", false, (*client.Client).DiscardAPIKeys}.command(&cobra.Command{
-		Use: "discard [ID...]", Short: "Permanently revoke the API keys and per-device passwords that Keystone suspended when the cluster was restored or recovered", Example: "  keystone api-key discard --all",
+		Use: "discard [ID...]", Short: "Permanently revoke suspended API keys and device passwords", Example: "  keystone api-key discard --all",
 	})
 }
 

@@ -78,7 +78,7 @@ func printProvider(cmd *cobra.Command, p api.Provider) error {
 		{"metadata URL", p.MetadataURL},
 		{"metadata of the provider", p.SAMLMetadataURL},
 		{"attributes", strings.Join(p.SAMLAttributes, "\n")},
-		{cli.Wording(cmd.OutOrStdout(), "signs out at the provider", "signing out of Keystone also\nsigns users out of the provider"), yes(p.SAMLSignOut)},
+		{cli.Wording(cmd.OutOrStdout(), "signs out at the provider", "SAML single logout"), yes(p.SAMLSignOut)},
 		{"encryption offered", yes(p.SAMLEncryption)},
 		{"makes accounts", yes(p.SignUp)},
 		{"second factor trusted", yes(p.TrustMFA)},

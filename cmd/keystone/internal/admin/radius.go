@@ -113,8 +113,8 @@ var radiusAttributeFlag = regexp.MustCompile(`^(?:(.+?)=)??([0-9.]+):(text|integ
 func parseRADIUSAttribute(text string) (api.RADIUSAttribute, error) {
 	parts := radiusAttributeFlag.FindStringSubmatch(text)
 	if parts == nil {
-		return api.RADIUSAttribute{}, fmt.Errorf("--radius-attribute %q must look like TYPE:text=TEXT or TYPE:integer=NUMBER, such as 6:integer=7. "+
-			"TYPE is the attribute's number, not its name. For attribute 1 of vendor 9, TYPE is 9.1. To limit the attribute to a group, put GROUP= in front", text)
+		return api.RADIUSAttribute{}, fmt.Errorf("--radius-attribute %q must give the attribute's number, a type and a value, such as 6:integer=7 or 11:text=staff. "+
+			"For vendor attributes and groups, see the examples in --help", text)
 	}
 	a := api.RADIUSAttribute{Group: parts[1], Attribute: parts[2]}
 	if parts[3] == "text" {

@@ -40,7 +40,7 @@ the site's administrator, who can then block the listed people.`,
 		s.announce("Created a code that lets the site %s use its copy of users and applications for longer.", code.Site)
 		defer s.say("\nGive the code to an administrator of the site. The administrator enters the code in the site's console under Sites, or runs: keystone site extend CODE")
 		return describe(s.cmd, code, table.Row{"site", code.Site}, table.Row{"code", code.Code},
-			table.Row{"extra time that the site can work offline", shownFeedAge(code.Duration)}, table.Row{"revocations to tell the site about", revocationLines(code)})
+			table.Row{"extra time that the site can work offline", shownFeedAge(code.Duration)}, table.Row{"revoked access that may still work at the site", revocationLines(code)})
 	})
 	cmd.Flags().StringVar(&length, "for", "", "how much longer the site may use its copy of users and applications, such as 36h or 5d (default: the longest extension allowed for the site)")
 	return cmd
@@ -203,7 +203,7 @@ func (s siteCall) printSiteAccounts(all api.SiteAccounts) error {
 	} else if more := all.Total - len(all.Accounts); more > 0 {
 		defer s.say("This list is incomplete, because the site's report had no room for %d more accounts. To see all accounts, run \"keystone user list\" at the site.", more)
 	}
-	return cli.Present(s.cmd, all, table.Row{"username", "created by", "state", "administrator", "second factor", "effective roles granted at the site", "direct assignments at the site"}, rows)
+	return cli.Present(s.cmd, all, table.Row{"username", "created by", "state", "administrator", "second factor", "site roles (also via groups)", "site roles and groups assigned directly"}, rows)
 }
 
 func siteAccountState(a api.SiteAccount) string {

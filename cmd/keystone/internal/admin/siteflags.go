@@ -21,10 +21,10 @@ func definitionFlags(f *pflag.FlagSet) {
 	f.StringSlice("client", nil, "client_id of an application to send to the site; can be repeated")
 	f.StringArray("admin-group", nil, "make the members of this group administrators at the site; can be repeated. A member becomes an administrator only if their account is copied to the site")
 	f.String("max-age", "", "how long a feed (the site's copy of users and applications) is valid, from 1h to 365d (default: 14d)")
-	f.String("max-extension", "", "how long the site may keep using an expired copy of the users. To do so, the site needs a code from \"keystone site extension-code\". "+
-		"Give 1h to 90d, or 0 to allow no codes (default: 14d)")
-	f.String("emergency-extension", "", "how long the site may keep using an expired copy of the users in an emergency. Two of the site's administrators must approve. "+
-		"They need no contact with the main cluster. Give 1h to 90d, or 0 to allow no emergency extension (default: 0)")
+	f.String("max-extension", "", "extra time beyond --max-age that you can give an offline site with \"keystone site extension-code\". "+
+		"Give 1h to 90d, or 0 to allow none (default: 14d)")
+	f.String("emergency-extension", "", "extra time beyond --max-age that an offline site can give itself in an emergency. Two of its administrators must approve. "+
+		"Give 1h to 90d, or 0 to allow none (default: 0)")
 	f.Bool("no-passwords", false, "send no password hashes to the site. People then sign in there with a passkey, or with a separate password that works only at the site")
 	f.Bool("all-roles", false, "send all roles and groups of the site's users. By default, a role or group is sent only if you chose it for the site, or if one of the site's applications uses it")
 	f.StringArray("setting", nil, "override one of the center's security settings at the site, in the form NAME=VALUE; can be repeated. To remove the override, pass \"NAME=\" without a value")

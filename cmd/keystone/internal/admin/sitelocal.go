@@ -112,7 +112,7 @@ func (s siteCall) sayFeedEffects(ctx context.Context, status api.SiteStatus, ren
 			s.say("The Linux name or ID number of %q conflicted with one from the main cluster, so Keystone changed it at this site. "+
 				"To see the new value, use \"keystone user show\" or \"keystone group show\".", printable(e.TargetName))
 		} else if was == is { // of a person, the audit log has only the name of the field
-			s.say("A local account had the same %[2]s as an account from the main cluster. Keystone changed the %[2]s of the local account, whose username is now %[1]q.",
+			s.say("The local account %[1]q got a new %[2]s, because an account from the main cluster has the old one.",
 				printable(e.TargetName), printable(was))
 		} else {
 			s.say("The main cluster sent a role, group or client named %q, but this site already used that name. Keystone renamed this site's %[1]q to %[2]q.", printable(was), printable(is))
@@ -238,7 +238,7 @@ func blockReason(out io.Writer, b api.SiteBlock) string {
 
 func siteSetupCodeCommand() *cobra.Command {
 	return aboutUserAtSite(&cobra.Command{
-		Use: "setup-code USER", Short: "Create the code that a user from the main cluster needs to set up an authenticator app here",
+		Use: "setup-code USER", Short: "Create a one-time code that lets a user set up an authenticator app at this site",
 		Long: "Creates a code for a user who was copied from the main cluster and has no second factor at this site. " +
 			"Authenticator apps are not copied to sites, so the user needs this code to set up an app here. " +
 			"The user enters the code on the sign-in page, after their password. The code works once, and replaces any earlier code.",

@@ -131,8 +131,8 @@ func resumeManySites(_ context.Context, s siteCall) error {
 	sites = slices.DeleteFunc(sites, func(site api.Site) bool { return site.State != api.SitePaused })
 	if len(sites) > 0 {
 		s.say("You are about to resume data updates (feeds) for these paused sites: %s", wrapped(siteNames(sites)))
-		if err := cli.Confirm(s.cmd, "updates were paused because this cluster was restored from a backup. "+
-			"If the list includes a site that you had retired, retire that site again first. Otherwise it will get copies of your user accounts again"); err != nil {
+		if err := cli.Confirm(s.cmd, "this cluster was restored from a backup, so the list may include sites that you have since taken out of service. "+
+			"They would get your user accounts again. To prevent that, first run \"keystone site retire\" for each of them"); err != nil {
 			return err
 		}
 	}
@@ -169,8 +169,8 @@ func retireManySites(_ context.Context, s siteCall) (err error) {
 		}
 		written, err := last.keep(s.LastSiteFeed(ctx, site.ID))
 		if err != nil {
-			return "", fmt.Errorf("the site is retired, but its last data update (feed) was not saved. That update tells the site to delete the data it got from this cluster. "+
-				"To try again, run \"keystone site retire %s -o FOLDER\". The error was: %w", site.Name, err)
+			return "", fmt.Errorf("the site is retired, but the file that tells it to delete this cluster's data was not saved. "+
+				"To try again, run \"keystone site retire %s -o FOLDER\".\nCause: %w", site.Name, err)
 		}
 		return "retired; last feed: " + written.File, nil
 	})
@@ -186,8 +186,8 @@ func (s siteCall) confirmRetiring(sites []api.Site) error {
 		})
 		s.say("You are about to retire the site %s.", site.Name)
 		if s.sayHoldings(held); err != nil {
-			s.say("Your applications will lose any keys that were copied to the site %s, and any redirect URIs that point to it. "+
-				"Keystone can't list these applications, because the request to the main cluster failed.\nThe error was: %v", site.Name, err)
+			s.say("If an application's keys or certificates were copied to the site %s, Keystone will stop accepting them. Redirect URIs that point to the site will be removed.\n"+
+				"Can't list the affected applications: %v", site.Name, err)
 		}
 	}
 	return cli.Confirm(s.cmd, "these sites will get no more data updates from this cluster, and will stop signing in this cluster's users. "+

@@ -85,8 +85,8 @@ func retireSite(ctx context.Context, s siteCall) error {
 	if writesFeed {
 		written, err := last.keep(s.LastSiteFeed(ctx, site.ID))
 		if err != nil {
-			return fmt.Errorf("the site is retired, but its last data update (feed) was not saved. That update tells the site to delete the data it got from this cluster. "+
-				"Fix the error, and run the command again. The error was: %w", err)
+			return fmt.Errorf("the site is retired, but the file that tells it to delete this cluster's data was not saved. "+
+				"You can safely run the command again.\nCause: %w", err)
 		}
 		s.say("\nWrote a file that tells the site to delete the users and applications it got from this cluster. "+
 			"Take the file to the site, and run this command there:\n  keystone site import %s", wordAtOtherEnd(written.File))
@@ -215,7 +215,7 @@ func endExposedPasswords(s siteCall, site api.Site) error {
 	if links == 0 {
 		why := ""
 		if failed+unlinked == 0 {
-			why = ", because there were no passwords left for Keystone to revoke"
+			why = ", because Keystone found no password to reset. It resets a password only if its hash was sent to the site and the password still works"
 		}
 		s.say("Created no reset links%s. To create a link for a user, run keystone user reset-link USER.", why)
 	} else {

@@ -34,7 +34,7 @@ func (s siteCall) previewRows(p api.SitePreview) []table.Row {
 		title string
 		who   api.SomePeople
 	}{
-		{cli.Wording(out, "need a reset link there", "people with no password or passkey\nat the site (need a reset link)"), p.WithoutCredentials},
+		{cli.Wording(out, "need a reset link there", "people who need a password reset link\nto sign in at the site"), p.WithoutCredentials},
 		{cli.Wording(out, "need a setup code there", "people who need a code from the site\nto set up a second factor there"), p.NeedSetupCode},
 		{cli.Wording(out, "administrators, who stay here", "administrators (not copied)"), p.Administrators},
 		{cli.Wording(out, "removed from the site", "people whom this change\nwould remove from the site"), p.Dropped},
@@ -118,9 +118,9 @@ clears the list. To change single entries, use flags such as --add-group and --r
 lose access at the site. At a terminal, the command then asks for confirmation. A script needs --yes for a large change.
 A change is large if it removes at least 20 people, or more than half of the site's people.
 
-A profile is a configuration that many sites share. The flag --profile has two uses:
-  with NAME or --all:  assigns the profile to that site, or to all sites
-  without either:      changes the profile itself, like "keystone site profile update"`,
+A profile is a configuration that many sites share. To assign a profile, pass --profile together with a site's name or
+with --all. If you pass neither a site's name nor --all, the command changes the profile itself, like
+"keystone site profile update".`,
 		Example: `  keystone site update ship7 --add-client logbook --max-age 30d
   keystone site update ship7 --profile ships --var domain=ship7.example.com
   keystone site update --all --profile ships`,

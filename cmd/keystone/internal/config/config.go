@@ -193,7 +193,7 @@ var consequences = []struct {
 	{[]string{"KEYSTONE_ARGON2_MEMORY_KIB", "KEYSTONE_ARGON2_PASSES", "KEYSTONE_ARGON2_LANES"}, func(c *Config) error {
 		if err := c.Node.Hasher.Params.Check(); err != nil {
 			return fmt.Errorf("KEYSTONE_ARGON2_MEMORY_KIB, KEYSTONE_ARGON2_PASSES or KEYSTONE_ARGON2_LANES is outside the limits for password hashing: %s",
-				strings.TrimPrefix(err.Error(), "password hashing: "))
+				strings.NewReplacer("password hashing: ", "", "memory in KiB times passes", "the memory in KiB, multiplied by the number of passes,").Replace(err.Error()))
 		}
 		return nil
 	}},

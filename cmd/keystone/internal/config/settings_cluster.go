@@ -25,8 +25,8 @@ func leaseLength() Setting {
 
 func leaseMargin() Setting {
 	return Setting{
-		Env: "KEYSTONE_LEASE_MARGIN", Std: "5%", Doc: "safety margin for clock drift. Nodes answer requests under short, timed permissions called leases. " +
-			"Keystone assumes that the speeds of the nodes' clocks differ by no more than this percentage. Use the same value on every node",
+		Env: "KEYSTONE_LEASE_MARGIN", Std: "5%", Doc: "safety margin for clock drift: how much faster one node's clock may run than another's. " +
+			"Use the same value on every node",
 		Want: "a percentage from 1% to 50%",
 		Set: func(c *Config, v string) error {
 			percent, err := strconv.ParseFloat(strings.TrimSuffix(v, "%"), 64)
