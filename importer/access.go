@@ -86,8 +86,8 @@ func (s *Source) gatesOf(ctx context.Context, conn *pgx.Conn, t *table) (gates [
 		g := gate{a, said[name]}
 		if g.means.Rule != accessIgnored {
 			if _, ok := g.sql(); !ok {
-				return nil, nil, fmt.Errorf("the column %s of the table %s has the type %s, so the mapping file can't give it the rule %q. "+
-					"Choose another rule for it under the key \"access\". Rules about time need a date, timestamp or numeric column", name, t.relation.name, a.kind, g.means)
+				return nil, nil, fmt.Errorf("the column %s of the table %s has the type %s, which does not fit its setting %q in the mapping file. "+
+					"Settings about time need a date, timestamp or numeric column. Correct the column's entry under \"access\" in that file", name, t.relation.name, a.kind, g.means)
 			}
 			gates = append(gates, g)
 		}
@@ -152,8 +152,8 @@ func doubt(t *table, columns []string) error {
 	}
 	return fmt.Errorf("the column %s of the table %s might block users from signing in, but the import cannot tell which values do that. "+
 		"Generate a mapping file with \"keystone import mapping\". Under tables.%s.access, list the values that allow sign-in, for example {%s}. "+
-		"The file also explains the rules that you can write in place of the list: %s",
-		strings.Join(columns, " or "), t.relation.name, t.tableSpec.name, strings.Join(lines, ", "), strings.Join(accessRules, ", "))
+		"The comments in that file explain your other options",
+		strings.Join(columns, " or "), t.relation.name, t.tableSpec.name, strings.Join(lines, ", "))
 }
 
 // guard works out what the columns that keep somebody out come to, as conditions for queries.

@@ -65,9 +65,9 @@ func (s *Source) reference(t *table, field string) error {
 			name = own
 		}
 		if !t.relation.has(name) {
-			return fmt.Errorf("the table %s has no column %s. That column is part of the key of the table %s, so the import needs it to match the rows of the two tables. "+
-				"Create a view that adds the missing column. Then name that view in a mapping file (see keystone import mapping). "+
-				"Or, to skip the table, set its name to \"\" in the mapping file",
+			return fmt.Errorf("the table %s has no column %s. The import needs that column to find the related rows in the table %s. "+
+				"Create a view that adds the column, and name the view in a mapping file (see keystone import mapping). "+
+				"If you don't need %[1]s, set its name to \"\" in that file to skip it",
 				t.relation.name, name, to.relation.name)
 		}
 		t.keys[field] = append(t.keys[field], name)

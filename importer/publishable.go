@@ -81,8 +81,8 @@ func (r replicaIdentity) obstacle(id string) string {
 	case r.Inherits:
 		return "inherits from an imported table. Logical replication does not report changes in a child table as changes in the parent table"
 	case r.Partitioned && !slices.Contains(r.PrimaryKey, id): // new partitions inherit the key, but not REPLICA IDENTITY
-		return fmt.Sprintf("is partitioned, so it needs a non-deferrable primary key that includes the column %s. "+
-			"Without such a key, replication would make PostgreSQL refuse updates and deletes in new partitions. Add such a key", id)
+		return fmt.Sprintf("is partitioned and has no suitable primary key. Replication would make PostgreSQL refuse updates and deletes in new partitions. "+
+			"Add a non-deferrable primary key that includes the column %s", id)
 	case len(r.Columns) == 0:
 		return "has no key that replication can use" + harm + ". Set REPLICA IDENTITY FULL on the table, or REPLICA IDENTITY DEFAULT with a non-deferrable primary key"
 	case generated >= 0 && r.Version >= 18_00_00:

@@ -123,8 +123,8 @@ func (r *reader) table(ctx context.Context, t *table, after string, out chan<- *
 		if nameless > 0 {
 			first := &batch{kind: t.tableSpec.kind, rows: nameless, refused: nameless}
 			first.notes = append(first.notes, api.ImportNote{
-				Kind: t.tableSpec.kind, Outcome: api.ImportRefused, Field: "id", Reason: fmt.Sprintf("is required, but is null in %d rows. "+
-					"All of them were refused, although the count beside this note is 1", nameless),
+				Kind: t.tableSpec.kind, Outcome: api.ImportRefused, Field: "id", Reason: fmt.Sprintf("is null in %d rows, so all of them were refused. "+
+					"They are counted here as one row, because they have no IDs to tell them apart", nameless),
 			})
 			if err := hand(ctx, out, first); err != nil {
 				return err

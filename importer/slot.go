@@ -48,11 +48,11 @@ const leastSafe = 32 << 20
 func (s slotState) endangered(most int64) string {
 	switch {
 	case s.retained > most:
-		return fmt.Sprintf("the source keeps %s of write-ahead log for the replication slot, but --max-slot-bytes allows only %s", bytesOf(s.retained), bytesOf(most))
+		return fmt.Sprintf("its backlog is too large. PostgreSQL keeps %s of write-ahead log for the sync, but --max-slot-bytes allows only %s", bytesOf(s.retained), bytesOf(most))
 	case s.status == "lost" || s.status == "unreserved":
-		return "its replication slot needs more write-ahead log than the source database's setting max_slot_wal_keep_size allows"
+		return "its backlog is too large. The backlog has exceeded PostgreSQL's limit max_slot_wal_keep_size"
 	case s.safe != nil && *s.safe < leastSafe:
-		return fmt.Sprintf("it has fallen behind. Its backlog is only %s below PostgreSQL's limit max_slot_wal_keep_size", bytesOf(max(*s.safe, 0)))
+		return fmt.Sprintf("its backlog is too large. Another %s would take the backlog over PostgreSQL's limit max_slot_wal_keep_size", bytesOf(max(*s.safe, 0)))
 	}
 	return ""
 }

@@ -184,7 +184,7 @@ func (s *Source) Sync(ctx context.Context, o SyncOptions) error {
 	if err == nil {
 		err = y.run(ctx)
 		for err != nil && s.planAgain(ctx, o.Name) {
-			y.o.Say("A \"keystone export\" that writes to the source database has created or dropped a table. The sync is therefore reading the whole database again.")
+			y.o.Say("Reading the whole source database again, because a table was created or dropped there. That change came from a separate run of \"keystone export\".")
 			y.kept, y.retry = syncPlace{}, map[rowKey]bool{} // all of the source is read again
 			err = y.run(ctx)
 		}
@@ -333,8 +333,8 @@ func (y *syncer) giveUp(ctx context.Context, full *slotError) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*dropTimeout)
 	defer cancel()
 	if _, failed := y.source.dropSlot(ctx, y.o.Slot); failed != nil {
-		return fmt.Errorf("the sync has stopped, because %s. It could not remove its replication slot %s, because %w. "+
-			"When that is fixed, run \"keystone sync --drop\". Until then, the source's disk may fill up", full.why, y.o.Slot, failed)
+		return fmt.Errorf("the sync has stopped, because %s. The source's disk may fill up until you remove the replication slot %s with \"keystone sync --drop\". "+
+			"The sync tried to remove the slot itself, but %w", full.why, y.o.Slot, failed)
 	}
 	return full
 }
@@ -365,7 +365,7 @@ type slotError struct{ why string }
 // Error implements error.
 func (e *slotError) Error() string {
 	return "the sync has stopped, because " + e.why + ". The sync dropped its replication slot to keep the source's disk from filling up. " +
-		"Make sure that Keystone can keep up with the changes in the source database. Then run keystone import and keystone sync again"
+		"Raise that limit, or find out why the sync fell behind. Then run keystone import and keystone sync again"
 }
 
 // guard looks at the slot, and at the tables, which a migration may make unfit for publishing, until the context ends. A source that is away fills no disk; whoever follows it notices.

@@ -42,7 +42,8 @@ func (a *API) forwardedApps(x *engine.Exchange, audience string) (apps []*iam.Cl
 	}
 	named := namedApplications(x)
 	if len(named) > 1 { // some proxies append the visitor's query to their own
-		return nil, iam.Errorf(iam.Forbidden, "The request names more than one application.")
+		return nil, iam.Errorf(iam.Forbidden, "The reverse proxy asked Keystone to check access to several applications, but only one is allowed. "+
+			"Send a single client_id, in either the query parameter application or the header X-Required-Application.")
 	}
 	if len(named) == 1 {
 		app, known := a.View.Client(string(named[0]))

@@ -31,8 +31,8 @@ func (a *API) introspectionRoutes() []engine.Route {
 				Tag: "Authentication", Summary: "Introspect many tokens", Success: "The claims of each token, in the order of the request.",
 				Text: "Accepts 1 to 100 tokens, and counts as one request for rate limits. The client authenticates with HTTP Basic " +
 					"or a bearer token. If the bearer token belongs to a user, that token needs `admin:tokens`.\n\n" +
-					"To cache the results, first get a stream ID from `/api/v1/auth/cache-lease`. " +
-					"Send that ID in the header `Keystone-Cache-Stream`. The response then also says how the results may be cached.",
+					"If you want to cache the results, your cache must learn when tokens are revoked. " +
+					"The description of `/api/v1/auth/cache-lease` explains how, and what to send here in the header `Keystone-Cache-Stream`.",
 				Request: reflect.TypeFor[api.IntrospectBatchRequest](), Response: reflect.TypeFor[api.IntrospectBatchResponse](),
 				Bodies:  []engine.Sample{{Name: "tokens", Summary: "Two tokens", Value: engine.Object{{"tokens", []string{"eyJhbGciOiJFUzI1NiJ9.e30.c2ln", "eyJhbGciOiJFUzI1NiJ9.e30.b2xk"}}}}},
 				Answers: []engine.Sample{{Name: "answer", Summary: "One is active", Value: engine.Object{{"results", []engine.Object{{{"active", true}, {"sub", "billing"}}, {{"active", false}}}}}}},

@@ -51,7 +51,7 @@ func DescribePasswords(m Moment, u iam.User, client *iam.Client) string {
 	case !byPassword(false):
 		return "This person needs a device password (one that Keystone generates for a single device), because the application doesn't accept their account password."
 	case client.Protocol == iam.ProtocolRADIUS && !byPassword(true):
-		return "This person can sign in with a device password (one that Keystone generates for a single device). Their account password works too, except for Wi-Fi with EAP."
+		return "For Wi-Fi (EAP), this person needs a device password, which Keystone generates. For other sign-ins, their account password works too."
 	}
 	return "This person can sign in with their account password, or with a device password (one that Keystone generates for a single device)."
 }

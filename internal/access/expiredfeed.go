@@ -35,9 +35,9 @@ func RightsAfterDeadline(r Rights) Rights {
 
 // OnlyDeadlineTasks is the refusal of everything else that a fed administrator tries after the deadline.
 func OnlyDeadlineTasks() *iam.Error {
-	return iam.Errorf(iam.InsufficientScope, "You can't do this, because you signed in after this site's copy of the user accounts (its feed) had expired. "+
-		"Open Sites in the console, and import a new feed or extend the current feed's expiry date. "+
-		"Then sign in again. Until then, the only other thing that you can do is block a user.").
+	return iam.Errorf(iam.InsufficientScope, "You can't do this, because this site's copy of the user accounts (its feed) had expired when you signed in. "+
+		"For now, you can only renew the feed and block users. "+
+		"Open Sites in the console, and import a new feed or extend the current one. Then sign in again.").
 		Because(iam.CauseFeedExpired)
 }
 

@@ -34,11 +34,11 @@ func (a *Actor) cannotGetServiceRoles(c iam.Client) *obstacle {
 	if len(c.ServiceRoles) == 0 {
 		return nil
 	}
-	return a.lacksClientsOrUsers("do this. Anybody with this client's secret or keys gets tokens with the roles in its field \"service_roles\"")
+	return a.lacksClientsOrUsers("do this to a client that has roles of its own (the field \"service_roles\")")
 }
 
 // missingScope begins a reason whose next sentence says why the action needs more scopes than usual.
-const missingScope = "you lack a required scope. "
+const missingScope = "this needs more permissions than you have. "
 
 // lacksClientsOrUsers refuses an actor who does not hold both scopes. purpose completes "you need both … to".
 func (a *Actor) lacksClientsOrUsers(purpose string) *obstacle {
@@ -85,7 +85,7 @@ var clientEffects = []struct {
 	{"set the field \"keycloak_tokens\", \"service_roles\" or \"role_names\". These fields control the roles in tokens", func(old, next *iam.Client) bool {
 		return old.KeycloakTokens != next.KeycloakTokens || !slices.Equal(old.ServiceRoles, next.ServiceRoles) || !slices.Equal(old.RoleNames, next.RoleNames)
 	}},
-	{"show an application more of its users' roles. Your change to the field \"limit_roles\" or \"token_roles\" would do that", namesMoreRoles},
+	{"let more roles appear in the client's tokens (the field \"limit_roles\" or \"token_roles\")", namesMoreRoles},
 	{"set the field \"saml.attributes\". That field controls people's permissions in the application", func(old, next *iam.Client) bool {
 		mine, theirs := samlAttributesOf(old), samlAttributesOf(next)
 		return len(iam.Without(mine, theirs))+len(iam.Without(theirs, mine)) > 0
@@ -144,7 +144,7 @@ func givenToClient(a *Actor, t Target) *obstacle {
 	}
 	how := "the client would have"
 	if next.Trusted {
-		how = "it would be a trusted client (the field \"is_trusted\") that can use"
+		how = "with the field \"is_trusted\" set, it could use"
 	}
 	o := cmp.Or(a.cannotGive(how, gets), a.cannotOpenFirstParty(before, next), a.cannotAssociate(before, next), a.cannotLeaseCache(old, next))
 	if next.WaivesSecondFactor() && (reopened || !old.WaivesSecondFactor()) {
@@ -199,7 +199,7 @@ func (a *Actor) cannotOpenFirstParty(old, next iam.Client) *obstacle {
 		return o
 	}
 	if next.Trusted && (opened || !old.Trusted) {
-		return a.lacksAny(missingScope + "The client would have the field \"is_trusted\" set, which gives it the permissions of every administrator who signs in to it")
+		return a.lacksAny("you are not allowed to set up trusted clients (the field \"is_trusted\"). A trusted client gets the permissions of every administrator who signs in to it")
 	}
 	return nil
 }
@@ -237,9 +237,9 @@ func (a *Actor) cannotReach(old, next iam.Client) *obstacle {
 		}
 	}
 	if len(services) > 0 && (len(tokenSources(next)) > 0 || takesPasswords) {
-		if o := a.lacksClientsOrUsers("let the client act as its users at the services in its field \"audiences\""); o != nil {
+		if o := a.lacksClientsOrUsers("let the client get user tokens for other services (the field \"audiences\")"); o != nil {
 			if len(tokenSources(next)) == 0 {
-				o.remedy += " Or remove \"password\" from the field \"grant_types\", so that the client gets no tokens for users."
+				o.remedy += " If the client needs no user tokens, remove \"password\" from the field \"grant_types\" instead."
 			}
 			return o
 		}

@@ -67,7 +67,7 @@ func (a *Actor) cannotGiveGroup(how string, g iam.Group) *obstacle {
 	if a.holdsOnlyForNow(g.ID) {
 		return forbidden(iam.ScopeAdminRoles, "%syou are in that group yourself only for a limited time. "+onlyLastingGroup, introduceGroup(how, g))
 	}
-	return cmp.Or(a.cannotGiveRoles(introduceGroup(how, g)+"that group gives", g.Roles), a.cannotGiveManagement(how, g))
+	return cmp.Or(a.cannotGiveRoles(introduceGroup(how, g)+"that group gives", g.Roles), a.cannotGiveManagement(introduceGroup(how, g)+"that group's members", g))
 }
 
 // alreadyNamed is the how for the group that the refusal is about.
@@ -147,7 +147,7 @@ func givenToGroup(a *Actor, t Target) *obstacle {
 	}
 	if o == nil && newManagers {
 		const because = missingScope + "You are giving the group new managers, who could then decide who its members are"
-		o = cmp.Or(a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, because), a.cannotGiveManagement("new managers would control", next))
+		o = cmp.Or(a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, because), a.cannotGiveManagement("its new managers", next))
 	}
 	return o
 }

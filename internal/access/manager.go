@@ -73,8 +73,8 @@ func managerDoesNotOutstay(a *Actor, t Target) *obstacle {
 	}
 	for _, m := range a.reachableGroups(t.group.ID) {
 		if slices.Contains(managers, m.ID) {
-			return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time. " +
-				"New members could become managers too, and temporary managers may not add other managers", remedy: remedy}
+			return &obstacle{code: iam.Forbidden, because: "membership in this group also lets people manage it. " +
+				"You are only a temporary manager, so you may not pass that right on", remedy: remedy}
 		}
 	}
 	return nil
@@ -95,12 +95,12 @@ func (a *Actor) reachableGroups(group iam.ID) (all []iam.Group) {
 }
 
 // cannotGiveManagement refuses an administrator who would gain a role by making somebody a manager through this group.
-func (a *Actor) cannotGiveManagement(how string, g iam.Group) *obstacle {
+func (a *Actor) cannotGiveManagement(who string, g iam.Group) *obstacle {
 	if len(a.at.State.GroupsManagedBy(g.ID, 1)) == 0 || a.memberships().now[g.ID] {
 		return nil
 	}
 	for _, reached := range a.reachableGroups(g.ID) {
-		if o := a.cannotGiveRoles(introduceGroup(how, g)+"that group's members can add themselves to the group "+quoted(reached.Name)+". That would give them", reached.Roles); o != nil {
+		if o := a.cannotGiveRoles(who+" could join the group "+quoted(reached.Name)+" and get", reached.Roles); o != nil {
 			return o
 		}
 	}

@@ -73,7 +73,7 @@ func lapsedWayIn(r *store.Reader, u iam.User, client *iam.Client) string {
 		case MembershipProviderDisabled:
 			return what + " has no effect, because it came from the disabled identity provider " + quoted(p.Name) + "."
 		default:
-			return what + " has no effect, because it came from an identity provider that is no longer linked to their account."
+			return " They used to be a member of " + name + " through an identity provider, but that provider is no longer linked to their account."
 		}
 	}
 	return ""

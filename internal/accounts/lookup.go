@@ -67,8 +67,8 @@ func (s *Service) People(ctx context.Context, field string, refs []string) ([]ia
 	for i, ref := range refs {
 		u, err := s.Person(ctx, ref)
 		if errors.Is(err, errUnprovenAddress) {
-			return nil, iam.Invalid(field, "is a field that has an unverified email address in entry %d. "+
-				"The account with that address may belong to somebody else. Check whose account it is, then use its username instead", i+1)
+			return nil, iam.Invalid(field, "contains an unverified email address (entry %d of the field %q). "+
+				"The account with that address may belong to somebody else. Check whose account it is, then use its username instead", i+1, field)
 		}
 		if iam.CodeOf(err) == iam.NotFound {
 			return nil, iam.UnknownName(field, "a user who", ref, i)

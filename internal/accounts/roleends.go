@@ -22,7 +22,7 @@ func (c UserChange) limitRoles(r *store.Reader, u *iam.User) error {
 		}
 		switch terms := access.TermsOf(r, *u, role.ID); {
 		case !u.Has(role.ID):
-			return iam.Invalid("role_ends", "is a field for the end dates of the user's roles, but the user does not have the role %q. Add that role to the field \"roles\"", role.Name)
+			return iam.Invalid("role_ends", "sets an end date for the role %q, but the user does not have that role. Add the role to the field \"roles\"", role.Name)
 		case terms.Until == ends[name]:
 		case terms.Source == iam.SourceProvider:
 			return iam.Invalid("role_ends", "can't be used to change the end date of the role %q, because the user gets that role from an LDAP directory or identity provider. "+

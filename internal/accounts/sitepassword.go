@@ -51,8 +51,8 @@ func (s *Service) endKeptPassword(ctx context.Context, t Target, user iam.User) 
 	}
 	if directory := s.Login.PasswordAt(user); directory != "" {
 		return true, iam.Errorf(iam.Conflict, "No reset link was created, because the directory \"%s\" checks this user's password. "+
-			"Change the password in that directory. Until you do, the old password still works, except at remote sites.", directory)
+			"Keystone has removed only the password that it keeps for remote sites. Everywhere else, the old password works until you change it in the directory.", directory)
 	}
-	return true, iam.Errorf(iam.Conflict, "No reset link was created, because this user signs in to the main cluster without a Keystone password. "+
-		"The reset removed only their password for remote sites. They can choose a new one on their account page.")
+	return true, iam.Errorf(iam.Conflict, "This user's password for remote sites was removed. They can choose a new one on their account page. "+
+		"No reset link was created, because they don't use a Keystone password at the main cluster.")
 }

@@ -305,7 +305,7 @@ func (l list[R, S]) prune(ctx context.Context, x *run) error {
 		}
 		if err == nil {
 			x.result.Changes = append(x.result.Changes, api.AppliedChange{Action: api.ActionDelete, Kind: l.noun, Name: l.labelOf(one.spec)})
-		} else if stop := x.refused(l.name(), fmt.Sprintf("section does not list the %s %q. Pruning it failed", l.noun, l.labelOf(one.spec)), err); stop != nil {
+		} else if stop := x.refused(l.name(), fmt.Sprintf("could not be pruned. Deleting the %s %q failed", l.noun, l.labelOf(one.spec)), err); stop != nil {
 			return stop
 		}
 	}

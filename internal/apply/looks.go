@@ -123,9 +123,9 @@ func (looksSection) prune(ctx context.Context, x *run) error {
 		return err
 	}
 	for _, one := range doomed {
-		about := "section does not list the branding for your whole organization. Pruning that branding failed"
+		about := "(the section for branding) could not be pruned. Removing your organization's branding failed"
 		if id := one.client.ClientID; id != "" {
-			about = "section does not list branding for the client \"" + id + "\". Pruning that branding failed"
+			about = "(the section for branding) could not be pruned. Removing the branding of the client \"" + id + "\" failed"
 		}
 		if stop := x.refused("looks", about, changeLook(ctx, x, one, iam.Look{})); stop != nil {
 			return stop

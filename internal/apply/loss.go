@@ -124,21 +124,21 @@ func checkPreview(s *resource.Service, r api.AccessPreviewRequest) error {
 	case !slices.Contains(kinds, r.Kind):
 		return iam.Invalid("kind", "must be one of %s", strings.Join(kinds, ", "))
 	case len(r.Names) > maxPreviewNames:
-		return iam.Invalid("names", "is a field with too many entries: one preview can cover at most %d users, groups or other resources", maxPreviewNames)
+		return iam.Invalid("names", "has too many entries. List at most %d entries in the field \"names\"", maxPreviewNames)
 	case len(r.Names) > 0 && r.Name != "":
-		return iam.Invalid("names", "is a field that can't be combined with the field \"name\": send only one of the two")
+		return iam.Invalid("names", "conflicts with another field. Send either the field \"name\" or the field \"names\", but not both")
 	case len(r.Names) > 1 && (r.Kind == kindMembers || r.Kind == "settings"):
-		return iam.Invalid("names", "is a field that allows only one entry when the field \"kind\" is \"members\" or \"settings\"")
+		return iam.Invalid("names", "has too many entries. When the field \"kind\" is \"members\" or \"settings\", list only one entry in the field \"names\"")
 	case r.Action != "" && r.Kind != kindUser:
-		return iam.Invalid("action", "is a field for previews of users only: leave it out, or set the field \"kind\" to \"user\"")
+		return iam.Invalid("action", "is not allowed here. Leave out the field \"action\", or set the field \"kind\" to \"user\"")
 	case r.Action != "" && (r.Delete || r.Change != nil):
-		return iam.Invalid("action", "is a field that can't be combined with the field \"change\" or \"delete\": send only one of these three fields")
+		return iam.Invalid("action", "conflicts with another field. Send only one of the fields \"action\", \"change\" and \"delete\"")
 	case r.Delete && r.Change != nil:
-		return iam.Invalid("change", "is a field that must be left out when the field \"delete\" is true")
+		return iam.Invalid("change", "conflicts with another field. Leave out the field \"change\" when the field \"delete\" is true")
 	case r.Action == "" && !r.Delete && r.Change == nil:
 		return iam.Invalid("change", "is a required field, unless the field \"delete\" is true")
 	case r.Delete && (r.Kind == kindMembers || r.Kind == "settings" || r.Kind == "site"):
-		return iam.Invalid("delete", "is a field that can't be true when the field \"kind\" is \"settings\", \"members\" or \"site\"")
+		return iam.Invalid("delete", "is not supported for this kind of preview. Leave out the field \"delete\" when the field \"kind\" is \"settings\", \"members\" or \"site\"")
 	}
 	return nil
 }

@@ -62,8 +62,10 @@ func consequences(s *store.Store, foreign bool) (out Consequences, err error) {
 
 // credentialRemedies say what to do about the kinds of credentials that a restore does not keep.
 var credentialRemedies = map[iam.CredentialType]string{
-	iam.TypeAPIKey:         "Some of these keys may have been revoked after the backup. To review the keys, run keystone api-key suspended. Then run keystone api-key resume with their IDs, or with --all.",
-	iam.TypeDevicePassword: "Some of these passwords for LDAP and RADIUS may have been revoked after the backup. To review them, run keystone api-key suspended. Then run keystone api-key resume with their IDs.",
+	iam.TypeAPIKey: "Some of these keys may have been revoked after the backup. List the keys with keystone api-key suspended. " +
+		"To turn on the keys that should still work, run keystone api-key resume with their IDs, or with --all.",
+	iam.TypeDevicePassword: "Some of these passwords for LDAP and RADIUS may have been revoked after the backup. They are managed like API keys, so list them with keystone api-key suspended. " +
+		"To turn on a password that should still work, run keystone api-key resume ID.",
 	iam.TypeSSHCertificate: "Users must run keystone ssh login again.",
 	iam.TypeSetupLink:      "Create new links with keystone user invite or keystone user reset-link.",
 	iam.TypeOneTimeCode:    "These codes, which let a user sign in once without their second factor, no longer work. If a user still needs one, run keystone user one-time-code.",
@@ -84,7 +86,7 @@ func issuedLosses(c store.Census) []Loss {
 		{"session", "application sessions", c.Sessions, Ended, signIn},
 		{"browser_session", "browser sessions", c.Browsers, Ended, signIn},
 		{"imported_session", "imported sessions", c.LegacySessions, Ended, signIn},
-		{"known_device", "permissions to skip the second factor on a remembered device", c.KnownDevices, Ended, "No action is needed: Keystone asks for the second factor again on these devices."},
+		{"known_device", "remembered devices", c.KnownDevices, Ended, "No action is needed. Users could skip the second factor on these devices, and will now be asked for it again."},
 		{"device_request", "device sign-ins in progress", c.DeviceRequests, Ended, "Users must start the sign-in on the device again."},
 		{"password_reset_link", "emailed password reset links", c.Tickets[iam.ResetPassword], Ended, `Users must choose "Forgot password" again.`},
 		{"email_confirmation_link", "email confirmation links", c.Tickets[iam.VerifyEmail], Ended, "Users must ask for a new link."},
@@ -98,8 +100,9 @@ func hostReviews(c store.Census) []Loss {
 	return []Loss{
 		{"ssh_key", "SSH keys in the backup", c.SSHKeys, Review, "If one of these keys was removed after the backup, that key works again. " +
 			"Remove each such key with keystone ssh key remove, or block its user with keystone user lock-down."},
-		{"posix_name", "POSIX names", c.PosixNames, Review, "Users and groups created after the backup are gone, but Linux hosts may still grant access to their names. " +
-			"Recreate the missing users and groups, or somebody else could get that access. Set each old name with keystone user set-posix or keystone group update."},
+		{"posix_name", "Linux (POSIX) names in the backup", c.PosixNames, Review, "Users and groups created after the backup are gone. " +
+			"Somebody new could get one of their names, and so inherit their access on Linux hosts. " +
+			"To prevent this, recreate the missing users and groups. Give them their old names with keystone user set-posix or keystone group update."},
 	}
 }
 
@@ -139,11 +142,11 @@ func sealedLosses(r *store.Reader, c store.Census) []Loss {
 		{"mail_password", "password of the mail server", oneIf(settings.Mail.Password != ""), Lost, "Enter it again with keystone settings mail. No email is sent until then."},
 		{"authenticator_app", "authenticator apps", c.AuthenticatorApps, Lost, "Users must sign in with a recovery code and set up their authenticator app again."},
 		{"provider_secret", "secrets of identity providers", providers, Lost, "Enter each secret again; keystone provider list shows the providers."},
-		{"workload_bearer_token", "Keystone's access tokens for platforms such as Kubernetes", bearerTokens, Lost, "Enter each token again with keystone client update --workload-bearer-token-file. " +
-			"Until then, applications on those platforms may fail to authenticate."},
+		{"workload_bearer_token", "bearer tokens from platforms such as Kubernetes", bearerTokens, Lost, "Keystone needs these tokens to fetch the platforms' public keys. " +
+			"Enter each token again with keystone client update --workload-bearer-token-file. Until then, applications on those platforms may fail to authenticate."},
 		{"radius_secret", "shared secrets of RADIUS clients", sharedSecrets, Lost, "Set each secret again with keystone apply. Or create a new secret with keystone client rotate-secret, and enter it on the devices."},
-		{"wifi_password", "device passwords for Wi-Fi with PEAP", c.WiFiPasswords, Lost, "These passwords will never work with PEAP again, so users must create new ones. " +
-			"For PAP and EAP-TTLS, the old passwords are only suspended, and work again if you resume them."},
+		{"wifi_password", "device passwords for Wi-Fi with PEAP", c.WiFiPasswords, Lost, "Users must create new device passwords to connect with PEAP. " +
+			"For other sign-in methods, see the row \"device passwords\"."},
 		{"webhook_key", "webhook signing keys", webhooks, Lost, "Run keystone webhook rotate-key for each webhook, and give its receiver the new key."},
 		{"signal_authorization", "credentials for sending security events to applications", receivers, Lost, "Keystone sends these events with OpenID Shared Signals. " +
 			"Each receiving application must update its event stream to give Keystone the authorization header again."},
@@ -151,7 +154,7 @@ func sealedLosses(r *store.Reader, c store.Census) []Loss {
 		{"authority_key", "certificate authority for LDAP and RADIUS", oneIf(hasAuthority), Lost, "The cluster creates a new authority. Run keystone authority export, and give the output to each application and device."},
 		{"ssh_authority_key", "SSH authority", oneIf(hasSSHAuthority), Lost, "The cluster creates a new authority. If a host doesn't fetch the new key itself, give it the output of keystone ssh authority export."},
 		{"acme_account", "ACME account and certificates", len(r.ACMEItems("", 1)), Lost, "No action is needed: the nodes order new certificates."},
-		{"feed_key", "key that signs the data updates (feeds) for remote sites", oneIf(len(source.Sealed) > 0), Lost, "Run keystone site rotate-key. Then connect each remote site again with keystone site join."},
+		{"feed_key", "signing key for updates to remote sites", oneIf(len(source.Sealed) > 0), Lost, "Run keystone site rotate-key. Then connect each remote site again with keystone site join."},
 		{"site_key", "private key of this remote site", oneIf(len(center.Keys.Sealed) > 0), Lost, "Run keystone site request here. Use the request that it creates to add this site to the main cluster again."},
 	}
 }

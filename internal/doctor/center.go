@@ -51,19 +51,19 @@ var warningsAtCenter = []text{
 	},
 	{
 		clientKeysEnding, warning, "%d {client|clients} will soon be unable to authenticate at this cluster, because {its|their} credentials are about to be copied to a remote site.",
-		"Keys, certificates and workload identities could be stolen at a site, so this cluster never accepts them again. " +
-			"For each application that still needs this cluster, create a second client with different credentials. " +
-			"Do this now, before the site's next data update and before you finish any Keystone upgrade.",
+		"Keys, certificates and workload identities could be stolen at a site. So once they are copied, this cluster will refuse them permanently. " +
+			"If an application still needs this cluster, create a second client for it with different credentials. " +
+			"Do this before the site's next data update. If you are upgrading Keystone, you have until you run keystone upgrade finish.",
 		"keystone client create CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
-		clientKeysRefused, warning, "%d {client|clients} can't authenticate at this cluster. {Its|Their} credentials were copied to a remote site, where they could be stolen.",
-		"This cluster will never accept those keys, certificates or workload identities again. Give each client new credentials, or disable the client.",
+		clientKeysRefused, warning, "%d {client|clients} can't authenticate at this cluster, because Keystone once copied {its|their} credentials to a remote site.",
+		"Keys, certificates and workload identities could be stolen at a site, so this cluster refuses the copied ones permanently. Give each client new credentials, or disable the client.",
 		"keystone client update CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
-		inactiveAtCenter, warning, "People who sign in only at remote sites will be disabled as inactive, because the setting KEYSTONE_INACTIVE_DAYS does not count those sign-ins yet.",
-		"This cluster is in the middle of a Keystone upgrade. Sign-ins at remote sites will count once the upgrade is finished. If you have such users, turn the setting off until then.",
+		inactiveAtCenter, warning, "Until you finish the Keystone upgrade, sign-ins at remote sites don't count as activity. People who sign in only there may be disabled as inactive.",
+		"If you have such users, turn off the setting KEYSTONE_INACTIVE_DAYS. Turn it on again after the upgrade.",
 		"keystone settings unset KEYSTONE_INACTIVE_DAYS", "operator/site-passwords.html",
 	},
 }

@@ -11,8 +11,8 @@ const passwordAlone code = "password_alone"
 
 var passwordAloneText = text{
 	passwordAlone, warning, "%d LDAP or RADIUS {application lets|applications let} everybody sign in with only their account password.",
-	"A stolen password is enough to sign in to these applications. Ask users to create device passwords, which Keystone generates for one device each. " +
-		"Then set each application's field \"passwords\" to \"default\". Users who have or need a second factor must then use a device password.",
+	"A stolen password is enough to sign in to these applications. Ask users who have or need a second factor to create device passwords, which Keystone generates. " +
+		"Then update each application with --passwords default, so that it refuses these users' account passwords.",
 	"keystone client update CLIENT_ID --passwords default", "guides/device-passwords.html",
 }
 

@@ -9,8 +9,8 @@ import (
 const openedByHelpDesk code = "protected_opened_by_help_desk"
 
 var openedByHelpDeskText = text{
-	openedByHelpDesk, warning, "%d sensitive {account has|accounts have} a password or passkey that was set through a link from the help desk.",
-	"The help desk is no longer allowed to manage these accounts. But an employee who created such a link could have used it, and could still sign in as the user. " +
+	openedByHelpDesk, warning, "Help desk staff may be able to sign in to %d {account|accounts} that they are no longer allowed to manage.",
+	"Each account's password or passkey was set with a reset link or invitation from a help desk employee. That employee could have used the link themselves. " +
 		"Give each user a new link yourself, and remove any passkeys that the user doesn't recognize.",
 	"keystone user invite NAME", "guides/help-desk.html",
 }

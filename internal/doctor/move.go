@@ -84,8 +84,9 @@ func (m *move) checkIssuer(moves bool) {
 		m.add("issuer_changes", "The issuer becomes "+m.next.Issuer+". Keystone refuses access tokens that name an old issuer. Refresh tokens and API keys keep working.",
 			"Configure the new issuer in every service that checks the issuer or uses it as its audience.")
 	case moves && m.next.Issuer != m.next.Provider():
-		m.add("issuer_stays", "Keystone will use two issuers. ID tokens and the discovery document get the new URL. Tokens from /api/v1/auth keep "+m.next.Issuer+", the value of JWT_ISSUER.",
-			"Without JWT_ISSUER, all tokens get the new URL as their issuer. To remove that setting, run: keystone settings unset JWT_ISSUER")
+		m.add("issuer_stays", "Keystone will use two issuers. ID tokens and the discovery document get the new URL as their issuer. "+
+			"Tokens from /api/v1/auth keep "+m.next.Issuer+", because JWT_ISSUER is set.",
+			"If you want all tokens to use the new URL, run: keystone settings unset JWT_ISSUER")
 	}
 }
 
@@ -122,14 +123,13 @@ func (m *move) checkApplications(r *store.Reader) {
 		"After you change the URL, run keystone client linux CLIENT_ID --output FOLDER, and then run install.sh on each host. "+
 			"Keep the old URL working until all hosts are updated, because they download the list of revoked SSH certificates from it.")
 	if old := hostOf(m.now.Provider()); old != hostOf(m.next.Provider()) {
-		keepName := "Before you change the URL, add " + old + " to KEYSTONE_LISTENER_HOSTS, so that the nodes' TLS certificate keeps that name. " +
-			"A certificate that you supply yourself must include that name too. "
+		keepName := "To keep the name, add " + old + " to KEYSTONE_LISTENER_HOSTS before you change the URL. " +
+			"If you supply your own certificate, include the name in it."
 		m.addEach("ldap_applications", scope, slices.Concat(ldap, hosts),
-			"%d {LDAP application or Linux host group|LDAP applications or Linux host groups} may be connecting to "+old+".",
-			keepName+"Connections to the old host name fail if the certificate lacks it.")
-		m.addEach("radius_devices", scope, radius, "%d RADIUS {client|clients} may be connecting to "+old+".",
-			"RadSec devices can connect only while the nodes' TLS certificate includes "+old+". To keep it there, add it to KEYSTONE_LISTENER_HOSTS before you change the URL. "+
-				"If you supply your own certificate, keep "+old+" in it. Otherwise users must also set up Wi-Fi on their phones again.")
+			"%d {LDAP application or Linux host group|LDAP applications or Linux host groups} may be connecting to the old host name "+old+".",
+			"These connections will fail if the nodes' TLS certificate loses that name. "+keepName)
+		m.addEach("radius_devices", scope, radius, "%d RADIUS {client|clients} may be connecting to the old host name "+old+".",
+			"If the nodes' TLS certificate loses that name, RadSec connections will fail, and users will have to set up Wi-Fi on their phones again. "+keepName)
 	}
 }
 

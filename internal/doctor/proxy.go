@@ -32,7 +32,7 @@ var addressTexts = []text{
 		"Your proxy sets only one of these two headers. Configure the proxy to remove the other header from requests.", "keystone proxy config PROXY", pageProxy + "#the-visitors-address",
 	},
 	{
-		issuerDiffers, warning, "Keystone uses two issuers. ID tokens have the public URL. Tokens from /api/v1/auth have %s, the value of JWT_ISSUER.",
+		issuerDiffers, warning, "Keystone uses two issuers. ID tokens get their issuer from KEYSTONE_PUBLIC_URL. Tokens from /api/v1/auth get theirs from JWT_ISSUER, which is %s.",
 		"If that value is left over from an earlier URL, unset JWT_ISSUER. All tokens then get the public URL as their issuer, so configure your services to expect it. " +
 			"If you chose two issuers on purpose, no action is needed.",
 		"keystone settings unset JWT_ISSUER --dry-run", pageMove + "#the-issuer",

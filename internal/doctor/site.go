@@ -57,19 +57,20 @@ var warningsAtSite = []text{
 	},
 	{
 		linkDown, warning, "This site gets no updates from the main cluster, so access that is revoked there still works here. The last attempt failed: %s",
-		"Check the network and the main cluster's URL. Until the link works again, write the updates to a file there with keystone site feed. Import that file here with keystone site import.",
+		"Check the network and the main cluster's URL. Meanwhile, you can transfer the updates as a file. " +
+			"Create the file at the main cluster with keystone site feed, and import it at this site with keystone site import.",
 		showSite, pageSiteFeeds + "#over-a-link",
 	},
 	{
 		siteRestored, warning, "This site was restored from a backup, so people who were removed or blocked after the backup may be able to sign in.",
-		"Import a new data update (feed) from the main cluster. The update may not bring back all of this site's own blocks. " +
-			"So check everybody whom you blocked or locked out here since the backup, and block or lock them again where needed.",
+		"Import a new data update (feed) from the main cluster. Then check the people whom you blocked or locked out at this site after the backup. " +
+			"If they have regained access, block or lock them again.",
 		importFeed, pageSiteRecovery + "#after-a-restore-of-a-site",
 	},
 	{
-		blocksToReview, warning, "The main cluster was restored from a backup, and %d {person|people} regained access that had been revoked. This site has blocked them as a precaution.",
-		"Ask the main cluster's administrators who should have access, and unblock those people. " +
-			"For the others, run keystone site block, so that the main cluster can't lift their blocks.",
+		blocksToReview, warning, "This site has automatically blocked %d {person|people}. The main cluster was restored from a backup, which gave them back access that had been revoked.",
+		"Ask the main cluster's administrators about each person. If the person should have access, run keystone site unblock. " +
+			"If not, run keystone site block. That replaces the automatic block with one that the main cluster can't lift.",
 		"keystone site blocks", pageSiteRecovery + "#after-a-restore-of-the-center",
 	},
 	{
@@ -94,8 +95,8 @@ var remediesAtSite = map[code]string{
 	noPeople:      "At the main cluster, choose whose accounts are copied to this site: keystone site update NAME --add-group GROUP. Or create local accounts here.",
 	peerCertificateEnding: "Get new metadata from these applications or providers. Enter it in Keystone before they start using their new keys. " +
 		"If an application or provider comes from the main cluster, enter its metadata there.",
-	settingsIgnored: "These nodes use the cluster's settings and ignore their own. Remove the differing values from each node's configuration. " +
-		"This cluster is a remote site, so its password rules can be changed only at the main cluster.",
+	settingsIgnored: "These nodes ignore their own values. Remove the differing values from each node's configuration. " +
+		"If one of those values is a password rule that you want to keep, set it at the main cluster. This site gets its password rules from there.",
 }
 
 // checkSite comes after the other checks, some of whose findings it puts differently.

@@ -225,7 +225,7 @@ var keycloakLeftBehind = map[string]string{
 
 // keycloakRules are settings of a realm that keep people out when they are false, and are not imported.
 var keycloakRules = map[string]string{ //nolint:gosec // names of settings, not passwords
-	"registrationAllowed":  "the realm's ban on self-registration. Anybody can register in Keystone, unless you run \"keystone settings set KEYSTONE_REGISTRATION=off\"",
+	"registrationAllowed":  "the realm's ban on self-registration. Keystone lets anybody register by default. To turn that off, run \"keystone settings set KEYSTONE_REGISTRATION=off\"",
 	"resetPasswordAllowed": "the realm's ban on password resets. People will be able to reset their password by email if Keystone has a mail server",
 }
 
