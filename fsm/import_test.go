@@ -412,7 +412,7 @@ func TestImportDeletes(t *testing.T) {
 	gone := func(kind iam.ImportKind, of iam.ID) ImportBatch {
 		return ImportBatch{Deleted: []ImportedKey{{kind, of}}}
 	}
-	const foreign = "; %s refused id: this row was deleted in the source, but Keystone keeps it, because it was not created by this import or sync"
+	const foreign = "; %s refused id: the source deleted this row, but Keystone refused the deletion. An import or sync can delete only rows that it created"
 	for kind, native := range map[iam.ImportKind]iam.ID{
 		iam.ImportUser: bob, iam.ImportClient: id('c', 1), iam.ImportRole: roleUser, iam.ImportScope: scopeRead,
 	} {

@@ -44,7 +44,7 @@ func TestImportedLinks(t *testing.T) {
 		{"another one there", nil, withLinks(cat, "cB"), "+0 ~1 =0 -0 !0", "cB"},
 		{"none there", nil, withLinks(cat, ""), "+0 ~1 =0 -0 !0", ""},
 		{"two at one provider", nil, withLinks(cat, "de"), "+0 ~1 =0 -0 !0; user updated linked_identities: the user is already linked to another account at google, so Keystone keeps that link and does not import the new link", "d"},
-		{"somebody else's", nil, withLinks(theirs(4, "dan", "h"), "d"), "+1 ~0 =0 -0 !0; user created linked_identities: the account at google is already linked to another user in Keystone", ""},
+		{"somebody else's", nil, withLinks(theirs(4, "dan", "h"), "d"), "+1 ~0 =0 -0 !0; user created linked_identities: the link to the account at google was not imported, because that account is already linked to another user in Keystone", ""},
 		{"without a password", nil, withLinks(with(theirs(5, "eve", "h"), func(u *iam.User) { u.PasswordHash = iam.UnusableHash }), "f"), "+1 ~0 =0 -0 !0", "f"},
 	} {
 		if c.here != nil {

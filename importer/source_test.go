@@ -172,7 +172,7 @@ func TestMapping(t *testing.T) {
 		t.Errorf("%+v", user)
 	}
 	for text, want := range map[string]string{
-		"tables: {people: {}}":                           `has the key "people" under "tables"`,
+		"tables: {people: {}}":                           `lists the unknown table "people"`,
 		"tables: {users: {columns: {user: x}}}":          `lists the column "user" of users`,
 		"tabels: {}":                                     "field tabels not found",
 		"tables: [":                                      "cannot be read",
@@ -341,7 +341,7 @@ func TestOddValues(t *testing.T) {
 	reasons, nameless := map[string]string{}, false
 	for _, b := range readAll(t, s, position{}) {
 		for _, n := range b.notes {
-			if n.Reason == "is required, but is null in 2 rows. All of them were refused, although the count beside this note is 1" {
+			if n.Reason == "is null in 2 rows, so all of them were refused. They are counted here as one row, because they have no IDs to tell them apart" {
 				nameless = true
 				continue
 			}

@@ -60,6 +60,10 @@ func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
 	}
 	for _, left := range r.LeftBehind {
 		left.What = cli.Wording(out, left.What, cmp.Or(plainer[left.What], left.What))
+		if left.Count == 1 && cli.IsTerminal(out) {
+			fmt.Fprintf(out, "  %s\n", left.What)
+			continue
+		}
 		fmt.Fprintf(out, cli.Wording(out, "  %s (%d)\n", "  %s (occurrences in the file: %d)\n"), left.What, left.Count)
 	}
 	if r.UnverifiedAddresses > 0 {
@@ -109,7 +113,7 @@ func printFileNotes(out io.Writer, r api.ImportFileReport, notesFile string) {
 		if others := alike[[2]string{n.Field, n.Reason}] - 1; others > 0 && n.Outcome != api.ImportRefused {
 			name += fmt.Sprintf(" and %d more", others)
 		}
-		rows = append(rows, table.Row{n.Line, name, shownOutcome(out, n.Outcome), n.Field, n.Reason})
+		rows = append(rows, table.Row{n.Line, name, shownOutcome(out, n.Outcome), n.Field, cli.Wording(out, n.Reason, plainerReason(n.Field, n.Reason))})
 	}
 	printRows(out, table.Row{"line", "", "outcome", "field", "reason"}, rows)
 	saved, shortened := notesFile != "" && len(rows) > 0, len(rows) < len(r.Notes)+r.NotesLeftOut
@@ -121,4 +125,17 @@ func printFileNotes(out io.Writer, r api.ImportFileReport, notesFile string) {
 // isNameConflict tells whether --on-conflict applies to a note. A POSIX name or number that is taken is only left out.
 func isNameConflict(n api.ImportFileNote) bool {
 	return strings.Contains(n.Reason, "belongs to another") && !slices.Contains([]string{"posix_name", "uid_number", "gid_number"}, n.Field)
+}
+
+// plainerReason rewords, for terminals, reasons that release 0.3.0 printed.
+func plainerReason(field, reason string) string {
+	switch field {
+	case "password_hash":
+		return strings.NewReplacer("the hash of ", "this ", "asks for more work than is allowed", "hash is too slow to check",
+			"; a new one must be set", ". Give the user a new password").Replace(reason)
+	case "authenticator_apps":
+		return strings.Replace(reason, ": its secret is not Base32: it may be encrypted, or need another encoding",
+			". Its secret is not valid Base32. Check whether the secret was exported in encrypted form or in another encoding", 1)
+	}
+	return reason
 }

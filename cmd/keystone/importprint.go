@@ -40,7 +40,7 @@ func printPlan(out io.Writer, where string, plan []importer.PlannedTable) {
 	t.SetOutputMirror(out)
 	t.AppendHeader(table.Row{
 		"table", cli.Wording(out, "found", "source table"), "rows", cli.Wording(out, "used", "imported columns"),
-		cli.Wording(out, "keeps out", "columns that block sign-in"), cli.Wording(out, "ignored", "ignored columns, or note"), cli.Wording(out, "missing", "missing columns"),
+		cli.Wording(out, "keeps out", "status columns"), cli.Wording(out, "ignored", "not imported"), cli.Wording(out, "missing", "missing columns"),
 	})
 	const width = 40
 	t.SetColumnConfigs([]table.ColumnConfig{
@@ -99,10 +99,7 @@ func printNotes(out io.Writer, r *importer.Report, file string) {
 	t.AppendHeader(table.Row{"", "outcome", "field", "reason", "rows", cli.Wording(out, "such as", "example")})
 	t.SetColumnConfigs([]table.ColumnConfig{{Number: 4, WidthMax: 70, WidthMaxEnforcer: wrapping.WrapSoft}})
 	for _, n := range r.Reasons[:min(len(r.Reasons), shownReasons)] {
-		if n.Field == "password_hash" {
-			plainer := strings.NewReplacer("asks for more work than is allowed", "is too slow to check", "; a new one must be set", ". Give the user a new password")
-			n.Reason = cli.Wording(out, n.Reason, plainer.Replace(n.Reason))
-		}
+		n.Reason = cli.Wording(out, n.Reason, plainerReason(n.Field, n.Reason))
 		reason := n.Reason
 		if reason == "is not the JSON that an export writes" {
 			reason = cli.Wording(out, reason, `this column does not contain valid JSON in the format that "keystone export" writes`)
@@ -110,6 +107,12 @@ func printNotes(out io.Writer, r *importer.Report, file string) {
 		switch reason { // release 0.3.0 printed these
 		case "a client that registered itself cannot have apps or passkey origins":
 			reason = cli.Wording(out, reason, "this client registered itself, so the fields android_apps, apple_apps and passkey_origins must be empty")
+		case "only a superuser or the operator may delete superusers":
+			reason = cli.Wording(out, reason, "you may not delete superusers. To delete this user, run the command as a superuser, or on one of the cluster's nodes")
+		case "belongs to another user":
+			if n.Field == "directory_name" {
+				reason = cli.Wording(out, reason, "another user in Keystone already has this SCIM username")
+			}
 		case "only a superuser or the operator may import superusers":
 			reason = cli.Wording(out, reason, "you may not import or change superusers. Run the import as a superuser, or on one of the cluster's nodes")
 		}

@@ -111,6 +111,9 @@ func printDifferences(cmd *cobra.Command, v *importer.Verification) error {
 			if d.Reason != "" {
 				line += ": " + d.Reason
 			}
+			if d.Reason == "the ID is null in the database" {
+				line = cli.Wording(out, line, "One "+d.Kind+" cannot be imported, because its ID is null in the database.")
+			}
 			fmt.Fprintln(out, line)
 		}
 		if v.More > 0 {

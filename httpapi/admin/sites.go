@@ -70,10 +70,12 @@ func (a *API) siteRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/resume", Handle: engine.Handle(a.resumeSite), Permission: iam.ScopeAdminCluster, Revokes: true,
-			Doc: engine.Doc{Tag: sitesTag, Summary: "Resume sending user data to a remote site", ID: "resumeSite", Success: "The site. " +
-				"This cluster creates data updates (feeds) for the site again.", InPath: siteRef, Versioned: true, Fails: conflict,
+			Doc: engine.Doc{
+				Tag: sitesTag, Summary: "Resume sending user data to a remote site", ID: "resumeSite", Success: "The site. " +
+					"This cluster creates data updates (feeds) for the site again.", InPath: siteRef, Versioned: true, Fails: conflict,
 				Text: "After you restore this cluster from a backup, it stops sending user data, so that revoked access does not come back at remote sites. " +
-					"Repeat the revocations that you made after the backup, and then make this call. " + allRights},
+					"Repeat the revocations that you made after the backup, and then make this call. " + allRights,
+			},
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/retire", Handle: engine.Handle(a.retireSite), Permission: iam.ScopeAdminCluster, Revokes: true,

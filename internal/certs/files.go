@@ -108,6 +108,9 @@ func (f *Files) read() (*tls.Certificate, [sha256.Size]byte, error) {
 	if errors.Is(err, certfile.ErrPassword) {
 		return nil, sum, fmt.Errorf("%s: %w: set KEYSTONE_TLS_KEY_PASSWORD_FILE", f.key, err)
 	}
+	if err != nil && f.cert == f.key {
+		return nil, sum, fmt.Errorf("%s: %w", f.key, err)
+	}
 	if err != nil {
 		return nil, sum, fmt.Errorf("the certificate in %s and the key in %s cannot be used together: %w", f.cert, f.key, err)
 	}

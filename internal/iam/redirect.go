@@ -81,7 +81,7 @@ func (rules redirectRules) problem(uri string) string {
 	case !rules.vouched: // this keeps out javascript: and data: as well
 		return "must begin with https://, or with a custom scheme that contains a dot, such as com.example.app:/callback (RFC 8252 §7.1)"
 	case strings.HasPrefix(uri, "urn:ietf:wg:oauth:2.0:oob"):
-		return "must not be the out-of-band URI (urn:ietf:wg:oauth:2.0:oob). Keystone has no page that shows the authorization code to the user. Use http://127.0.0.1 or the grant type device_code"
+		return "asks Keystone to show the authorization code to the user (the out-of-band flow), which is not supported. Use http://127.0.0.1 or the grant type device_code"
 	case u.Opaque != "" || slices.Contains(foreignSchemes, u.Scheme): // nas:3000/cb lacks its scheme
 		return "must begin with https://, or with the application's custom scheme, such as myapp://callback"
 	}

@@ -90,7 +90,7 @@ func TestFedAdministratorsAfterTheDeadline(t *testing.T) {
 		second(master.User(ctx, "pia")), second(master.CreateSetupCode(ctx, "pia")), second(master.UnblockUser(ctx, "pia")),
 		second(master.CreateGroup(ctx, api.GroupSpec{Name: api.To("mine")})), second(master.SetSiteLink(ctx, "")), second(master.SiteReport(ctx)),
 	} {
-		refused(t, err, "import a new feed or extend the current feed's expiry date")
+		refused(t, err, "import a new feed or extend the current one")
 	}
 	for range 3 { // the short path begins with a later request
 		r := must(http.NewRequestWithContext(ctx, http.MethodGet, "http://"+s.node().Config().HTTP+"/api/v1/auth/verify", nil))(t)

@@ -105,7 +105,7 @@ func TestEmergencyExtension(t *testing.T) {
 
 	s.restartAt(15 * day)
 	s.CreateUser("puppet", "admin")
-	refused(t, second(s.admin().ExtendFeedInEmergency(ctx)), "your own account")
+	refused(t, second(s.admin().ExtendFeedInEmergency(ctx)), "not signed in as a person")
 	if status := must(request("mate"))(t); status.State != api.FeedExpired || status.Extensions.EmergencyRequestedBy != "mate" {
 		t.Errorf("after one administrator's request: %+v", status)
 	}

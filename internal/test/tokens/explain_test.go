@@ -53,7 +53,7 @@ func TestExplanationsAgreeWithIntrospection(t *testing.T) {
 	expect(ada.AccessToken, "billing", "wrong_audience", `Add "https://billing.example" to the audiences of the client "shop"`)
 	expect(ada.AccessToken, "ledger", "not_assigned", "group Finance")
 	expect(ada.AccessToken, "vault", "second_factor_unset", "second factor")
-	expect(ofTill, "ledger", "service_not_allowed", "no user, because it is a service token")
+	expect(ofTill, "ledger", "service_not_allowed", "a service token, which has no user")
 	expect(ada.RefreshToken, "orders", "refresh_token", "access_token")
 	expect(ada.IDToken, "orders", "not_an_access_token", "ID token")
 	expect("nonsense", "orders", "malformed", "whole token")

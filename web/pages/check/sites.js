@@ -184,10 +184,10 @@ const steps = {
 		await atCenter.getByText("Administrator without a second factor").waitFor();
 		await confirm(atCenter, "Create a code to extend offline use");
 		const code = await atCenter.getByLabel("Extension code", { exact: true }).textContent();
-		await atCenter.getByText("was revoked in this cluster, but may still work at the site").waitFor();
+		await atCenter.getByText("The site may not know about the revocations below").waitFor();
 		await look("extension code", atCenter);
 		await confirm(atSite, "Enter an extension code", (question) => question.getByLabel("Extension code").fill(code));
-		await atSite.getByText("Already used. Available again").waitFor();
+		await atSite.getByText("Already used. You can get a new one").waitFor();
 		await look("extended", atSite);
 		await go(atCenter, "Sites");
 	},

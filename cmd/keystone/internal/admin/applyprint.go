@@ -31,7 +31,7 @@ func printApplied(out io.Writer, done api.Applied) {
 		}
 	}
 	for _, note := range done.Notes {
-		fmt.Fprintln(out, printable(note))
+		fmt.Fprintln(out, printable(cli.Wording(out, note, plainerApplyNote(note))))
 	}
 	switch n := countActions(done); {
 	case len(done.Changes) == 0:
@@ -42,6 +42,21 @@ func printApplied(out io.Writer, done api.Applied) {
 	default:
 		fmt.Fprintf(out, "%d created, %d updated, %d deleted, %d unchanged.\n", n[api.ActionCreate], n[api.ActionUpdate], n[api.ActionDelete], done.Unchanged)
 	}
+}
+
+// plainerApplyNote rewords, for terminals, notes that release 0.3.0 printed.
+func plainerApplyNote(note string) string {
+	if subject, found := strings.CutSuffix(note, " comes from the center, so its entry is ignored."); found {
+		kind, name, _ := strings.Cut(strings.TrimPrefix(subject, "The "), " ")
+		return fmt.Sprintf("The %s %q is managed by the main cluster, so its entry in the file is ignored.", kind, name)
+	}
+	if names, found := strings.CutPrefix(note, "These settings come from the center, and are ignored: "); found {
+		return "The main cluster manages these settings, so their values in the file are ignored: " + names
+	}
+	if start, found := strings.CutSuffix(note, ")."); found && strings.HasPrefix(note, "Not pruned: ") {
+		return strings.Replace(start, "come from the center", "are managed by the main cluster", 1) + " in total)."
+	}
+	return note
 }
 
 func countActions(done api.Applied) map[string]int {

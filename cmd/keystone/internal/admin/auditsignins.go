@@ -47,6 +47,9 @@ many sign-ins, this delay can grow to 2 minutes. Identical refusals share one li
 			sortByTime(events.Events, false)
 			var rows []table.Row
 			for _, e := range events.Events {
+				if e.Explanation == "The application's sessions were ended." { // release 0.3.0 printed this
+					e.Explanation = cli.Wording(cmd.OutOrStdout(), e.Explanation, "The person must sign in again. Their earlier session was revoked, along with all other sessions of this application.")
+				}
 				rows = append(rows, table.Row{
 					e.Time.Local().Format(time.DateTime), Dash(cmp.Or(e.Username, e.UserID)), Dash(e.ClientID), signInOutcome(e), max(1, e.Count), Dash(e.IPAddress),
 				})

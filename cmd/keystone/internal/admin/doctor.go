@@ -70,6 +70,9 @@ func printFindings(out io.Writer, findings []api.Finding) {
 		if len(f.Subjects) > 0 {
 			fmt.Fprintf(out, "    %s\n", printable(strings.Join(f.Subjects, ", ")))
 		}
+		if f.Code == "state_differs" { // release 0.3.0 printed its remedy
+			f.Remedy = cli.Wording(out, f.Remedy, "Make a backup. Then replace the node whose data differs from the majority. If all other nodes are listed here, that may be this node.")
+		}
 		fmt.Fprintf(out, "    %s\n", f.Remedy)
 		if f.Command != "" {
 			fmt.Fprintf(out, "    $ %s\n", f.Command)

@@ -228,6 +228,11 @@ func providerTestCommand() *cobra.Command {
 			var rows []table.Row
 			if result.Steps != nil { // which nodes of earlier releases do not report
 				for _, step := range *result.Steps {
+					if step.Step == "new people" {
+						plainer := strings.NewReplacer("get no account if they have an email address, because Keystone",
+							"Keystone creates no account if the provider sends an email address, because it")
+						step.Result = cli.Wording(cmd.OutOrStdout(), step.Result, plainer.Replace(step.Result))
+					}
 					if step.Step == "standing" {
 						step.Step = cli.Wording(cmd.OutOrStdout(), step.Step, "account status")
 					}

@@ -78,7 +78,7 @@ const deleteGroups = (groups: Group[]): Action => ({
 	label: "Delete",
 	icon: Trash2,
 	danger: true,
-	question: `Delete ${listed(groups.map(({ name }) => name))}? The members keep their accounts, but lose the roles and applications that they had through these groups.`,
+	question: `Delete ${listed(groups.map(({ name }) => name))}? The members keep their accounts. If a member has a role or application only through these groups, they lose it.`,
 	loss: { kind: "group", names: groups.map(({ id }) => id), delete: true },
 	run: () => eachRow(groups, ({ name }) => name, "Deleted", deleteGroup),
 });
