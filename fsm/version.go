@@ -192,6 +192,6 @@ func (f *FSM) understands(meta store.Meta) error {
 		return nil
 	}
 	return fmt.Errorf("the data in %s was written by a newer Keystone release: start the newer version. "+
-		"Nothing was changed (the data needs version %d of Keystone's internal command set, but this release supports only version %d)",
+		"The data needs command version %d, but this release supports only version %d",
 		f.Store.Path(), meta.Needs, f.Version)
 }
