@@ -209,7 +209,7 @@ func replayBy(ctx context.Context, program, folder string) (out backup.Replay, e
 	return out, nil
 }
 
-var errUpgradeDiffers = errors.New("the check failed: the two versions computed different results from the same copy of the node's data. Do not start the new version, and report this as a bug")
+var errUpgradeDiffers = errors.New("DIFFERS: the two versions computed different results from the same copy of the node's data. Do not start the new version, and report this as a bug")
 
 func (c upgradeCheck) print(cmd *cobra.Command) error {
 	row := func(what string, a, b any) table.Row { return table.Row{what, a, b} }
