@@ -163,7 +163,8 @@ func verdictOnIssuingClient(m access.Moment, c *token.Claims) tokenVerdict {
 	case !client.Active:
 		return tokenVerdict{
 			string(access.ClientDisabled), "The token was issued to the client \"" + c.ClientID + "\", which is disabled or was blocked with \"keystone client lock-down\".",
-			"In both cases, enable the client with \"keystone client update " + c.ClientID + " --active\". Then get a new token.",
+			"If the client was locked down, first replace its secret or keys, because they may have been stolen. " +
+				"Enable the client with \"keystone client update " + c.ClientID + " --active\". Then get a new token.",
 		}
 	case client.Fed && access.AdmitByFeed(term, m.Now) != access.Admitted:
 		decision := access.AdmitByFeed(term, m.Now)
