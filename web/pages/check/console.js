@@ -180,7 +180,7 @@ const tasks = {
 		await save(first);
 		await warnedOfLoss(second, "1 person would lose a role");
 		await second.getByRole("button", { name: "Save" }).click();
-		await second.getByText(/^Roles: .*shop-agent/).waitFor();
+		await second.getByText(/^Roles \(you also edited this field\): .*shop-agent/).waitFor();
 		await warnedOfLoss(second, "Affected: clara"); // with the other role, this is another change
 		await save(second);
 		const { users } = await read("/api/v1/admin/users?search=clara");
