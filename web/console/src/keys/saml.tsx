@@ -30,7 +30,7 @@ export function SAMLCertificates() {
 			<Actions
 				actions={[
 					may("admin:keys") && {
-						label: "Create and publish the next certificate",
+						label: "Publish a new certificate",
 						icon: RefreshCw,
 						question: "Keystone creates the next certificate and publishes it in the SAML metadata. Make sure that every SAML application has the next certificate before Keystone starts signing with that certificate.",
 						fields: <Field label="It signs from" name="sign_from" type="datetime-local" hint="Empty: in 30 days." autoFocus />,

@@ -148,7 +148,7 @@ function Introduction({ manages, requested }: { manages: boolean; requested: boo
 						<div className="buttons">
 							{add}
 							<Link className="button" href="/sites?open=join">
-								Make this cluster a site of another cluster
+								Make this cluster a remote site
 							</Link>
 						</div>
 					)}
