@@ -60,7 +60,7 @@ func TestUnknownEntriesStopTheNode(t *testing.T) {
 	f("a payload with a tail", "cannot be read", func(e *envelope) { e.Payload = append(slices.Clone(e.Payload), 0) })
 
 	m := peopled(t)
-	m.fatalBy("Cause: entry 5", &raft.Log{Index: m.index + 1, Type: raft.LogCommand})
+	m.fatalBy("Cause: at entry 5", &raft.Log{Index: m.index + 1, Type: raft.LogCommand})
 	m.fatalBy("cannot be read", &raft.Log{Index: m.index + 1, Type: raft.LogCommand, Data: []byte("garbage")})
 	m.deliver(raw(m.index+1, good))
 	if m.fatal != nil {
@@ -75,9 +75,9 @@ func TestImpossibleRowsStopTheNode(t *testing.T) {
 	entry := func(cmd Command) *raft.Log {
 		return raw(m.index+1, envelope{Format: envelopeFormat, Kind: cmd.Kind(), MinVersion: 1, At: epoch, Payload: store.Encode(cmd)})
 	}
-	m.fatalBy("Cause: entry 5", entry(&PutScope{}))
-	m.fatalBy("Cause: entry 5", entry(&RevokeToken{Jti: strings.Repeat("x", 40_000)}))
-	m.fatalBy("Cause: entry 5", entry(&CreateUser{User: iam.User{ID: id('u', 7)}}))
+	m.fatalBy("Cause: at entry 5", entry(&PutScope{}))
+	m.fatalBy("Cause: at entry 5", entry(&RevokeToken{Jti: strings.Repeat("x", 40_000)}))
+	m.fatalBy("Cause: at entry 5", entry(&CreateUser{User: iam.User{ID: id('u', 7)}}))
 }
 
 func TestNoEntryPoisonsTheLog(t *testing.T) {

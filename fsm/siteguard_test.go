@@ -103,7 +103,7 @@ func TestImportPassesOverFedRows(t *testing.T) {
 	}
 	tried, err := DryRun(m.store, m.now, source.command(rows))
 	line, out := source.bring(rows)
-	if err != nil || tried.Refused != 6 || !strings.HasPrefix(line, "+1 ~0 =0 -0 !6;") || strings.Count(line, "copy from the main cluster") != len(out.Notes) {
+	if err != nil || tried.Refused != 6 || !strings.HasPrefix(line, "+1 ~0 =0 -0 !6;") || strings.Count(line, "from the main cluster") != len(out.Notes) {
 		t.Errorf("%s; the dry run refuses %d: %v", line, tried.Refused, err)
 	}
 	if line, _ = source.bring(ImportBatch{Deleted: []ImportedKey{{iam.ImportUser, cem}}}); !strings.Contains(line, "copy from the main cluster") {

@@ -18,7 +18,7 @@ func TestAddressesWithVariables(t *testing.T) {
 		"https://{site.host}:{site.port}/cb":        {atSite: "https://auth.ship7.example:8443/cb"},
 		"https://wiki.example/{site.name}/cb":       {atSite: "https://wiki.example/ship7/cb"},
 		"https://wiki.{site.missing}/cb":            {problem: `variable "missing", which is not set`},
-		"https://wiki.example:{site.word}/cb":       {problem: "invalid"},
+		"https://wiki.example:{site.word}/cb":       {problem: "not valid"},
 		"http://wiki.{site.domain}/cb":              {refusal: "must use https"},
 		"{site.word}://wiki.example/cb":             {refusal: "must come after the URL's scheme"},
 		"https://wiki.{site.Domain}/cb":             {refusal: "A variable looks like {site.domain}"},

@@ -31,11 +31,11 @@ func TestNotary(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	f("another sequence", "not valid", func(c *iam.AuditCheckpoint) { c.Sequence++ })
-	f("another hash", "not valid", func(c *iam.AuditCheckpoint) { c.Hash[31]++ })
-	f("another time", "not valid", func(c *iam.AuditCheckpoint) { c.At++ })
-	f("a licence to remove", "not valid", func(c *iam.AuditCheckpoint) { c.Removed = true })
-	f("no signature", "not valid", func(c *iam.AuditCheckpoint) { c.Signature = nil })
+	f("another sequence", "altered or damaged", func(c *iam.AuditCheckpoint) { c.Sequence++ })
+	f("another hash", "altered or damaged", func(c *iam.AuditCheckpoint) { c.Hash[31]++ })
+	f("another time", "altered or damaged", func(c *iam.AuditCheckpoint) { c.At++ })
+	f("a licence to remove", "altered or damaged", func(c *iam.AuditCheckpoint) { c.Removed = true })
+	f("no signature", "altered or damaged", func(c *iam.AuditCheckpoint) { c.Signature = nil })
 	f("a key of somebody else", "KEYSTONE_SECRET_PREVIOUS", func(c *iam.AuditCheckpoint) { *c = NewAuditSigner(fresh).Sign(*c) })
 
 	for _, key := range []string{"", "zz", strings.Repeat("0", 62)} {

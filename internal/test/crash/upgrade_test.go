@@ -282,7 +282,7 @@ func awaitAgreement(t *testing.T, p *process, version uint64) (status api.Cluste
 func checkNoWayBack(t *testing.T, p *process, old, next string) {
 	p.stop()
 	p.start(old)
-	if err := p.cmd.Wait(); err == nil || !strings.Contains(p.said.String(), "from a newer release of Keystone. Upgrade this node") {
+	if err := p.cmd.Wait(); err == nil || !strings.Contains(p.said.String(), "start the newer version") {
 		t.Errorf("the old version went on: %v\n%s", err, p.said)
 	}
 	p.cmd = nil

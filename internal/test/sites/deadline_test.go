@@ -2,6 +2,7 @@ package sites_test
 
 import (
 	"encoding/base64"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -41,7 +42,10 @@ func TestExtensionCodes(t *testing.T) {
 	t.Parallel()
 	f := startFleet(t, "mira", "noor", "pia", "rui")
 	s, other := f.startSite("ship7", 1), f.startSite("ship8", 1)
-	stale := f.extensionCode(s, 1)
+	stale, made := f.extensionCode(s, 1), time.Now()
+	for time.Since(made) <= time.Millisecond { // a code's time is rounded up to milliseconds, and the next feed must be later
+		runtime.Gosched()
+	}
 	f.carry(s)
 	f.carryBack(s)
 	first := *s.status().ValidUntil
@@ -110,7 +114,7 @@ func TestEmergencyExtension(t *testing.T) {
 		t.Errorf("after one administrator's request: %+v", status)
 	}
 	refused(t, second(request("mate")), "second administrator")
-	refused(t, second(request("puppet")), "created before")
+	refused(t, second(request("puppet")), "created after the data expired")
 	s.restartAt(15*day + 2*time.Hour)
 	if status := must(request("ship7-admin"))(t); status.State != api.FeedExpired {
 		t.Errorf("a request from two hours ago was confirmed: %+v", status)
