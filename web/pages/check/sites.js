@@ -69,7 +69,7 @@ const steps = {
 
 	async "the site makes its request"() {
 		await look("neither", atSite);
-		await atSite.getByRole("link", { name: "Make this cluster a site" }).click();
+		await atSite.getByRole("link", { name: "Make this cluster a remote site" }).click();
 		await button(atSite, "Create the request").click();
 		request = await saved(atSite, "Download the request");
 		siteFingerprint = await fingerprintOf(atSite, "site");
