@@ -26,7 +26,7 @@ func (c *Client) ExportApps(ctx context.Context, fn func(api.ExportedApp) error)
 	return c.lines(ctx, base+"/admin/authenticator-apps", func(line []byte) error {
 		var app api.ExportedApp
 		if json.Unmarshal(line, &app) != nil {
-			return errors.New("the node sent the authenticator apps in a form that this program cannot read. Try again, and check that the node and this program are the same Keystone release") // the cause might quote it
+			return errors.New("the node's list of authenticator apps cannot be read. Check that the node and this program are the same Keystone release") // the cause might quote it
 		}
 		return fn(app)
 	})

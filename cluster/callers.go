@@ -125,8 +125,7 @@ func callerRefusal(err error) error {
 		refusal.RetryAfter = 10 * time.Second
 		return refusal
 	case errors.Is(err, lease.ErrUnknownStream):
-		return iam.Errorf(iam.Conflict, "Your permission to cache can't be renewed. The ID in the field \"stream\" is no longer valid, or was issued by another node. "+
-			"Empty your cache, and send the request without that field to get a new ID. Use the new ID only with the node that issued it.")
+		return iam.Errorf(iam.Conflict, "This node does not know the ID in the field \"stream\". Empty your cache, and send the request without that field to get a new ID. An ID works only on the node that issued it.")
 	case errors.Is(err, lease.ErrUnsentNotice):
 		return iam.Invalid("ack", "must be an index that this node has already sent you. Copy the field \"index\" from the last response that you processed")
 	}

@@ -147,12 +147,11 @@ func (d *dataDir) settle(hasLog, hasState bool) error {
 	before := p
 	switch {
 	case p.Joined && !hasLog:
-		return boltfile.Damaged("the data in "+d.path, errors.New("the Raft log of this node is gone, although the node is a member of a cluster"))
+		return boltfile.Damaged("the data in "+d.path, errors.New("this node's Raft log is missing"))
 	case !p.Joined && !hasLog && hasState:
 		return fmt.Errorf("the data folder %s is incomplete: it has the database (state file), but no Raft log. Restore the whole folder%s", d.path, orRecover)
 	case !p.Joined && hasLog && p.ClusterID == "":
-		return fmt.Errorf("the files in the data folder %s don't belong together. There is a Raft log, but %s has no cluster ID. "+
-			"Restore the whole folder%s", d.path, d.file(), orRecover)
+		return fmt.Errorf("the data folder %s is inconsistent. It has a Raft log, but %s has no cluster ID. Restore the whole folder%s", d.path, d.file(), orRecover)
 	case !p.Joined && hasLog:
 		p.Joined = true
 	case !p.Joined:

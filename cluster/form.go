@@ -121,8 +121,7 @@ type found struct {
 // run returns when this node is in a cluster, or an error that trying again cannot mend.
 func (f *bootstrapper) run(ctx context.Context) error {
 	if len(f.config.Join) > 0 && len(f.others()) == 0 {
-		return fmt.Errorf("this node has no data in %s and knows no other node, because its list of nodes to join contains only itself. "+
-			"Give --join the address of another node, or create a new cluster with keystone init", f.config.DataDir)
+		return fmt.Errorf("this node has no data in %s, and --join lists no other node. Give --join the address of another node, or create a new cluster with keystone init", f.config.DataDir)
 	}
 	for {
 		answers, missing, err := f.greetAll(ctx)

@@ -181,7 +181,7 @@ func TestRefusedFolders(t *testing.T) {
 		{"place lost", "cluster.json is missing", func(dir string, _ *cluster.Config) {
 			remove(t, filepath.Join(dir, "cluster.json"))
 		}},
-		{"log lost", "log of this node is gone", func(dir string, _ *cluster.Config) {
+		{"log lost", "this node's Raft log is missing", func(dir string, _ *cluster.Config) {
 			remove(t, filepath.Join(dir, "raft", "log.db"))
 		}},
 		{"log and place lost", "the database (state file), but no Raft log", func(dir string, _ *cluster.Config) {

@@ -110,9 +110,7 @@ func (g *Gathered) checkOneHistory(s Sources) error {
 	ends := g.ends()
 	for _, end := range ends {
 		if end.index > g.LastIndex+restoreJump {
-			return fmt.Errorf("can't recover from %s, because it is out of date. Since it was saved, the cluster was restored from another backup. "+
-				"Nothing was changed, to protect the newer data in %s. "+
-				"Use that other backup, or a backup that was made after the restore", chosen, end.name)
+			return fmt.Errorf("%s is too old: it was saved before the cluster was last restored. Nothing was changed, because %s has newer data. Use the backup from that restore, or a later backup", chosen, end.name)
 		}
 	}
 	var ownEnd uint64
@@ -122,9 +120,8 @@ func (g *Gathered) checkOneHistory(s Sources) error {
 		}
 	}
 	if jump, restored := g.Meta.LastJump(); restored && ownEnd > jump.KeptIndex && ownEnd < jump.NextIndex {
-		return fmt.Errorf("%s and this node have conflicting data, so nothing was changed. "+
-			"The file was saved after a restore of the cluster, and this node missed that restore. "+
-			"To keep this node's data, run the recovery without the file. To keep the file's data, run the recovery on a node of the restored cluster", g.Used[0])
+		return fmt.Errorf("%s comes from after a restore that this node missed, so nothing was changed. To keep this node's data, run the recovery without that file. "+
+			"To keep the file's data, run the recovery on a restored node", g.Used[0])
 	}
 	return nil
 }

@@ -150,8 +150,7 @@ func (g *Gathered) findName(configured string) error {
 	case len(names) == 1:
 		g.Name = names[0]
 	default:
-		return fmt.Errorf("this node's name is unknown, because its file cluster.json is lost. Nothing was changed. "+
-			"The command assumed the name %q, but the cluster has no such node. Set KEYSTONE_NAME to the name of this node (one of %s)",
+		return fmt.Errorf("the cluster has no node called %q, so nothing was changed. Set KEYSTONE_NAME to this node's name, because the file cluster.json that recorded the name is lost. The nodes are %s",
 			configured, strings.Join(names, ", "))
 	}
 	return nil

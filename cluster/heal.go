@@ -34,7 +34,7 @@ const (
 var damagedName = regexp.MustCompile(`^` + damagedPrefix + `\d{8}T\d{6}\.\d{3}Z$`)
 
 // ErrNoPeers means that no other node could elect a leader and send a copy of the data.
-var ErrNoPeers = errors.New("this node knows of no other voting node to copy the data from")
+var ErrNoPeers = errors.New("there is no other node to copy the data from")
 
 // healing is in cluster.json from when the data is set aside until the node has caught up.
 type healing struct {
@@ -81,9 +81,8 @@ func (p location) nextHealing(peers []string) (*healing, error) {
 		next.Attempts += p.Healing.Attempts
 	}
 	if next.Attempts > maxDamagedCopies {
-		return nil, fmt.Errorf("this node's disk is probably failing. The node tried %d repairs in a row, and found new damage each time. "+
-			"Save the data folder elsewhere, and replace the disk. "+
-			"If a majority of the nodes is still running, start this node on an empty data folder with --join. Otherwise, run keystone cluster recover on the saved folder", maxDamagedCopies)
+		return nil, fmt.Errorf("this node's disk is probably failing: its data was damaged again after each of %d repairs. Save the data folder, and replace the disk. "+
+			"Then start this node on an empty folder with --join. If most nodes are lost, run keystone cluster recover on the saved folder instead", maxDamagedCopies)
 	}
 	return next, nil
 }

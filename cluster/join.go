@@ -139,8 +139,7 @@ func (a *admission) admit(ctx context.Context, from caller, request joinRequest)
 		return joinReply{Leader: leader.address}, nil
 	}
 	if from.nodeID != request.NodeID {
-		return joinReply{}, iam.Errorf(iam.Forbidden, "The node can't join, because its join request and its TLS certificate contain different node IDs. "+
-			"Keystone sets both IDs itself, so this points to a bug and not to a wrong setting.")
+		return joinReply{}, iam.Errorf(iam.Forbidden, "The node can't join, because its request and its TLS certificate have different node IDs. Please report this as a bug in Keystone.")
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()

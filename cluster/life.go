@@ -88,8 +88,7 @@ var errReplaced = errors.New("the cluster was recovered without this node")
 // stranger makes a sentence of err if it says that somebody else's node answered.
 func (n *Node) stranger(address string, err error) error {
 	if errors.Is(err, errForeignSecret) {
-		return fmt.Errorf("the node at %s has a different cluster secret from this node, so the two nodes exchanged no data. "+
-			"Check the secret and the addresses of the other nodes, and check that %s is the right data folder for this cluster", address, n.config.DataDir)
+		return fmt.Errorf("the node at %s has a different cluster secret, so this node can't talk to it. Check the secret and the node addresses. Also check that %s is the right data folder", address, n.config.DataDir)
 	}
 	var other *otherClusterError
 	if !errors.As(err, &other) {
@@ -279,7 +278,7 @@ func (n *Node) close(ctx context.Context) error {
 	}
 	n.lender.close()
 	if err := n.log.Close(); err != nil {
-		return fmt.Errorf("the log was not closed: %w", err)
+		return fmt.Errorf("the Raft log could not be closed: %w", err)
 	}
 	return nil
 }

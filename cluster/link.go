@@ -92,8 +92,7 @@ func (n *Node) WithoutLease() (notice string, answers bool) {
 	case !known:
 		return "", false
 	case staleness < n.leases.link.allowance():
-		return "The network latency to the leader is high, so this node answers some requests late. To avoid these delays, increase KEYSTONE_LEASE on all nodes. " +
-			"That setting is how long a node may answer without checking with the leader.", true
+		return "This node has a slow connection to the leader, so it answers some requests late. To reduce how often it must ask the leader, increase KEYSTONE_LEASE on all nodes.", true
 	case staleness < n.config.StaleReads:
 		return "This node cannot reach the leader, so it refuses changes. Because KEYSTONE_STALE_READS allows it, the node still answers from data that may be out of date.", true
 	}

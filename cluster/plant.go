@@ -85,7 +85,7 @@ func (s Seed) Plant(folder string, term uint64, state func() error) error {
 	}
 	return s.settle(folder, func(log *raftLog) error {
 		if err := log.SetUint64(currentTerm, term); err != nil {
-			return fmt.Errorf("the log cannot be written: %w", err)
+			return fmt.Errorf("the Raft log cannot be written: %w", err)
 		}
 		return nil
 	}, state)

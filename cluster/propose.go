@@ -235,7 +235,7 @@ func (n *Node) AwaitRevocation(ctx context.Context) (*fsm.Receipt, error) {
 			return receipt, nil
 		}
 		if !n.proposer.pause(ctx) {
-			return nil, iam.Unavailable(time.Second, "The change was made, but not every node has confirmed it yet. It is safe to send the request again, which waits for all nodes to confirm.")
+			return nil, iam.Unavailable(time.Second, "The change was made, but some nodes have not confirmed it yet. To wait for them, send the same request again.")
 		}
 	}
 }

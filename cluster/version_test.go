@@ -145,7 +145,7 @@ func TestHeldVersion(t *testing.T) {
 		_, err := nodes[1].Propose(t.Context(), fsm.Origin{Actor: actor}, &fsm.Activate{Version: 2})
 		return err
 	}
-	const held = `the upgrade is not finished, because KEYSTONE_HOLD_COMMAND_VERSION is set on node "c".`
+	const held = `until you finish the Keystone upgrade, which KEYSTONE_HOLD_COMMAND_VERSION is delaying on node "c".`
 	eventually(t, "the leader has heard of the hold", func() bool {
 		err := activate(iam.ActorSystem)
 		return err != nil && strings.Contains(err.Error(), held)

@@ -45,7 +45,7 @@ func (c *BlockUser) apply(tx *store.Tx, m Meta) (any, error) {
 	_, blocked := tx.Block(c.User)
 	switch {
 	case !tx.IsSite():
-		return nil, iam.Errorf(iam.Conflict, "You can block users only at a site (a cluster that gets its users from a main cluster). This cluster is not a site. Disable or lock down the account instead.")
+		return nil, iam.Errorf(iam.Conflict, "Blocking works only at a remote site, and this cluster is not one. Disable or lock down the account instead.")
 	case !exists && !(c.Lift && blocked):
 		return nil, noUser()
 	case c.Lift:
@@ -109,7 +109,7 @@ func (c *IssueFactorCode) apply(tx *store.Tx, m Meta) (any, error) {
 	case unusable != nil:
 		return nil, iam.Errorf(iam.Conflict, "%s Keystone creates no code for a person who can't sign in.", access.Usable(momentOf(tx, m), u).Reason(nil))
 	case !access.NeedsFactorCode(&tx.Reader, u):
-		return nil, iam.Errorf(iam.Conflict, "This person already has a second factor at this site, and does not need a setup code. They can sign in and add more factors themselves. If they have lost their second factor, reset their second factors first.")
+		return nil, iam.Errorf(iam.Conflict, "This person needs no setup code, because they already have a second factor at this site. If they have lost it, reset their second factors first.")
 	case tx.HasTicket(c.Digest):
 		return nil, iam.Errorf(iam.Conflict, "This ticket exists.")
 	}

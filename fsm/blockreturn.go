@@ -146,8 +146,7 @@ func (c *EndSiteReview) Validate() error {
 func (c *EndSiteReview) apply(tx *store.Tx, m Meta) (any, error) {
 	source, _ := tx.FeedSource()
 	if len(source.Restores) == 0 {
-		return nil, iam.Errorf(iam.Conflict, "There are no blocked users to review. "+
-			"This review is needed only after a restore from a backup, and this cluster was never restored.")
+		return nil, iam.Errorf(iam.Conflict, "There are no blocked users to review, because this cluster was never restored from a backup.")
 	}
 	restore := source.Restores[len(source.Restores)-1].Epoch
 	if len(c.Users) == 0 {

@@ -43,8 +43,7 @@ func (c *ExtendFeed) apply(tx *store.Tx, m Meta) (any, error) {
 	case !center.Joined():
 		err = NotJoined()
 	case center.Intake.Applying:
-		err = iam.Errorf(iam.Conflict, "You can't postpone the expiry of this site's data now, because the site is importing new data with its own expiry time. "+
-			"Run \"keystone site status\" to check the import.")
+		err = iam.Errorf(iam.Conflict, "You can't extend the site's offline time now, because the site is importing new data. To check the import, run \"keystone site status\".")
 	case center.Applied.Retired:
 		err = iam.Errorf(iam.Conflict, "The main cluster has retired this site, which takes the site out of service for good. You can't postpone the expiry of the site's data.")
 	case c.Administrator.IsZero():
@@ -68,10 +67,9 @@ func (c *ExtendFeed) extendByCode(tx *store.Tx, m Meta, head iam.FeedHead, term 
 	case c.CodeIssuedAt == term.LastCode:
 		return iam.Errorf(iam.Conflict, "This code has been used already.")
 	case term.Extensions.ByCode:
-		return iam.Errorf(iam.Conflict, "The expiry of this site's data was already postponed with a code. You can do that only once. "+
-			"Import a new data update (feed) from the main cluster.")
+		return iam.Errorf(iam.Conflict, "The site has already used an extension code, and can't use another one until it gets new data. Import a new feed from the main cluster.")
 	case c.CodeIssuedAt < head.Mark.AsOf:
-		return iam.Errorf(iam.Conflict, "This code was made for an earlier copy of the site's users and applications (an earlier feed). Ask the main cluster's administrator for a new code.")
+		return iam.Errorf(iam.Conflict, "This code is out of date, because the site has received newer data since it was made. Ask the main cluster's administrator for a new code.")
 	case until <= m.At:
 		return errExtensionTooShort(until, m.At)
 	}
@@ -83,32 +81,28 @@ func (c *ExtendFeed) extendByCode(tx *store.Tx, m Meta, head iam.FeedHead, term 
 
 // NoExtensionAllowed is the refusal of a code at a site whose feed allows none.
 func NoExtensionAllowed() *iam.Error {
-	return iam.Errorf(iam.Conflict, "This site is not allowed to postpone the expiry of its data with a code. "+
-		"To allow it, run \"keystone site update NAME --max-extension 14d\" at the main cluster. Then import a new data update (feed) here.")
+	return iam.Errorf(iam.Conflict, "Extension codes are turned off for this site. To turn them on, run \"keystone site update NAME --max-extension 14d\" at the main cluster. Then import a new feed here.")
 }
 
 func errExtensionTooShort(until, now iam.Time) error {
-	return iam.Errorf(iam.Conflict, "Even with the extension, this site's copy of users and applications (its feed) would expire on %s. The site's clock already shows %s. Nothing was changed. "+
-		"Import a new feed from the main cluster, or set the clock if it is wrong.", feedDate(until), feedDate(now))
+	return iam.Errorf(iam.Conflict, "This extension is too short: it would end on %s, and the site's clock already shows %s. Nothing was changed. "+
+		"Import a new feed from the main cluster, or correct the clock if it is wrong.", feedDate(until), feedDate(now))
 }
 
 func (c *ExtendFeed) extendInEmergency(tx *store.Tx, m Meta, head iam.FeedHead, term *iam.FeedTerm) error {
 	until, request := term.ValidUntil.Add(head.Allowance.Emergency()), term.Extensions
 	switch {
 	case head.Allowance.Emergency() == 0:
-		return iam.Errorf(iam.Conflict, "This site is not allowed to postpone the expiry of its data in an emergency. "+
-			"To allow it, run \"keystone site update NAME --emergency-extension 7d\" at the main cluster. Then import a new data update (feed) here.")
+		return iam.Errorf(iam.Conflict, "Emergency extensions are turned off for this site. To turn them on, run \"keystone site update NAME --emergency-extension 7d\" at the main cluster. "+
+			"Then import a new feed here.")
 	case request.Emergency:
-		return iam.Errorf(iam.Conflict, "The expiry of this site's data was already postponed by an emergency extension. You can do that only once. "+
-			"Import a new data update (feed) from the main cluster.")
+		return iam.Errorf(iam.Conflict, "The site has already used its emergency extension, and can't use another one until it gets new data. Import a new feed from the main cluster.")
 	case !term.Expired(m.At):
 		return iam.Errorf(iam.Conflict, "This site's copy of users and applications (its feed) is still valid until %s. An emergency extension is possible only after that time.", feedDate(term.ValidUntil))
 	case until <= m.At:
 		return errExtensionTooShort(until, m.At)
 	case !countsInEmergency(tx, m, c.Administrator, *term):
-		return iam.Errorf(iam.Forbidden, "This site's data has expired, and your account can't request an emergency extension of its validity. "+
-			"Two users with the role admin must each request the extension. "+
-			"Accounts that were created after the data expired don't count.")
+		return iam.Errorf(iam.Forbidden, "You can't request an emergency extension. You need the role admin, and an account that existed before the site's data expired.")
 	}
 	waiting := request.AwaitsConfirmation(m.At) && countsInEmergency(tx, m, request.RequestedBy, *term)
 	switch {

@@ -412,7 +412,7 @@ func TestImportDeletes(t *testing.T) {
 	gone := func(kind iam.ImportKind, of iam.ID) ImportBatch {
 		return ImportBatch{Deleted: []ImportedKey{{kind, of}}}
 	}
-	const foreign = "; %s refused id: the source deleted this row, but Keystone refused the deletion. An import or sync can delete only rows that it created"
+	const foreign = "; %s refused id: this row was deleted in the source, but Keystone keeps it, because it was not created by this import"
 	for kind, native := range map[iam.ImportKind]iam.ID{
 		iam.ImportUser: bob, iam.ImportClient: id('c', 1), iam.ImportRole: roleUser, iam.ImportScope: scopeRead,
 	} {
@@ -455,7 +455,7 @@ func TestImportOfManyHolders(t *testing.T) {
 		rows.Users = append(rows.Users, theirs(10+n, fmt.Sprint("u", n), "h", "clerk"))
 	}
 	s.bring(rows)
-	s.want("+0 ~0 =0 -0 !1; role refused id: this role was deleted in the source, but Keystone keeps it, because more than 100 users have this role: remove the role from these users first", ImportBatch{Deleted: []ImportedKey{{iam.ImportRole, id('R', 1)}}})
+	s.want("+0 ~0 =0 -0 !1; role refused id: this role was deleted in the source, but more than 100 users still have it in Keystone. Remove the role from them first", ImportBatch{Deleted: []ImportedKey{{iam.ImportRole, id('R', 1)}}})
 	rows = ImportBatch{Deleted: []ImportedKey{{iam.ImportUser, id('u', 10)}}}
 	s.want("+0 ~0 =0 -1 !0", rows)
 	s.want("+0 ~0 =0 -1 !0", ImportBatch{Deleted: []ImportedKey{{iam.ImportRole, id('R', 1)}}})

@@ -142,7 +142,7 @@ func (b *importing) role(row ImportedRole) {
 		return
 	case exists && here.Name != r.Name && (fixed(b.tx, here.Name) || !known || rec.Adopted):
 		b.refuse(iam.ImportRole, r.ID, "name", b.m.wording("the role keeps the name that it has here",
-			"the row was not applied, because it would rename the role. An import can't rename a built-in role, the default role, or a role that the import did not create"))
+			"the role was not renamed. An import can't rename a built-in role, the default role, or a role that it did not create"))
 		return
 	}
 	n := r

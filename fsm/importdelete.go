@@ -16,7 +16,7 @@ func (b *importing) delete(key ImportedKey) {
 	if !known || rec.Source != b.batch.Source {
 		if b.exists(key) {
 			b.refuse(key.Kind, key.ID, "id", b.m.wording("this import has not brought it",
-				"the source deleted this row, but Keystone refused the deletion. An import or sync can delete only rows that it created"))
+				"this row was deleted in the source, but Keystone keeps it, because it was not created by this import"))
 		} else {
 			b.done(key.Kind, key.ID, iam.ImportUnchanged)
 		}
@@ -111,7 +111,7 @@ func (b *importing) removeScope(id iam.ID) (reason string) {
 		return tooMuchAtOnce
 	case len(roles) > maxDetached || len(clients) > maxDetached:
 		return b.m.wording("it is held by more than 100 roles or clients: take it from them first",
-			"this scope was deleted in the source, but Keystone keeps it, because more than 100 roles or clients have this scope: remove the scope from them first")
+			"this scope was deleted in the source, but more than 100 roles or clients still have it in Keystone. Remove the scope from them first")
 	}
 	for _, r := range roles {
 		r.Scopes = without(r.Scopes, id)
@@ -141,7 +141,7 @@ func (b *importing) removeRole(id iam.ID) (reason string) {
 		return tooMuchAtOnce
 	case len(holders) > maxDetached:
 		return b.m.wording("it is held by more than 100 users: take it from them first",
-			"this role was deleted in the source, but Keystone keeps it, because more than 100 users have this role: remove the role from these users first")
+			"this role was deleted in the source, but more than 100 users still have it in Keystone. Remove the role from them first")
 	}
 	for _, u := range holders {
 		if b.m.Version < 2 { // see demoted

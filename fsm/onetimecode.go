@@ -53,7 +53,7 @@ func (c *IssueOneTimeCode) apply(tx *store.Tx, m Meta) (any, error) {
 	case !access.HasSecondFactor(&tx.Reader, u.ID):
 		return nil, iam.Errorf(iam.Conflict, "This person has no second factor in this cluster. A one-time code can only be used in place of an existing second factor.")
 	case iam.Unusable(u.PasswordHash) && len(tx.LinksOf(u.ID)) == 0:
-		return nil, iam.Errorf(iam.Conflict, "A one-time code works only together with a password, but this person signs in only with a passkey. Create a reset link first.")
+		return nil, iam.Errorf(iam.Conflict, "This person has no password, and a one-time code works only together with one. Create a reset link first.")
 	case tx.HasTicket(c.Digest):
 		return nil, iam.Errorf(iam.Conflict, "This ticket exists.")
 	}

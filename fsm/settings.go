@@ -42,9 +42,8 @@ func (c *ChangeSettings) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, iam.Invalid("DEFAULT_USER_ROLE", "must be the name of a role that exists")
 	}
 	if next := c.Settings.PasskeyDomain(); next != is.PasskeyDomain() && tx.HasPasskeys() {
-		return nil, iam.Errorf(iam.Conflict, "This change would move passkeys to another domain, but the existing passkeys work only at %s. Keep the current domain by setting "+
-			"KEYSTONE_PASSKEY_DOMAIN, or remove all passkeys first. To list the users who have a passkey, preview this change with "+
-			"keystone settings set NAME=VALUE --dry-run.", is.PasskeyDomain())
+		return nil, iam.Errorf(iam.Conflict, "This change would break the existing passkeys, which work only at %s. Set KEYSTONE_PASSKEY_DOMAIN to that domain, or remove all passkeys first. "+
+			"To see who has a passkey, preview the change with keystone settings set NAME=VALUE --dry-run.", is.PasskeyDomain())
 	}
 	next := c.Settings
 	next.Version, next.InactiveFrom = m.Index, 0

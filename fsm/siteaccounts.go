@@ -67,8 +67,8 @@ func (c *DisableSiteAccount) checkAccount(s iam.Site, status iam.SiteStatus) err
 	case reported.First[i].Fed:
 		return iam.Errorf(iam.Conflict, "This account was not created at the site. It is a copy of an account in this cluster, so disable it here with \"keystone user disable\".")
 	case reported.IsLastFullAdministrator(c.Account, status.DisabledAccounts):
-		return iam.Errorf(iam.Conflict, "This account is the last local administrator of the site %s, according to the site's last status report. "+
-			"Ask the site's staff to create another administrator, and to send you a new report with \"keystone site report\". Then try again.", s.Name)
+		return iam.Errorf(iam.Conflict, "You can't disable the last local administrator of the site %s. "+
+			"Ask the site's staff to create another administrator, and to send you a new report with \"keystone site report\".", s.Name)
 	case len(status.DisabledAccounts) >= iam.MaxDisabledLocalAccounts:
 		return iam.Errorf(iam.Conflict, "You have already disabled %d local accounts of the site %s, which is the limit. Accounts that the site later deleted still count. "+
 			"To make room, run \"keystone site release-account\" for an account that no longer needs to be disabled.", iam.MaxDisabledLocalAccounts, s.Name)
@@ -166,8 +166,8 @@ func checkFedUser(before *store.Reader, m Meta, old, u iam.User) error {
 		}
 		switch gives := access.Resolve(before, holder); {
 		case slices.ContainsFunc(gives.Scopes(), before.RulesKeystone):
-			return iam.Errorf(iam.Conflict, "This account comes from the center (the main cluster), so you can't give it administrative rights here. "+
-				"At the main cluster, add the account to a group that administers this site. To choose those groups, run there: keystone site update SITE --admin-group GROUP")
+			return iam.Errorf(iam.Conflict, "This account comes from the main cluster, so only the main cluster can make it an administrator here. "+
+				"Add the account to a group there, and run: keystone site update SITE --admin-group GROUP")
 		case t.Until == 0 && len(g.ManagedBy) == 0:
 			return iam.Errorf(iam.Conflict, "This membership needs an end time, because the account comes from the center (the main cluster). "+
 				"Set an end time, or add the membership at the main cluster.")

@@ -160,10 +160,9 @@ func (c *ChoosePasswordForSites) apply(tx *store.Tx, m Meta) (any, error) {
 func CheckPasswordForSites(r *store.Reader, u iam.User) error {
 	switch {
 	case !access.SendsPasswordToSites(r, u):
-		return iam.Errorf(iam.Conflict, "You can't choose a password for your organization's remote sites, because none of them lets you sign in with a password.")
+		return iam.Errorf(iam.Conflict, "You don't need a password for remote sites, because none of your sites lets you sign in with one.")
 	case !access.ChoosesPasswordForSites(r, u):
-		return iam.Errorf(iam.Conflict, "You can't choose a separate password for your organization's remote sites. If you have a Keystone password, use it there too. "+
-			"A separate password is only for people who sign in through an OpenID Connect or SAML provider instead.")
+		return iam.Errorf(iam.Conflict, "You don't need a separate password for remote sites. Use your usual password there. Separate passwords are only for people who sign in with an OpenID Connect or SAML provider.")
 	}
 	return nil
 }

@@ -91,8 +91,7 @@ func CheckFed(r *store.Reader, s iam.Site) error {
 	case s.Retired():
 		return retiredSite()
 	case source.Pauses(s):
-		return iam.Errorf(iam.Conflict, "The main cluster was restored from a backup, so it has paused the data updates (feeds) for this site. "+
-			"The restore may have brought back access that you had removed. Remove that access again, for example by disabling people at the main cluster. Then run: keystone site resume %s", s.Name)
+		return iam.Errorf(iam.Conflict, "Updates to this site are paused, because the main cluster was restored from a backup. First revoke any access that the restore brought back. Then run: keystone site resume %s", s.Name)
 	}
 	return nil
 }
@@ -135,8 +134,8 @@ func (c *RecordSiteReport) Validate() error {
 	}
 	long := func(b iam.Block) bool { return len(b.Reason) > iam.MaxBlockReason }
 	if r := c.Report; r != nil && (len(r.Version) > 100 || len(r.Blocks) > iam.MaxReportedBlocks || slices.ContainsFunc(r.Blocks, long)) {
-		return iam.Errorf(iam.InvalidRequest, "The site's report is not valid, because it exceeds a limit. It can list at most %d blocked users, each with a reason of at most %d bytes. "+
-			"Its version text can have at most 100 bytes. Ask the site's staff for a new report.", iam.MaxReportedBlocks, iam.MaxBlockReason)
+		return iam.Errorf(iam.InvalidRequest, "The site's report is too large. It can list %d blocked users, with a reason of up to %d bytes each, and a version of up to 100 bytes. "+
+			"Ask the site's staff for a new report.", iam.MaxReportedBlocks, iam.MaxBlockReason)
 	}
 	return nil
 }

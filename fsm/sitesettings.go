@@ -47,8 +47,7 @@ func checkNotLooser(before *store.Reader, next iam.Settings) error {
 	loosened := old.Security().StricterThan(next.Security())
 	for _, name := range least.StricterThan(next.Security()).Names() {
 		if _, byThisChange := loosened[name]; byThisChange {
-			return iam.Errorf(iam.Conflict, "The setting %s comes from the center (the main cluster). At this site, you can only make the setting stricter. "+
-				"To make the setting less strict, change it at the center.", name)
+			return iam.Errorf(iam.Conflict, "The setting %s comes from the main cluster, and a site can only make it stricter. To relax it, change it at the main cluster.", name)
 		}
 	}
 	return nil

@@ -86,8 +86,7 @@ func (s *Source) gatesOf(ctx context.Context, conn *pgx.Conn, t *table) (gates [
 		g := gate{a, said[name]}
 		if g.means.Rule != accessIgnored {
 			if _, ok := g.sql(); !ok {
-				return nil, nil, fmt.Errorf("the column %s of the table %s has the type %s, which does not fit its setting %q in the mapping file. "+
-					"Settings about time need a date, timestamp or numeric column. Correct the column's entry under \"access\" in that file", name, t.relation.name, a.kind, g.means)
+				return nil, nil, fmt.Errorf("the column %s of the table %s has the type %s, but the rule %q needs a date, a timestamp or a number. Correct the column's entry under \"access\" in the mapping file", name, t.relation.name, a.kind, g.means)
 			}
 			gates = append(gates, g)
 		}
@@ -150,9 +149,8 @@ func doubt(t *table, columns []string) error {
 	for i, c := range columns {
 		lines[i] = yamlText(c) + ": [active]"
 	}
-	return fmt.Errorf("the column %s of the table %s might block users from signing in, but the import cannot tell which values do that. "+
-		"Generate a mapping file with \"keystone import mapping\". Under tables.%s.access, list the values that allow sign-in, for example {%s}. "+
-		"The comments in that file explain your other options",
+	return fmt.Errorf("the column %s of the table %s looks like an account status, but the import doesn't know which values allow sign-in. "+
+		"Create a mapping file with \"keystone import mapping\", and list those values under tables.%s.access, such as {%s}",
 		strings.Join(columns, " or "), t.relation.name, t.tableSpec.name, strings.Join(lines, ", "))
 }
 

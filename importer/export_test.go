@@ -360,7 +360,7 @@ func TestExportSparesOthers(t *testing.T) {
 	}
 	rewrite(s)
 	mustExport(t, url, s.snapshot(), ExportOptions{})
-	if _, err := Export(t.Context(), url, snapshot, ExportOptions{}); err == nil || !strings.Contains(err.Error(), "newer data from the cluster") {
+	if _, err := Export(t.Context(), url, snapshot, ExportOptions{}); err == nil || !strings.Contains(err.Error(), "already has a newer export") {
 		t.Error(err)
 	}
 	mustExport(t, url, snapshot, ExportOptions{Overwrite: true})

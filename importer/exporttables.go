@@ -83,8 +83,7 @@ func (s *Source) listExportTables(ctx context.Context, conn *pgx.Conn) (list str
 
 // errTablesChanged ends a sync's present plan. An export creates the table of groups with the first group, and creates and
 // drops those of second factors as it is asked to.
-var errTablesChanged = errors.New("a table was created or dropped in the source database while this command was reading it. " +
-	"The cause is a \"keystone export\" that writes to the same database. Run this command again")
+var errTablesChanged = errors.New("the source database changed its tables during the read, because \"keystone export\" wrote to it. Run this command again")
 
 // checkExportTables returns errTablesChanged if the plan is out of date.
 func (s *Source) checkExportTables(ctx context.Context, conn *pgx.Conn) error {

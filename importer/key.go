@@ -65,9 +65,8 @@ func (s *Source) reference(t *table, field string) error {
 			name = own
 		}
 		if !t.relation.has(name) {
-			return fmt.Errorf("the table %s has no column %s. The import needs that column to find the related rows in the table %s. "+
-				"Create a view that adds the column, and name the view in a mapping file (see keystone import mapping). "+
-				"If you don't need %[1]s, set its name to \"\" in that file to skip it",
+			return fmt.Errorf("the table %s has no column %s, which the import needs to join it with the table %s. Name a view with that column in a mapping file (see keystone import mapping). "+
+				"To skip %[1]s instead, map it to \"\"",
 				t.relation.name, name, to.relation.name)
 		}
 		t.keys[field] = append(t.keys[field], name)

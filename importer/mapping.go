@@ -58,8 +58,7 @@ func (m Mapping) check() error {
 			return fmt.Errorf("has both a table and a query for %s: remove either the table or the query", name)
 		}
 		if s == nil {
-			return fmt.Errorf("lists the unknown table %q. List each table under its name in Keystone, and give your own name for it like this: \"users: {table: my_users}\". "+
-				"To see Keystone's table names, run keystone import mapping", name)
+			return fmt.Errorf("lists the unknown table %q. Write Keystone's table name first, and yours after it, as in \"users: {table: my_users}\". To see Keystone's names, run keystone import mapping", name)
 		}
 		for _, column := range slices.Sorted(maps.Keys(m.Tables[name].Columns)) {
 			if _, known := s.field(column); !known {

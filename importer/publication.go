@@ -43,7 +43,7 @@ func (y *syncer) publish(ctx context.Context, conn *pgx.Conn) (changed bool, err
 	if refused := new(pgconn.PgError); errors.As(err, &refused) {
 		switch refused.Code {
 		case "42501", "25006": // no right; read-only transactions
-			return false, &unfit{fmt.Sprintf("the user %q is not allowed to publish the tables (%s): ask the owner of the tables to run %s", y.source.user, refused.Message, sql)}
+			return false, &unfit{fmt.Sprintf("the user %q may not create a publication for the tables (%s). Ask the tables' owner to run %s", y.source.user, refused.Message, sql)}
 		case "42710": // a table is in it already, with a filter
 			return false, incomplete
 		}

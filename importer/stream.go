@@ -239,6 +239,6 @@ type truncatedError struct{ table string }
 
 // Error implements error.
 func (e *truncatedError) Error() string {
-	return fmt.Sprintf("the table %s was emptied by TRUNCATE in the source database. Nothing was deleted in Keystone, because the sync does not copy a TRUNCATE. "+
-		"To delete those rows in Keystone too, start over: run \"keystone sync --drop\", then \"keystone import\", then \"keystone sync\"", e.table)
+	return fmt.Sprintf("the table %s was truncated in the source, and a sync does not copy a TRUNCATE. Nothing was deleted in Keystone. "+
+		"To delete those rows, run \"keystone sync --drop\", then \"keystone import\", then \"keystone sync\"", e.table)
 }

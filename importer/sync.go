@@ -333,8 +333,7 @@ func (y *syncer) giveUp(ctx context.Context, full *slotError) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*dropTimeout)
 	defer cancel()
 	if _, failed := y.source.dropSlot(ctx, y.o.Slot); failed != nil {
-		return fmt.Errorf("the sync has stopped, because %s. The source's disk may fill up until you remove the replication slot %s with \"keystone sync --drop\". "+
-			"The sync tried to remove the slot itself, but %w", full.why, y.o.Slot, failed)
+		return fmt.Errorf("the sync has stopped, because %s. Remove the replication slot %s with \"keystone sync --drop\", or the source's disk may fill up. The automatic removal failed: %w", full.why, y.o.Slot, failed)
 	}
 	return full
 }

@@ -337,7 +337,7 @@ func TestSyncMistakes(t *testing.T) {
 	before := people(t, c.Nodes[0])
 	execute(t, database, "TRUNCATE user_roles, users CASCADE")
 	source := open(t, database)
-	if err := source.Sync(t.Context(), o); err == nil || !strings.Contains(err.Error(), "emptied by TRUNCATE") {
+	if err := source.Sync(t.Context(), o); err == nil || !strings.Contains(err.Error(), "was truncated in the source") {
 		t.Errorf("after TRUNCATE the sync ended with %v", err)
 	}
 	if _, _, err := source.DropSync(t.Context(), importer.SlotName("old"), importer.DefaultPublication); err != nil {

@@ -342,8 +342,7 @@ func join[S, T any](ctx context.Context, v *verifier, kind iam.ImportKind, sourc
 			}
 		}
 		if !last.IsZero() && !less(last, s.id) {
-			return fmt.Errorf("the rows of the kind %q can't be compared, because the source database sorts their IDs differently than Keystone does. "+
-				"Give the ID column the type uuid, which both sort in the same order", v.kind.Kind)
+			return fmt.Errorf("the %q rows can't be compared, because the source sorts their IDs differently than Keystone. Change the type of the ID column to uuid", v.kind.Kind)
 		}
 		last = s.id
 		for more && less(idOf(&row), s.id) {

@@ -114,7 +114,7 @@ func TestAuditBreaks(t *testing.T) {
 			tx.AppendAudit(e)
 		}
 	})
-	f("a beginning that is gone", 1, "whenever it deletes old entries, but there is no such record", func(tx *Tx) {
+	f("a beginning that is gone", 1, "no record of deleting the earlier entries", func(tx *Tx) {
 		c, _ := tx.Checkpoint(3)
 		tx.TrimAudit(3)
 		tx.PutCheckpoint(c) // it is about a head, and no licence to remove

@@ -21,8 +21,7 @@ func openMigratedCopy(old *Store) (*Store, error) {
 		err = errors.Join(err, file.Close())
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s is from an earlier Keystone, so Keystone reads it through a temporary copy. That copy could not be created: %w. "+
-			"It needs free space in the same folder, or in TMPDIR if that folder is read-only", old.Path(), err)
+		return nil, fmt.Errorf("%s is in an older format, and the temporary copy for reading it could not be created: %w. Free some space in that folder, or in TMPDIR if the folder is read-only", old.Path(), err)
 	}
 	migrated, err := Open(file.Name())
 	if err == nil {

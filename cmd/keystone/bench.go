@@ -102,7 +102,7 @@ func (o *benchOptions) flags(cmd *cobra.Command, s bench.Scenario) {
 	f.StringVar(&o.mix, "mix", "valid=90,revoked=5,expired=0,garbage=5", "proportions of the kinds of tokens to introspect. Expired tokens take a minute to prepare")
 	f.StringVar(&o.auth, "auth", "basic", "how introspection requests authenticate: \"basic\" or \"bearer\"")
 	if s.Name == "failover" {
-		f.StringVar(&o.kill, "kill", "", "process ID of a node on this machine. The command kills that node after one third of the first round (default: you kill a node yourself)")
+		f.StringVar(&o.kill, "kill", "", "process ID of a local node to kill during the first round (default: you kill a node yourself)")
 	}
 	if s.Foreign {
 		f.StringVar(&o.site.TokenURL, "token-url", "", "token endpoint to use when you test another OAuth 2 server")

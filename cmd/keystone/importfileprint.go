@@ -80,7 +80,7 @@ func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
 	case r.EarlierImport != "":
 		fmt.Fprintf(out, cli.Wording(out,
 			"The file seems to be a copy of one that was imported before. To update those people, add --name %s.\n",
-			"This file looks like a copy of a file that was imported earlier. To update the people from that import, add --name %s.\n"), r.EarlierImport)
+			"This file looks like one that was imported before. To update the people from that import, add --name %s.\n"), r.EarlierImport)
 	case slices.ContainsFunc(r.Notes, isNameConflict):
 		fmt.Fprintln(out, cli.Wording(out,
 			"If these people came with another file, update them under the --name of that import.",

@@ -76,7 +76,7 @@ func inviteImported(ctx context.Context, c *client.Client, source string, file *
 		page, err := c.InviteImported(limited, source, request)
 		cancel()
 		if err != nil {
-			return fmt.Errorf("all people were imported, but some have no invitation yet. Run the command again to invite them.\nThe last request for invitations failed with this error: %w", err)
+			return fmt.Errorf("all people were imported, but some were not invited. Run the command again to invite them.\nCause: %w", err)
 		}
 		var rows [][]string
 		for _, one := range page.Invitations {

@@ -218,7 +218,7 @@ func (s *firstSteps) secret(cmd *cobra.Command) error {
 	kept, err := textfile.Read(s.secretFile)
 	switch {
 	case err == nil && given != "" && strings.TrimSpace(string(kept)) != strings.TrimSpace(given):
-		return fmt.Errorf("the secret in %s differs from the secret that you gave: delete that file if it is wrong, or give the same secret; nothing was changed", s.secretFile)
+		return fmt.Errorf("the file %s already has a different secret, so nothing was changed. Give the same secret, or delete the file if it is wrong", s.secretFile)
 	case err == nil:
 		given, s.keep = string(kept), true
 	case !errors.Is(err, fs.ErrNotExist):

@@ -57,7 +57,7 @@ The old data is kept in a subfolder of the data folder. Protect that subfolder a
 		if inspect {
 			return ""
 		}
-		return "you can check this node first with --inspect, which changes nothing. If you run the recovery now, the other nodes will be removed from the cluster, and everybody will have to sign in again"
+		return "the other nodes will be removed from the cluster, and everybody will have to sign in again. To look at this node first without changing anything, use --inspect"
 	})
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c, err := config.OfNode(cmd.Flags())

@@ -20,7 +20,7 @@ type salvageFlags struct {
 
 func (f *salvageFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&f.paths, "with", nil, "another node's data folder, or a backup file, from which to recover data that is damaged or missing on this node; can be repeated")
-	cmd.Flags().BoolVar(&f.skipMissing, "skip-missing", false, "skip log entries that are in none of the data folders and backups, and apply the later entries. The changes in the skipped entries are lost")
+	cmd.Flags().BoolVar(&f.skipMissing, "skip-missing", false, "continue past log entries that can't be found anywhere. The changes in those entries are lost")
 	f.backupKeys.add(cmd)
 }
 

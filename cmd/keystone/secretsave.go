@@ -39,8 +39,7 @@ existing secret instead of generating one.`,
 				return fmt.Errorf("--from: %w", err)
 			}
 		} else if force {
-			return errors.New("--force replaces the saved secret with one that you supply, so it also needs --from FILE. " +
-				"If you want to switch the cluster to a newly generated secret, run \"keystone secret rotate\"")
+			return errors.New("--force needs --from FILE, with the secret to save. To switch to a newly generated secret, run \"keystone secret rotate\" instead")
 		}
 		if !force {
 			held, err := holdsClusterSecret(args[0], given)

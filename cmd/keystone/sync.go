@@ -87,16 +87,13 @@ func (r *syncRun) flags(cmd *cobra.Command) {
 	f.BoolVar(&r.drop, "drop", false, "remove the replication slot and the default publication from the database, and exit without importing")
 	f.StringVar(&r.every, "every", "5s", "with polling: time between requests for new rows")
 	f.StringVar(&r.full, "full-every", "10m", "with polling: time between full comparisons")
-	f.StringVar(&r.overlap, "overlap", "1m", "with polling: how much each poll's time range overlaps the previous one, so that rows from slow transactions are not missed. "+
-		"Set it longer than your slowest transaction")
-	f.StringVar(&r.most, "most-deleted", "0", "safety limit: stop instead of deleting if more than this many rows disappear from a source table at once. "+
-		"0 sets the limit by table size, from 10% of a small table to 5% of a large one, but at least 3 rows")
+	f.StringVar(&r.overlap, "overlap", "1m", "with polling: how far back each poll looks for rows that were committed late. Set it longer than your slowest transaction")
+	f.StringVar(&r.most, "most-deleted", "0", "stop the sync if it would delete more than this many rows of a table at once. With 0, the limit is 5% to 10% of the table, and at least 3 rows")
 	f.BoolVar(&r.s.Sessions, "sessions", false, "also import the refresh tokens that are still valid, so that users stay signed in. "+
 		"For these tokens to work, create the cluster with JWT_ALGORITHM=HS256 and the source system's JWT_SECRET_KEY and JWT_ISSUER")
 	f.BoolVar(&r.s.RateLimits, "rate-limits", false, rateLimitsUsage)
 	f.StringVar(&r.s.OnConflict, "on-conflict", api.ConflictSkip, "what to do if a username, email address or client_id is already in use: \"skip\", \"rename\" or \"fail\"")
-	f.StringVar(&r.s.Name, "name", "", "name under which the cluster stores the progress of copying this database. "+
-		"If you passed --name to keystone import, use the same name here (default: derived from the database)")
+	f.StringVar(&r.s.Name, "name", "", "name under which Keystone saves the progress of this sync. If you gave keystone import a --name, use the same one (default: derived from the database)")
 	f.StringVar(&r.batch, "batch", "1000", "number of rows to send in each request, from 1 to 2000")
 	f.StringVar(&r.notes, "report", "", "file to which notes about individual rows are appended, as JSON lines")
 }

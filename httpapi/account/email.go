@@ -64,8 +64,7 @@ func (a *API) confirmEmail(ctx context.Context, x *engine.Exchange, r api.Confir
 	x.Reflects(done.Index)
 	switch {
 	case done.Unverified:
-		return api.Message{Message: "The new e-mail address is saved. It is still unverified, because this request had no password or access token for the account. " +
-			"To verify the address, request a new link. Then send that link's token together with your access token or the field current_password"}, err
+		return api.Message{Message: "The new e-mail address is saved, but not verified. To verify it, request a new link. Then send the link's token together with your access token or the field current_password"}, err
 	case done.PasswordRemoved:
 		return api.Message{Message: "E-mail address verified successfully. A link to choose a password is on its way"}, err
 	}

@@ -53,7 +53,7 @@ func (a *API) addPasskey(ctx context.Context, x *engine.Exchange, r api.NewPassk
 	added, err := a.Accounts.AddPasskey(ctx, a.owner(x), accounts.NewPasskey{Name: r.Name, JSON: string(credential), Bound: passkeysBound})
 	if iam.CodeOf(err) == iam.InvalidGrant { // which would say that the access token is not good
 		err = iam.Invalid("credential", "is not a valid new passkey. Request new passkey options, and use them within 30 minutes. "+
-			"If that fails too, your website or app may not be allowed to create passkeys. The client's fields passkey_origins and android_apps can allow it")
+			"Also check that the client lists your website in passkey_origins, or your app in android_apps")
 	}
 	x.Reflects(added.Index)
 	return api.FactorAdded{Factor: render.Factor(added.Factor), RecoveryCodes: added.Codes}, err

@@ -60,8 +60,7 @@ func (a *API) proxyConfig(ctx context.Context, x *engine.Exchange, _ engine.Noth
 	}
 	if len(o.Nodes) == 0 {
 		if !x.Caller.Grants(iam.ScopeReadCluster) {
-			return out, iam.Invalid("node", "is required. Add one parameter for each Keystone server, such as node=10.0.0.7:8000. Use addresses that the proxy can reach. "+
-				"You can leave these parameters out only if you have the scope %s", iam.ScopeReadCluster)
+			return out, iam.Invalid("node", "is required. Name each Keystone node as the proxy reaches it, such as node=10.0.0.7:8000. Keystone fills in the nodes only for callers with the scope %s", iam.ScopeReadCluster)
 		}
 		if o.Nodes, err = announcedAddresses(a.Cluster.Status(ctx)); err != nil {
 			return out, err
@@ -74,8 +73,7 @@ func (a *API) proxyConfig(ctx context.Context, x *engine.Exchange, _ engine.Noth
 func announcedAddresses(c api.Cluster) (all []string, err error) {
 	for _, n := range c.Nodes {
 		if n.HTTP == "" {
-			return nil, iam.Invalid("node", "is required, because the Keystone server %q does not answer and its address is unknown. "+
-				"Add one parameter for each Keystone server, such as node=10.0.0.7:8000. Use addresses that the proxy can reach", n.Name)
+			return nil, iam.Invalid("node", "is required, because the address of the node %q is unknown. Name each Keystone node as the proxy reaches it, such as node=10.0.0.7:8000", n.Name)
 		}
 		all = append(all, n.HTTP)
 	}

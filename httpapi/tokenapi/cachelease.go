@@ -109,7 +109,7 @@ func cacheLeaseRefusal(client *iam.Client, now iam.Time) error {
 	case !client.CacheLease:
 		return iam.Errorf(iam.Forbidden, "This client does not have the option cache_lease. An administrator can turn it on with keystone client update --cache-lease.")
 	case !client.MayLeaseCache(now):
-		return iam.Errorf(iam.Forbidden, "Caching of introspection results is suspended for this client until %s. The client was repeatedly too slow to confirm that it had removed revoked tokens from its cache. "+
+		return iam.Errorf(iam.Forbidden, "This client may not cache introspection results until %s, because it was repeatedly slow to confirm revocations. "+
 			"To see which of its processes were slow, run keystone cluster status.",
 			client.CacheLeaseSuspendedUntil.Std().Format(time.RFC3339))
 	}

@@ -65,8 +65,7 @@ func (a *API) verify(_ context.Context, x *engine.Exchange, _ engine.Nothing) (a
 	}
 	if client, known := a.View.Client(claims.ClientID); wanted == "" && known && client.ThirdParty {
 		// Else every application that people sign in to could open the operator's own, in their name or as itself.
-		return api.Verified{}, iam.Errorf(iam.InvalidToken, "The access token was issued to a third-party application, and Keystone refuses such tokens by default. "+
-			"To accept third-party tokens for your service, have the proxy add the query parameter audience=YOUR_SERVICE.")
+		return api.Verified{}, iam.Errorf(iam.InvalidToken, "Tokens of third-party applications are refused by default. To accept them, have the proxy add the query parameter audience=YOUR_SERVICE.")
 	}
 	for _, wanted := range requiredScopes(x) {
 		if !iam.Grants(claims.Scope, wanted) {

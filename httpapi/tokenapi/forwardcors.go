@@ -24,9 +24,8 @@ func (a *API) preflight(x *engine.Exchange) error {
 	ask, answer := &x.HTTP.Request.Header, &x.HTTP.Response.Header
 	app, known := a.View.Client(string(ask.Peek("X-Required-Application")))
 	if !known || !app.Active || !shareWithOwnPages(x, app) {
-		return iam.Errorf(iam.Forbidden, "This CORS preflight request was refused. "+
-			"Keystone allows only the protected website's own origins, which it takes from the redirect URIs of the website's OAuth client. "+
-			"Check that this client is enabled and has a redirect URI with the request's origin.")
+		return iam.Errorf(iam.Forbidden, "The CORS preflight request comes from an origin that the protected website does not allow. "+
+			"Check that the website's client is enabled, and has a redirect URI with this origin.")
 	}
 	answer.SetBytesV(fasthttp.HeaderAccessControlAllowMethods, ask.Peek(fasthttp.HeaderAccessControlRequestMethod))
 	answer.SetBytesV(fasthttp.HeaderAccessControlAllowHeaders, ask.Peek(fasthttp.HeaderAccessControlRequestHeaders))

@@ -49,9 +49,9 @@ func DescribePasswords(m Moment, u iam.User, client *iam.Client) string {
 	case !client.TakesDevicePasswords():
 		return "However, this person can't sign in yet. Signing in requires a code from an authenticator app, and they have not set one up."
 	case !byPassword(false):
-		return "This person needs a device password (one that Keystone generates for a single device), because the application doesn't accept their account password."
+		return "This person needs a generated device password, because the application doesn't accept their account password."
 	case client.Protocol == iam.ProtocolRADIUS && !byPassword(true):
-		return "For Wi-Fi (EAP), this person needs a device password, which Keystone generates. For other sign-ins, their account password works too."
+		return "For Wi-Fi, this person needs a generated device password. Other sign-ins also accept their account password."
 	}
 	return "This person can sign in with their account password, or with a device password (one that Keystone generates for a single device)."
 }

@@ -109,7 +109,7 @@ func AdmitAPIKey(m Moment, k iam.APIKey) error {
 	case Admitted:
 		return nil
 	case NotAssigned:
-		return iam.Invalid("application", "is not open to this user. The user has none of the roles or groups that are required to sign in to it")
+		return iam.Invalid("application", "does not allow this user, who has none of the required roles or groups")
 	case SecondFactorRequired, SecondFactorUnset:
 		return iam.Errorf(iam.Forbidden, "Creating this API key needs a second factor. The user must sign in with their second factor, and create the key on their account page.")
 	}

@@ -40,8 +40,7 @@ func admitNewDevicePassword(m Moment, k iam.APIKey) error {
 	case NotAssigned:
 		return iam.Invalid("client_id", "does not allow this user")
 	case SecondFactorRequired, SecondFactorUnset:
-		return iam.Errorf(iam.Forbidden, "Only the user can create this device password, because their sign-in requires a second factor. "+
-			"They must sign in with that factor, and create the password on their account page.")
+		return iam.Errorf(iam.Forbidden, "Only the user can create this device password, because their account requires a second factor. They must sign in with that factor, and use their account page.")
 	}
 	return iam.Errorf(iam.Conflict, "The account is disabled, locked or expired, or its directory or identity provider is disabled.")
 }

@@ -65,9 +65,8 @@ func GrantExchange(m Moment, s *Subject, client *iam.Client, source Rights, poss
 		allowed = Filter(allowed, func(audience string) bool { return !settings.IsOwnAudience(audience) })
 	}
 	if len(allowed) == 0 {
-		return Rights{}, iam.Errorf(iam.InvalidTarget, "The client may get tokens only for Keystone's own API, but the subject token can't be used for that API. "+
-			"The subject token has a different audience, or is bound to a key that this request did not use. "+
-			"If the client needs tokens for one of your services, add that service to the client's audiences.")
+		return Rights{}, iam.Errorf(iam.InvalidTarget, "The subject token is not valid for Keystone's own API, which is this client's only audience. "+
+			"The token has another audience, or is bound to a key that you did not use. To get tokens for another service, add it to the client's audiences.")
 	}
 	audience, err := narrowAudience(settings, allowed, ask.Audience)
 	return Rights{Scope: scope, Audience: audience, Seconds: min(source.Seconds, tokenSeconds(client, settings.AccessSeconds))}, err

@@ -34,7 +34,7 @@ func (a *Actor) cannotGetServiceRoles(c iam.Client) *obstacle {
 	if len(c.ServiceRoles) == 0 {
 		return nil
 	}
-	return a.lacksClientsOrUsers("do this to a client that has roles of its own (the field \"service_roles\")")
+	return a.lacksClientsOrUsers("manage a client that has \"service_roles\"")
 }
 
 // missingScope begins a reason whose next sentence says why the action needs more scopes than usual.
@@ -85,7 +85,7 @@ var clientEffects = []struct {
 	{"set the field \"keycloak_tokens\", \"service_roles\" or \"role_names\". These fields control the roles in tokens", func(old, next *iam.Client) bool {
 		return old.KeycloakTokens != next.KeycloakTokens || !slices.Equal(old.ServiceRoles, next.ServiceRoles) || !slices.Equal(old.RoleNames, next.RoleNames)
 	}},
-	{"let more roles appear in the client's tokens (the field \"limit_roles\" or \"token_roles\")", namesMoreRoles},
+	{"put more roles into a client's tokens with \"limit_roles\" or \"token_roles\"", namesMoreRoles},
 	{"set the field \"saml.attributes\". That field controls people's permissions in the application", func(old, next *iam.Client) bool {
 		mine, theirs := samlAttributesOf(old), samlAttributesOf(next)
 		return len(iam.Without(mine, theirs))+len(iam.Without(theirs, mine)) > 0
@@ -144,7 +144,7 @@ func givenToClient(a *Actor, t Target) *obstacle {
 	}
 	how := "the client would have"
 	if next.Trusted {
-		how = "with the field \"is_trusted\" set, it could use"
+		how = "a trusted client could use"
 	}
 	o := cmp.Or(a.cannotGive(how, gets), a.cannotOpenFirstParty(before, next), a.cannotAssociate(before, next), a.cannotLeaseCache(old, next))
 	if next.WaivesSecondFactor() && (reopened || !old.WaivesSecondFactor()) {
@@ -199,7 +199,7 @@ func (a *Actor) cannotOpenFirstParty(old, next iam.Client) *obstacle {
 		return o
 	}
 	if next.Trusted && (opened || !old.Trusted) {
-		return a.lacksAny("you are not allowed to set up trusted clients (the field \"is_trusted\"). A trusted client gets the permissions of every administrator who signs in to it")
+		return a.lacksAny("you are not allowed to set up trusted clients. With \"is_trusted\", a client gets the permissions of every administrator who signs in to it")
 	}
 	return nil
 }

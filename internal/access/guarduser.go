@@ -70,7 +70,7 @@ func holdsAllOfDirectory(a *Actor, t Target) *obstacle {
 		return nil
 	}
 	if t.directory.SyncGroups {
-		return a.lacksAny("you are not allowed to move users to the directory " + quoted(t.directory.Name) + ". That directory also controls its users' groups, so it can give them any role")
+		return a.lacksAny("you are not allowed to move users to the directory " + quoted(t.directory.Name) + ". That directory can give its users any role")
 	}
 	var roles []iam.ID
 	for _, g := range d.Groups {
@@ -183,7 +183,7 @@ func removedFromUser(a *Actor, t Target) *obstacle {
 // provider gives it back at the next sign-in, so the actor could remove it, reset the password, and wait.
 func (a *Actor) cannotRemoveProvided(u iam.User, roles, groups []iam.ID) *obstacle {
 	isLocal := func(id iam.ID) bool { return !u.IsMember(id) || TermsOf(a.at.State, u, id).Provider.IsZero() }
-	const how = "you may remove access that an identity provider gave only if you could give it yourself. This person would lose"
+	const how = "you can't remove access that you could not grant yourself. This person would lose"
 	return cmp.Or(
 		a.cannotGiveRoles(how, slices.DeleteFunc(slices.Clone(roles), isLocal)),
 		a.cannotGiveGroups(how, slices.DeleteFunc(slices.Clone(groups), isLocal)),
@@ -209,8 +209,7 @@ func (a *Actor) lacksAttributesOf(u iam.User) *obstacle {
 	}
 	for _, m := range a.mappedAttributes() {
 		if value := u.Attributes[m.name]; value != "" && value != a.self.Attributes[m.name] {
-			return forbidden(setsAttributes, "that could let you gain this person's access to the application %q. "+
-				"Their attribute %q differs from yours, and may give them more rights there", m.client, m.name)
+			return forbidden(setsAttributes, "this person may have more rights than you in the application %q. It grants access by the attribute %q, and their value differs from yours", m.client, m.name)
 		}
 	}
 	return nil
@@ -226,8 +225,7 @@ func (a *Actor) cannotSetAttributes(old, next iam.User) *obstacle {
 		value := next.Attributes[m.name]
 		removedFromOther := value == "" && !a.is(old)
 		if value != old.Attributes[m.name] && value != a.self.Attributes[m.name] && !removedFromOther {
-			return forbidden(setsAttributes, "the application %q uses the attribute %q to grant access. "+
-				"You may set this attribute only to the value that you have yourself", m.client, m.name)
+			return forbidden(setsAttributes, "the application %q grants access by the attribute %q. You may give others only the value that you have yourself", m.client, m.name)
 		}
 	}
 	return nil

@@ -73,8 +73,7 @@ func managerDoesNotOutstay(a *Actor, t Target) *obstacle {
 	}
 	for _, m := range a.reachableGroups(t.group.ID) {
 		if slices.Contains(managers, m.ID) {
-			return &obstacle{code: iam.Forbidden, because: "membership in this group also lets people manage it. " +
-				"You are only a temporary manager, so you may not pass that right on", remedy: remedy}
+			return &obstacle{code: iam.Forbidden, because: "its members also become its managers, and you are only a temporary manager", remedy: remedy}
 		}
 	}
 	return nil

@@ -63,7 +63,7 @@ func (d Decision) Reason(client *iam.Client) string {
 	case FeedExpired:
 		return "Users from the main cluster can't sign in, because this remote site's copy of their accounts (the feed) has expired."
 	case ClockBehindFeed:
-		return "Users from the main cluster can't sign in, because this remote site's clock is behind. It shows an earlier time than the date of the site's last data update (feed)."
+		return "Users from the main cluster can't sign in, because this site's clock is behind. The last update from the main cluster is dated in the future."
 	}
 	var refusal *iam.Error
 	if errors.As(d.Refusal(iam.User{}), &refusal) {

@@ -54,7 +54,7 @@ func (w AccessWish) resolve(m access.Moment, user iam.ID) (group, client iam.ID,
 	groups := access.GroupsToRequest(m, u, &c)
 	switch {
 	case len(groups) == 0:
-		return group, client, iam.Invalid("application", "can't be requested. Either you already have access to it, or it is unknown, disabled or closed to requests")
+		return group, client, iam.Invalid("application", "can't be requested. You may already have access, or the application may not accept requests")
 	case w.Group == "" && len(groups) == 1:
 		return groups[0].ID, c.ID, nil
 	case slices.ContainsFunc(groups, func(g iam.Group) bool { return g.ID == named.ID }):

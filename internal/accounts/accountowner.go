@@ -37,16 +37,14 @@ func (s *Service) planTransfer(ctx context.Context, u iam.User, named *string, b
 	if name == "" && was.IsDirectory() { // which has given the username
 		name = u.Username
 	} else if !u.Verified {
-		return nil, iam.Invalid("owner", "can't be changed yet. The field \"owner\" selects the system that checks the user's password. "+
-			"An LDAP directory can do that only after the user's email address is verified")
+		return nil, iam.Invalid("owner", "can't be an LDAP directory until the user's email address is verified")
 	}
 	entry, found, err := s.Login.Federation.FindPerson(ctx, p, name)
 	switch {
 	case err != nil:
 		return nil, iam.Unavailable(time.Second, "The directory cannot be reached: run keystone provider test to find out why.")
 	case !found:
-		return nil, iam.Invalid("owner", "can't be changed. The field \"owner\" selects the system that checks the user's password, but this LDAP directory has no unique entry for the user. "+
-			"Keystone searches by email address, or by username if the user has no email address")
+		return nil, iam.Invalid("owner", "can't be this LDAP directory, because the directory has no unique entry for the user. Keystone searches by email address, or by username if the user has no address")
 	}
 	return &fsm.NewOwner{Link: &iam.Link{User: u.ID, Provider: p.ID, Subject: entry.Subject, Account: entry.Account()}}, nil
 }

@@ -66,8 +66,7 @@ func (s *Service) importPart(ctx context.Context, origin fsm.Origin, batch *fsm.
 // crash between two of them the batch comes again, and what is there already is the same.
 func (s *Service) importParts(ctx context.Context, origin fsm.Origin, batch *fsm.ImportBatch, dryRun bool) (out fsm.ImportOutcome, index uint64, err error) {
 	if batch.OnConflict == iam.ConflictFail {
-		return out, 0, iam.Errorf(iam.PayloadTooLarge, "The batch is too large: split it into batches of at most %d rows and 250 KiB. "+
-			"This limit applies because the field \"on_conflict\" is \"fail\", so Keystone must import the whole batch in one step.", iam.MaxImportRows)
+		return out, 0, iam.Errorf(iam.PayloadTooLarge, "The batch is too large. When \"on_conflict\" is \"fail\", a batch can have at most %d rows and 250 KiB.", iam.MaxImportRows)
 	}
 	parts := batch.Split()
 	for i, part := range parts {

@@ -40,8 +40,7 @@ func (s *Service) OwnerOf(ctx context.Context, origin fsm.Origin, c *token.Claim
 // MayChangeFactors refuses somebody who may not change how the account is opened: by factors, linked identities or its address.
 func (s *Service) MayChangeFactors(ctx context.Context, o Owner) error {
 	if o.Limited {
-		return iam.Errorf(iam.Forbidden, "This token is not allowed to change how the user signs in. Make the change on the account page. "+
-			"Or sign in through the API with the username and password, without limiting the scopes, and use the new token.")
+		return iam.Errorf(iam.Forbidden, "This token can't change how the user signs in. Use the account page, or get a token with the password grant and no scope parameter.")
 	}
 	return s.JustLoggedIn(ctx, o)
 }

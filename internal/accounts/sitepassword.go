@@ -50,9 +50,7 @@ func (s *Service) endKeptPassword(ctx context.Context, t Target, user iam.User) 
 		return false, err
 	}
 	if directory := s.Login.PasswordAt(user); directory != "" {
-		return true, iam.Errorf(iam.Conflict, "No reset link was created, because the directory \"%s\" checks this user's password. "+
-			"Keystone has removed only the password that it keeps for remote sites. Everywhere else, the old password works until you change it in the directory.", directory)
+		return true, iam.Errorf(iam.Conflict, "No reset link was created, because this user's password is in the directory \"%s\". Change it there. Keystone has removed only its own copy for remote sites.", directory)
 	}
-	return true, iam.Errorf(iam.Conflict, "This user's password for remote sites was removed. They can choose a new one on their account page. "+
-		"No reset link was created, because they don't use a Keystone password at the main cluster.")
+	return true, iam.Errorf(iam.Conflict, "This user's password for remote sites was removed. They need no reset link, because they can choose a new password on their account page.")
 }

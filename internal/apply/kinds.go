@@ -194,7 +194,7 @@ func remarkOnClient(old iam.Client, spec api.ClientSpec) (note string, skip bool
 	hasKeys := len(spec.JWKS.Value) > 0 || spec.JWKSURI.Value != "" || len(spec.CertThumbprints.Value) > 0 || spec.CertName.Value != "" || spec.Workload.Value != nil
 	switch {
 	case old.Hold == iam.HoldLockedDown: // the file has not heard of the incident, and may hold the secret that leaked
-		return "was disabled by an administrator, who also revoked all of its access (a lock-down). Its entry in the file is ignored until an administrator enables the client.", true
+		return "was locked down by an administrator. Its entry in the file is ignored until the client is enabled again.", true
 	case !old.ID.IsZero():
 		return staysOff(!old.Active, spec.IsActive.Sent, "is_active"), false
 	case spec.ClientSecret == "" && !hasKeys && spec.SAML.Value == nil && spec.ClientType.Value != string(iam.Public):

@@ -38,7 +38,7 @@ func allLooks(r *store.Reader) (all []dressed) {
 func (looksSection) put(ctx context.Context, x *run) error {
 	seen := map[string]bool{}
 	for i, spec := range x.request.Configuration.Looks {
-		var err error = iam.Invalid("client_id", "has the same value as in an earlier entry, but must be unique")
+		var err error = iam.Invalid("client_id", "must be unique, but an earlier entry has the same value")
 		if !seen[spec.ClientID] {
 			err = putLook(ctx, x, spec)
 		}
@@ -123,9 +123,9 @@ func (looksSection) prune(ctx context.Context, x *run) error {
 		return err
 	}
 	for _, one := range doomed {
-		about := "(the section for branding) could not be pruned. Removing your organization's branding failed"
+		about := "could not be pruned. Removing your organization's logo and color failed"
 		if id := one.client.ClientID; id != "" {
-			about = "(the section for branding) could not be pruned. Removing the branding of the client \"" + id + "\" failed"
+			about = "could not be pruned. Removing the logo and color of the client \"" + id + "\" failed"
 		}
 		if stop := x.refused("looks", about, changeLook(ctx, x, one, iam.Look{})); stop != nil {
 			return stop

@@ -124,21 +124,21 @@ func checkPreview(s *resource.Service, r api.AccessPreviewRequest) error {
 	case !slices.Contains(kinds, r.Kind):
 		return iam.Invalid("kind", "must be one of %s", strings.Join(kinds, ", "))
 	case len(r.Names) > maxPreviewNames:
-		return iam.Invalid("names", "has too many entries. List at most %d entries in the field \"names\"", maxPreviewNames)
+		return iam.Invalid("names", "must have at most %d entries", maxPreviewNames)
 	case len(r.Names) > 0 && r.Name != "":
-		return iam.Invalid("names", "conflicts with another field. Send either the field \"name\" or the field \"names\", but not both")
+		return iam.Invalid("names", "can't be combined with \"name\"")
 	case len(r.Names) > 1 && (r.Kind == kindMembers || r.Kind == "settings"):
-		return iam.Invalid("names", "has too many entries. When the field \"kind\" is \"members\" or \"settings\", list only one entry in the field \"names\"")
+		return iam.Invalid("names", "must have only one entry when \"kind\" is \"members\" or \"settings\"")
 	case r.Action != "" && r.Kind != kindUser:
-		return iam.Invalid("action", "is not allowed here. Leave out the field \"action\", or set the field \"kind\" to \"user\"")
+		return iam.Invalid("action", "is allowed only when \"kind\" is \"user\"")
 	case r.Action != "" && (r.Delete || r.Change != nil):
-		return iam.Invalid("action", "conflicts with another field. Send only one of the fields \"action\", \"change\" and \"delete\"")
+		return iam.Invalid("action", "can't be combined with \"change\" or \"delete\"")
 	case r.Delete && r.Change != nil:
-		return iam.Invalid("change", "conflicts with another field. Leave out the field \"change\" when the field \"delete\" is true")
+		return iam.Invalid("change", "must be left out when \"delete\" is true")
 	case r.Action == "" && !r.Delete && r.Change == nil:
 		return iam.Invalid("change", "is a required field, unless the field \"delete\" is true")
 	case r.Delete && (r.Kind == kindMembers || r.Kind == "settings" || r.Kind == "site"):
-		return iam.Invalid("delete", "is not supported for this kind of preview. Leave out the field \"delete\" when the field \"kind\" is \"settings\", \"members\" or \"site\"")
+		return iam.Invalid("delete", "is not allowed when \"kind\" is \"settings\", \"members\" or \"site\"")
 	}
 	return nil
 }

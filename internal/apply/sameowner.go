@@ -31,12 +31,9 @@ func checkGroupIdentity(r *store.Reader, file *api.Configuration, old iam.Group,
 	case !gains:
 		return nil
 	case filled:
-		return iam.Invalid("name", "is already used by a group from the identity provider %q. "+
-			"To give that group's members the access in this file, add provider: %s and external_id: %q to the entry. "+
-			"To create a separate group, rename the existing one first", provider.Name, provider.Name, old.ExternalID)
+		return iam.Invalid("name", "already belongs to a group from the identity provider %q. If you mean that group, add provider: %s and external_id: %q to the entry. If not, rename that group first", provider.Name, provider.Name, old.ExternalID)
 	}
-	return iam.Invalid("name", "is already used by a group from a SCIM directory. "+
-		"To give that group's members the access in this file, add external_id: %q to the entry. To create a separate group, choose another name", old.ExternalID)
+	return iam.Invalid("name", "already belongs to a group from a SCIM directory. If you mean that group, add external_id: %q to the entry. If not, choose another name", old.ExternalID)
 }
 
 // checkRoleIdentity is checkGroupIdentity for the role that SCIM creates with a group.
@@ -52,8 +49,7 @@ func checkRoleIdentity(r *store.Reader, file *api.Configuration, old iam.Role, s
 	if len(iam.Without(spec.Scopes.Value, stored.Scopes.Value)) == 0 && !gainsClient(r, file, old.ID) {
 		return nil
 	}
-	return iam.Invalid("name", "is already used by a role from a SCIM directory. Everybody who has that existing role would get the access that this file grants. "+
-		"If you want that, add %s: %q to the entry. Otherwise choose another name", field, key)
+	return iam.Invalid("name", "already belongs to a role from a SCIM directory. If you mean that role, add %s: %q to the entry. Its holders then get the access in this file. If not, choose another name", field, key)
 }
 
 // gainsManagement tells whether the file names a group as the manager of a group that it does not manage yet.

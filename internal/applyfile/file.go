@@ -118,8 +118,7 @@ func Parse(name string, text []byte, secrets Secrets) (*File, error) {
 		err = json.Unmarshal(wire, &f.Configuration)
 	}
 	if err != nil { // which may quote a value
-		return nil, &Problems{name, []Problem{{Message: "a value in this file has the wrong type, but Keystone can't tell which value. " +
-			"To find it, check the file against the JSON Schema that keystone apply --schema prints"}}}
+		return nil, &Problems{name, []Problem{{Message: "a value in this file has the wrong type. To find it, validate the file against the JSON Schema from keystone apply --schema"}}}
 	}
 	return f, nil
 }

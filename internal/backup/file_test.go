@@ -90,7 +90,7 @@ func TestBackupFiles(t *testing.T) {
 		if !c.sealed {
 			continue
 		}
-		for k, want := range map[string]backup.Keys{"encrypted for other keys": keysIn(t, other), "give the passphrase or the identity": {}} {
+		for k, want := range map[string]backup.Keys{"encrypted for another key": keysIn(t, other), "give the passphrase or the identity": {}} {
 			if _, err := backup.Verify(path, want, t.TempDir()); err == nil || !strings.Contains(err.Error(), k) {
 				t.Errorf("%s: without its key: %v", name, err)
 			}

@@ -61,9 +61,8 @@ func (r *Restore) Run() (out Restored, err error) {
 		return out, err
 	}
 	if out.Signature != SignatureGood && !r.NewCluster {
-		return out, fmt.Errorf("the backup %s belongs to cluster %s, which has a different secret than this node. Nothing was changed. "+
-			"Put that cluster's secret in KEYSTONE_SECRET or KEYSTONE_SECRET_FILE. To restore without that secret, use --force-new-cluster. "+
-			"This creates a new cluster, and loses the data that is encrypted with the secret, such as authenticator apps and the mail server's password", r.File, u.Meta.ClusterID)
+		return out, fmt.Errorf("the backup %s belongs to cluster %s, which has a different secret. Nothing was changed. Put that secret in KEYSTONE_SECRET or KEYSTONE_SECRET_FILE. "+
+			"If the secret is lost, add --force-new-cluster. You then lose encrypted data, such as authenticator apps and the mail server's password", r.File, u.Meta.ClusterID)
 	}
 	if err := u.Prove(); err != nil {
 		return out, err

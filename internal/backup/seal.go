@@ -258,7 +258,7 @@ func refusedKey(need Need) error {
 	if need == NeedPassphrase {
 		return errors.New("the passphrase does not decrypt the backup")
 	}
-	return errors.New("the identity (age private key) does not decrypt the backup, because the backup was encrypted for other keys")
+	return errors.New("this private key can't decrypt the backup, because the backup was encrypted for another key")
 }
 
 // plainly is a decoder whose errors are sentences.

@@ -61,9 +61,8 @@ func (s Standing) checkComplete(skipMissing bool) error {
 	case s.LastIndex == 0:
 		return fmt.Errorf("the data of this node is %w or empty, and no intact copy was found. Nothing was changed. Recover from another node, or restore a backup", store.ErrDamaged)
 	case len(s.Missing) > 0 && !skipMissing:
-		return fmt.Errorf("the data of this node is %w, and some changes are missing: no intact copy of the Raft log entries %s was found. Nothing was changed. "+
-			"To look for them in a backup or in another node's data folder, add --with PATH. "+
-			"To recover without those changes, add --skip-missing", store.ErrDamaged, s.MissingText())
+		return fmt.Errorf("the data of this node is %w, and the Raft log entries %s are lost. Nothing was changed. To look for them in a backup or in another node's data folder, add --with PATH. "+
+			"To recover without them, add --skip-missing", store.ErrDamaged, s.MissingText())
 	}
 	return nil
 }
@@ -75,9 +74,8 @@ func (s Standing) checkSetUp(state *store.Store) error {
 		if _, found := reader.Settings(); found || len(s.Missing) == 0 {
 			return nil
 		}
-		return fmt.Errorf("the data can't be recovered without a backup, because every database file is %w and the Raft log entries %s are missing. "+
-			"Nothing was changed. Run the command again, and add --with BACKUP. "+
-			"Even an old backup works as a starting point, but changes that are in neither the backup nor the remaining Raft log are lost", store.ErrDamaged, s.MissingText())
+		return fmt.Errorf("the recovery needs a backup, because all database files are %w and the Raft log entries %s are missing. Nothing was changed. Run the command again with --with BACKUP. "+
+			"An old backup works too, but some later changes may then be lost", store.ErrDamaged, s.MissingText())
 	})
 }
 

@@ -26,7 +26,7 @@ const (
 
 var criticalAtCenter = []text{
 	{
-		sitesExpired, critical, "This cluster's users can't sign in at %d {site|sites}, because the copy of their accounts (the feed) has expired there.",
+		sitesExpired, critical, "Your users can't sign in at %d remote {site|sites}, because the copy of their accounts has expired there.",
 		"Send these sites a new feed, or repair their network link to the center. Retire sites that no longer exist.", "keystone site feed NAME", pageSiteFeeds + "#as-files",
 	},
 	{
@@ -37,7 +37,7 @@ var criticalAtCenter = []text{
 
 var warningsAtCenter = []text{
 	{
-		sitesEnding, warning, "%d {site|sites} will soon need a new copy of this cluster's users (a feed). More than half of the current feed's lifetime has passed.",
+		sitesEnding, warning, "At %d remote {site|sites}, the copy of your users is more than halfway to its expiry.",
 		"Send these sites a new feed, or repair their network link to this cluster.",
 		"keystone site feed NAME", pageSiteFeeds + "#as-files",
 	},
@@ -51,18 +51,17 @@ var warningsAtCenter = []text{
 	},
 	{
 		clientKeysEnding, warning, "%d {client|clients} will soon be unable to authenticate at this cluster, because {its|their} credentials are about to be copied to a remote site.",
-		"Keys, certificates and workload identities could be stolen at a site. So once they are copied, this cluster will refuse them permanently. " +
-			"If an application still needs this cluster, create a second client for it with different credentials. " +
-			"Do this before the site's next data update. If you are upgrading Keystone, you have until you run keystone upgrade finish.",
+		"Once a client's keys are copied to a remote site, this cluster refuses them for good, because they could be stolen there. " +
+			"If the application also uses this cluster, give it a second client with other keys. Do that before the site's next update, or during an upgrade, before you run keystone upgrade finish.",
 		"keystone client create CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
 		clientKeysRefused, warning, "%d {client|clients} can't authenticate at this cluster, because Keystone once copied {its|their} credentials to a remote site.",
-		"Keys, certificates and workload identities could be stolen at a site, so this cluster refuses the copied ones permanently. Give each client new credentials, or disable the client.",
+		"This cluster refuses keys, certificates and workload identities that were sent to a site, because they could be stolen there. Give each client new credentials, or disable it.",
 		"keystone client update CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
-		inactiveAtCenter, warning, "Until you finish the Keystone upgrade, sign-ins at remote sites don't count as activity. People who sign in only there may be disabled as inactive.",
+		inactiveAtCenter, warning, "People who sign in only at remote sites may be disabled as inactive, because the Keystone upgrade is not finished.",
 		"If you have such users, turn off the setting KEYSTONE_INACTIVE_DAYS. Turn it on again after the upgrade.",
 		"keystone settings unset KEYSTONE_INACTIVE_DAYS", "operator/site-passwords.html",
 	},

@@ -11,8 +11,7 @@ const passwordAlone code = "password_alone"
 
 var passwordAloneText = text{
 	passwordAlone, warning, "%d LDAP or RADIUS {application lets|applications let} everybody sign in with only their account password.",
-	"A stolen password is enough to sign in to these applications. Ask users who have or need a second factor to create device passwords, which Keystone generates. " +
-		"Then update each application with --passwords default, so that it refuses these users' account passwords.",
+	"A stolen password is enough to sign in to these applications. Ask users with a second factor to create device passwords. Then set --passwords default on each application, so that these users must use them.",
 	"keystone client update CLIENT_ID --passwords default", "guides/device-passwords.html",
 }
 

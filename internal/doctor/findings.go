@@ -142,8 +142,7 @@ var warningTexts = []text{
 		"keystone settings authorities --file FILE", pageTLS,
 	},
 	{
-		issuerNoURL, warning, "The setting JWT_ISSUER is not a URL. Some tokens, such as those from /api/v1/auth, have that value as their issuer (iss). " +
-			"Services that expect Keystone's public URL as the issuer will refuse these tokens.",
+		issuerNoURL, warning, "JWT_ISSUER is not a URL. Services that expect Keystone's public URL as the issuer will refuse some tokens, such as those from /api/v1/auth.",
 		"Unset JWT_ISSUER, so that these tokens get the public URL as their issuer. This invalidates all access tokens. Keep the setting if your services expect the current issuer.",
 		"keystone settings unset JWT_ISSUER", "guides/check-tokens-offline.html",
 	},

@@ -10,8 +10,7 @@ const openedByHelpDesk code = "protected_opened_by_help_desk"
 
 var openedByHelpDeskText = text{
 	openedByHelpDesk, warning, "Help desk staff may be able to sign in to %d {account|accounts} that they are no longer allowed to manage.",
-	"Each account's password or passkey was set with a reset link or invitation from a help desk employee. That employee could have used the link themselves. " +
-		"Give each user a new link yourself, and remove any passkeys that the user doesn't recognize.",
+	"A help desk employee created the link with which each account was set up, and could have used that link. Send each user a new link yourself. Remove any passkeys that the user doesn't recognize.",
 	"keystone user invite NAME", "guides/help-desk.html",
 }
 

@@ -33,8 +33,7 @@ var addressTexts = []text{
 	},
 	{
 		issuerDiffers, warning, "Keystone uses two issuers. ID tokens get their issuer from KEYSTONE_PUBLIC_URL. Tokens from /api/v1/auth get theirs from JWT_ISSUER, which is %s.",
-		"If that value is left over from an earlier URL, unset JWT_ISSUER. All tokens then get the public URL as their issuer, so configure your services to expect it. " +
-			"If you chose two issuers on purpose, no action is needed.",
+		"If JWT_ISSUER is left over from an earlier URL, unset it, and configure your services to expect the public URL as the issuer. If you want two issuers, do nothing.",
 		"keystone settings unset JWT_ISSUER --dry-run", pageMove + "#the-issuer",
 	},
 }

@@ -25,8 +25,8 @@ const UnconfirmedDisconnect = "unconfirmed_disconnect"
 var (
 	radiusUnconfirmedText = text{
 		radiusUnconfirmed, warning, "%d RADIUS {connection|connections} may still be open although the user's access has ended. In the last day, the network devices did not confirm closing {it|them}.",
-		"End these connections on the devices. Turn on dynamic authorization (RFC 5176) on each device, so that Keystone can end connections in the future. " +
-			"If a device lacks that feature, set its disconnect port in Keystone to \"none\". Keystone then stops asking that device to end connections.",
+		"End these connections on the devices. To let Keystone do that in the future, turn on dynamic authorization (RFC 5176) on each device. " +
+			"If a device doesn't support it, set its disconnect port in Keystone to \"none\".",
 		"keystone client update CLIENT_ID --disconnect-port PORT", pageRADIUS,
 	}
 	radiusUnknownDeviceText = text{

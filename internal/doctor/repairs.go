@@ -16,7 +16,7 @@ var warningsOfRepairs = []text{
 	},
 	{
 		backupsFuture, warning, "%d {backup is|backups are} dated in the future.",
-		"Check the clock. If it is right, don't rely on these dates. The newest backup is the one with the highest log index, a number that grows with every change.", "keystone backup list FOLDER", pageBackups,
+		"Check the clock. If it is right, these dates are wrong. To find the newest backup, look for the highest log index instead.", "keystone backup list FOLDER", pageBackups,
 	},
 	{
 		clockSetBack, warning, "This node's system clock was set back. Keystone's own clock never goes backward, so it is still %s ahead.",

@@ -63,14 +63,12 @@ var warningsAtSite = []text{
 	},
 	{
 		siteRestored, warning, "This site was restored from a backup, so people who were removed or blocked after the backup may be able to sign in.",
-		"Import a new data update (feed) from the main cluster. Then check the people whom you blocked or locked out at this site after the backup. " +
-			"If they have regained access, block or lock them again.",
+		"Import a new feed from the main cluster. If you blocked or locked anybody at this site after the backup, do that again.",
 		importFeed, pageSiteRecovery + "#after-a-restore-of-a-site",
 	},
 	{
-		blocksToReview, warning, "This site has automatically blocked %d {person|people}. The main cluster was restored from a backup, which gave them back access that had been revoked.",
-		"Ask the main cluster's administrators about each person. If the person should have access, run keystone site unblock. " +
-			"If not, run keystone site block. That replaces the automatic block with one that the main cluster can't lift.",
+		blocksToReview, warning, "This site blocked %d {person|people} as a precaution, because a restore at the main cluster brought back their revoked access.",
+		"Ask the main cluster's administrators about each person. To let a person in, run keystone site unblock. To keep a person blocked, whatever the main cluster decides, run keystone site block.",
 		"keystone site blocks", pageSiteRecovery + "#after-a-restore-of-the-center",
 	},
 	{
@@ -85,7 +83,7 @@ var warningsAtSite = []text{
 	},
 	{
 		certificateBeforeEnd, warning, "The TLS certificate expires on %s. This site's copy of the main cluster's users (the feed) is valid for longer than that.",
-		"Install a certificate that expires later than the feed. Don't rely on renewing the certificate, because renewal may fail while the site has no network connection.", "", pageSiteEnroll + "#passkeys",
+		"Install a certificate that stays valid for as long as the site can work offline. The site may be unable to renew it without a network.", "", pageSiteEnroll + "#passkeys",
 	},
 }
 
@@ -95,8 +93,7 @@ var remediesAtSite = map[code]string{
 	noPeople:      "At the main cluster, choose whose accounts are copied to this site: keystone site update NAME --add-group GROUP. Or create local accounts here.",
 	peerCertificateEnding: "Get new metadata from these applications or providers. Enter it in Keystone before they start using their new keys. " +
 		"If an application or provider comes from the main cluster, enter its metadata there.",
-	settingsIgnored: "These nodes ignore their own values. Remove the differing values from each node's configuration. " +
-		"If one of those values is a password rule that you want to keep, set it at the main cluster. This site gets its password rules from there.",
+	settingsIgnored: "These nodes ignore their own values, so remove those values from their configuration. To change a password rule, set it at the main cluster.",
 }
 
 // checkSite comes after the other checks, some of whose findings it puts differently.

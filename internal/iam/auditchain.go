@@ -75,7 +75,7 @@ func (c *AuditChain) begin(e AuditEntry) error {
 		return nil
 	case !removed:
 		c.First = 1
-		return &AuditBreak{1, fmt.Sprintf("the entry is missing. The log begins with entry %d. Keystone signs a record whenever it deletes old entries, but there is no such record", e.Sequence)}
+		return &AuditBreak{1, fmt.Sprintf("the entry is missing. The log begins with entry %d, but Keystone has no record of deleting the earlier entries", e.Sequence)}
 	}
 	base := c.Checkpoints[c.passed]
 	if !e.SkipsFrom(base.Sequence) {
@@ -95,7 +95,7 @@ func (c *AuditChain) pass() error {
 	case next.Sequence < c.Last:
 		return &AuditBreak{next.Sequence, "the entry does not exist, although the log has a signed record (checkpoint) of it"}
 	case next.Removed:
-		return &AuditBreak{next.Sequence, "the entry should no longer exist. A signed record in the log says that Keystone already deleted it"}
+		return &AuditBreak{next.Sequence, "the entry was put back after Keystone had deleted it"}
 	case next.Hash != c.Head:
 		return &AuditBreak{next.Sequence, fmt.Sprintf("the log was rewritten. The entry has the hash %s, but a checkpoint recorded the hash %s", c.Head, next.Hash)}
 	}

@@ -40,7 +40,7 @@ func (i Invitation) Check() error {
 	return cmp.Or(
 		when(len(i.Groups) == 0 || len(i.Groups) > MaxInvitationGroups, "groups", "must contain 1 to %d groups", MaxInvitationGroups),
 		when(i.MaxUses < 1 || i.MaxUses > MaxInvitationUses, "max_uses", "must be between 1 and %d", MaxInvitationUses),
-		when(!i.Until.IsDate(), "until", "(the field for the end of the membership) must be a date in the years 1970 to 9998"),
+		when(!i.Until.IsDate(), "until", "must be a date in the years 1970 to 9998"),
 		CheckName("note", i.Note, MaxInvitationNote),
 	)
 }

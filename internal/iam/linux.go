@@ -25,10 +25,10 @@ func (a AccessRules) SudoGroups() []ID {
 
 func (c Client) checkLinux() error {
 	if !c.Linux {
-		return when(!c.SudoGroup.IsZero(), "sudo_group", "is only for a group of Linux hosts, which is a client with linux set to true")
+		return when(!c.SudoGroup.IsZero(), "sudo_group", "is allowed only for a client for Linux hosts (\"linux\": true)")
 	}
 	return cmp.Or(
-		when(c.Protocol != ProtocolLDAP, "linux", "(the option for Linux hosts) needs an LDAP client. Set the field \"protocol\" to \"ldap\""),
+		when(c.Protocol != ProtocolLDAP, "linux", "needs the field \"protocol\" to be \"ldap\""),
 		when(!linuxClientIDForm.MatchString(c.ClientID), "client_id", "must begin with a letter or digit if the client is for Linux hosts. It may contain only letters, digits and . _ -"),
 	)
 }

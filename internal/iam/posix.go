@@ -132,5 +132,5 @@ func (c PosixChoice) Check(isGroup bool) error {
 	}
 	return cmp.Or(badName, badNumber, badGroup,
 		when(c.Number == PosixSharedGroupNumber, field, "is reserved for the group %q: choose another number", PosixSharedGroup),
-		when(isGroup && c.PrimaryGroup != 0, "gid_number", "sets a primary group, but only users can have a primary group"))
+		when(isGroup && c.PrimaryGroup != 0, "gid_number", "can be set only for a user, not for a group"))
 }

@@ -81,8 +81,7 @@ func (c Client) checkSignIn() []error {
 		c.checkGrants(),
 		c.checkSAML(),
 		when(c.Type == Public && c.WithoutPKCE, "require_pkce", "must be true for a public client. Such a client has no secret, so only PKCE protects its authorization codes (RFC 7636)"),
-		when(c.ThirdParty && c.Trusted, "is_trusted", "must be false for a third-party client (one that is marked as run by somebody else). "+
-			"A trusted client can introspect every token and check any user's permissions"),
+		when(c.ThirdParty && c.Trusted, "is_trusted", "must be false for a third-party client, because a trusted client can introspect every token and check anybody's permissions"),
 		when(c.IDAlgorithm != "" && !slices.Contains(ClientAlgorithms, c.IDAlgorithm), "id_token_signed_response_alg", "must be one of %s", strings.Join(ClientAlgorithms, ", ")),
 	}
 }

@@ -92,7 +92,7 @@ var autheliaFields = map[string]string{
 func (r *row) readAutheliaUser(name string, account *yaml.Node, chosen map[string]string) {
 	r.user.Username = name
 	if account.Kind != yaml.MappingNode || len(account.Content) > 2*maxColumns {
-		r.refuse("", "is not an account with fields such as displayname and password")
+		r.refuse("", "must be an account, with fields such as displayname and password")
 		return
 	}
 	r.told = []string{fieldUsername, fieldActive, fieldGroups}

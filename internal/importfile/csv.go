@@ -47,7 +47,7 @@ func (f *File) openCSV(head string) error {
 	}
 	t := findHeader(head, separators, f.o.Columns)
 	if t == nil {
-		return &Error{Option: "columns", Reason: fmt.Sprintf("the file is not LDIF, htpasswd or JSON, and no CSV header was found in its first %d lines. "+
+		return &Error{Option: "columns", Reason: fmt.Sprintf("the file's format is not recognized. If it is CSV, it needs a header in its first %d lines. "+
 			"Add a header with a \"username\" or \"email\" column, or say which column is which", maxTitleLines)}
 	}
 	return f.useTable(t, t.csvRecords)

@@ -59,7 +59,7 @@ func TestRefusedRowStillDisables(t *testing.T) {
 	if err != nil || len(report.People) != 2 || report.People[0].Active || !report.People[1].Active {
 		t.Fatalf("want ada disabled and cy enabled: %+v, %v", report.People, err)
 	}
-	if ben := report.Notes[2]; ben.Line != 4 || !strings.Contains(ben.Reason, "make sure that the account is disabled") {
+	if ben := report.Notes[2]; ben.Line != 4 || !strings.Contains(ben.Reason, "disable the account yourself") {
 		t.Errorf("the note on ben is %+v", ben)
 	}
 	report, err = f.Import(t.Context(), emptyCluster{}, Run{OnConflict: api.ConflictRename})

@@ -190,7 +190,7 @@ func TestRows(t *testing.T) {
 		{"username,name\nada,\"Ada\nbob,Bob\n", "error: line 2: a quotation mark is never closed"},
 		{"username,name\nada,\"Ada\nbob,\"Bob\"\n", "error: line 2: a cell continues"},
 		{"email,mail\n", `error: line 1: the columns "email" and "mail" would both be imported as "email"`},
-		{"ada,ada@example.com\n", "error: the file is not LDIF"},
+		{"ada,ada@example.com\n", "error: the file's format is not recognized"},
 		{"username\n", "error: the file was read as csv, but contains no users"},
 		{" \n", "error: the file is empty"},
 		{"PK\x03\x04", "error: the file cannot be read as a workbook"},

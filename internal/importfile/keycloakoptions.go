@@ -192,7 +192,7 @@ func (k *realm) rolesHere(r *row, field string, wanted mappedRoles, lists ...[]s
 	k.expand(&expanded, granted)
 	expanded.roles = slices.DeleteFunc(expanded.roles, func(name string) bool { return !wanted.has(name) })
 	if len(granted) > 2*maxNamesOfRow || expanded.refused() || len(expanded.roles) > iam.MaxListedRoles {
-		r.refuse(field, fmt.Sprintf("the client has too many roles in this field. The limit is %d. Each role inside a composite role counts too", iam.MaxListedRoles))
+		r.refuse(field, fmt.Sprintf("has more than %d roles, counting those inside composite roles", iam.MaxListedRoles))
 		return nil
 	}
 	if field == "service_roles" && len(expanded.left) > 0 {

@@ -207,7 +207,7 @@ func (d *directory) parse(text io.Reader, emit func(*row) error) error {
 			r.kind, r.user.Username = kindUser, e.first("dn")
 			r.refuse("changetype", "marks this record as a change to an entry, but Keystone imports only whole entries")
 		case e.isCompatCopy():
-			r.leave("entries below cn=compat. They are copies of the entries below cn=accounts, and don't show whether FreeIPA has locked an account")
+			r.leave("entries below cn=compat, which FreeIPA copies from cn=accounts without their lock status")
 		case e.mayBePerson():
 			d.readPerson(r, e)
 		case e.hasClass(accountstate.IsGroupClass):

@@ -148,7 +148,7 @@ func (r *run) keepDisabledOut(one *row) {
 	switch {
 	case one.kind != kindUser || !isDisabled:
 	case one.refused() && one.saysDisabled():
-		one.refusal.Message += ". This row also marks the user as disabled, but it was not imported. If the user already exists in Keystone, make sure that the account is disabled"
+		one.refusal.Message += ". The row was not imported, although it disables the user. If the user exists in Keystone, disable the account yourself"
 	case one.user.Active && r.o.OnConflict != api.ConflictRename: // with rename, the two rows are two people
 		one.user.Active = false
 		one.note(fieldActive, fmt.Sprintf("was set to false, because line %d disables a user with the same username", line))

@@ -38,7 +38,7 @@ func (s Service) settlePartial(ctx context.Context, r *api.ImportRequest) (settl
 		return settledRows{}, nil
 	}
 	if r.Partial.Refused < 0 || r.Partial.Refused > iam.MaxImportRows {
-		return settledRows{}, iam.Invalid("partial", "must have a number from 0 to %d in its field \"refused\". That field counts the unreadable rows that you left out of this batch", iam.MaxImportRows)
+		return settledRows{}, iam.Invalid("partial", "must have a count from 0 to %d in \"refused\"", iam.MaxImportRows)
 	}
 	p := &partialBatch{source: r.Source, told: map[string]bool{}, settledRows: settledRows{refused: r.Partial.Refused}}
 	for _, field := range r.Partial.Fields {

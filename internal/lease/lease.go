@@ -42,7 +42,7 @@ func (c Config) Check() error {
 		return fmt.Errorf("a lease of %s is not allowed: set KEYSTONE_LEASE to a duration from %s to %s", c.Length, Shortest, Longest)
 	}
 	if c.Margin < LeastMargin || c.Margin > MaxMargin {
-		return errors.New("the setting KEYSTONE_LEASE_MARGIN must be from 1 to 50 percent. This setting is the safety margin for clock drift between nodes")
+		return errors.New("the setting KEYSTONE_LEASE_MARGIN must be from 1 to 50 percent")
 	}
 	return nil
 }

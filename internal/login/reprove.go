@@ -16,8 +16,7 @@ func (s *Service) ConfirmPassword(ctx context.Context, o fsm.Origin, id iam.ID, 
 		return user, err
 	}
 	if directory := s.PasswordAt(user); directory != "" {
-		refusal := iam.Invalid("current_password", "must be left out, because your password is managed by %s. "+
-			"Sign in to Keystone again, then repeat the request without this field. To change your password, use %s", directory, directory)
+		refusal := iam.Invalid("current_password", "must be left out, because %s manages your password. Sign in again, then repeat the request without this field. To change the password, use %s", directory, directory)
 		refusal.Code = iam.InvalidRequest
 		return user, refusal
 	}

@@ -63,9 +63,8 @@ func (s *Service) testAccount(r *store.Reader, p iam.Provider, person federation
 	case p.Disabled:
 		return "", errors.New("the provider is disabled")
 	case !local.ID.IsZero() && local.ID != user.ID:
-		return "", fmt.Errorf("the Keystone account %q has the same name or email address as this directory entry, but is not linked to the entry. "+
-			"If they are different people, rename the account. If they are the same person, link them with \"keystone user update %s --owner ldap:%s\". "+
-			"The person then signs in with the directory's password", local.Username, local.Username, p.Name)
+		return "", fmt.Errorf("the Keystone account %q has this person's name or email address, but is not linked to the directory. If the account belongs to somebody else, rename it. "+
+			"Otherwise, link it with \"keystone user update %s --owner ldap:%s\"", local.Username, local.Username, p.Name)
 	case !linked && !p.SignUp:
 		return "", errors.New("the person has no account and gets none, because sign-up is off")
 	case !linked:

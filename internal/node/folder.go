@@ -117,8 +117,7 @@ func (f *folder) closeToOthers() {
 	}
 	err = os.Chmod(f.path, 0o700) //nolint:gosec // a folder needs the right to enter it
 	if err != nil && info.Mode().Perm()&0o007 != 0 {
-		f.warnings = append(f.warnings, fmt.Sprintf("every user of this machine can enter the data folder (mode %04o), although its files are private. "+
-			"Keystone can't change the mode, because the folder belongs to another user. As that user, run chmod o-rwx %s", info.Mode().Perm(), f.path))
+		f.warnings = append(f.warnings, fmt.Sprintf("other users of this machine can enter the data folder (mode %04o). Its files are still private. As the folder's owner, run chmod o-rwx %s", info.Mode().Perm(), f.path))
 	}
 }
 

@@ -48,8 +48,7 @@ func (c Config) mayBegin() error {
 	}
 	for _, file := range pendingFiles(c.DataDir) {
 		if _, err := os.Stat(file); err == nil {
-			return fmt.Errorf("a restore into the data folder %s was started but has not succeeded. Starting this node now would create an empty cluster. "+
-				"Restore the backup again. If you do want an empty cluster, remove the file %s instead", c.DataDir, file)
+			return fmt.Errorf("the restore into %s did not finish, so this node would start an empty cluster. Restore the backup again. If you want an empty cluster, delete the file %s", c.DataDir, file)
 		}
 	}
 	return nil

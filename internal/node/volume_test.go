@@ -20,7 +20,7 @@ func TestVolumeOfKubernetes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(f.warnings) != 1 || !strings.Contains(f.warnings[0], "every user of this machine can enter") {
+		if len(f.warnings) != 1 || !strings.Contains(f.warnings[0], "other users of this machine can enter") {
 			t.Errorf("the warnings are %q", f.warnings)
 		}
 		l, warning := f.openSocket()

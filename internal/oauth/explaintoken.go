@@ -229,7 +229,7 @@ func verdictOnRules(m access.Moment, c *token.Claims, reader *iam.Client) tokenV
 		return tokenVerdict{
 			"service_not_allowed", "This is a service token, which has no user. " +
 				"The client that checks the token, \"" + reader.ClientID + "\", accepts only users with a certain role, group or second factor.",
-			"Send a user's token instead. To accept service tokens, your service must check them with another client that has no such requirement.",
+			"Send a user's token instead. If your service must accept service tokens, check them with a client that doesn't have this requirement.",
 		}
 	case c.APIKey && c.ClientID != "":
 		return tokenVerdict{

@@ -115,8 +115,7 @@ func (s *Service) sharedKey(keys []iam.Key, now iam.Time) (iam.Key, error) {
 	}
 	key, err := token.ImportHS256([]byte(s.SharedKey.Reveal()), now, now, s.Seal)
 	if usual := token.Usual(keys); err == nil && len(usual) > 0 && usual[len(usual)-1].ID == key.ID {
-		err = iam.Errorf(iam.Conflict, "The signing key can't be rotated, because JWT_SECRET_KEY on this node still contains the current key. "+
-			"Set a new JWT_SECRET_KEY on every node first, and then run keystone key rotate.")
+		err = iam.Errorf(iam.Conflict, "JWT_SECRET_KEY on this node still has the old key. Set a new JWT_SECRET_KEY on every node, and then run keystone key rotate.")
 	}
 	return key, err
 }

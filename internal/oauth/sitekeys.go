@@ -16,8 +16,8 @@ func (s *Service) refuseKeysOfSites(c *iam.Client) error {
 	}
 	return s.State.Read(func(r *store.Reader) error {
 		if r.HasSites() && slices.ContainsFunc(token.CredentialDigests(c), r.IsLeakedSecret) {
-			return iam.Errorf(iam.InvalidClient, "An administrator made this client's key, certificate or workload identity usable at another Keystone cluster (a remote site). "+
-				"As a precaution against theft there, this cluster no longer accepts it. Create a separate client with a new key for this cluster.")
+			return iam.Errorf(iam.InvalidClient, "This cluster no longer accepts the client's key, certificate or workload identity, because it was sent to a remote site. "+
+				"Create a separate client with a new key for this cluster.")
 		}
 		return nil
 	})

@@ -57,7 +57,7 @@ func (s *Service) sortMembers(ctx context.Context, e entry, add, remove []iam.ID
 			}
 		}
 		if e.role != nil && len(join.groups) > 0 {
-			return refuse(invalidValue, "You can add only users to this group, not other groups. Keystone shows its roles as groups in SCIM, and this group is such a role.")
+			return refuse(invalidValue, "This SCIM group is a role in Keystone, so its members must be users and not groups.")
 		}
 		return e.checkLocalMembers(r, join, leave)
 	})

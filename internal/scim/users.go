@@ -238,8 +238,8 @@ func (s *Service) changeUser(ctx context.Context, c Caller, ref string, change f
 			return Resource{}, errFed("account", id)
 		}
 		if !isVouched(was) {
-			return Resource{}, iam.Errorf(iam.Conflict, "SCIM can't change this account, because its email address is not verified. Somebody else may have registered with that address. "+
-				"Check who owns the account. If it is the right person, run \"keystone user update NAME --verified\". If not, delete the account, so that SCIM can create a new one.")
+			return Resource{}, iam.Errorf(iam.Conflict, "SCIM can't change this account, because its email address is not verified and a stranger may have registered it. "+
+				"If the right person owns the account, run \"keystone user update NAME --verified\". If not, delete the account, so that SCIM can create a new one.")
 		}
 		now, err := s.userResource(was, 0)
 		if err != nil {

@@ -64,6 +64,5 @@ func (n *AuditSigner) Check(c iam.AuditCheckpoint) error {
 		}
 		return errors.New("it was altered or damaged. Compare the log with an earlier export or backup")
 	}
-	return fmt.Errorf("it names an unknown signing key (%x). "+
-		"Keystone derives these keys from the cluster secret. If you changed that secret, set KEYSTONE_SECRET_PREVIOUS to the old one", c.Key)
+	return fmt.Errorf("it was signed with an unknown key (%x). If you changed the cluster secret, set KEYSTONE_SECRET_PREVIOUS to the old secret", c.Key)
 }

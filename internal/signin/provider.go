@@ -74,7 +74,7 @@ func (s *Service) Leave(ctx context.Context, p iam.Provider, a Away, visit strin
 	a.Provider, a.Trip = p.ID, s.Federation.NewTrip(fresh)
 	state = s.Web.Seal(awayPurpose, store.Encode(a), []byte(visit), s.Now())
 	if p.Kind == iam.ProviderSAML && len(state) > maxKept {
-		return to, "", errors.New("the application's sign-in request is too large. Keystone must keep it in a cookie while the person is at the SAML provider. The application must send shorter parameters")
+		return to, "", errors.New("the application's sign-in request is too large to pass through a SAML provider. The application must send shorter parameters")
 	}
 	to, err = s.Federation.Depart(ctx, p, a.Trip, s.Callback(p), state)
 	return to, state, err

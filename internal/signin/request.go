@@ -201,7 +201,7 @@ func (s *Service) clientAt(ctx context.Context, id, uri string) (*iam.Client, er
 		err = invalid("The AssertionConsumerServiceURL is not registered for this application. It must match a registered URL exactly.").
 			Because(iam.CauseWrongRedirectURI).WithSent("AssertionConsumerServiceURL", uri)
 	case client.WildcardRedirects:
-		err = invalid("The redirect_uri is not registered for this client. It must equal a registered URI, or match a registered URI that ends with the wildcard /*. Its path must not contain '..' or encoded slashes, and its query must not have the parameters code or state.").
+		err = invalid("The redirect_uri is not registered for this client. To match a registered wildcard, it must not contain '..', encoded slashes, or the query parameters code and state.").
 			Because(iam.CauseWrongRedirectURI).WithSent("redirect_uri", uri)
 	default:
 		err = invalid("The redirect_uri is not registered for this client. It must match a registered URI exactly.").

@@ -73,9 +73,8 @@ func (c *Center) makeFeedFile(ctx context.Context, o fsm.Origin, site iam.Site, 
 		size += len(body.Chunks[i])
 	}
 	if size > api.MaxSiteFileBytes-api.MaxSiteFileBytes/100 {
-		return api.SiteFile{}, iam.Errorf(iam.Conflict, "The feed file with the site's users would be larger than the limit of %d MiB. "+
-			"To send fewer users, remove groups or roles from the site with \"keystone site update\". "+
-			"This limit does not apply if the site gets its users over the network.", api.MaxSiteFileBytes>>20)
+		return api.SiteFile{}, iam.Errorf(iam.Conflict, "The feed file would be larger than the limit of %d MiB. "+
+			"Send fewer groups or roles with \"keystone site update\", or connect the site over the network, which has no such limit.", api.MaxSiteFileBytes>>20)
 	}
 	head, content, err := c.issueFeed(ctx, o, s, iam.FeedMark{AsOf: asOf}, body)
 	return api.SiteFile{

@@ -38,8 +38,7 @@ func (c *Center) planDeclared(ctx context.Context, by iam.Permissions, old iam.S
 	ref := ""
 	if !old.ID.IsZero() {
 		if req, err := parseRequest(spec.Request); spec.Request != "" && (err != nil || iam.SiteID(req.ReportKey) != old.ID) {
-			return nil, iam.Invalid("request", "differs from this site's original enrollment request, and cannot be changed. "+
-				"If you have reinstalled the site, retire it first. Then add it again with its new enrollment request")
+			return nil, iam.Invalid("request", "can't be changed for an existing site. If you have reinstalled the site, retire it and then add it again")
 		}
 		ref, spec.Request = old.ID.String(), ""
 	}

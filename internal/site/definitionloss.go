@@ -68,11 +68,10 @@ func (l lossFinder) of(old, s iam.Site) (texts []string) {
 	for _, name := range removed.AdminGroups {
 		say(true, "Members of the group %q are no longer administrators of the site", name)
 	}
-	say(old.AllRoles && !s.AllRoles, "The site no longer gets all of each person's roles and groups. "+
-		"People keep a role or group there only if you selected it for the site, or if an application there uses it")
+	say(old.AllRoles && !s.AllRoles, "The site gets only the roles and groups that you selected, or that its applications use")
 	say(s.NoPasswords && !old.NoPasswords, "People can no longer sign in at the site with their password from the main cluster, because password hashes are no longer sent to the site")
 	say(s.MaxAgeSeconds < old.MaxAgeSeconds, "The site's copy of users and applications expires sooner")
-	say(s.MaxExtensionSeconds < old.MaxExtensionSeconds, "Codes from \"keystone site extension-code\" can give the site less extra time offline than before")
+	say(s.MaxExtensionSeconds < old.MaxExtensionSeconds, "You can't keep the site working offline for as long as before with an extension code")
 	lessInEmergency := s.EmergencyExtensionSeconds < old.EmergencyExtensionSeconds
 	say(lessInEmergency && s.EmergencyExtensionSeconds > 0, "In an emergency, the site's administrators can't keep the site working offline for as long as before")
 	say(lessInEmergency && s.EmergencyExtensionSeconds <= 0, "In an emergency, the site's administrators can no longer extend how long the site works offline")
@@ -104,8 +103,7 @@ func (l lossFinder) keysEndingAtCenter(old, s iam.Site) (texts []string) {
 		digests := token.CredentialDigests(&is)
 		sameKeys := wasSelected && slices.EqualFunc(digests, token.CredentialDigests(&was), bytes.Equal)
 		if len(digests) > 0 && !sameKeys && !slices.ContainsFunc(digests, l.after.r.IsLeakedSecret) {
-			texts = append(texts, fmt.Sprintf("The client %q will be used at the site, where its keys, certificates or workload identity could be stolen. "+
-				"As a precaution, the main cluster will permanently refuse these credentials", is.ClientID))
+			texts = append(texts, fmt.Sprintf("The client %q will no longer be able to authenticate at the main cluster, because its credentials are sent to the site", is.ClientID))
 		}
 	}
 	return texts

@@ -98,8 +98,7 @@ func allowanceOf(s iam.Site, center keyPair) (a iam.FeedAllowance, err error) {
 // NewExtensionCode makes a code that moves a site's deadline by so many seconds, or with 0 by its maximum.
 func (c *Center) NewExtensionCode(ctx context.Context, by iam.Permissions, o fsm.Origin, ref string, seconds int64) (out api.ExtensionCode, err error) {
 	if !by.Grants(iam.ScopeReadUsers) {
-		return out, iam.Errorf(iam.InsufficientScope, "To create a code that lets a site work offline for longer, you also need the scope %s. "+
-			"The code comes with a list of users whom the site should block, and that list requires this scope.", iam.ScopeReadUsers)
+		return out, iam.Errorf(iam.InsufficientScope, "To create an extension code, you also need the scope %s, because the code comes with a list of users.", iam.ScopeReadUsers)
 	}
 	var site iam.Site
 	var source iam.FeedSource
@@ -134,15 +133,13 @@ func (c *Center) NewExtensionCode(ctx context.Context, by iam.Permissions, o fsm
 func checkExtension(r *store.Reader, s iam.Site, seconds int64) error {
 	switch {
 	case r.SiteFormat(s) < iam.FleetFormat:
-		return iam.Errorf(iam.Conflict, "The site %q was last known to run Keystone 0.3.0, which does not accept extension codes. "+
-			"To keep the site working, send it a data update with \"keystone site feed\". "+
-			"If you have already upgraded the site, create a report file there with \"keystone site report\", and import it here.", s.Name)
+		return iam.Errorf(iam.Conflict, "The site %q runs Keystone 0.3.0, which does not accept extension codes. Send it new data with \"keystone site feed\" instead. "+
+			"If the site was upgraded, run \"keystone site report\" there, and import that report here.", s.Name)
 	case s.MaxExtensionSeconds == 0:
-		return iam.Errorf(iam.Conflict, "Extension codes, which let a site work offline for longer, are turned off for the site %q. "+
-			"To allow up to 14 extra days, run \"keystone site update %[1]s --max-extension 14d\". "+
-			"The change takes effect when the site gets its next data update (feed) from this cluster.", s.Name)
+		return iam.Errorf(iam.Conflict, "Extension codes are turned off for the site %q. To turn them on, run \"keystone site update %[1]s --max-extension 14d\". "+
+			"The site must then get a new feed before it accepts a code.", s.Name)
 	case r.SiteStatus(s.ID).Deadline == 0:
-		return iam.Errorf(iam.Conflict, "No feed (a copy of this cluster's data) has been made for the site %q yet, so there is nothing to extend.", s.Name)
+		return iam.Errorf(iam.Conflict, "There is nothing to extend, because the site %q has never been sent any data.", s.Name)
 	case seconds < 3600 || seconds > s.MaxExtensionSeconds:
 		return iam.Invalid("duration", "must be between one hour and the site's maximum extension of %d hours", s.MaxExtensionSeconds/3600)
 	}
@@ -174,8 +171,8 @@ func (f *Follower) ExtendByCode(ctx context.Context, o fsm.Origin, text string) 
 // ExtendInEmergency asks for an emergency extension, or confirms the request of another administrator.
 func (f *Follower) ExtendInEmergency(ctx context.Context, by iam.Permissions, o fsm.Origin) error {
 	if by.Person.IsZero() {
-		return iam.Errorf(iam.Forbidden, "You are not signed in as a person. An emergency extension must be requested by two different administrators within one hour. "+
-			"Sign in to the console and request it there. Or run \"keystone login\", then repeat this command with --url and this site's URL.")
+		return iam.Errorf(iam.Forbidden, "Two administrators must each request an emergency extension under their own names, within one hour. Sign in to the console and request it there. "+
+			"Or run \"keystone login\", then repeat this command with --url.")
 	}
 	_, err := f.State.Propose(ctx, o, &fsm.ExtendFeed{Administrator: by.Person})
 	return err

@@ -31,9 +31,9 @@ type sealedKeys struct {
 const keysLabel = "site keys"
 
 // errKeysLost says that the keys were sealed under a cluster secret that is gone.
-var errKeysLost = iam.Errorf(iam.Conflict, "This cluster was restored with a different cluster secret, so it has lost its keys for data updates to remote sites. "+
-	"If this is the main cluster, run \"keystone site rotate-key\". Then, for each site, create a file with \"keystone site feed\" and load it there with \"keystone site join\". "+
-	"If this is a remote site, enroll it again, starting with \"keystone site request\".")
+var errKeysLost = iam.Errorf(iam.Conflict, "This cluster lost its site keys when it was restored with a different cluster secret. "+
+	"At the main cluster, run \"keystone site rotate-key\", and reconnect each site with \"keystone site feed\" and \"keystone site join\". "+
+	"At a remote site, start again with \"keystone site request\".")
 
 func newKeyPair() (keyPair, error) {
 	_, signer, err := ed25519.GenerateKey(nil)

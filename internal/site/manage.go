@@ -112,8 +112,7 @@ func (c *Center) bindSite(r *store.Reader, ref string, spec api.SiteSpec) (old, 
 
 func siteToChange(r *store.Reader, ref, text string) (iam.Site, error) {
 	if ref != "" && text != "" {
-		return iam.Site{}, iam.Invalid("request", "must be left out when you change an existing site. This field is only for enrolling a new site. "+
-			"If you have reinstalled the site, retire it and then add it again")
+		return iam.Site{}, iam.Invalid("request", "is allowed only when you add a site. If you have reinstalled the site, retire it and then add it again")
 	}
 	if ref != "" {
 		return Find(r, ref)
@@ -129,7 +128,7 @@ func siteToChange(r *store.Reader, ref, text string) (iam.Site, error) {
 // checkAddress refuses the center's own address, under which the site could pass for it.
 func checkAddress(r *store.Reader, s iam.Site) error {
 	if settings, _ := r.Settings(); (iam.Settings{URL: s.URL}).Origin() == settings.Origin() {
-		return iam.Invalid("url", "must not be the address of the center: give the site its own KEYSTONE_PUBLIC_URL, then run keystone site request at the site again")
+		return iam.Invalid("url", "must differ from the main cluster's URL. Give the site its own KEYSTONE_PUBLIC_URL, and run keystone site request there again")
 	}
 	return nil
 }

@@ -94,13 +94,12 @@ var advice = map[string]string{
 	api.NotReadyExpired:              "This person's access to the site has expired. Check the end dates of their account, groups and roles, and extend the one that has passed.",
 	api.NotReadyBlocked:              "The site has blocked this person. To lift the block, run \"keystone site unblock\" at the site.",
 	api.NotReadyNeedsDirectorySignIn: "Ask this person to sign in once at the main cluster with their current LDAP password. Keystone can then send a hash of that password to the site.",
-	api.NotReadyPasswordNotCached: "The site can't check this person's LDAP password. To allow that, turn on \"cache_passwords\" in Keystone's settings for the LDAP directory. " +
-		"Or run \"keystone user reset-link\" at the site. With that link, the person can set a password that works only there.",
-	api.NotReadyNeedsChosenPassword: "This person needs a password to sign in at the site, because their usual identity provider does not work there. " +
-		"Ask them to open their account page at the main cluster and choose one.",
-	api.NotReadyWeakHash:       "The imported password hash is too weak to send to a site. Ask this person to sign in once at the main cluster, so that Keystone can store a stronger hash.",
-	api.NotReadyNoPassword:     "This person has no password or passkey that works at the site. Create a reset link at the site.",
-	api.NotReadyNeedsSetupCode: "This person must set up a second factor at the site, and needs a code to do so. To create the code, run \"keystone site setup-code\" at the site.",
+	api.NotReadyPasswordNotCached: "The site can't check this person's LDAP password. Turn on \"cache_passwords\" for the LDAP provider. " +
+		"Or give the person a password for the site only, by running \"keystone user reset-link\" there.",
+	api.NotReadyNeedsChosenPassword: "This person's identity provider does not work at the site. Ask them to choose a password for the site on their account page at the main cluster.",
+	api.NotReadyWeakHash:            "The imported password hash is too weak to send to a site. Ask this person to sign in once at the main cluster, so that Keystone can store a stronger hash.",
+	api.NotReadyNoPassword:          "This person has no password or passkey that works at the site. Create a reset link at the site.",
+	api.NotReadyNeedsSetupCode:      "This person must set up a second factor at the site, and needs a code to do so. To create the code, run \"keystone site setup-code\" at the site.",
 	api.NotReadyNeedsFeed: "The site does not have this account or its current password yet. " +
 		"If the site is offline, export its data with \"keystone site feed\", and import the file at the site.",
 	api.NotReadyFeedExpired: "The site's copy of users and applications (its feed) has expired. Export a new copy with \"keystone site feed\", and import the file at the site.",

@@ -76,8 +76,8 @@ func mayTake(by iam.Permissions, feed openedFeed, center iam.Center, named strin
 }
 
 func errForeignKey() error {
-	return refuseFile("This data update (feed) is not signed by the current key of this site's main cluster. It is outdated, or comes from another cluster. " +
-		"Import a new feed from the main cluster. If the main cluster was set up again, use \"keystone site join\" to import the new feed.")
+	return refuseFile("This feed file is outdated or comes from another cluster, because its signature does not match. Get a new file from the main cluster. " +
+		"If that cluster was set up again, import the file with \"keystone site join\".")
 }
 
 // missingError says which chunks a feed still needs.

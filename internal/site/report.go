@@ -92,7 +92,7 @@ func (c *Center) ImportReport(ctx context.Context, o fsm.Origin, data []byte) (i
 	case err != nil:
 		return iam.Site{}, err
 	case f.kind == frameFeed:
-		return iam.Site{}, refuseFile("The file is a feed (data from the center for a site), not a site's report. Import the file at the site that it was made for.")
+		return iam.Site{}, refuseFile("This file is meant for a site, so import it there. The main cluster imports only the reports that sites write.")
 	case f.kind != frameReport:
 		return iam.Site{}, errDamaged()
 	}
@@ -147,9 +147,8 @@ func (c *Center) openReport(ctx context.Context, encrypted []byte) (reportBody, 
 	}
 	packed, err := decryptWith(keys.identity, encrypted)
 	if err != nil { // its signature is good, so it is not damaged
-		return reportBody{}, refuseFile("This cluster cannot decrypt the site's status report, because the site encrypted it for another main cluster. " +
-			"To connect the site to this cluster, create a file here with \"keystone site feed\", and run \"keystone site join\" with that file at the site. " +
-			"Then create a new report.")
+		return reportBody{}, refuseFile("The site made this report for another main cluster. " +
+			"To connect the site to this cluster, run \"keystone site feed\" here, and pass the file to \"keystone site join\" at the site.")
 	}
 	return parseReport(packed)
 }

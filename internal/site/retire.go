@@ -50,8 +50,7 @@ func (c *Center) LastFeedFile(ctx context.Context, o fsm.Origin, ref string) (ap
 	asOf := c.Now()
 	site, err := c.findLatest(ctx, ref)
 	if err == nil && !site.Retired() {
-		err = iam.Errorf(iam.Conflict, "This file would erase the main cluster's users and applications from the site, so you can create it only for a retired site. "+
-			"To take the site out of service for good, run: keystone site retire %s", site.Name)
+		err = iam.Errorf(iam.Conflict, "You must retire the site before you can create the file that erases its data. To take the site out of service for good, run: keystone site retire %s", site.Name)
 	}
 	if err != nil {
 		return api.SiteFile{}, err
@@ -189,8 +188,7 @@ func (c *Center) checkOwnSecret(text string) error {
 	}
 	for _, mark := range c.Keys.Sealer.Marks(req.ReportKey) {
 		if slices.ContainsFunc(req.SecretMarks, func(theirs []byte) bool { return slices.Equal(mark, theirs) }) {
-			return iam.Invalid("request", "comes from a site that has the same cluster secret as this cluster. Each site needs its own secret. "+
-				"At the site, create one with \"keystone secret new\". Then set the site up again with that secret and an empty data folder")
+			return iam.Invalid("request", "comes from a site that shares this cluster's secret. Set the site up again, with an empty data folder and its own secret from \"keystone secret new\"")
 		}
 	}
 	return nil

@@ -41,7 +41,7 @@ func Review(r *store.Reader) api.SiteReview {
 // EndReview has every site lift the blocks that it set for the review of these people, or of everybody.
 func (c *Center) EndReview(ctx context.Context, by iam.Permissions, o fsm.Origin, r api.EndSiteReviewRequest) error {
 	if r.Everybody == (len(r.Users) > 0) {
-		return iam.Invalid("users", "must list at least one user to unblock at the remote sites. To unblock all users who await review, leave this field out and set \"everybody\" to true")
+		return iam.Invalid("users", "must list at least one user. To unblock all users, set \"everybody\" to true instead")
 	}
 	need := iam.OpensAccounts
 	need.Why = "can bring back access that was revoked"

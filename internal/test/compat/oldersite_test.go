@@ -90,7 +90,7 @@ func testOlderSite(t *testing.T, old, today string) {
 	if shown = f.exchange(); len(shown.Warnings) > 0 || !fed("charts").IsActive {
 		t.Errorf("after the upgrade the center warns %q, and charts must be enabled", shown.Warnings)
 	}
-	if status, answer := f.ship.send(operator, "PATCH "+admin+"/settings", `{"settings":{"MAX_LOGIN_ATTEMPTS":"4"}}`); !strings.Contains(string(answer), "can only make the setting stricter") {
+	if status, answer := f.ship.send(operator, "PATCH "+admin+"/settings", `{"settings":{"MAX_LOGIN_ATTEMPTS":"4"}}`); !strings.Contains(string(answer), "can only make it stricter") {
 		t.Errorf("loosening the profile's setting answers %d %s", status, answer)
 	}
 }

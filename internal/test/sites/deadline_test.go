@@ -109,12 +109,12 @@ func TestEmergencyExtension(t *testing.T) {
 
 	s.restartAt(15 * day)
 	s.CreateUser("puppet", "admin")
-	refused(t, second(s.admin().ExtendFeedInEmergency(ctx)), "not signed in as a person")
+	refused(t, second(s.admin().ExtendFeedInEmergency(ctx)), "under their own names")
 	if status := must(request("mate"))(t); status.State != api.FeedExpired || status.Extensions.EmergencyRequestedBy != "mate" {
 		t.Errorf("after one administrator's request: %+v", status)
 	}
 	refused(t, second(request("mate")), "second administrator")
-	refused(t, second(request("puppet")), "created after the data expired")
+	refused(t, second(request("puppet")), "an account that existed before the site's data expired")
 	s.restartAt(15*day + 2*time.Hour)
 	if status := must(request("ship7-admin"))(t); status.State != api.FeedExpired {
 		t.Errorf("a request from two hours ago was confirmed: %+v", status)
@@ -187,7 +187,7 @@ func TestFeedThatTheClockCannotUse(t *testing.T) {
 
 	f.change(s, api.SiteSpec{MaxAge: api.To(secondsInDay)})
 	s.restartAt(2 * day) // and now it is fast
-	refused(t, second(s.take(f.feed(s).Content)), "set the clock if it is wrong")
+	refused(t, second(s.take(f.feed(s).Content)), "correct the clock if it is wrong")
 	must(s.signIn("mira"))(t)
 	if !s.status().AsOf.Equal(working) {
 		t.Error("the working feed was replaced")

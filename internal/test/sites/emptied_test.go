@@ -23,7 +23,7 @@ func TestLastFeedEmptiesTheSiteAndItsFiles(t *testing.T) {
 	}
 	f.setCrew("noortje", false)
 	f.carry(s)
-	refused(t, second(f.admin().LastSiteFeed(ctx, "ship7")), "only for a retired site")
+	refused(t, second(f.admin().LastSiteFeed(ctx, "ship7")), "You must retire the site before")
 	must(f.admin().RetireSite(ctx, "ship7"))(t)
 	must(s.take(must(f.admin().LastSiteFeed(ctx, "ship7"))(t).Content))(t)
 	for _, n := range s.Nodes {

@@ -92,7 +92,7 @@ func TestPagesAtASite(t *testing.T) {
 	b.Shows("This setup code is wrong")
 	enter(" " + strings.ToUpper(must(s.admin().CreateSetupCode(ctx, "noor"))(t).Code))
 	b.Shows(`id="recovery-codes"`)
-	refused(t, second(s.admin().CreateSetupCode(ctx, "noor")), "has a second factor at this site")
+	refused(t, second(s.admin().CreateSetupCode(ctx, "noor")), "have a second factor at this site")
 
 	b = s.signInOnPage("pia").Follow("nav-account").Shows("Your account is copied to this location")
 	b.Open(shipURL + "/account/profile").Shows("change your name or contact details at this location")

@@ -223,7 +223,7 @@ func TestRestores(t *testing.T) {
 	must(f.admin().ResumeSite(ctx, "ship7"))(t)
 	f.hire("newcomer")
 	file := f.feed(s)
-	refused(t, second(s.take(file.Content)), "not signed by the current key of this site's main cluster. It is outdated")
+	refused(t, second(s.take(file.Content)), "is outdated or comes from another cluster, because its signature does not match")
 	must(s.admin().ImportFeed(ctx, api.FeedRequest{Content: file.Content, Fingerprint: file.Fingerprint, Offline: true}))(t)
 	refused(t, second(s.signIn("mira")), "blocked")
 	refused(t, second(s.signIn("noor")), "blocked")

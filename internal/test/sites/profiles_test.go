@@ -133,8 +133,8 @@ func TestSecuritySettingsTravel(t *testing.T) {
 	}
 	follows("4", "4")
 	follows("8", "8")
-	refused(t, ship.set(attempts, "9"), "can only make the setting stricter")
-	refused(t, ship.set(attempts, "0"), "can only make the setting stricter")
+	refused(t, ship.set(attempts, "9"), "can only make it stricter")
+	refused(t, ship.set(attempts, "0"), "can only make it stricter")
 	must(0, ship.set(attempts, "3"))(t)
 	must(0, ship.set("PASSWORD_MIN_LENGTH", "16"))(t)
 	follows("6", "3")
@@ -151,7 +151,7 @@ func TestSecuritySettingsTravel(t *testing.T) {
 	if _, err := ship.signIn("mira"); err == nil {
 		t.Error("the site still allows the password grant")
 	}
-	refused(t, ship.set("KEYSTONE_PASSWORD_GRANT", "true"), "can only make the setting stricter")
+	refused(t, ship.set("KEYSTONE_PASSWORD_GRANT", "true"), "can only make it stricter")
 }
 
 // TestEveryLossIsShownAndPending makes each change on a preview and then for real, and has the site confirm it.

@@ -65,7 +65,7 @@ func TestClientKeysOfASiteNeverWorkAtTheCenter(t *testing.T) {
 	setKey(key)
 	before := must(f.tokenBy("sync", key))(t)
 	stolen, other := f.startSite("ship7", 1), f.startSite("ship8", 1)
-	const warning = `The client "sync" will be used at the site, where its keys, certificates or workload identity could be stolen. As a precaution, the main cluster will permanently refuse these credentials`
+	const warning = `The client "sync" will no longer be able to authenticate at the main cluster, because its credentials are sent to the site`
 	sending := api.SiteSpec{Clients: list("log", "sync")}
 	if p := must(f.admin().PreviewSite(ctx, api.SitePreviewRequest{Site: "ship7", SiteSpec: sending}))(t); !strings.Contains(strings.Join(p.Losses, "\n"), warning) {
 		t.Errorf("the preview of the change has only %q", p.Losses)
@@ -80,7 +80,7 @@ func TestClientKeysOfASiteNeverWorkAtTheCenter(t *testing.T) {
 		f.carry(s)
 		must(s.tokenBy("sync", key))(t)
 	}
-	refused(t, second(f.tokenBy("sync", key)), "usable at another Keystone cluster (a remote site)")
+	refused(t, second(f.tokenBy("sync", key)), "because it was sent to a remote site")
 	if f.active(before) {
 		t.Error("a token that the key got earlier still works at the center")
 	}
@@ -90,7 +90,7 @@ func TestClientKeysOfASiteNeverWorkAtTheCenter(t *testing.T) {
 	refused(t, second(other.tokenBy("sync", key)), "not known")
 	refused(t, second(f.node().Client().ServiceToken(ctx, api.ServiceTokenRequest{ClientID: "sync", ClientSecret: secret})), "invalid_client")
 	setKey(key) // as an old apply file would
-	refused(t, second(f.tokenBy("sync", key)), "usable at another Keystone cluster (a remote site)")
+	refused(t, second(f.tokenBy("sync", key)), "because it was sent to a remote site")
 
 	must(f.admin().UpdateSite(ctx, "ship8", api.SiteSpec{Clients: list("log")}))(t)
 	ashore := newClientKey(t)
@@ -123,8 +123,8 @@ func TestSiteWithTheCentersSecretCannotEnroll(t *testing.T) {
 	f, ctx := startFleet(t, "mira"), t.Context()
 	s := startPlace(t, "ship7", shipURL, 1, func(c *node.Config) { c.Secret = f.node().Config().Secret })
 	spec := api.SiteSpec{Name: api.To("ship7"), Request: must(s.admin().RequestEnrollment(ctx))(t).Request, Groups: list("crew")}
-	refused(t, second(f.admin().PreviewSite(ctx, api.SitePreviewRequest{SiteSpec: spec})), "same cluster secret as this cluster")
-	refused(t, second(f.admin().AddSite(ctx, spec)), "same cluster secret as this cluster")
+	refused(t, second(f.admin().PreviewSite(ctx, api.SitePreviewRequest{SiteSpec: spec})), "shares this cluster's secret")
+	refused(t, second(f.admin().AddSite(ctx, spec)), "shares this cluster's secret")
 }
 
 func TestRetiringKeepsTheKeysThatOtherSitesPublishThemselves(t *testing.T) {

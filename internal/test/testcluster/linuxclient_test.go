@@ -54,9 +54,9 @@ func checkLinuxFields(v *visitor) {
 	create := func(id string, o api.ClientOptions) error {
 		return errorOf(v.operator.CreateClient(ctx, api.CreateClientRequest{ClientID: id, Name: "Hosts", AllowedIPs: []string{"192.0.2.0/24"}, ClientOptions: o}))
 	}
-	v.isRefusedWith("(the option for Linux hosts) needs an LDAP client", create("switches", api.ClientOptions{Linux: api.To(true), Protocol: api.To("radius")}))
+	v.isRefusedWith(`needs the field "protocol" to be "ldap"`, create("switches", api.ClientOptions{Linux: api.To(true), Protocol: api.To("radius")}))
 	v.isRefusedWith("only letters, digits", create("a:b", api.ClientOptions{Linux: api.To(true)}))
-	v.isRefusedWith("only for a group of Linux hosts", create("nas", api.ClientOptions{Protocol: api.To("ldap"), SudoGroup: api.To(v.name)}))
+	v.isRefusedWith("only for a client for Linux hosts", create("nas", api.ClientOptions{Protocol: api.To("ldap"), SudoGroup: api.To(v.name)}))
 	v.isRefusedWith("does not exist", errorOf(v.operator.PatchClient(ctx, hosts, sudoGroupChange("nobody"))))
 	v.isRefusedWith("linux", errorOf(v.operator.PatchClient(ctx, hosts, api.PatchClientRequest{ClientOptions: api.ClientOptions{Linux: api.To(false)}})))
 	v.isRefusedWith("is not for Linux hosts", errorOf(v.operator.LinuxSettings(ctx, testldap.NewApp(v.t, v.operator, "nas", api.ClientOptions{}).Name)))

@@ -65,7 +65,7 @@ func apiKeyCreateCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.StringSliceVar(&r.Scopes, "scope", nil, "scope that the key grants; can be repeated")
 	f.Int64Var(&r.ExpiresInDays, "days", iam.APIKeyDays, "days until the key expires, at most 730")
-	f.StringVar(&r.Application, "application", "", "client_id of the application that the person will use the key with; only with --user. The application's audiences, access rules and claims apply to the key")
+	f.StringVar(&r.Application, "application", "", "client_id of the application that the key is for; only with --user. The key follows that application's access rules, audiences and claims")
 	return cmd
 }
 

@@ -124,11 +124,11 @@ func printLoss(out io.Writer, loss *api.AccessLoss) {
 		fmt.Fprintln(out, "The change would affect your own account too.")
 	}
 	if later := loss.AfterGracePeriod; later != nil {
-		fmt.Fprintf(out, "With this change, the grace period for setting up a second factor would end at %s. Before that time, %s would have to set up a second factor.\n", moment(&later.At), people(later.SecondFactor))
-		fmt.Fprintln(out, "After the grace period for setting up a second factor, Keystone would end all sessions that were started without one.")
+		fmt.Fprintf(out, "The deadline for setting up a second factor would be %s. By then, %s would have to set one up.\n", moment(&later.At), people(later.SecondFactor))
+		fmt.Fprintln(out, "At that deadline, all sessions that were started without a second factor would end.")
 		fmt.Fprintln(out, plural.Count(later.APIKeys, "API key", "API keys"), "would stop working after the grace period.")
 		if later.DevicePasswords > 0 {
-			fmt.Fprintln(out, plural.Count(later.DevicePasswords, "device password", "device passwords"), "(for Wi-Fi, mail programs and similar) would stop working after the grace period for setting up a second factor.")
+			fmt.Fprintln(out, plural.Count(later.DevicePasswords, "device password", "device passwords"), "would stop working at the deadline for setting up a second factor.")
 		}
 	}
 }

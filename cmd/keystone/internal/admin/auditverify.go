@@ -120,8 +120,7 @@ func (a anchor) check(chain *iam.AuditChain, broken error) error {
 	case a.sequence > chain.Last:
 		return &iam.AuditBreak{Sequence: chain.Last + 1, What: fmt.Sprintf("this entry is missing. According to --anchor, the log had already reached entry %d", a.sequence)}
 	case a.sequence < chain.First:
-		return fmt.Errorf("--anchor can't be checked, because its entry is no longer in the audit log. The log now begins at entry %d. "+
-			"Keystone deletes old entries, so you need to renew the anchor regularly. To get a new anchor, run the command without --anchor, and save the value of the line \"head\"", chain.First)
+		return fmt.Errorf("--anchor names an old entry that Keystone has since deleted. The audit log now begins at entry %d. To get a new anchor, run the command without --anchor, and save the value of \"head\"", chain.First)
 	case a.is == a.hash:
 		return nil
 	}

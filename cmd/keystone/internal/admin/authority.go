@@ -57,7 +57,7 @@ func authorityExportCommand() *cobra.Command {
 		case l.CACertificate == "" && l.ServerName == "":
 			return errors.New("there is no certificate authority yet: set KEYSTONE_LDAP, KEYSTONE_LDAPS, KEYSTONE_RADIUS or KEYSTONE_RADSEC, and restart the node")
 		case l.CACertificate == "":
-			return errors.New("the node does not have the root certificate for its TLS certificate. Add the root certificate to the end of the file that is set in KEYSTONE_TLS_CERT")
+			return errors.New("the node's TLS certificate file lacks the root certificate. Append the root certificate to the file in KEYSTONE_TLS_CERT")
 		}
 		_, err := fmt.Fprint(cmd.OutOrStdout(), l.CACertificate)
 		return err

@@ -353,8 +353,7 @@ func clientRotateCommand() *cobra.Command {
 		if length > 0 && made.Fed { // it came without one
 			fmt.Fprintf(cmd.ErrOrStderr(), "If the client already had a secret at this site, the old secret works for another %s.\n", grace)
 		} else if length > 0 && !made.IsActive {
-			fmt.Fprintf(cmd.ErrOrStderr(), "The client is disabled, so no secret works until you enable the client. "+
-				"The old secret will stop working for good in %s at the latest.\n", grace)
+			fmt.Fprintf(cmd.ErrOrStderr(), "The client is disabled, so it can't use the new secret until you enable it. The old secret expires within %s.\n", grace)
 		} else if length > 0 {
 			fmt.Fprintf(cmd.ErrOrStderr(), "The old secret works for another %s.\n", grace)
 		}

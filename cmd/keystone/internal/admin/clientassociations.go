@@ -15,7 +15,7 @@ import (
 func associationFlags(f *pflag.FlagSet) {
 	f.StringArray("android-app", nil, "Android app in which people can use their Keystone passkeys, in the form PACKAGE=FINGERPRINT; can be repeated. FINGERPRINT is the SHA-256 of the app's signing certificate")
 	f.StringSlice("apple-app", nil, "iOS or macOS app in which people can use their Keystone passkeys, in the form TEAM_ID.BUNDLE_ID; can be repeated")
-	f.StringSlice("passkey-origin", nil, "let people add passkeys on this website, such as https://example.de; can be repeated. Use this if the website is outside the domain for which Keystone's passkeys are registered")
+	f.StringSlice("passkey-origin", nil, "website on another domain where people may add Keystone passkeys, such as https://example.de; can be repeated")
 }
 
 // associationChange adds what those flags say. An empty value removes all of its kind.

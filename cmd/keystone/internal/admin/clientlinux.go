@@ -96,7 +96,7 @@ func writeHostFiles(folder string, s api.LinuxSettings) error {
 	}
 	defer func() { _ = root.Close() }()
 	if _, err := root.Stat("etc/passwd"); err == nil {
-		return errors.New("the folder contains etc/passwd, so it looks like the root folder of a Linux host. Give a new folder with --output, and then run the install.sh in that folder. The script checks the host before it installs the files")
+		return errors.New("the folder contains etc/passwd, so it may be the root folder of a Linux host. Give --output a new folder, and then run the install.sh that is written there")
 	}
 	for _, f := range append(s.Files, api.HostFile{Path: "install.sh", Mode: "0755", Content: s.InstallScript}) {
 		name := strings.TrimPrefix(f.Path, "/")

@@ -196,7 +196,7 @@ func showSAMLConnection(ctx context.Context, cmd *cobra.Command, c *client.Clien
 	}
 	status, err := c.SAMLStatus(ctx)
 	if err != nil {
-		return fmt.Errorf("the client %q was created. To see the values to enter in the application, run keystone saml status. They can't be shown now: %w", made.ClientID, err)
+		return fmt.Errorf("the client %q was created, but its SAML settings can't be shown. To see them, run keystone saml status.\nCause: %w", made.ClientID, err)
 	}
 	for _, name := range missingAttributes(made) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "The application requires the attribute %q, but Keystone has no value to send for it. Add the attribute with --saml-attribute or --claim.\n", name)

@@ -38,7 +38,7 @@ func signInFlags(f *pflag.FlagSet) {
 	f.String("jwks-file", "", "file with the client's public keys as a JWK Set; the client then authenticates with private_key_jwt instead of a secret")
 	f.Bool("certificate-bound-tokens", false, "issue only access tokens that are bound to the client's certificate (RFC 8705)")
 	f.StringArray("certificate-file", nil, "PEM file with the client's TLS certificate; the client then authenticates with it (self_signed_tls_client_auth) instead of a secret; can be repeated")
-	f.String("certificate-name", "", "name that the client's TLS certificate must contain to authenticate the client, such as DNS:billing.internal or CN=billing,O=Example. Use this flag instead of --certificate-file if an authority in the setting KEYSTONE_MTLS_CA issued the certificate")
+	f.String("certificate-name", "", "authenticate the client by a name in its TLS certificate, such as DNS:billing.internal or CN=billing,O=Example. The certificate's issuer must be in KEYSTONE_MTLS_CA")
 	f.String("jwks-uri", "", "https URL of the client's public keys, instead of --jwks-file")
 	f.String("id-token-algorithm", "", "signature algorithm of the client's ID tokens: "+strings.Join(iam.ClientAlgorithms, ", ")+"; empty = "+iam.DefaultIDAlgorithm)
 }

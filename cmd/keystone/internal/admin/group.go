@@ -193,8 +193,7 @@ func membersCommand(verb, short string, request func(people []string) api.Member
 				change.Until = until
 				done, err := c.ChangeMembers(ctx, args[0], change)
 				if err != nil && total != (api.MembersChanged{}) {
-					return fmt.Errorf("the command sends a long list in batches, and only the first batches succeeded. They changed the membership of %s. "+
-						"The next batch failed with this error: %w", plural.People(total.Added+total.Removed+total.Updated), err)
+					return fmt.Errorf("only part of the list was applied. The membership of %s was changed.\nCause: %w", plural.People(total.Added+total.Removed+total.Updated), err)
 				} else if err != nil {
 					return err
 				}

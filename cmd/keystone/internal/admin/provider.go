@@ -102,7 +102,7 @@ func providerFlags(f *pflag.FlagSet) {
 	f.String("group-base-dn", "", "base DN of groups in an LDAP directory (default: the base DN of people)")
 	f.String("user-filter", "", "additional LDAP filter for people, such as (objectClass=person)")
 	f.StringArray("group-role", nil, "role for the members of an LDAP group, as ROLE=GROUP_DN; can be repeated")
-	f.Bool("cache-passwords", false, "LDAP: let users sign in with their directory password at this cluster's remote sites. Keystone then stores a password hash for each user whose account is copied to a site. Only the sites use these hashes")
+	f.Bool("cache-passwords", false, "LDAP: let users sign in at remote sites with their directory password. Keystone then stores a hash of the password, and sends it to those sites")
 	f.Bool("sync-groups", false, "copy people's groups from the provider to Keystone, and update a person's memberships at each sign-in")
 	f.String("groups-claim", "", "claim or SAML attribute that lists a person's groups (default: groups)")
 	f.String("saml-metadata", "", "URL or file with the metadata of a SAML identity provider")

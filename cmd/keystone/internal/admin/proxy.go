@@ -36,7 +36,8 @@ of a website's client. The configuration for Envoy is untested.`,
 	})
 	f := cmd.Flags()
 	f.StringArrayVar(&o.Clients, "client", nil, "client_id of a website to protect; can be repeated")
-	f.StringArrayVar(&o.Upstreams, "upstream", nil, "URL at which the proxy reaches the website; can be repeated. For several websites, write WEBSITE=URL, where WEBSITE is a client_id, a host, or a host with a path (default: http://127.0.0.1:3001)")
+	f.StringArrayVar(&o.Upstreams, "upstream", nil, "URL at which the proxy reaches the website (default: http://127.0.0.1:3001). For several websites, repeat the flag as WEBSITE=URL. "+
+		"WEBSITE is a client_id, a host, or a host with a path")
 	f.BoolVar(&o.WebsitesOnly, "websites-only", false, "configure only the websites, and not Keystone's own host; use this if another file or proxy already serves Keystone")
 	f.StringSliceVar(&o.Nodes, "node", nil, "address at which the proxy reaches a node; can be repeated (default: the addresses that the nodes announce)")
 	f.StringSliceVar(&o.Behind, "behind", nil, "address or network of a tunnel or CDN in front of the proxy; can be repeated")
@@ -44,8 +45,7 @@ of a website's client. The configuration for Envoy is untested.`,
 	f.StringVar(&o.Bind, "bind", "", "IP address on which the proxy listens (default: all)")
 	f.StringVar(&o.Certificates, "certificates", "", "folder with each host's TLS certificate and key, named HOST.pem and HOST.key. Without this flag, nginx uses /etc/nginx/tls, Envoy uses /etc/envoy/tls, and Caddy and Traefik use their own certificates")
 	f.StringVar(&o.NodeCA, "node-ca", "", "file with the certificate authority that issued the nodes' certificates, if they use TLS (default: the authorities of the system)")
-	f.StringVar(&o.VerifyAddress, "verify-address", "", "Traefik only: loopback address for an extra Traefik entry point, which passes sign-in checks on to Keystone. "+
-		"Change it if the default address is in use (default: 127.0.0.1:8001)")
+	f.StringVar(&o.VerifyAddress, "verify-address", "", "Traefik only: local address that Traefik uses for sign-in checks. Change it if the default is in use (default: 127.0.0.1:8001)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.Proxy = args[0]
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {

@@ -113,8 +113,7 @@ var radiusAttributeFlag = regexp.MustCompile(`^(?:(.+?)=)??([0-9.]+):(text|integ
 func parseRADIUSAttribute(text string) (api.RADIUSAttribute, error) {
 	parts := radiusAttributeFlag.FindStringSubmatch(text)
 	if parts == nil {
-		return api.RADIUSAttribute{}, fmt.Errorf("--radius-attribute %q must give the attribute's number, a type and a value, such as 6:integer=7 or 11:text=staff. "+
-			"For vendor attributes and groups, see the examples in --help", text)
+		return api.RADIUSAttribute{}, fmt.Errorf("--radius-attribute %q must have the form NUMBER:TYPE=VALUE, such as 6:integer=7 or 11:text=staff. For more examples, see --help", text)
 	}
 	a := api.RADIUSAttribute{Group: parts[1], Attribute: parts[2]}
 	if parts[3] == "text" {

@@ -15,7 +15,7 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 )
 
-const dryRunOfSettings = "change nothing, and show who would lose access. If you change the public URL, the issuer or the passkey domain, the command also lists the effects of that change"
+const dryRunOfSettings = "change nothing, and show what the new settings would affect and who would lose access"
 
 // previewSettings is what --dry-run does. It fails if the change would be refused for one of its effects.
 func previewSettings(ctx context.Context, cmd *cobra.Command, c *client.Client, values map[string]*string) error {

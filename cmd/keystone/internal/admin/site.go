@@ -146,12 +146,12 @@ func (s siteCall) wrongCluster(at siteRole) error {
 	case at == roleCenter:
 		return errors.New("this cluster has no sites: add one with keystone site add")
 	case s.role == roleRequested:
-		return errors.New("this cluster has not joined a center (your main cluster) yet. At the center, run \"keystone site add\" with this cluster's request file. That command writes a feed file. Then run \"keystone site join\" here with the feed file")
+		return errors.New("this site has not joined its main cluster yet. First run \"keystone site add\" at the main cluster, with this site's request file. " +
+			"Then pass the resulting file to \"keystone site join\" here")
 	case at&roleCenter != 0:
-		return errors.New("this cluster is neither a site nor a center (a main cluster that has sites). To learn how to set up a site, run keystone site --help")
+		return errors.New("this cluster is not a remote site, and has no remote sites. To set one up, see keystone site --help")
 	}
-	return fmt.Errorf("the command \"%s\" is meant for a remote site, which is a cluster that gets its users from a main cluster. "+
-		"This cluster is not a site. If it should become one, start with \"keystone site request\"", command)
+	return fmt.Errorf("the command \"%s\" works only at a remote site, and this cluster is not one. To make it a site, start with \"keystone site request\"", command)
 }
 
 // say writes a line for people, which scripts do not get.

@@ -123,8 +123,7 @@ func (s siteCall) printSite(site api.Site) error {
 		rows = append(rows, table.Row{"retired", *site.RetiredAt})
 	}
 	if site.State == api.SitePaused {
-		defer s.suggest("This cluster stopped sending data updates to the site when it was restored from a backup. "+
-			"If the site should stay out of service for good, run \"keystone site retire\", even if you did so before the restore. To resume the updates, run:", "keystone site resume "+site.Name)
+		defer s.suggest("Updates to this site are paused, because this cluster was restored from a backup. If you had retired the site after that backup, retire it again. Otherwise, resume the updates:", "keystone site resume "+site.Name)
 	}
 	return describe(s.cmd, site, rows...)
 }

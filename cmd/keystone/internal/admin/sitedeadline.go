@@ -42,7 +42,7 @@ the site's administrator, who can then block the listed people.`,
 		return describe(s.cmd, code, table.Row{"site", code.Site}, table.Row{"code", code.Code},
 			table.Row{"extra time that the site can work offline", shownFeedAge(code.Duration)}, table.Row{"revoked access that may still work at the site", revocationLines(code)})
 	})
-	cmd.Flags().StringVar(&length, "for", "", "how much longer the site may use its copy of users and applications, such as 36h or 5d (default: the longest extension allowed for the site)")
+	cmd.Flags().StringVar(&length, "for", "", "how much longer the site may work offline, such as 36h or 5d (default: the site's maximum)")
 	return cmd
 }
 
@@ -201,7 +201,7 @@ func (s siteCall) printSiteAccounts(all api.SiteAccounts) error {
 		defer s.say("This cluster has not received the site's list of accounts yet. The list comes with the site's next report. " +
 			"Sites that run Keystone 0.3.0 never send the list. To check the site's version, run \"keystone site show\".")
 	} else if more := all.Total - len(all.Accounts); more > 0 {
-		defer s.say("This list is incomplete, because the site's report had no room for %d more accounts. To see all accounts, run \"keystone user list\" at the site.", more)
+		defer s.say("The site has %d more accounts than it could report. To see them all, run \"keystone user list\" at the site.", more)
 	}
 	return cli.Present(s.cmd, all, table.Row{"username", "created by", "state", "administrator", "second factor", "site roles (also via groups)", "site roles and groups assigned directly"}, rows)
 }

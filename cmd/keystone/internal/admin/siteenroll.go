@@ -110,7 +110,7 @@ func addSite(ctx context.Context, s siteCall) error {
 		return fmt.Errorf("the site was not added: %w", err)
 	}
 	if told, _ := f.GetString("fingerprint"); f.Changed("fingerprint") && !site.SameFingerprint(told, preview.Fingerprint) {
-		return errors.New("the site was not added, because the request has a different fingerprint than the one in --fingerprint. Ask the site's administrator for the fingerprint again. If the fingerprints still differ, do not trust the request file")
+		return errors.New("the site was not added, because --fingerprint does not match the request file. Check the fingerprint with the site's administrator. If it is right, do not trust the file")
 	}
 	if dryRun, _ := f.GetBool("dry-run"); dryRun {
 		return describe(s.cmd, preview, s.previewRows(preview)...)
@@ -138,7 +138,7 @@ func addConfirmedSite(s siteCall, spec api.SiteSpec, out siteOutput) error {
 	defer cancel()
 	feed, err := out.keep(s.SiteFeed(ctx, added.ID))
 	if err != nil {
-		s.suggest("The site was added, but the feed file with its users and applications was not written. The site needs that file to join. To write the file, run:", "keystone site feed "+added.Name)
+		s.suggest("The site was added, but its feed file was not written. The site needs that file to get its users. To write the file, run:", "keystone site feed "+added.Name)
 		return err
 	}
 	s.announce("Added the site %s, and wrote its users and applications to the feed file %s.", added.Name, feed.File)
@@ -215,7 +215,7 @@ func confirmCenter(ctx context.Context, s siteCall, feed []byte) (string, error)
 	}
 	s.showForReview(feedRows(seen))
 	if !cli.CanAsk(s.cmd) {
-		return "", errors.New("there is no terminal to ask for confirmation, so nothing was done. Ask the administrator of the center (the main cluster) for its fingerprint. Then pass the fingerprint with --fingerprint")
+		return "", errors.New("there is no terminal to confirm the main cluster's fingerprint, so nothing was done. Get the fingerprint from that cluster's administrator, and pass it with --fingerprint")
 	}
 	s.say("Compare the fingerprint with the one that you got from the administrator of the center (the main cluster).")
 	question := "the cluster with this fingerprint will decide who can sign in here"

@@ -19,14 +19,12 @@ func definitionFlags(f *pflag.FlagSet) {
 	f.StringArray("group", nil, "members of this group can sign in at the site; can be repeated")
 	f.StringSlice("role", nil, "people with this role can sign in at the site; can be repeated")
 	f.StringSlice("client", nil, "client_id of an application to send to the site; can be repeated")
-	f.StringArray("admin-group", nil, "make the members of this group administrators at the site; can be repeated. A member becomes an administrator only if their account is copied to the site")
+	f.StringArray("admin-group", nil, "group whose members are administrators at the site; can be repeated. Applies only to members whose accounts are sent to the site")
 	f.String("max-age", "", "how long a feed (the site's copy of users and applications) is valid, from 1h to 365d (default: 14d)")
-	f.String("max-extension", "", "extra time beyond --max-age that you can give an offline site with \"keystone site extension-code\". "+
-		"Give 1h to 90d, or 0 to allow none (default: 14d)")
-	f.String("emergency-extension", "", "extra time beyond --max-age that an offline site can give itself in an emergency. Two of its administrators must approve. "+
-		"Give 1h to 90d, or 0 to allow none (default: 0)")
+	f.String("max-extension", "", "longest time for which you can keep an offline site working after its data expires: 1h to 90d, or 0 for none (default: 14d). See \"keystone site extension-code\"")
+	f.String("emergency-extension", "", "how long an offline site may keep working after its data expires, if two of its administrators approve: 1h to 90d, or 0 for never (default: 0)")
 	f.Bool("no-passwords", false, "send no password hashes to the site. People then sign in there with a passkey, or with a separate password that works only at the site")
-	f.Bool("all-roles", false, "send all roles and groups of the site's users. By default, a role or group is sent only if you chose it for the site, or if one of the site's applications uses it")
+	f.Bool("all-roles", false, "send all roles and groups of the site's users, and not only those that you chose or that the site's applications use")
 	f.StringArray("setting", nil, "override one of the center's security settings at the site, in the form NAME=VALUE; can be repeated. To remove the override, pass \"NAME=\" without a value")
 }
 
@@ -124,8 +122,7 @@ func editList(f *pflag.FlagSet, list string, now []string, into *api.Patch[[]str
 	for _, name := range removed {
 		isIt := func(has string) bool { return has == name || (list == "group" && iam.Fold(has) == iam.Fold(name)) }
 		if all, _ := f.GetBool("all"); !all && !slices.ContainsFunc(kept, isIt) {
-			return fmt.Errorf("can't remove the %s %q, because it is not one of the selected %[1]ss. "+
-				"If the site gets this %[1]s from a profile (a configuration that sites share), use \"keystone site profile update\" instead", list, name)
+			return fmt.Errorf("can't remove the %s %q, because it is not in the site's own list of %[1]ss. If the %[1]s comes from the site's profile, use \"keystone site profile update\"", list, name)
 		}
 		kept = slices.DeleteFunc(kept, isIt)
 	}

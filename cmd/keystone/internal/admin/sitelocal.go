@@ -36,9 +36,9 @@ var feedAdvice = map[string]string{
 		"  1. At the main cluster, run \"keystone site add\" with the file that \"keystone site request\" wrote here.\n" +
 		"  2. Step 1 writes a file with the site's users. Bring that file here, and pass it to \"keystone site join\".",
 	api.FeedApplying: "This site is still importing its first copy of the users and applications from the main cluster.",
-	api.FeedEnding: "This site's copy of users and applications (its feed) is more than halfway to expiring. When it expires, users from the main cluster can't sign in here. " +
-		"Reconnect the site to the main cluster, or import a new feed file with \"keystone site import\".",
-	api.FeedExpired: "This site's copy of users and applications (its feed) has expired, so only accounts that were created at this site can use applications. " +
+	api.FeedEnding: "This site's copy of the users has used up more than half of its lifetime. When it expires, users from the main cluster can't sign in here. " +
+		"Reconnect the site, or import a new feed file with \"keystone site import\".",
+	api.FeedExpired: "This site's copy of the users has expired, so only local accounts can use applications. " +
 		"Reconnect the site to the main cluster, or import a new feed file with \"keystone site import\". To keep using the expired copy, see \"keystone site extend\".",
 	api.FeedClockBehind: "This site's clock seems to be behind: the last data update from the main cluster is dated in the future. " +
 		"Until you correct the clock, only accounts that were created at this site can sign in.",

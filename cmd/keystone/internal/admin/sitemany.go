@@ -131,8 +131,8 @@ func resumeManySites(_ context.Context, s siteCall) error {
 	sites = slices.DeleteFunc(sites, func(site api.Site) bool { return site.State != api.SitePaused })
 	if len(sites) > 0 {
 		s.say("You are about to resume data updates (feeds) for these paused sites: %s", wrapped(siteNames(sites)))
-		if err := cli.Confirm(s.cmd, "this cluster was restored from a backup, so the list may include sites that you have since taken out of service. "+
-			"They would get your user accounts again. To prevent that, first run \"keystone site retire\" for each of them"); err != nil {
+		if err := cli.Confirm(s.cmd, "the list may include sites that you retired after the restored backup was made. "+
+			"Those sites would get your user accounts again, unless you first run \"keystone site retire\" for each"); err != nil {
 			return err
 		}
 	}
@@ -144,7 +144,7 @@ func resumeManySites(_ context.Context, s siteCall) error {
 
 func retireManySites(_ context.Context, s siteCall) (err error) {
 	if stolen, _ := s.cmd.Flags().GetBool("stolen"); stolen {
-		return errors.New("--stolen can't be combined with --all or --profile. The flag resets the passwords of a site's users and prints their reset links, so run the command for one site at a time")
+		return errors.New("--stolen works for only one site at a time, so it can't be combined with --all or --profile")
 	}
 	var last siteOutput
 	writesFeeds := s.cmd.Flags().Changed("output")
@@ -169,8 +169,7 @@ func retireManySites(_ context.Context, s siteCall) (err error) {
 		}
 		written, err := last.keep(s.LastSiteFeed(ctx, site.ID))
 		if err != nil {
-			return "", fmt.Errorf("the site is retired, but the file that tells it to delete this cluster's data was not saved. "+
-				"To try again, run \"keystone site retire %s -o FOLDER\".\nCause: %w", site.Name, err)
+			return "", fmt.Errorf("the site is retired, but the file for erasing its data was not saved. To try again, run \"keystone site retire %s -o FOLDER\".\nCause: %w", site.Name, err)
 		}
 		return "retired; last feed: " + written.File, nil
 	})
@@ -190,8 +189,7 @@ func (s siteCall) confirmRetiring(sites []api.Site) error {
 				"Can't list the affected applications: %v", site.Name, err)
 		}
 	}
-	return cli.Confirm(s.cmd, "these sites will get no more data updates from this cluster, and will stop signing in this cluster's users. "+
-		"To use one of these sites again, you will have to set up that site from scratch, with an empty data folder")
+	return cli.Confirm(s.cmd, "these sites will get no more updates, and your users can no longer sign in there. To use such a site again, you must set it up from scratch")
 }
 
 func siteNames(sites []api.Site) (names []string) {

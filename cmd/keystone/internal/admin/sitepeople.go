@@ -118,7 +118,7 @@ The person can still sign in at the main cluster as before.`,
 
 func siteReviewCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
-		Use: "review", Short: "List or unblock users who are blocked at remote sites because a restored backup gave them old access back",
+		Use: "review", Short: "Review the users whom remote sites blocked after a restore",
 		Long: `When you restore the main cluster from a backup, people get back any access that was revoked after the backup was made.
 As a precaution, remote sites block these people until you review them. This command lists the blocked people that the
 sites have reported so far.
@@ -129,7 +129,7 @@ To unblock people at all sites, use --lift or --lift-all. Each site applies the 
 	}, roleCenter, reviewSites)
 	f := cmd.Flags()
 	f.StringArray("lift", nil, "unblock this user at all sites that blocked them after the main cluster was restored from a backup; can be repeated")
-	f.Bool("lift-all", false, "unblock all users who are blocked at remote sites because a restored backup gave them old access back. This includes users that the sites have not reported yet")
+	f.Bool("lift-all", false, "unblock all users whom remote sites blocked after the restore, including those that are not listed yet")
 	f.Bool("yes", false, "do not ask for confirmation before --lift-all unblocks everybody; required in scripts")
 	cmd.MarkFlagsMutuallyExclusive("lift", "lift-all")
 	return cmd
@@ -160,7 +160,7 @@ func reviewSites(_ context.Context, s siteCall) (err error) {
 		rows = append(rows, table.Row{p.Username, p.ID, strings.Join(p.Sites, ", "), yes(p.Lifted)})
 	}
 	if len(rows) == 0 {
-		s.say("No remote site has reported blocking any users because of a restored backup, so you have no users to review.")
+		s.say("There are no users to review. No site has reported blocking anybody after a restore.")
 	}
 	return cli.Present(s.cmd, review, table.Row{"username", "id", "blocked at", "lifted here"}, rows)
 }

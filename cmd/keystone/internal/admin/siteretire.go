@@ -40,8 +40,8 @@ must name a folder, and you can't use --stolen.`,
 	}, retireSite, retireManySites)
 	cmd.Flags().Bool("yes", false, cli.YesUsage)
 	cmd.Flags().Bool("stolen", false, "also reset the passwords whose hashes were sent to the site, and print reset links")
-	cmd.Flags().StringP("output", "o", "", "where to save a file that tells an offline site to delete the users and applications it got from the main cluster. "+
-		"Give a file or folder name. Import the file at the site with \"keystone site import\"")
+	cmd.Flags().StringP("output", "o", "", "where to save a file that erases an offline site's data. "+
+		"When the site imports it with \"keystone site import\", the site deletes its copy of your users and applications")
 	return cmd
 }
 
@@ -59,8 +59,7 @@ func retireSite(ctx context.Context, s siteCall) error {
 	}
 	held, unlisted := s.SiteHoldings(ctx, site.ID) // an older node or a caller without read:clients must still be able to retire
 	s.sayHoldings(held)
-	question := "the site " + site.Name + " will get no more data updates from this cluster, and will stop signing in this cluster's users. " +
-		"To use the site again, you will have to set it up from scratch, with an empty data folder"
+	question := "the site " + site.Name + " will get no more updates, and your users can no longer sign in there. To use the site again, you must set it up from scratch"
 	stolen, _ := s.cmd.Flags().GetBool("stolen")
 	if stolen {
 		question += ". Every user whose password hash was sent to the site will be signed out, and will need a new password"
@@ -85,8 +84,7 @@ func retireSite(ctx context.Context, s siteCall) error {
 	if writesFeed {
 		written, err := last.keep(s.LastSiteFeed(ctx, site.ID))
 		if err != nil {
-			return fmt.Errorf("the site is retired, but the file that tells it to delete this cluster's data was not saved. "+
-				"You can safely run the command again.\nCause: %w", err)
+			return fmt.Errorf("the site is retired, but the file for erasing its data was not saved. You can safely run the command again.\nCause: %w", err)
 		}
 		s.say("\nWrote a file that tells the site to delete the users and applications it got from this cluster. "+
 			"Take the file to the site, and run this command there:\n  keystone site import %s", wordAtOtherEnd(written.File))
@@ -100,7 +98,7 @@ func retireSite(ctx context.Context, s siteCall) error {
 func listExposedOfRetired(ctx context.Context, s siteCall, site api.Site, held api.SiteHoldings) error {
 	exposed, err := s.ExposedPeople(ctx, site.ID, "")
 	if err != nil {
-		return fmt.Errorf("the site is retired, but Keystone can't list the people whose password hashes were sent to it. To try again, run \"keystone site exposed %s\". The error was: %w", site.Name, err)
+		return fmt.Errorf("the site is retired, but Keystone could not list the people whose password hashes the site has. To try again, run \"keystone site exposed %s\".\nCause: %w", site.Name, err)
 	}
 	header, rows := exposedTable(exposed.People, false)
 	if err := cli.Present(s.cmd, map[string]any{"site": site, "exposed": exposed, "clients": held.Clients}, header, rows); err != nil {
@@ -132,9 +130,7 @@ func (s siteCall) warnOfRestore(list api.ExposedPeople) {
 			"If the site's machines or disks were stolen, these people must change their passwords in the LDAP directory: %s", strings.Join(inDirectory, ", "))
 	}
 	if !list.RestoredAt.IsZero() {
-		s.say("This list may be incomplete, because this cluster was restored from a backup on %s. "+
-			"Keystone has no record of accounts that were first copied to the site after that backup was made. "+
-			"Use your own records to find those accounts, and reset their passwords yourself.", cli.UTC(list.RestoredAt))
+		s.say("This list may be incomplete, because this cluster was restored from a backup on %s. Accounts that the site got after that backup are missing. Find them in your own records, and reset their passwords.", cli.UTC(list.RestoredAt))
 	}
 }
 
@@ -215,7 +211,7 @@ func endExposedPasswords(s siteCall, site api.Site) error {
 	if links == 0 {
 		why := ""
 		if failed+unlinked == 0 {
-			why = ", because Keystone found no password to reset. It resets a password only if its hash was sent to the site and the password still works"
+			why = ", because the site never got a password that still works"
 		}
 		s.say("Created no reset links%s. To create a link for a user, run keystone user reset-link USER.", why)
 	} else {

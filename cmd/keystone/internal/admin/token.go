@@ -36,8 +36,7 @@ of a command.`,
 			return nil
 		},
 	}))
-	clientID := cmd.Flags().String("client", "", "client_id of the service that checks the token. The result can differ between services. "+
-		"By default, you get the result for a service that may check every token")
+	clientID := cmd.Flags().String("client", "", "client_id of the service whose view of the token you want (default: a service that may check every token)")
 	file := cmd.Flags().String("file", "-", "file with the token, or - for standard input")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		token, err := readToken(cmd, *file)

@@ -78,8 +78,7 @@ func userPasswordCommand() *cobra.Command {
 			if again := client.MayBeDone(err); again && client.CodeOf(err) == "validation_error" { // the first attempt has set it
 				err = nil
 			} else if again && !given {
-				return fmt.Errorf("the password may or may not have been changed. The request got no clear answer, and retrying it failed: %w\n"+
-					"If the password was changed, the new password is %s", err, password)
+				return fmt.Errorf("it is unknown whether the password was changed: %w\nIf it was, the new password is %s", err, password)
 			}
 			if err != nil {
 				return fmt.Errorf("the password was not changed: %w", err)

@@ -186,13 +186,13 @@ var consequences = []struct {
 	}},
 	{[]string{"JWT_ALGORITHM", "JWT_SECRET_KEY"}, func(c *Config) error {
 		if c.Node.Settings.Algorithm == "HS256" && c.Node.SharedKey.IsZero() {
-			return errors.New("JWT_ALGORITHM=HS256 signs with a key that other services share: set JWT_SECRET_KEY or JWT_SECRET_KEY_FILE to that key")
+			return errors.New("JWT_ALGORITHM=HS256 needs a shared signing key: set JWT_SECRET_KEY or JWT_SECRET_KEY_FILE")
 		}
 		return nil
 	}},
 	{[]string{"KEYSTONE_ARGON2_MEMORY_KIB", "KEYSTONE_ARGON2_PASSES", "KEYSTONE_ARGON2_LANES"}, func(c *Config) error {
 		if err := c.Node.Hasher.Params.Check(); err != nil {
-			return fmt.Errorf("KEYSTONE_ARGON2_MEMORY_KIB, KEYSTONE_ARGON2_PASSES or KEYSTONE_ARGON2_LANES is outside the limits for password hashing: %s",
+			return fmt.Errorf("the KEYSTONE_ARGON2_* settings are out of range: %s",
 				strings.NewReplacer("password hashing: ", "", "memory in KiB times passes", "the memory in KiB, multiplied by the number of passes,").Replace(err.Error()))
 		}
 		return nil

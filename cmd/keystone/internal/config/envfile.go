@@ -115,7 +115,7 @@ func EnvFileRemarks(folder, named string) []string {
 		file, _ := parseEnvFile(named, string(textfile.Decode(text)))
 		for _, e := range file {
 			if e.looksExpanded {
-				remarks = append(remarks, e.name+" contains a reference such as $NAME, but Keystone does not expand variables: write the actual value, or use single quotes to keep the text as it is")
+				remarks = append(remarks, e.name+" contains a variable such as $NAME, which Keystone does not expand. Write the actual value. If the $ is part of the value, use single quotes")
 			}
 		}
 	}

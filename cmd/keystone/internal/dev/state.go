@@ -213,8 +213,7 @@ func (d *Cluster) claimPorts(known bool) error {
 	for i := range d.Nodes {
 		n := &d.Nodes[i]
 		if d.isClusterPort(n.Port) {
-			return fmt.Errorf("port %d is reserved for traffic between the nodes, but %s would need it for HTTP. "+
-				"The nodes use the ports just above the value of --port, so choose a value far from the reserved port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
+			return fmt.Errorf("port %d is needed for traffic between the nodes, so %s can't use it for HTTP. Choose another port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
 		}
 		if !freeBy(patience, portIsFree, n.address()) {
 			return fmt.Errorf("port %d, which %s needs, is in use: choose other ports with --port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
@@ -392,7 +391,7 @@ func (d *Cluster) makeClient(ctx context.Context, operator *client.Client) error
 		return err
 	})
 	if client.CodeOf(err) == string(iam.Conflict) {
-		return errors.New("an earlier run of \"keystone dev\" was interrupted before it saved this client's secret: choose a new data folder with --data")
+		return errors.New("this client's secret is lost, because an earlier \"keystone dev\" was interrupted. Start again with a new folder in --data")
 	}
 	if err != nil {
 		return err

@@ -195,7 +195,7 @@ func (d *Cluster) prepareTestUser(ctx context.Context, operator *client.Client, 
 		return err
 	}
 	if user.Bio != mark {
-		return fmt.Errorf("the user %q is not a test user, so this command doesn't know the password: pass an unused name to --user", t.user)
+		return fmt.Errorf("the user %q was not created by this command, so its password is unknown. Pass a new name to --user", t.user)
 	}
 	for _, scope := range t.scopes { // a role for each, so that other test users don't get it
 		role := "test-" + strings.NewReplacer(":", "-", "*", "all").Replace(scope)

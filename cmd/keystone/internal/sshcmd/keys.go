@@ -69,7 +69,7 @@ must have signed in within the last ten minutes. Nobody can add a key for somebo
 	}, func(ctx context.Context, cmd *cobra.Command, c *client.Client, _ []string) error {
 		added, err := c.AddSSHKey(ctx, api.SSHKeyRequest{Name: cmp.Or(name, key.Name()), PublicKey: iam.SSHKey{PublicKey: key.Marshal()}.Line()})
 		if address, _ := cmd.Flags().GetString("url"); client.CodeOf(err) == string(iam.InsufficientLogin) {
-			return fmt.Errorf("to add a key, you must have completed a full sign-in within the last ten minutes: sign in at %s/login?again=1, and run \"keystone login --url %s\" again",
+			return fmt.Errorf("to add a key, you must have signed in within the last ten minutes. Sign in again at %s/login?again=1, and then run \"keystone login --url %s\"",
 				strings.TrimRight(address, "/"), address)
 		}
 		if err != nil {
@@ -85,7 +85,7 @@ must have signed in within the last ten minutes. Nobody can add a key for somebo
 			return err
 		}
 		if address, _ := cmd.Flags().GetString("url"); address == "" {
-			return errors.New("you can add a key only to your own account, so you must be signed in: run keystone login --url URL, and then repeat this command with the same --url")
+			return errors.New("you must be signed in to add a key. Run keystone login --url URL, and then repeat this command with the same --url")
 		}
 		return nil
 	}
