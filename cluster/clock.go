@@ -96,7 +96,7 @@ func (c *clockCheck) behind() error {
 }
 
 func errBehindState(by time.Duration) error {
-	return fmt.Errorf("this machine's clock is %s behind the cluster's last change. Correct the clock, preferably with NTP. If the clock is right, wait that long, or stop the node and run keystone cluster recover", by.Round(time.Second))
+	return fmt.Errorf("the clock of this machine is %s behind the cluster's last change. Correct the clock, preferably with NTP. If the clock is right, wait that long, or stop the node and run keystone cluster recover", by.Round(time.Second))
 }
 
 // checkJump returns an error if the machine's clock, which shows day, has jumped too far ahead to be believed. Agreement

@@ -107,7 +107,7 @@ func TestClockSetWhileRunning(t *testing.T) {
 						t.Fatalf("it goes by a time that is %s off", off)
 					}
 					err := n.Trouble()
-					return err != nil && strings.Contains(err.Error(), "this machine's clock is 1h0m0s")
+					return err != nil && strings.Contains(err.Error(), "the clock of this machine is 1h0m0s")
 				})
 				if n.HasLease() {
 					t.Error("a node whose clock is wrong holds a lease")

@@ -43,6 +43,9 @@ func MigrateUp(ctx context.Context, url string) ([]Migration, error) {
 		}
 		return withMigrations(conn.Config(), func(p *goose.Provider) error {
 			results, err := p.Up(ctx)
+			if partial, isPartial := errors.AsType[*goose.PartialError](err); isPartial {
+				results = partial.Applied
+			}
 			done = applied(results, true)
 			return err
 		})

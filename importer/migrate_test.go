@@ -96,6 +96,15 @@ func TestMigrateUpDownStatus(t *testing.T) {
 	}
 }
 
+func TestMigrateUpNamesStepsBeforeFailure(t *testing.T) {
+	url := testpostgres.Database(t)
+	exec(t, url, "CREATE TYPE keystone_settings AS ENUM ('taken')") // the second step creates a table of this name
+	done, err := MigrateUp(t.Context(), url)
+	if err == nil || len(done) != 1 || done[0].Version != 1 {
+		t.Errorf("got %+v and %v, want the first step and an error", done, err)
+	}
+}
+
 // Tables of the old system are used as they are, and survive the way back.
 func TestMigrateAdopts(t *testing.T) {
 	url := testpostgres.Database(t)

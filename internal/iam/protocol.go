@@ -80,8 +80,8 @@ func (c Client) checkProtocol() error {
 		when(len(c.Grants) > 0, "grant_types", unlessOAuth),
 		when(len(c.Scopes) > 0, "scopes", unlessOAuth),
 		when(c.SAML != nil, "saml", unlessOAuth),
-		when(c.Trusted && !c.CacheLease, "is_trusted", "must be false for a client that uses LDAP or RADIUS"),
-		when(c.CacheLease, "is_trusted", "and cache_lease must both be false for a client that uses LDAP or RADIUS"),
+		when(c.Trusted, "is_trusted", "must be false for a client that uses LDAP or RADIUS"),
+		when(c.CacheLease, "cache_lease", "must be false for a client that uses LDAP or RADIUS"),
 		when(c.AuthMethod() != AuthBasic, "protocol", "LDAP or RADIUS works only with a client secret. "+
 			"Don't give this client keys, a certificate or a workload identity"),
 	)

@@ -21,7 +21,7 @@ func (s *Service) RevokeAll(ctx context.Context, origin fsm.Origin, reason strin
 		}
 		cmd.Key = key
 	}
-	res, err := s.State.Propose(ctx, origin, cmd)
+	res, err := s.proposeNewKey(ctx, origin, cmd)
 	if err != nil {
 		return iam.Epoch{}, 0, err
 	}

@@ -13,6 +13,17 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
+// storeKeyTimeout is how long the cluster may take to store a new key.
+const storeKeyTimeout = 5 * time.Second
+
+// proposeNewKey proposes a command with a key that was just generated. On a slow machine, generating an RSA key can use up the
+// request's time, and every retry would fail in the same way. So the proposal has its own time limit.
+func (s *Service) proposeNewKey(ctx context.Context, origin fsm.Origin, cmd fsm.Command) (fsm.Result, error) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeKeyTimeout)
+	defer cancel()
+	return s.State.Propose(ctx, origin, cmd)
+}
+
 // keepKeyFor makes a key for clients that ask for an algorithm, unless there is one: by the first client of that
 // algorithm, and after every key was replaced at once.
 func (s *Service) keepKeyFor(ctx context.Context, algorithm string) error {
@@ -30,7 +41,7 @@ func (s *Service) keepKeyFor(ctx context.Context, algorithm string) error {
 		return err
 	}
 	key.Beside = true
-	_, err = s.State.Propose(ctx, fsm.Origin{Actor: "system"}, &fsm.AddKey{Key: key})
+	_, err = s.proposeNewKey(ctx, fsm.Origin{Actor: "system"}, &fsm.AddKey{Key: key})
 	return err
 }
 
@@ -121,7 +132,7 @@ func (s *Service) sharedKey(keys []iam.Key, now iam.Time) (iam.Key, error) {
 }
 
 func (s *Service) addKey(ctx context.Context, origin fsm.Origin, key iam.Key, alone bool) (iam.Key, uint64, error) {
-	res, err := s.State.Propose(ctx, origin, &fsm.AddKey{Key: key, RevokeOthers: alone})
+	res, err := s.proposeNewKey(ctx, origin, &fsm.AddKey{Key: key, RevokeOthers: alone})
 	if err != nil {
 		return iam.Key{}, 0, err
 	}
@@ -151,7 +162,7 @@ func (s *Service) WithdrawKey(ctx context.Context, origin fsm.Origin, id string)
 		return 0, err
 	}
 	next.Beside = key.Beside
-	res, err := s.State.Propose(ctx, origin, &fsm.WithdrawKey{ID: id, Next: next})
+	res, err := s.proposeNewKey(ctx, origin, &fsm.WithdrawKey{ID: id, Next: next})
 	return res.Index, err
 }
 

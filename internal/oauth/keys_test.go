@@ -1,6 +1,8 @@
 package oauth_test
 
 import (
+	"context"
+	"slices"
 	"testing"
 	"time"
 
@@ -36,5 +38,47 @@ func TestRotateEveryAlgorithm(t *testing.T) {
 	h.Advance(iam.Time(time.Hour/time.Microsecond) + 2)
 	if now := signs(); now[0] == before[0] || now[1] == before[1] || before[1] == "" {
 		t.Errorf("the keys for ES256 and RS256 were %v and are %v", before, now)
+	}
+}
+
+// punctualProposer refuses a proposal whose time has run out, as a cluster does.
+type punctualProposer struct{ fsm.Proposer }
+
+func (p punctualProposer) Propose(ctx context.Context, origin fsm.Origin, cmd fsm.Command) (fsm.Result, error) {
+	if err := ctx.Err(); err != nil {
+		return fsm.Result{}, err
+	}
+	return p.Proposer.Propose(ctx, origin, cmd)
+}
+
+// TestSlowKeyGeneration lets the request's time run out while each new key is being sealed.
+func TestSlowKeyGeneration(t *testing.T) {
+	for name, change := range map[string]func(context.Context, *house, iam.Key) error{
+		"first key of an algorithm": func(ctx context.Context, h *house, _ iam.Key) error { return h.oauth.KeepKeyFor(ctx, "EdDSA") },
+		"rotate": func(ctx context.Context, h *house, _ iam.Key) error {
+			_, _, err := h.oauth.RotateKey(ctx, fsm.Origin{}, false)
+			return err
+		},
+		"withdraw": func(ctx context.Context, h *house, old iam.Key) error {
+			_, err := h.oauth.WithdrawKey(ctx, fsm.Origin{}, old.ID)
+			return err
+		},
+		"revoke all": func(ctx context.Context, h *house, _ iam.Key) error {
+			_, _, err := h.oauth.RevokeAll(ctx, fsm.Origin{}, "drill")
+			return err
+		},
+	} {
+		h := build(t)
+		ctx, expire := context.WithCancel(t.Context())
+		h.oauth.State.Proposer = punctualProposer{h}
+		h.oauth.Seal = func(plaintext, label []byte) []byte {
+			expire()
+			return h.leader.Sealer.Seal(plaintext, label)
+		}
+		before, _ := h.oauth.Keys()
+		err := change(ctx, h, before[0])
+		if after, _ := h.oauth.Keys(); err != nil || !slices.ContainsFunc(after, func(k iam.Key) bool { return k.ID != before[0].ID }) {
+			t.Errorf("%s: no new key was stored: %v", name, err)
+		}
 	}
 }

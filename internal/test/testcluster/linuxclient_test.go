@@ -55,6 +55,7 @@ func checkLinuxFields(v *visitor) {
 		return errorOf(v.operator.CreateClient(ctx, api.CreateClientRequest{ClientID: id, Name: "Hosts", AllowedIPs: []string{"192.0.2.0/24"}, ClientOptions: o}))
 	}
 	v.isRefusedWith(`needs the field "protocol" to be "ldap"`, create("switches", api.ClientOptions{Linux: api.To(true), Protocol: api.To("radius")}))
+	v.isRefusedWith("cache_lease must be false", create("nas", api.ClientOptions{Protocol: api.To("ldap"), CacheLease: api.To(true)}))
 	v.isRefusedWith("only letters, digits", create("a:b", api.ClientOptions{Linux: api.To(true)}))
 	v.isRefusedWith("only for a client for Linux hosts", create("nas", api.ClientOptions{Protocol: api.To("ldap"), SudoGroup: api.To(v.name)}))
 	v.isRefusedWith("does not exist", errorOf(v.operator.PatchClient(ctx, hosts, sudoGroupChange("nobody"))))

@@ -244,7 +244,7 @@ func TestSingleNodeAfterAFastClock(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer answer.Body.Close()
-	if body, _ := io.ReadAll(answer.Body); answer.StatusCode != http.StatusServiceUnavailable || !strings.Contains(string(body), "this machine's clock is") {
+	if body, _ := io.ReadAll(answer.Body); answer.StatusCode != http.StatusServiceUnavailable || !strings.Contains(string(body), "the clock of this machine is") {
 		t.Errorf("%d %s", answer.StatusCode, body)
 	}
 }
