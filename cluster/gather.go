@@ -244,7 +244,7 @@ func (g *Gathered) Entries() iter.Seq2[*raft.Log, error] {
 			for index := run.First; index <= run.Last; index++ {
 				entry, err := run.log.read(index)
 				if err != nil {
-					err = fmt.Errorf("entry %d of %s cannot be read: %w", index, run.log.path, err)
+					err = fmt.Errorf("entry %d of the Raft log %s is missing or unreadable: %w", index, run.log.path, err)
 				}
 				if !yield(entry, err) || err != nil {
 					return

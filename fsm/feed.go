@@ -79,7 +79,7 @@ func NotJoined() *iam.Error {
 }
 
 func errIsCenter() error {
-	return iam.Errorf(iam.Conflict, "This cluster is the center of other sites, so it cannot become a site itself.")
+	return iam.Errorf(iam.Conflict, "This cluster has remote sites of its own, so it cannot become a site itself.")
 }
 
 // Limits of a feed on its way in.

@@ -321,7 +321,7 @@ func (b *importing) remember(rec iam.Imported) {
 // who has removed an account must not find it again because the source touched its row.
 func goneHere(m Meta) string {
 	return m.wording("it was deleted here since it was imported: an import under another name brings it again",
-		"this row was imported earlier and then deleted in Keystone. To import the row again, give the import a different name")
+		"this row was imported earlier and then deleted in Keystone. Keystone does not bring it back unless you start a new import, with another --name")
 }
 
 // named finds the rows of those names, and says which there are not.

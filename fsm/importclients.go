@@ -384,8 +384,7 @@ func (b *importing) dropLeakedSecrets(old iam.Client, c *iam.Client) {
 	if secret := currentSecret(*c); bytes.Equal(secret, currentSecret(old)) || !b.tx.IsLeakedSecret(secret) {
 		return
 	}
-	b.note("client_secret_hash", "the secret was not imported, because it may have leaked. "+
-		"An administrator revoked this secret with \"keystone client lock-down\"")
+	b.note("client_secret_hash", "the client was imported without its secret, because an administrator has revoked that secret with \"keystone client lock-down\"")
 	if c.SecretDigest, c.SecretHash = old.SecretDigest, old.SecretHash; currentSecret(old) == nil {
 		c.SecretDigest, c.SecretHash = nil, iam.UnusableHash // which the next secret of the source replaces
 	}

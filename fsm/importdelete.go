@@ -16,7 +16,7 @@ func (b *importing) delete(key ImportedKey) {
 	if !known || rec.Source != b.batch.Source {
 		if b.exists(key) {
 			b.refuse(key.Kind, key.ID, "id", b.m.wording("this import has not brought it",
-				"this row was deleted in the source, but Keystone keeps it, because it was not created by this import"))
+				"the source's deletion of this row was refused, because this import did not create the row"))
 		} else {
 			b.done(key.Kind, key.ID, iam.ImportUnchanged)
 		}

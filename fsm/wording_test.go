@@ -11,7 +11,7 @@ func TestVersion1KeepsItsWording(t *testing.T) {
 	m := peopled(t)
 	s := importInto(m)
 	native := ImportBatch{Deleted: []ImportedKey{{iam.ImportUser, bob}}}
-	s.want("+0 ~0 =0 -0 !1; user refused id: this row was deleted in the source, but Keystone keeps it, because it was not created by this import", native)
+	s.want("+0 ~0 =0 -0 !1; user refused id: the source's deletion of this row was refused, because this import did not create the row", native)
 	m.firstVersion()
 	s.want("+0 ~0 =0 -0 !1; user refused id: this import has not brought it", native)
 }

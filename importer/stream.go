@@ -220,7 +220,7 @@ func (f *stream) touch(relation uint32, tuples ...*pglogrepl.TupleData) error {
 			continue
 		}
 		if r.at >= len(tuple.Columns) {
-			return fmt.Errorf("the source sent a row of %s with different columns than it announced: run the command again", r.name)
+			return fmt.Errorf("the source sent a row with unexpected columns for the table %s: run the command again", r.name)
 		}
 		if c := tuple.Columns[r.at]; c.DataType == pglogrepl.TupleDataTypeText {
 			f.touched = append(f.touched, rowKey{r.owner, string(c.Data)})

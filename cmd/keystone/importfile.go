@@ -173,7 +173,7 @@ func fileError(path string, err error) error {
 	}
 	hint := map[string]string{
 		"encoding": ". To set the encoding, use --encoding",
-		"columns":  `. The option for mappings is --column "COLUMN=FIELD"`,
+		"columns":  `. Columns are mapped with --column "COLUMN=FIELD"`,
 		"name":     ". To set the name, use --name",
 
 		importfile.OptionIgnoreUnknownStatus: ". Add --column NAME=FIELD to import the column, or --ignore-unknown-status to skip it",

@@ -22,13 +22,13 @@ const shownReasons = 20
 func planNoteForPeople(note string) string {
 	switch note {
 	case "left out, but there seem to be some: see keystone import mapping":
-		return `not found, so not imported. The source may have this table under another name: run "keystone import mapping" for a suggestion`
+		return `the table was not found. The source may have this table under another name: run "keystone import mapping" for a suggestion`
 	case "left out by the mapping":
-		return "not imported, because the --mapping file skips this table"
+		return "the whole table, because the --mapping file skips it"
 	case "not there, and not needed":
-		return "not found (this table is optional)"
+		return "the table was not found, but it is optional"
 	case "left out: --sessions brings them in":
-		return "not imported; add --sessions to import this table"
+		return "the whole table; add --sessions to import it"
 	}
 	return note
 }
@@ -39,7 +39,7 @@ func printPlan(out io.Writer, where string, plan []importer.PlannedTable) {
 	t.SetStyle(table.StyleLight)
 	t.SetOutputMirror(out)
 	t.AppendHeader(table.Row{
-		"table", cli.Wording(out, "found", "source table"), "rows", cli.Wording(out, "used", "imported columns"),
+		cli.Wording(out, "table", "data"), cli.Wording(out, "found", "read from"), "rows", cli.Wording(out, "used", "imported columns"),
 		cli.Wording(out, "keeps out", "status columns"), cli.Wording(out, "ignored", "not imported"), cli.Wording(out, "missing", "missing columns"),
 	})
 	const width = 40
@@ -160,7 +160,7 @@ func formAtSource(ctx context.Context, url string, mapping importer.Mapping, use
 		return hashForm{}, err
 	}
 	if !found {
-		return hashForm{"the source has no such user", "The source database has no user with this name"}, nil
+		return hashForm{"the source has no such user", "Keystone has nothing to compare with, because the source database has no user with this name"}, nil
 	}
 	form, err := secret.Recognize(hash)
 	if err != nil {

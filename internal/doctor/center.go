@@ -27,7 +27,7 @@ const (
 var criticalAtCenter = []text{
 	{
 		sitesExpired, critical, "Your users can't sign in at %d remote {site|sites}, because the copy of their accounts has expired there.",
-		"Send these sites a new feed, or repair their network link to the center. Retire sites that no longer exist.", "keystone site feed NAME", pageSiteFeeds + "#as-files",
+		"Send these sites a new feed, or repair their network link to this cluster. Retire sites that no longer exist.", "keystone site feed NAME", pageSiteFeeds + "#as-files",
 	},
 	{
 		sitesPaused, critical, "Updates (feeds) to %d {site|sites} are paused, because this cluster was restored from a backup.",

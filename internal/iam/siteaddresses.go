@@ -84,7 +84,7 @@ func (c Client) AtSite(s Site) (expanded Client, problem string) {
 			name := variable[len(siteVariableStart) : len(variable)-1]
 			value, defined := s.Variable(name)
 			if !defined {
-				problem = `its addresses use the variable "` + name + `", which is not set. At the center, add ` + name + "=VALUE to the site's variables"
+				problem = "its URLs contain {site." + name + "}, and this site has no value for that. At the main cluster, add " + name + "=VALUE to the site's variables"
 				return "undefined.invalid"
 			}
 			return value

@@ -206,7 +206,8 @@ func (s *Service) followDirectory(ctx context.Context, o fsm.Origin, user iam.Us
 	}
 	standings, err := s.askStandings(ctx, owner)
 	if err != nil {
-		s.Federation.Log.Warn("a directory could not be asked whether somebody is still in it", "provider", owner.Directory, "error", err)
+		s.Federation.Log.Warn("a directory could not be asked whether somebody is still in it", "provider", owner.Directory, "error", err,
+			"detail", "Keystone could not check whether a user still exists in the LDAP directory.")
 		if s.Now().Sub(began) >= slowFailure {
 			s.slowDirectories.Store(owner.Provider.ID, s.Now().Add(slowPause))
 		}

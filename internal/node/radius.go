@@ -88,7 +88,7 @@ func (n *Node) disconnectHere(ctx context.Context, r disconnectRequest) (left []
 		left = append(left, api.UnconfirmedDevice{ClientID: u.ClientID, Address: u.Device.String(), Station: u.Station, Reason: u.Reason})
 	}
 	if more := len(all) - len(left); more > 0 {
-		reason := fmt.Sprintf("This list leaves out %d more connections that the Keystone node %q could not confirm as closed. Look for them on your access points and switches.", more, n.config.Name)
+		reason := fmt.Sprintf("%d more connections may still be open, according to the node %q. Check your access points and switches.", more, n.config.Name)
 		left = append(left, api.UnconfirmedDevice{Reason: reason})
 	}
 	return left, nil

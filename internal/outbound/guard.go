@@ -101,7 +101,7 @@ func (g guard) check(host string, at netip.AddrPort) error {
 		return refusal{host, ip.String(), "private", true}
 	}
 	if g.isCluster(at.Port()) {
-		return refusal{host, at.String(), "on a port that Keystone nodes use to talk to each other", g.Public}
+		return refusal{host, at.String(), "on the port number that Keystone reserves for its cluster traffic", g.Public}
 	}
 	return nil
 }

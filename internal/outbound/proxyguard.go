@@ -92,7 +92,7 @@ func (g guard) checkName(host string, port uint16) error {
 			why = "a loopback address"
 		}
 	case g.isCluster(port):
-		why = "on a port that Keystone nodes use to talk to each other"
+		why = "on the port number that Keystone reserves for its cluster traffic"
 	default:
 		return nil
 	}

@@ -152,7 +152,7 @@ func parseSecurity(r *store.Reader, texts map[string]string) (iam.SecuritySettin
 		values[row.Name] = center.Security()[row.Name]
 	}
 	if center.Passwords.MinLength > center.Passwords.MaxLength {
-		return nil, iam.Invalid("settings", "must not set PASSWORD_MIN_LENGTH higher than the PASSWORD_MAX_LENGTH of the center (this cluster)")
+		return nil, iam.Invalid("settings", "must not set PASSWORD_MIN_LENGTH higher than the PASSWORD_MAX_LENGTH of this cluster")
 	}
 	return values, nil
 }

@@ -64,7 +64,7 @@ func (f openedFeed) isFrom(center iam.Center) bool {
 func mayTake(by iam.Permissions, feed openedFeed, center iam.Center, named string) error {
 	switch {
 	case named != "" && !leadsFrom(feed.Keys, func(key []byte) bool { return SameFingerprint(fingerprint(key), named) }):
-		return refuseFile("The fingerprint that you gave does not match the key that signed this feed. Check the fingerprint with the center's administrator. If the fingerprint is correct, do not trust the file.")
+		return refuseFile("The fingerprint that you gave does not match the key that signed this feed. Check the fingerprint with the main cluster's administrator. If the fingerprint is correct, do not trust the file.")
 	case feed.isFrom(center):
 		return nil
 	case named != "":

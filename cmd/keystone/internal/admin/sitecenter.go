@@ -109,7 +109,7 @@ func (s siteCall) printSite(site api.Site) error {
 		{"deadline", shownTime(site.Deadline)},
 		{"pending revocations", site.PendingRevocations},
 		{"last contact", shownTime(site.LastContact)},
-		{cli.Wording(out, "its feed is as of", "site's data dates from"), shownTime(site.FeedAsOf)},
+		{cli.Wording(out, "its feed is as of", "site's copy of users was made"), shownTime(site.FeedAsOf)},
 		{cli.Wording(out, "its feed is valid until", "site's copy of users expires"), shownTime(site.FeedValidUntil)},
 		{"version", Dash(printable(site.Version))},
 		{"blocks", reportedBlocks(out, site)},

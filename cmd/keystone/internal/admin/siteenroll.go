@@ -152,7 +152,7 @@ func addConfirmedSite(s siteCall, spec api.SiteSpec, out siteOutput) error {
 
 func siteJoinCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
-		Use: "join FILE", Short: "Make this cluster a site, by importing the first feed file from the center",
+		Use: "join FILE", Short: "Make this cluster a site, by importing the first feed file from the main cluster",
 		Long: `Makes this cluster a remote site of your main cluster (the center). FILE is the feed file that "keystone site add" wrote
 at the main cluster. It contains the site's users and applications. The command shows which cluster signed the file, and
 asks for confirmation. From then on, that cluster decides who can sign in here.

@@ -215,8 +215,8 @@ func siteReportCommand() *cobra.Command {
 func siteImportCommand() *cobra.Command {
 	return secretsFlag(siteSubcommand(&cobra.Command{
 		Use: "import FILE", Short: "Import users and applications at a remote site, or a site's status report at the main cluster",
-		Long: `At a site, this command imports a feed file, which contains users and applications from the center. At the center, it
-imports a report file from a site. Use - for standard input. Nothing changes if the file is damaged, outdated, expired
+		Long: `At a site, this command imports a feed file, which contains users and applications from the main cluster. At the main
+cluster, it imports a report file from a site. Use - for standard input. Nothing changes if the file is damaged, outdated, expired
 or meant for another cluster.`,
 		Example: "  keystone site import ship7.feed\n  keystone site import ship7.report",
 	}, roleSite|roleCenter, func(ctx context.Context, s siteCall) error {

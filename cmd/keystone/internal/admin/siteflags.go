@@ -25,7 +25,7 @@ func definitionFlags(f *pflag.FlagSet) {
 	f.String("emergency-extension", "", "how long an offline site may keep working after its data expires, if two of its administrators approve: 1h to 90d, or 0 for never (default: 0)")
 	f.Bool("no-passwords", false, "send no password hashes to the site. People then sign in there with a passkey, or with a separate password that works only at the site")
 	f.Bool("all-roles", false, "send all roles and groups of the site's users, and not only those that you chose or that the site's applications use")
-	f.StringArray("setting", nil, "override one of the center's security settings at the site, in the form NAME=VALUE; can be repeated. To remove the override, pass \"NAME=\" without a value")
+	f.StringArray("setting", nil, "override one of the main cluster's security settings at the site, in the form NAME=VALUE; can be repeated. To remove the override, pass \"NAME=\" without a value")
 }
 
 // selectionFlags are definitionFlags with those that only a site has.

@@ -134,7 +134,7 @@ func siteLinkCommand() *cobra.Command {
 			if off && len(args) == 0 || !off && len(args) == 1 && strings.TrimSpace(args[0]) != "" {
 				return nil
 			}
-			return errors.New("the command \"keystone site link\" needs either the URL of the center or --off")
+			return errors.New("the command \"keystone site link\" needs either the URL of the main cluster or --off")
 		},
 	}, roleSite, func(ctx context.Context, s siteCall) error {
 		status, err := s.SetSiteLink(ctx, strings.Join(s.args, ""))
