@@ -71,7 +71,7 @@ func TestExtensionCodes(t *testing.T) {
 	refused(t, other.extend(code.Code), "another site")
 	refused(t, s.extend(code.Code[:24]), "six groups")
 	refused(t, s.extend("1"+code.Code[1:]), "mistyped")
-	refused(t, s.extend(stale.Code), "earlier feed")
+	refused(t, s.extend(stale.Code), "the site has received newer data since it was made")
 	refused(t, s.extend(short.Code), "already shows")
 	if err := s.extend(strings.NewReplacer("-", " ", "0", "o").Replace(strings.ToLower(code.Code))); err != nil {
 		t.Fatal(err)
@@ -81,7 +81,7 @@ func TestExtensionCodes(t *testing.T) {
 		t.Errorf("after five days were added to %s: %+v", first, status)
 	}
 	refused(t, s.extend(code.Code), "used already")
-	refused(t, s.extend(again.Code), "only once")
+	refused(t, s.extend(again.Code), "already used an extension code")
 	if !s.hasEvent("site.feed_extended") || !f.hasEvent("site.extension_code_created") {
 		t.Error("the extension is not in both audit logs")
 	}
@@ -124,7 +124,7 @@ func TestEmergencyExtension(t *testing.T) {
 	}
 	must(s.signIn("mira"))(t)
 	s.restartAt(22 * day)
-	refused(t, second(request("mate")), "only once")
+	refused(t, second(request("mate")), "already used its emergency extension")
 }
 
 func TestNoticeBeforeTheDeadline(t *testing.T) {
@@ -187,7 +187,7 @@ func TestFeedThatTheClockCannotUse(t *testing.T) {
 
 	f.change(s, api.SiteSpec{MaxAge: api.To(secondsInDay)})
 	s.restartAt(2 * day) // and now it is fast
-	refused(t, second(s.take(f.feed(s).Content)), "correct the clock if it is wrong")
+	refused(t, second(s.take(f.feed(s).Content)), "set the clock if it is wrong")
 	must(s.signIn("mira"))(t)
 	if !s.status().AsOf.Equal(working) {
 		t.Error("the working feed was replaced")

@@ -99,7 +99,7 @@ func TestWrongFilesChangeNothing(t *testing.T) {
 	}
 
 	report := must(s.admin().SiteReport(t.Context()))(t).Content
-	refused(t, second(f.admin().ImportSiteReport(t.Context(), good)), "is a feed")
+	refused(t, second(f.admin().ImportSiteReport(t.Context(), good)), "is meant for a site")
 	refused(t, second(stranger.admin().ImportSiteReport(t.Context(), report)), "for another main cluster")
 	refused(t, second(other.admin().ImportSiteReport(t.Context(), report)), "not enrolled with this cluster")
 	f.carryBack(s)
