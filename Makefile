@@ -26,9 +26,10 @@ export PATH := $(PATH):$(CURDIR)/bin/tools/bin
 
 GO_TEST   := go test -vet=off -tags $(TAGS)
 RACE_TEST := CGO_ENABLED=1 $(GO_TEST) -race
-# The packages that wait most go first, beside the others.
+# The packages that wait most go first, beside the others. The other slow ones follow, so that none is left to run alone at the end.
 SUITE      = -p $(PACKAGES) -timeout 70m ./internal/test/testcluster ./internal/test/crash ./cmd/keystone ./cluster ./importer \
-	./internal/test/history ./internal/test/sites ./internal/test/proxies ./internal/test/corruption ./httpapi ./internal/test/compat ./internal/test/hosts ./...
+	./internal/test/history ./internal/test/sites ./internal/test/proxies ./internal/test/corruption ./httpapi ./internal/test/compat ./internal/test/hosts \
+	./internal/test/accessmodel ./internal/lease ./fsm ./...
 
 .DEFAULT_GOAL := help
 .PHONY: help run build package image bundle release manifests check test test-race test-sockets check-types check-artifacts check-deploy check-login check-sdks interop bench bench-callers bench-ldap bench-radius bench-release bench-import bench-table lint fmt pages check-pages console check-console screenshots docs docs-site fuzz torture openapi-lint clean need-go need-cc need-postgres need-slapd need-node need-browser need-tools api-types
@@ -88,7 +89,7 @@ check: ## Everything that CI runs, with the time of each stage; needs root on Li
 	done; printf '\nAll stages passed:\n%b' "$$times"
 
 # Without the race detector, the tests wait more and need less memory. So more packages run at once, and garbage is collected less often.
-test: PACKAGES = $(shell echo $$(($(PROCESSORS) + 2)))
+test: PACKAGES = $(shell echo $$(($(PROCESSORS) + 3)))
 test: export GOGC ?= 300
 test: need-go need-postgres need-slapd ## Run all Go tests
 	TMPDIR="$$(internal/test/need/tmpdir.sh)" $(GO_TEST) $(SUITE)

@@ -196,6 +196,7 @@ func (s *stack) build(dir string) httpapi.Config {
 	}
 	web := secret.NewWebSealer(shared)
 	people.Passkeys = &mfa.Passkeys{State: replica, Settings: v.Settings, Web: web, Now: iam.Now}
+	s.addIDTokenKey(sealer)
 	s.settle(&leader.Jobs{
 		Store: st, Proposer: s.log, Sealer: sealer, AuditSigner: secret.NewAuditSigner(shared), Now: iam.Now, Log: slog.New(slog.DiscardHandler), Every: time.Millisecond,
 		Settings: own,

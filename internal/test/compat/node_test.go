@@ -58,7 +58,7 @@ func newNode(t *testing.T, program string) *node {
 
 func (n *node) command(args ...string) *exec.Cmd {
 	cmd := exec.Command(n.program, args...)
-	cmd.Env, cmd.Stderr = append([]string{"TMPDIR=" + os.TempDir()}, n.env...), new(bytes.Buffer)
+	cmd.Env, cmd.Stderr = append([]string{"TMPDIR=" + os.TempDir(), "GOGC=" + os.Getenv("GOGC")}, n.env...), new(bytes.Buffer)
 	return cmd
 }
 
