@@ -1,6 +1,8 @@
 package main
 
 import (
+	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -19,9 +21,12 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/testssh"
 )
 
-// changesAtTerminal runs in order, on one center and one site. The output of each line must match its pattern from the start of a
-// line. A named group of a pattern sets a variable for later lines. A line without a pattern only has to succeed.
-var changesAtTerminal = []struct{ line, want string }{
+// terminalChange is a command line and a pattern that its output must match from the start of a line. A named group of the pattern
+// sets a variable for later lines. A line without a pattern only has to succeed.
+type terminalChange struct{ line, want string }
+
+// changesAtTerminal runs in order, on one center and one site. Commands that need more are in terminalprepared_linux_test.go.
+var changesAtTerminal = []terminalChange{
 	{"scope create read:charts", `Created the scope read:charts, with the ID [0-9a-f-]{36}\.`},
 	{"scope update read:charts --description Charts", `Changed the scope read:charts:\n  description: none → "Charts"`},
 	{"scope delete read:charts", `Deleted the scope read:charts\.`},
@@ -159,22 +164,17 @@ var (
 	}
 	// These print the same sentences for people and for scripts, so their own tests see them.
 	alwaysInSentences = []string{"debug profile", "dev", "init", "login", "secret rotate", "serve", "ssh login", "sync"}
-	// These need more than the table has: more nodes, a database, a browser, a second factor, a restored center, or many seconds.
-	tooCostlyForTable = []string{
-		"cluster demote", "cluster promote", "cluster remove", "cluster transfer", "export", "migrate up", "migrate down",
-		"ssh certificate revoke", "user one-time-code", "user remove-factor", "site review", "docs",
-	}
 )
 
 // TestEveryChangeSaysSo fails for a new command until somebody has decided what it says at a terminal.
 func TestEveryChangeSaysSo(t *testing.T) {
 	root, tested := rootCommand(), map[*cobra.Command]bool{}
-	for _, row := range changesAtTerminal {
+	for _, row := range slices.Concat(changesAtTerminal, credentialChanges, exportChanges, reviewChanges, nodeChanges) {
 		if cmd, _, err := root.Find(strings.Fields(row.line)); err == nil && row.want != "" {
 			tested[cmd] = true
 		}
 	}
-	others := slices.Concat(readingCommands, alwaysInSentences, tooCostlyForTable)
+	others := slices.Concat(readingCommands, alwaysInSentences)
 	eachCommand(root, func(cmd *cobra.Command) {
 		isGroup := cmd.HasSubCommands() && len(flagRows(cmd)) == 0
 		if tested[cmd] || isGroup || !cmd.Runnable() || !cmd.HasParent() {
@@ -233,15 +233,28 @@ func checkChanges(t *testing.T, c *testcluster.Cluster) {
 	variables := prepareChanges(t, c.Nodes[0])
 	t.Setenv("KEYSTONE_DATA", c.Nodes[0].Dir)
 	for _, row := range changesAtTerminal {
-		line := os.Expand(row.line, func(name string) string { return variables[name] })
-		got, want := atTerminal(t, strings.Fields(line)...), regexp.MustCompile("(?ms)^"+row.want)
-		match := want.FindStringSubmatch(got)
-		if match == nil || strings.Contains("\n"+got, "\nkeystone: ") {
-			t.Errorf("%s at a terminal:\n%s\nwant success, and a match of %s", line, got, row.want)
-			continue
-		}
-		for i, name := range want.SubexpNames() {
-			variables[name] = match[i]
+		if err := row.run(t, variables); err != nil {
+			t.Error(err)
 		}
 	}
+}
+
+var errCommandFailed = errors.New("the command failed")
+
+// run runs the line at a terminal. It returns an error if the command fails or prints something else.
+func (c terminalChange) run(t *testing.T, variables map[string]string) error {
+	t.Helper()
+	line := os.Expand(c.line, func(name string) string { return variables[name] })
+	got, want := atTerminal(t, strings.Fields(line)...), regexp.MustCompile("(?ms)^"+c.want)
+	if strings.Contains("\n"+got, "\nkeystone: ") {
+		return fmt.Errorf("%s at a terminal: %w:\n%s", line, errCommandFailed, got)
+	}
+	match := want.FindStringSubmatch(got)
+	if match == nil {
+		return fmt.Errorf("%s at a terminal:\n%s\nwant a match of %s", line, got, c.want)
+	}
+	for i, name := range want.SubexpNames() {
+		variables[name] = match[i]
+	}
+	return nil
 }

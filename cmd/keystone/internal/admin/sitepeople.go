@@ -150,7 +150,7 @@ func reviewSites(_ context.Context, s siteCall) (err error) {
 	if !request.Everybody && len(request.Users) == 0 {
 		review, err = s.SiteReview(ctx)
 	} else if review, err = s.EndSiteReview(ctx, request); err == nil {
-		s.say("Each site will unblock these people when it gets its next data update from this cluster. Connected sites get the update within seconds.")
+		s.sayLifted(request)
 	}
 	if err != nil {
 		return err
@@ -163,6 +163,18 @@ func reviewSites(_ context.Context, s siteCall) (err error) {
 		s.say("There are no users to review. No site has reported blocking anybody after a restore.")
 	}
 	return cli.Present(s.cmd, review, table.Row{"username", "id", "blocked at", "lifted here"}, rows)
+}
+
+// sayLifted says who will be unblocked. A terminal gets the names, because the table that follows also lists users who stay blocked.
+func (s siteCall) sayLifted(request api.EndSiteReviewRequest) {
+	const when = "when it gets its next data update from this cluster. Connected sites get the update within seconds."
+	who := strings.Join(request.Users, ", ")
+	if request.Everybody {
+		who = "all users"
+	}
+	if !cli.Announce(s.cmd, "Ended the review of %s. Each site will lift the blocks that it set after the restore %s", who, when) {
+		s.say("Each site will unblock these people %s", when)
+	}
 }
 
 // sayHoldings lists what retiring a site removes from clients, and the addresses that it leaves.
