@@ -34,7 +34,7 @@ const (
 var damagedName = regexp.MustCompile(`^` + damagedPrefix + `\d{8}T\d{6}\.\d{3}Z$`)
 
 // ErrNoPeers means that no other node could elect a leader and send a copy of the data.
-var ErrNoPeers = errors.New("there is no other node to copy the data from")
+var ErrNoPeers = errors.New("this node knows of no other voting node to copy the data from")
 
 // healing is in cluster.json from when the data is set aside until the node has caught up.
 type healing struct {

@@ -142,7 +142,7 @@ func (b *importing) role(row ImportedRole) {
 		return
 	case exists && here.Name != r.Name && (fixed(b.tx, here.Name) || !known || rec.Adopted):
 		b.refuse(iam.ImportRole, r.ID, "name", b.m.wording("the role keeps the name that it has here",
-			"the role was not renamed. An import can't rename a built-in role, the default role, or a role that it did not create"))
+			"the row was not applied, because it would rename the role. An import can't rename a built-in role, the default role, or a role that it did not create"))
 		return
 	}
 	n := r
@@ -384,7 +384,7 @@ func (b *importing) dropLeakedSecrets(old iam.Client, c *iam.Client) {
 	if secret := currentSecret(*c); bytes.Equal(secret, currentSecret(old)) || !b.tx.IsLeakedSecret(secret) {
 		return
 	}
-	b.note("client_secret_hash", "the client was imported without its secret, because an administrator has revoked that secret with \"keystone client lock-down\"")
+	b.note("client_secret_hash", "the secret was not imported, because it may have leaked and was revoked with \"keystone client lock-down\"")
 	if c.SecretDigest, c.SecretHash = old.SecretDigest, old.SecretHash; currentSecret(old) == nil {
 		c.SecretDigest, c.SecretHash = nil, iam.UnusableHash // which the next secret of the source replaces
 	}

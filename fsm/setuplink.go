@@ -166,7 +166,7 @@ func (c *RedeemSetupLink) fits(tx *store.Tx, m Meta, u iam.User) error {
 		return c.Password.fits(u)
 	}
 	if !access.SetupLinkAddsPasskey(momentOf(tx, m), u) {
-		return iam.Errorf(iam.Forbidden, "You can't add a passkey with this link, because your account has a second factor. Choose a password instead. You can add the passkey after you sign in.")
+		return iam.Errorf(iam.Forbidden, "You can't add a passkey with this link. Choose a password instead. Then sign in, and see your account page for passkeys.")
 	}
 	if _, taken := tx.FactorByCredential(c.Passkey.Credential); taken {
 		return iam.Errorf(iam.Conflict, "This passkey is set up already.")

@@ -86,7 +86,7 @@ func (s *Source) gatesOf(ctx context.Context, conn *pgx.Conn, t *table) (gates [
 		g := gate{a, said[name]}
 		if g.means.Rule != accessIgnored {
 			if _, ok := g.sql(); !ok {
-				return nil, nil, fmt.Errorf("the column %s of the table %s has the type %s, but the rule %q needs a date, a timestamp or a number. Correct the column's entry under \"access\" in the mapping file", name, t.relation.name, a.kind, g.means)
+				return nil, nil, fmt.Errorf("the column %s of the table %s has the type %s, which does not fit the rule %q. Rules about time need a date, a timestamp or a number. Correct the column's entry under \"access\" in the mapping file", name, t.relation.name, a.kind, g.means)
 			}
 			gates = append(gates, g)
 		}

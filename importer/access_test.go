@@ -129,7 +129,7 @@ func TestDoubt(t *testing.T) {
 	url := database(t, `CREATE TABLE users (id int PRIMARY KEY, username text, email text, password_hash text, shadow_banned bool, status text);
 		INSERT INTO users VALUES (1, 'ann', 'ann@example.org', 'h', false, 'gold'), (2, 'bob', 'bob@example.org', 'h', true, 'gold'), (3, 'cid', 'cid@example.org', 'h', false, 'left')`)
 	_, err := Open(t.Context(), url, Mapping{})
-	if err == nil || !strings.Contains(err.Error(), "the column shadow_banned or status of the table users might block users") {
+	if err == nil || !strings.Contains(err.Error(), "the column shadow_banned or status of the table users looks like an account status") {
 		t.Fatalf("%v", err)
 	}
 	all, _ := people(t, url, mapping(t, `tables: {users: {access: {shadow_banned: blocked, status: [Gold]}}}`))

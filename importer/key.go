@@ -66,7 +66,7 @@ func (s *Source) reference(t *table, field string) error {
 		}
 		if !t.relation.has(name) {
 			return fmt.Errorf("the table %s has no column %s, which the import needs to join it with the table %s. Name a view with that column in a mapping file (see keystone import mapping). "+
-				"To skip %[1]s instead, map it to \"\"",
+				"To skip the table %[1]s instead, set its name to \"\" in that file",
 				t.relation.name, name, to.relation.name)
 		}
 		t.keys[field] = append(t.keys[field], name)

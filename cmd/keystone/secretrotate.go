@@ -221,7 +221,7 @@ func (x *exchange) ready(status api.Cluster, counts, takes secret.ClusterSecret)
 			if counts.IsZero() {
 				position = "second"
 			}
-			return fmt.Errorf("node %q does not yet accept the %s secret in %s (fingerprint %s), so nothing was changed. Add the secret on that machine with \"keystone secret rotate --with -\", and restart the node", n.Name, position, x.file, takes.Fingerprint())
+			return fmt.Errorf("node %q does not yet accept the %s secret in %s (fingerprint %s), so nothing was changed. If that machine lacks the secret, pipe it into \"keystone secret rotate --with -\" there. Then restart the node", n.Name, position, x.file, takes.Fingerprint())
 		case !counts.IsZero() && n.Secrets[0] != counts.Fingerprint():
 			return fmt.Errorf("node %q has not yet switched to the first secret listed in %s, so nothing was changed. "+
 				"Run \"keystone secret rotate --use\" on each machine where you have not run it yet, and then restart the nodes", n.Name, x.file)

@@ -51,7 +51,7 @@ func DescribePasswords(m Moment, u iam.User, client *iam.Client) string {
 	case !byPassword(false):
 		return "This person needs a generated device password, because the application doesn't accept their account password."
 	case client.Protocol == iam.ProtocolRADIUS && !byPassword(true):
-		return "For Wi-Fi, this person needs a generated device password. Other sign-ins also accept their account password."
+		return "For Wi-Fi and other EAP sign-ins, this person needs a generated device password. Other sign-ins also accept their account password."
 	}
 	return "This person can sign in with their account password, or with a device password (one that Keystone generates for a single device)."
 }

@@ -82,7 +82,7 @@ var clientEffects = []struct {
 	{"set the field \"claims\". That field decides what people may do in the application", func(old, next *iam.Client) bool {
 		return len(old.Claims)+len(next.Claims) > 0 && !reflect.DeepEqual(old.Claims, next.Claims)
 	}},
-	{"change the roles in its tokens. This applies to the fields \"keycloak_tokens\", \"service_roles\" and \"role_names\"", func(old, next *iam.Client) bool {
+	{"change the roles in a client's tokens. This applies to the fields \"keycloak_tokens\", \"service_roles\" and \"role_names\"", func(old, next *iam.Client) bool {
 		return old.KeycloakTokens != next.KeycloakTokens || !slices.Equal(old.ServiceRoles, next.ServiceRoles) || !slices.Equal(old.RoleNames, next.RoleNames)
 	}},
 	{"put more roles into a client's tokens with \"limit_roles\" or \"token_roles\"", namesMoreRoles},

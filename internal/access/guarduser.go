@@ -183,7 +183,7 @@ func removedFromUser(a *Actor, t Target) *obstacle {
 // provider gives it back at the next sign-in, so the actor could remove it, reset the password, and wait.
 func (a *Actor) cannotRemoveProvided(u iam.User, roles, groups []iam.ID) *obstacle {
 	isLocal := func(id iam.ID) bool { return !u.IsMember(id) || TermsOf(a.at.State, u, id).Provider.IsZero() }
-	const how = "you can't remove access that you could not grant yourself. This person would lose"
+	const how = "an identity provider gave this access, and you could not grant it yourself. This person would lose"
 	return cmp.Or(
 		a.cannotGiveRoles(how, slices.DeleteFunc(slices.Clone(roles), isLocal)),
 		a.cannotGiveGroups(how, slices.DeleteFunc(slices.Clone(groups), isLocal)),
@@ -225,7 +225,7 @@ func (a *Actor) cannotSetAttributes(old, next iam.User) *obstacle {
 		value := next.Attributes[m.name]
 		removedFromOther := value == "" && !a.is(old)
 		if value != old.Attributes[m.name] && value != a.self.Attributes[m.name] && !removedFromOther {
-			return forbidden(setsAttributes, "the application %q grants access by the attribute %q. You may give others only the value that you have yourself", m.client, m.name)
+			return forbidden(setsAttributes, "the application %q grants access by the attribute %q. You may set this attribute only to the value that you have yourself", m.client, m.name)
 		}
 	}
 	return nil

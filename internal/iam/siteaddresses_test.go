@@ -17,7 +17,7 @@ func TestAddressesWithVariables(t *testing.T) {
 		"https://wiki.{site.domain}/callback":       {atSite: "https://wiki.ship7.example/callback"},
 		"https://{site.host}:{site.port}/cb":        {atSite: "https://auth.ship7.example:8443/cb"},
 		"https://wiki.example/{site.name}/cb":       {atSite: "https://wiki.example/ship7/cb"},
-		"https://wiki.{site.missing}/cb":            {problem: `variable "missing", which is not set`},
+		"https://wiki.{site.missing}/cb":            {problem: "{site.missing}, and this site has no value"},
 		"https://wiki.example:{site.word}/cb":       {problem: "not valid"},
 		"http://wiki.{site.domain}/cb":              {refusal: "must use https"},
 		"{site.word}://wiki.example/cb":             {refusal: "must come after the URL's scheme"},

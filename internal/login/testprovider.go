@@ -64,7 +64,7 @@ func (s *Service) testAccount(r *store.Reader, p iam.Provider, person federation
 		return "", errors.New("the provider is disabled")
 	case !local.ID.IsZero() && local.ID != user.ID:
 		return "", fmt.Errorf("the Keystone account %q has this person's name or email address, but is not linked to the directory. If the account belongs to somebody else, rename it. "+
-			"Otherwise, link it with \"keystone user update %s --owner ldap:%s\"", local.Username, local.Username, p.Name)
+			"Otherwise, link it with \"keystone user update %s --owner ldap:%s\". The person then signs in with the directory's password", local.Username, local.Username, p.Name)
 	case !linked && !p.SignUp:
 		return "", errors.New("the person has no account and gets none, because sign-up is off")
 	case !linked:

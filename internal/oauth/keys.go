@@ -36,6 +36,9 @@ func (s *Service) keepKeyFor(ctx context.Context, algorithm string) error {
 	if s.View.Keys().CanSign(algorithm, now) {
 		return nil // another request made it meanwhile
 	}
+	if ctx.Err() != nil { // or requests that have waited too long would each hold the lock in turn
+		return iam.Unavailable(time.Second, "Keystone could not create a signing key in time. Try again in a moment.")
+	}
 	key, err := token.NewKey(algorithm, now, now, s.Seal)
 	if err != nil {
 		return err

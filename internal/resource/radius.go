@@ -96,7 +96,7 @@ func (s *Service) checkRADIUSNetworks(ctx context.Context, old, next iam.Client)
 			}
 			for _, theirs := range other.AllowedIPs {
 				if slices.ContainsFunc(added, func(mine string) bool { return network(mine) == network(theirs) }) {
-					return iam.Invalid("allowed_ips", "overlaps with %s of the RADIUS client %q. Two RADIUS clients can't share an address", network(theirs), other.ClientID)
+					return iam.Invalid("allowed_ips", "must not contain %s, because the RADIUS client %q already has that network", network(theirs), other.ClientID)
 				}
 			}
 		}

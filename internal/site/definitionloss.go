@@ -103,7 +103,7 @@ func (l lossFinder) keysEndingAtCenter(old, s iam.Site) (texts []string) {
 		digests := token.CredentialDigests(&is)
 		sameKeys := wasSelected && slices.EqualFunc(digests, token.CredentialDigests(&was), bytes.Equal)
 		if len(digests) > 0 && !sameKeys && !slices.ContainsFunc(digests, l.after.r.IsLeakedSecret) {
-			texts = append(texts, fmt.Sprintf("The client %q will no longer be able to authenticate at the main cluster, because its credentials are sent to the site", is.ClientID))
+			texts = append(texts, fmt.Sprintf("The main cluster will permanently refuse the current credentials of the client %q, because they are sent to the site", is.ClientID))
 		}
 	}
 	return texts

@@ -133,7 +133,7 @@ func (c *Center) NewExtensionCode(ctx context.Context, by iam.Permissions, o fsm
 func checkExtension(r *store.Reader, s iam.Site, seconds int64) error {
 	switch {
 	case r.SiteFormat(s) < iam.FleetFormat:
-		return iam.Errorf(iam.Conflict, "The site %q runs Keystone 0.3.0, which does not accept extension codes. Send it new data with \"keystone site feed\" instead. "+
+		return iam.Errorf(iam.Conflict, "The site %q was last known to run Keystone 0.3.0, which does not accept extension codes. Send it new data with \"keystone site feed\" instead. "+
 			"If the site was upgraded, run \"keystone site report\" there, and import that report here.", s.Name)
 	case s.MaxExtensionSeconds == 0:
 		return iam.Errorf(iam.Conflict, "Extension codes are turned off for the site %q. To turn them on, run \"keystone site update %[1]s --max-extension 14d\". "+

@@ -65,7 +65,7 @@ func TestClientKeysOfASiteNeverWorkAtTheCenter(t *testing.T) {
 	setKey(key)
 	before := must(f.tokenBy("sync", key))(t)
 	stolen, other := f.startSite("ship7", 1), f.startSite("ship8", 1)
-	const warning = `The client "sync" will no longer be able to authenticate at the main cluster, because its credentials are sent to the site`
+	const warning = `The main cluster will permanently refuse the current credentials of the client "sync", because they are sent to the site`
 	sending := api.SiteSpec{Clients: list("log", "sync")}
 	if p := must(f.admin().PreviewSite(ctx, api.SitePreviewRequest{Site: "ship7", SiteSpec: sending}))(t); !strings.Contains(strings.Join(p.Losses, "\n"), warning) {
 		t.Errorf("the preview of the change has only %q", p.Losses)

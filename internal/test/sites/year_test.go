@@ -84,7 +84,7 @@ func (v *voyage) signOn() *softkey.Key {
 			t.Errorf("the wiki on %s has the addresses %q", s.name, got)
 		}
 	}
-	refused(t, second(v.admin().CreateExtensionCode(t.Context(), "ship9", api.ExtensionCodeRequest{})), "runs Keystone 0.3.0, which does not accept extension codes")
+	refused(t, second(v.admin().CreateExtensionCode(t.Context(), "ship9", api.ExtensionCodeRequest{})), "was last known to run Keystone 0.3.0, which does not accept extension codes")
 	return key
 }
 

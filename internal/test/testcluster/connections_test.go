@@ -157,7 +157,7 @@ func checkPasswordsExplained(r *radiusCase) {
 		passwords, reason       string
 		people, devicePasswords int // who lose the application by this change
 	}{
-		{"", "For Wi-Fi, this person needs a generated device password", 0, 0},
+		{"", "For Wi-Fi and other EAP sign-ins, this person needs a generated device password", 0, 0},
 		{"default", "with their account password, or with a device password", 0, 0},
 		{"device", "This person needs a generated device password", 0, 0},
 		{"with-code", "an authenticator app, and they have not set one up", 1, 1},

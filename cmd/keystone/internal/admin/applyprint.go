@@ -126,9 +126,9 @@ func printLoss(out io.Writer, loss *api.AccessLoss) {
 	if later := loss.AfterGracePeriod; later != nil {
 		fmt.Fprintf(out, "The deadline for setting up a second factor would be %s. By then, %s would have to set one up.\n", moment(&later.At), people(later.SecondFactor))
 		fmt.Fprintln(out, "At that deadline, all sessions that were started without a second factor would end.")
-		fmt.Fprintln(out, plural.Count(later.APIKeys, "API key", "API keys"), "would stop working after the grace period.")
+		fmt.Fprintln(out, plural.Count(later.APIKeys, "API key", "API keys"), "would stop working at that deadline.")
 		if later.DevicePasswords > 0 {
-			fmt.Fprintln(out, plural.Count(later.DevicePasswords, "device password", "device passwords"), "would stop working at the deadline for setting up a second factor.")
+			fmt.Fprintln(out, plural.Count(later.DevicePasswords, "device password", "device passwords"), "would stop working at that deadline.")
 		}
 	}
 }

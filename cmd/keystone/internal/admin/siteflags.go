@@ -122,7 +122,7 @@ func editList(f *pflag.FlagSet, list string, now []string, into *api.Patch[[]str
 	for _, name := range removed {
 		isIt := func(has string) bool { return has == name || (list == "group" && iam.Fold(has) == iam.Fold(name)) }
 		if all, _ := f.GetBool("all"); !all && !slices.ContainsFunc(kept, isIt) {
-			return fmt.Errorf("can't remove the %s %q, because it is not in the site's own list of %[1]ss. If the %[1]s comes from the site's profile, use \"keystone site profile update\"", list, name)
+			return fmt.Errorf("can't remove the %s %q, because it is not one of the selected %[1]ss. If a site gets the %[1]s from its profile, use \"keystone site profile update\"", list, name)
 		}
 		kept = slices.DeleteFunc(kept, isIt)
 	}

@@ -189,7 +189,7 @@ func (s siteCall) confirmRetiring(sites []api.Site) error {
 				"Can't list the affected applications: %v", site.Name, err)
 		}
 	}
-	return cli.Confirm(s.cmd, "these sites will get no more updates, and your users can no longer sign in there. To use such a site again, you must set it up from scratch")
+	return cli.Confirm(s.cmd, "these sites will get no more updates. Each stops signing in your users when it next connects, or when its data expires. To use such a site again, you must set it up from scratch")
 }
 
 func siteNames(sites []api.Site) (names []string) {

@@ -59,7 +59,7 @@ func retireSite(ctx context.Context, s siteCall) error {
 	}
 	held, unlisted := s.SiteHoldings(ctx, site.ID) // an older node or a caller without read:clients must still be able to retire
 	s.sayHoldings(held)
-	question := "the site " + site.Name + " will get no more updates, and your users can no longer sign in there. To use the site again, you must set it up from scratch"
+	question := "the site " + site.Name + " will get no more updates. It stops signing in your users when it next connects, or when its data expires. To use the site again, you must set it up from scratch"
 	stolen, _ := s.cmd.Flags().GetBool("stolen")
 	if stolen {
 		question += ". Every user whose password hash was sent to the site will be signed out, and will need a new password"
@@ -211,7 +211,7 @@ func endExposedPasswords(s siteCall, site api.Site) error {
 	if links == 0 {
 		why := ""
 		if failed+unlinked == 0 {
-			why = ", because the site never got a password that still works"
+			why = ", because Keystone found no password to reset"
 		}
 		s.say("Created no reset links%s. To create a link for a user, run keystone user reset-link USER.", why)
 	} else {
