@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -66,8 +67,11 @@ cluster secret too, in a different place. If you use --url, your token needs the
 			if err != nil {
 				return fmt.Errorf("no backup was made: %w", err)
 			}
-			cli.Announce(cmd, "Wrote the backup to %s.", args[0])
-			return printBackup(cmd, args[0], backup.Report{Meta: meta, Encrypted: lock.Sealed(), Signature: backup.SignatureUnchecked})
+			signature := backup.SignatureUnchecked
+			if cli.Announce(cmd, "Wrote the backup to %s.", args[0]) {
+				signature = "" // "not checked" would look like a fault, although the backup has just come from the node
+			}
+			return printBackup(cmd, args[0], backup.Report{Meta: meta, Encrypted: lock.Sealed(), Signature: signature})
 		})
 	}
 	return cmd
@@ -133,8 +137,8 @@ func backupVerifyCommand() *cobra.Command {
 		Long: `Decrypts a backup and checks that it is intact. The check covers the checksums, every row and index, the whole audit
 log, and the hash of all the data. This needs no running node.
 
-If the cluster secret is available (KEYSTONE_SECRET, KEYSTONE_SECRET_FILE or the data folder), the command also checks
-that a node of that cluster made the backup.
+If the cluster secret is available (from KEYSTONE_SECRET, KEYSTONE_SECRET_FILE, the node's keystone.yaml or the data
+folder), the command also checks that a node of that cluster made the backup.
 
 For the check, the command unpacks the backup into the folder TMPDIR. Only you can read the unpacked files.`,
 		Example: `  keystone backup verify monday.ksb --identity ./identity
@@ -200,7 +204,9 @@ func printBackup(cmd *cobra.Command, file string, r backup.Report) error {
 		{"sessions", r.Rows["sessions"]},
 		{"audit entries", r.Rows["audit"]},
 	} {
-		rows = append(rows, table.Row{row[0], row[1]})
+		if row[0] != "signature" || r.Signature != "" {
+			rows = append(rows, table.Row{row[0], row[1]})
+		}
 	}
 	return cli.Present(cmd, r, table.Row{"backup", ""}, rows)
 }
@@ -258,9 +264,24 @@ func backupListCommand() *cobra.Command {
 		for _, f := range all {
 			rows = append(rows, table.Row{f.Name, f.Created.Format(time.RFC3339), f.Index, f.Bytes, cmp.Or(f.ClusterID, "-")})
 		}
+		defer noteUnlistedBackups(cmd, args[0])
 		return cli.Present(cmd, all, table.Row{"file", "made", "log index", "bytes", "cluster"}, rows)
 	}
 	return cmd
+}
+
+// noteUnlistedBackups names the backup files that keystone backup list leaves out.
+func noteUnlistedBackups(cmd *cobra.Command, folder string) {
+	const most = 10
+	names := backup.Unscheduled(folder)
+	if asJSON, _ := cmd.Flags().GetBool("json"); asJSON || len(names) == 0 {
+		return
+	}
+	text := strings.Join(names[:min(len(names), most)], ", ")
+	if len(names) > most {
+		text += fmt.Sprintf(" and %d more", len(names)-most)
+	}
+	fmt.Fprintf(cmd.ErrOrStderr(), "This list shows only scheduled backups. The folder also contains %s. To see the details of a backup, run keystone backup verify FILE.\n", text)
 }
 
 func restoreCommand() *cobra.Command {
@@ -270,8 +291,8 @@ func restoreCommand() *cobra.Command {
 		Use:   "restore FILE",
 		Short: "Restore a backup into the empty data folder of one node",
 		Long: `Restores a backup into an empty data folder. The whole backup is checked before anything is written. The result is a
-cluster of one node. Restore on one node only. Start that node with keystone serve. Then start the other nodes with
-empty data folders, and pass them either --join or the same --initial list as before.
+cluster of one node. Restore on one node only. Start that node with the command that the restore prints. Then start the
+other nodes with empty data folders, and pass them either --join or the same --initial list as before.
 
 Give this command the same node name, address and cluster secret that you give to keystone serve.
 
@@ -312,7 +333,7 @@ check who made the backup, so restore only backups that you trust.`,
 			return err
 		}
 		node.RestoreDone(c.Node.DataDir)
-		cli.Announce(cmd, "Restored the backup into %s. Start the node with keystone serve.", c.Node.DataDir)
+		cli.Announce(cmd, "Restored the backup into %s.", c.Node.DataDir)
 		return printRestored(cmd, c, out)
 	}
 	return cmd
@@ -332,6 +353,7 @@ func printRestored(cmd *cobra.Command, c config.Config, out backup.Restored) err
 	})
 	if err == nil {
 		printConsequences(cmd, out.Consequences)
+		printStartAdvice(cmd, c, c.Node.Name)
 	}
 	return err
 }

@@ -142,7 +142,8 @@ func (s *firstSteps) checkURL() error {
 		return errors.New("--public-url is for new clusters: leave it out with --join, because this node gets the URL from the cluster that it joins")
 	}
 	if _, _, err := clusterwide.Change(clusterwide.Defaults(), map[string]*string{dev.PublicURLVariable: &s.url}); err != nil {
-		return errors.New("--public-url must be a URL without a path, such as https://auth.example.com")
+		return errors.New("--public-url must be a URL that begins with https:// or http://, such as https://auth.example.com or https://example.com/auth. " +
+			"A path must not begin with one of Keystone's own paths, such as /api or /login")
 	}
 	return nil
 }

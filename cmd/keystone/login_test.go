@@ -85,6 +85,12 @@ func TestLogin(t *testing.T) {
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the file is %v, %v", info, err)
 	}
+	if err := operator.Save(address, login.ClientID, api.TokenResponse{AccessToken: "ended", ExpiresIn: 3600}); err != nil { // as after a recovery
+		t.Fatal(err)
+	}
+	if _, err := run("user", "list"); err == nil || !strings.Contains(err.Error(), "keystone login --url "+address) {
+		t.Errorf("with a token that is refused, a command says %v", err)
+	}
 	if err := operator.Save(address, login.ClientID, api.TokenResponse{RefreshToken: login.RefreshToken}); err != nil { // as if it had expired
 		t.Fatal(err)
 	}

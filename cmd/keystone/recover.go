@@ -80,7 +80,11 @@ The old data is kept in a subfolder of the data folder. Protect that subfolder a
 			return err
 		}
 		cli.Announce(cmd, "Recovered the node %q as a single-node cluster.", out.Node)
-		return printRecovered(cmd, out, kept)
+		if err := printRecovered(cmd, out, kept); err != nil {
+			return err
+		}
+		printStartAdvice(cmd, c, out.Node)
+		return nil
 	}
 	return cmd
 }

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -61,6 +62,17 @@ func List(folder string) ([]Kept, error) {
 		return cmp.Or(b.Created.Compare(a.Created), cmp.Compare(b.Index, a.Index))
 	})
 	return all, nil
+}
+
+// Unscheduled returns the names of the .ksb files in a folder that List leaves out, such as backups that were made by hand.
+func Unscheduled(folder string) (names []string) {
+	entries, _ := os.ReadDir(folder) // List reports a folder that cannot be read
+	for _, e := range entries {
+		if _, scheduled := parseName(e.Name()); !scheduled && !e.IsDir() && strings.HasSuffix(e.Name(), ".ksb") {
+			names = append(names, e.Name())
+		}
+	}
+	return names
 }
 
 // Latest returns the scheduled backup with the most recent data of a cluster. If the folder has none with the cluster's ID, it returns

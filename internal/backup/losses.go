@@ -35,8 +35,29 @@ type Consequences struct {
 	CommandsWere uint64 `json:"commands_were,omitempty"`
 }
 
+// lossWording has the words that differ between a restore and a recovery, which may have had no backup.
+type lossWording struct {
+	source    string // follows the name of something that the state has
+	when      string // says when a change was made that the state lacks
+	gone      string // about users and groups that the state lacks
+	authority string // about a replacement of an authority's key that the state lacks
+}
+
+var (
+	restoreWording = lossWording{
+		source: " in the backup", when: "after the backup",
+		gone:      "Users and groups created after the backup are gone.",
+		authority: "The authority uses the key from the backup again. If you replaced that key after the backup, the restore has undone the replacement.",
+	}
+	recoveryWording = lossWording{
+		when:      "in a change that was lost",
+		gone:      "If recent changes were lost, the users and groups that they created are gone.",
+		authority: "If you replaced the authority's key recently, that change may have been lost, and the old key may be in use again.",
+	}
+)
+
 // consequences looks at a state before its new epoch begins. foreign says that its secrets cannot be decrypted.
-func consequences(s *store.Store, foreign bool) (out Consequences, err error) {
+func consequences(s *store.Store, foreign bool, words lossWording) (out Consequences, err error) {
 	meta, err := s.Meta()
 	if err != nil {
 		return out, err
@@ -47,12 +68,12 @@ func consequences(s *store.Store, foreign bool) (out Consequences, err error) {
 	err = s.View(func(r *store.Reader) error {
 		now := iam.Now()
 		census := r.Census(now)
-		out.Losses = append(credentialLosses(access.Moment{State: r, Now: now, Version: access.Latest}), issuedLosses(census)...)
-		out.Losses = append(out.Losses, hostReviews(census)...)
+		out.Losses = append(credentialLosses(access.Moment{State: r, Now: now, Version: access.Latest}, words), issuedLosses(census)...)
+		out.Losses = append(out.Losses, hostReviews(census, words)...)
 		if foreign {
 			out.Losses = append(out.Losses, sealedLosses(r, census)...)
 		} else {
-			out.Losses = append(out.Losses, authorityReviews(r)...)
+			out.Losses = append(out.Losses, authorityReviews(r, words)...)
 		}
 		return nil
 	})
@@ -61,20 +82,23 @@ func consequences(s *store.Store, foreign bool) (out Consequences, err error) {
 }
 
 // credentialRemedies say what to do about the kinds of credentials that a restore does not keep.
-var credentialRemedies = map[iam.CredentialType]string{
-	iam.TypeAPIKey: "Some of these keys may have been revoked after the backup. List the keys with keystone api-key suspended. " +
-		"To turn on the keys that should still work, run keystone api-key resume with their IDs, or with --all.",
-	iam.TypeDevicePassword: "Some of these passwords for LDAP and RADIUS may have been revoked after the backup. They are managed like API keys, so list them with keystone api-key suspended. " +
-		"To turn on a password that should still work, run keystone api-key resume ID.",
-	iam.TypeSSHCertificate: "Users must run keystone ssh login again.",
-	iam.TypeSetupLink:      "Create new links with keystone user invite or keystone user reset-link.",
-	iam.TypeOneTimeCode:    "These codes, which let a user sign in once without their second factor, no longer work. If a user still needs one, run keystone user one-time-code.",
-	iam.TypeSetupCode:      "These codes, which let a user set up an authenticator app at a remote site, no longer work. If a user still needs one, run keystone site setup-code.",
+func credentialRemedies(words lossWording) map[iam.CredentialType]string {
+	return map[iam.CredentialType]string{
+		iam.TypeAPIKey: "Some of these keys may have been revoked " + words.when + ". List the keys with keystone api-key suspended. " +
+			"To turn on the keys that should still work, run keystone api-key resume with their IDs, or with --all.",
+		iam.TypeDevicePassword: "Some of these passwords for LDAP and RADIUS may have been revoked " + words.when + ". They are managed like API keys, so list them with keystone api-key suspended. " +
+			"To turn on a password that should still work, run keystone api-key resume ID.",
+		iam.TypeSSHCertificate: "Users must run keystone ssh login again.",
+		iam.TypeSetupLink:      "Create new links with keystone user invite or keystone user reset-link.",
+		iam.TypeOneTimeCode:    "These codes, which let a user sign in once without their second factor, no longer work. If a user still needs one, run keystone user one-time-code.",
+		iam.TypeSetupCode:      "These codes, which let a user set up an authenticator app at a remote site, no longer work. If a user still needs one, run keystone site setup-code.",
+	}
 }
 
-func credentialLosses(m access.Moment) (all []Loss) {
+func credentialLosses(m access.Moment, words lossWording) (all []Loss) {
+	remedies := credentialRemedies(words)
 	for _, e := range access.RestoreEffects(m) {
-		all = append(all, Loss{string(e.Type), e.Plural, e.Count, string(e.Fate), cmp.Or(credentialRemedies[e.Type], "Create new ones.")})
+		all = append(all, Loss{string(e.Type), e.Plural, e.Count, string(e.Fate), cmp.Or(remedies[e.Type], "Create new ones.")})
 	}
 	return all
 }
@@ -96,21 +120,21 @@ func issuedLosses(c store.Census) []Loss {
 }
 
 // hostReviews are what Linux hosts rely on, and what the state has as it was. It can't know what changed later.
-func hostReviews(c store.Census) []Loss {
+func hostReviews(c store.Census, words lossWording) []Loss {
 	return []Loss{
-		{"ssh_key", "SSH keys in the backup", c.SSHKeys, Review, "If one of these keys was removed after the backup, that key works again. " +
+		{"ssh_key", "SSH keys" + words.source, c.SSHKeys, Review, "If one of these keys was removed " + words.when + ", that key works again. " +
 			"Remove each such key with keystone ssh key remove, or block its user with keystone user lock-down."},
-		{"posix_name", "Linux (POSIX) names in the backup", c.PosixNames, Review, "Users and groups created after the backup are gone. " +
-			"Somebody new could get one of their names, and so inherit their access on Linux hosts. " +
+		{"posix_name", "Linux (POSIX) names" + words.source, c.PosixNames, Review, words.gone +
+			" Somebody new could get one of their names, and so inherit their access on Linux hosts. " +
 			"To prevent this, recreate the missing users and groups. Give them their old names with keystone user set-posix or keystone group update."},
 	}
 }
 
 // authorityReviews are for authorities that keep their keys, because a new one would have to be installed on every device.
-func authorityReviews(r *store.Reader) []Loss {
+func authorityReviews(r *store.Reader, words lossWording) []Loss {
 	_, hasAuthority := r.Authority()
 	_, hasSSHAuthority := r.SSHAuthority()
-	const isBack = "The authority uses the key from the backup again. If you replaced that key after the backup, the restore has undone the replacement. In that case, run "
+	isBack := words.authority + " In that case, run "
 	return []Loss{
 		{"authority_key", "certificate authority for LDAP and RADIUS", oneIf(hasAuthority), Review, isBack + "keystone authority replace."},
 		{"ssh_authority_key", "SSH authority", oneIf(hasSSHAuthority), Review, isBack + "keystone ssh authority replace."},

@@ -118,7 +118,7 @@ func (r *Recovery) invalidate(s *store.Store, a *applier, seed cluster.Seed, out
 	if err != nil {
 		return err
 	}
-	if out.Consequences, err = consequences(s, false); err != nil {
+	if out.Consequences, err = consequences(s, false, recoveryWording); err != nil {
 		return err
 	}
 	if err := errors.Join(a.beginHistory(end), a.apply(&raft.Log{Type: raft.LogConfiguration, Data: seed.Configuration()})); err != nil {

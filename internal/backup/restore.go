@@ -108,7 +108,7 @@ func (r *Restore) revive(u *Unpacked, seed cluster.Seed, foreign bool) (out revi
 	if err != nil {
 		return out, err
 	}
-	ended, err := consequences(s, foreign)
+	ended, err := consequences(s, foreign, restoreWording)
 	if err != nil {
 		return out, err
 	}

@@ -149,7 +149,9 @@ func (f *folder) clusterSecret(given secret.ClusterSecret, first bool) (current 
 // and a new one would open nothing in it.
 func (f *folder) makeSecret() (secret.ClusterSecret, error) {
 	if _, err := os.Stat(f.statePath()); err == nil {
-		return secret.ClusterSecret{}, fmt.Errorf("the data folder %s has data, but its cluster secret is missing: restore the file %q, or set KEYSTONE_SECRET", f.path, secretName)
+		return secret.ClusterSecret{}, fmt.Errorf("the data folder %s has data, but its cluster secret is missing. "+
+			"If the node has a configuration file, such as the keystone.yaml from keystone init, pass that file to --config. "+
+			"Otherwise restore the file %q, or set KEYSTONE_SECRET", f.path, secretName)
 	}
 	s := secret.NewClusterSecret()
 	return s, f.keepSecret(s)

@@ -15,7 +15,8 @@ import (
 // Restore makes a data folder, which must be empty, that of a node whose state is the backup's. After an error
 // the folder is as it was.
 func Restore(c Config, file string, keys backup.Keys, newCluster bool) (out backup.Restored, err error) {
-	undo, err := emptyFolder(c.DataDir, "restoring a backup")
+	undo, err := emptyFolder(c.DataDir, "restoring a backup",
+		"stop the node, move the folder's contents aside, and run this command again. To restore a separate copy instead, choose another folder with --data")
 	if err != nil {
 		return out, err
 	}
@@ -51,7 +52,7 @@ func Restore(c Config, file string, keys backup.Keys, newCluster bool) (out back
 // Begin makes a data folder, which must be empty, that of the first and only node of a new cluster, and returns
 // what makes that undone. After an error the folder is as it was.
 func Begin(path, name, address string) (undo func(), err error) {
-	undo, err = emptyFolder(path, "creating a new cluster")
+	undo, err = emptyFolder(path, "creating a new cluster", "choose another folder with --data")
 	if err != nil {
 		return nil, err
 	}
@@ -72,9 +73,9 @@ func Begin(path, name, address string) (undo func(), err error) {
 }
 
 // emptyFolder refuses a folder in which a node has been. undo brings it back to what it is now.
-func emptyFolder(path, what string) (undo func(), err error) {
+func emptyFolder(path, what, advice string) (undo func(), err error) {
 	if hasData(path) {
-		return nil, fmt.Errorf("the data folder %s holds a node's data, but %s needs an empty folder: choose another folder with --data; nothing was changed", path, what)
+		return nil, fmt.Errorf("the data folder %s holds a node's data, but %s needs an empty folder: %s; nothing was changed", path, what, advice)
 	}
 	before := map[string]bool{}
 	entries, err := os.ReadDir(path)
@@ -103,6 +104,7 @@ func (f *folder) secretToRestore(given secret.ClusterSecret, newCluster bool) (s
 			return secret.NewClusterSecret(), nil, true, nil
 		}
 		return s, nil, false, fmt.Errorf("a restore needs the secret of the backup's cluster. Set KEYSTONE_SECRET or KEYSTONE_SECRET_FILE, or copy the secret file to %s. "+
+			"If a configuration file names the secret's file, pass that configuration file to --config. "+
 			"If you no longer have the secret, make a new cluster with --force-new-cluster", SecretFile(f.path))
 	}
 	s, others, err = f.clusterSecret(given, false)

@@ -220,6 +220,9 @@ func (p *plan) readUpstreams(entries []string) error {
 		if !ok || upstream.Path != "" {
 			return iam.Invalid("upstream", "must be an address without a path, such as %s or app.example.com=%s", defaultUpstream, defaultUpstream)
 		}
+		if len(p.Sites) == 0 {
+			return iam.Invalid("upstream", "needs the client of the website that you want to protect. On the command line, add --client ID")
+		}
 		if !slices.ContainsFunc(p.Sites, func(s *site) bool { return slices.Contains(s.names(), name) }) {
 			return iam.Invalid("upstream", "does not match any client's website. Identify the website by client_id, by host, or by host and path")
 		}

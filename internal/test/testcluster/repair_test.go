@@ -142,6 +142,9 @@ func TestRestoreListsLosses(t *testing.T) {
 	if err != nil || !slices.Equal(list(recovered.Consequences), always) {
 		t.Errorf("a recovery lists %q, %v", list(recovered.Consequences), err)
 	}
+	if text := fmt.Sprint(recovered.Losses); strings.Contains(text, "backup") {
+		t.Errorf("a recovery speaks of a backup: %s", text)
+	}
 	for _, foreign := range []bool{false, true} {
 		config, want := n.Config(), always
 		if config.DataDir = t.TempDir(); foreign {

@@ -47,7 +47,7 @@ func PreparedEnvironment(flags *pflag.FlagSet) []string {
 // about tells whether a configuration is that of the data folder which the flags or the environment name, if they do.
 func about(flags *pflag.FlagSet, config string) bool {
 	from := Sources{Flags: flags, Env: Environment(os.Environ())}
-	row := Settings[slices.IndexFunc(Settings, func(s Setting) bool { return s.Flag == "data" })]
+	row := dataRow()
 	named, err := from.Find(row)
 	if err != nil || named.level == fromDefault && !node.IsUsed(named.Text) {
 		return err == nil
@@ -57,9 +57,39 @@ func about(flags *pflag.FlagSet, config string) bool {
 	if e, ok := file[row.Key()]; ok {
 		folder = e.Text
 	}
-	a, errA := filepath.Abs(named.Text)
-	b, errB := filepath.Abs(folder)
+	return SameFolder(named.Text, folder)
+}
+
+// SameFolder tells whether two paths are equal once they are absolute.
+func SameFolder(a, b string) bool {
+	a, errA := filepath.Abs(a)
+	b, errB := filepath.Abs(b)
 	return errA == nil && errB == nil && a == b
+}
+
+// OtherFolderIn is the data folder that a configuration file names, or "" if it names none or the given one.
+func OtherFolderIn(path, folder string) string {
+	if path == "" {
+		return ""
+	}
+	file, _ := readConfigFile(path, path) // a file that cannot be read names no folder
+	if e, ok := file[dataRow().Key()]; ok && !SameFolder(e.Text, folder) {
+		return e.Text
+	}
+	return ""
+}
+
+// PassedOverFolder is the data folder in PreparedFile, if a command has got the default folder instead. Otherwise it is "".
+// The default wins once a node has used it, even if that node is down: a command must not reach another cluster for that reason.
+func PassedOverFolder(folder string) string {
+	if folder != dataRow().Std {
+		return ""
+	}
+	return OtherFolderIn(PreparedFile(), folder)
+}
+
+func dataRow() Setting {
+	return Settings[slices.IndexFunc(Settings, func(s Setting) bool { return s.Flag == "data" })]
 }
 
 // PreparedFile is the configuration that keystone init made and that a command on the same machine means when it

@@ -98,7 +98,12 @@ func withToken(cmd *cobra.Command, url string, use func(ctx context.Context, c *
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(cmd.Context(), AskTimeout)
 	defer cancel()
-	return use(ctx, c)
+	err = use(ctx, c)
+	usedSavedLogin := file == "" && typed.Line(os.Getenv(cli.TokenVariable)) == ""
+	if usedSavedLogin && client.CodeOf(err) == "invalid_token" {
+		return fmt.Errorf("%w\nYour saved login no longer works: run \"keystone login --url %s\"", err, url)
+	}
+	return err
 }
 
 // ClientWithToken is a client of a node elsewhere, with the token in a file, in the environment, or of keystone login.
@@ -161,6 +166,10 @@ func SocketClient(cmd *cobra.Command) (folder string, c *client.Client, err erro
 
 // ErrNoNode says that no node runs on a data folder.
 func ErrNoNode(folder string) error {
+	if other := config.PassedOverFolder(folder); other != "" {
+		return fmt.Errorf("no node runs on the data folder %s, but %s names another folder. To use that folder, pass --data %s. If you no longer need %[1]s, move it aside",
+			folder, config.PreparedFile(), cli.ShellWord(other))
+	}
 	return fmt.Errorf("no node runs on the data folder %s: start a node, or give the data folder of a running node with --data, KEYSTONE_DATA or --config", folder)
 }
 

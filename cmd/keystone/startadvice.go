@@ -1,0 +1,52 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
+)
+
+// printStartAdvice says how to start the node whose data folder a restore or a recovery has written. A plain keystone serve reads no
+// configuration file, and may find another folder with older data.
+func printStartAdvice(cmd *cobra.Command, c config.Config, nodeName string) {
+	if asJSON, _ := cmd.Flags().GetBool("json"); asJSON {
+		return
+	}
+	w, flags := cmd.ErrOrStderr(), repeatedServeFlags(cmd)
+	if nodeName != c.Node.Name {
+		flags += " --name " + cli.ShellWord(nodeName)
+	}
+	if c.File == config.PackagedFile && config.SameFolder(c.Node.DataDir, config.PackagedData) && flags == "" {
+		fmt.Fprint(w, "To start the node, run:\n\n  systemctl enable --now keystone\n\n")
+		return
+	}
+	if c.File != "" {
+		flags = " --config " + cli.ShellWord(near(c.File)) + flags
+	}
+	fmt.Fprintf(w, "To start the node, run this command. Add any other flags that the node usually gets:\n\n  keystone serve%s --data %s\n\n", flags, cli.ShellWord(near(c.Node.DataDir)))
+	if other := config.OtherFolderIn(c.File, c.Node.DataDir); other != "" {
+		fmt.Fprintf(w, "%s names another data folder, %s. Without --data, the node would use that folder.\n", near(c.File), near(other))
+		if cmd.Name() == "restore" {
+			fmt.Fprintf(w, "To replace the data in %s, stop the node, move that folder's contents aside, and restore the backup into that folder.\n", near(other))
+		}
+	}
+}
+
+// repeatedServeFlags are the flags of keystone serve that the command was given, except for --config and --data.
+func repeatedServeFlags(cmd *cobra.Command) (flags string) {
+	for _, s := range config.Settings {
+		if !cmd.Flags().Changed(s.Flag) || slices.Contains([]string{"config", "data"}, s.Flag) {
+			continue
+		}
+		value, separator := cmd.Flags().Lookup(s.Flag).Value, " "
+		if value.Type() == "bool" {
+			separator = "="
+		}
+		flags += " --" + s.Flag + separator + cli.ShellWord(value.String())
+	}
+	return flags
+}
