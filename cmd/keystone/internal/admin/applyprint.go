@@ -87,7 +87,7 @@ func printLoss(out io.Writer, loss *api.AccessLoss) {
 	case loss.People == 0:
 		fmt.Fprintln(out, "Nobody would lose access.")
 	default:
-		fmt.Fprintf(out, cli.Wording(out, "%s would lose access:\n", "In total, %s would lose some or all of their access. In detail:\n"), people(loss.People))
+		fmt.Fprintf(out, cli.Wording(out, "%s would lose access:\n", "%s would lose some or all of their access:\n"), people(loss.People))
 	}
 	if loss.SignIn > 0 {
 		fmt.Fprintf(out, "    %s could no longer sign in\n", people(loss.SignIn))
@@ -118,7 +118,7 @@ func printLoss(out io.Writer, loss *api.AccessLoss) {
 		fmt.Fprintf(out, "%s would be signed out of a browser or an application.\n", people(loss.SignedOut))
 	}
 	if len(loss.Usernames) > 0 {
-		fmt.Fprintf(out, "Affected users (up to 20 are shown): %s\n", printable(strings.Join(loss.Usernames, ", ")))
+		fmt.Fprintf(out, "%s (up to 20 are shown): %s\n", cli.Wording(out, "Affected users", describeAffectedUsers(loss)), printable(strings.Join(loss.Usernames, ", ")))
 	}
 	if loss.AffectsCaller {
 		fmt.Fprintln(out, "The change would affect your own account too.")
@@ -131,6 +131,21 @@ func printLoss(out io.Writer, loss *api.AccessLoss) {
 			fmt.Fprintln(out, plural.Count(later.DevicePasswords, "device password", "device passwords"), "would stop working at that deadline.")
 		}
 	}
+}
+
+// describeAffectedUsers says who is in the list of usernames, which combines several of the counts.
+func describeAffectedUsers(loss *api.AccessLoss) string {
+	var effects []string
+	if loss.People > 0 {
+		effects = append(effects, "lose access")
+	}
+	if loss.SecondFactor > 0 {
+		effects = append(effects, "have to set up a second factor")
+	}
+	if loss.SignedOut > 0 {
+		effects = append(effects, "be signed out")
+	}
+	return "Users who would " + strings.Join(effects, " or ")
 }
 
 func shownValue(value string) string {

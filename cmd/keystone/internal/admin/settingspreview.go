@@ -40,6 +40,7 @@ func previewSettings(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 		fmt.Fprintf(cmd.OutOrStdout(), "Nothing was changed yet. Changing %s would have these effects:\n", preview.Changed[0])
 		printEffects(cmd.OutOrStdout(), preview.Effects)
 	default:
+		cli.Announce(cmd, "This is a dry run. Nothing was changed.")
 		if !blocked {
 			printLoss(cmd.OutOrStdout(), &both.AccessLoss)
 		}

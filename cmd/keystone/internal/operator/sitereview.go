@@ -29,8 +29,12 @@ func withSiteReview(ctx context.Context, cmd *cobra.Command, c *client.Client, u
 	yes, _ := cmd.Flags().GetBool("yes")
 	asks, question := !yes && cli.CanAsk(cmd), ""
 	err := use(ctx, c.WithReview(func(ctx context.Context, method, path string, body []byte) error {
+		evenWithoutSites := cli.AtTerminal(cmd) && signInRule.Match(body)
 		// A preview that fails decides nothing: the request itself says what is wrong with it.
-		if loss, err := previewAtSites(ctx, c, method, path, body); err == nil {
+		if loss, err := previewAtSites(ctx, c, method, path, body, evenWithoutSites); err == nil {
+			if cli.AtTerminal(cmd) {
+				printEndedCredentials(cmd.ErrOrStderr(), loss)
+			}
 			if warning := printLastingLoss(cmd.ErrOrStderr(), loss); warning != "" && asks {
 				question = warning
 				return errors.New("nothing was done")
@@ -52,11 +56,7 @@ func withSiteReview(ctx context.Context, cmd *cobra.Command, c *client.Client, u
 // printLastingLoss prints the losses that undoing the change may not repair. It returns what to confirm, or "" if there are none.
 func printLastingLoss(w io.Writer, loss api.AccessLoss) (question string) {
 	if loss.DevicePasswords > 0 && loss.People > 1 {
-		if loss.DevicePasswords == 1 {
-			fmt.Fprintln(w, "This change revokes 1 device password. It stays revoked even if you undo the change.")
-		} else {
-			fmt.Fprintf(w, "This change revokes %d device passwords. They stay revoked even if you undo the change.\n", loss.DevicePasswords)
-		}
+		printRevokedDevicePasswords(w, loss.DevicePasswords)
 		question = "the owners of these device passwords will have to create new ones"
 	}
 	if PrintSiteLoss(w, loss) {
@@ -70,15 +70,15 @@ var reviewedPath = regexp.MustCompile(`^/api/v1/admin/(settings|configuration|(?
 // userFieldsAtSites are those of a user's fields that decide which sites get the user.
 var userFieldsAtSites = []string{"is_superuser", "roles", "groups"}
 
-func previewAtSites(ctx context.Context, c *client.Client, method, path string, body []byte) (none api.AccessLoss, err error) {
+func previewAtSites(ctx context.Context, c *client.Client, method, path string, body []byte, evenWithoutSites bool) (none api.AccessLoss, err error) {
 	parts := reviewedPath.FindStringSubmatch(path)
 	if parts == nil {
 		return none, nil
 	}
 	if parts[1] == "configuration" {
-		return previewApply(ctx, c, body)
+		return previewApply(ctx, c, body, evenWithoutSites)
 	}
-	r := api.AccessPreviewRequest{Kind: "settings", SitesOnly: true, Delete: method == http.MethodDelete}
+	r := api.AccessPreviewRequest{Kind: "settings", SitesOnly: !evenWithoutSites, Delete: method == http.MethodDelete}
 	if kind, _, named := strings.Cut(parts[1], "s/"); named {
 		r.Kind = kind
 	}
@@ -97,13 +97,15 @@ func previewAtSites(ctx context.Context, c *client.Client, method, path string, 
 	return c.PreviewAccess(ctx, r)
 }
 
-func previewApply(ctx context.Context, c *client.Client, body []byte) (none api.AccessLoss, err error) {
+func previewApply(ctx context.Context, c *client.Client, body []byte, evenWithoutSites bool) (none api.AccessLoss, err error) {
 	var r api.ApplyRequest
 	if err := json.Unmarshal(body, &r); err != nil || r.DryRun {
 		return none, err
 	}
-	if sites, err := c.Sites(ctx, ""); err != nil || len(sites.Sites) == 0 {
-		return none, err
+	if !evenWithoutSites {
+		if sites, err := c.Sites(ctx, ""); err != nil || len(sites.Sites) == 0 {
+			return none, err
+		}
 	}
 	r.DryRun = true
 	planned, err := c.Apply(ctx, r)

@@ -1,0 +1,39 @@
+package operator
+
+import (
+	"fmt"
+	"io"
+	"regexp"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/plural"
+)
+
+// signInRule matches the requests that may make a sign-in rule stricter; see docs/operator/stricter-rules.md. A preview checks every
+// user, so a cluster without sites, LDAP clients and RADIUS clients makes one only for these requests.
+var signInRule = regexp.MustCompile(`(?i)second_factor|personal_api_keys|bound_access_tokens`)
+
+// printEndedCredentials tells a person at a terminal about the credentials that a change ends, unless printLastingLoss names them.
+func printEndedCredentials(w io.Writer, loss api.AccessLoss) {
+	atLeast := ""
+	if loss.Partial {
+		atLeast = "at least "
+	}
+	if loss.SignedOut > 0 {
+		fmt.Fprintf(w, "This change signs %s%s out of a browser or an application.\n", atLeast, plural.People(loss.SignedOut))
+	}
+	if loss.APIKeys > 0 {
+		fmt.Fprintf(w, "This change stops %s%s from working.\n", atLeast, plural.Count(loss.APIKeys, "personal API key", "personal API keys"))
+	}
+	if loss.DevicePasswords > 0 && loss.People == 1 {
+		printRevokedDevicePasswords(w, loss.DevicePasswords)
+	}
+}
+
+func printRevokedDevicePasswords(w io.Writer, count int) {
+	if count == 1 {
+		fmt.Fprintln(w, "This change revokes 1 device password. It stays revoked even if you undo the change.")
+	} else {
+		fmt.Fprintf(w, "This change revokes %d device passwords. They stay revoked even if you undo the change.\n", count)
+	}
+}
