@@ -81,8 +81,8 @@ func auditListCommand() *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("the audit log cannot be read: %w", err)
 			}
-			if asJSON, _ := cmd.Flags().GetBool("json"); !asJSON && len(events.Events) == 0 && q.Actor+q.Target != "" {
-				fmt.Fprintln(cmd.ErrOrStderr(), "No events found. Check the name. To find a deleted user, give the user's ID.")
+			if len(events.Events) == 0 {
+				explainEmptyAudit(ctx, cmd, c, q)
 			}
 			sortByTime(events.Events, q.Oldest)
 			return printEvents(cmd, events)
@@ -183,12 +183,18 @@ include them anyway, add --sites.`,
 		if err := settleTimes(&q); err != nil {
 			return err
 		}
-		return operator.Run(cmd, func(_ context.Context, c *client.Client) error {
+		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {
+			empty := true
 			// Without the deadline of other commands: a log may be long.
-			return c.ExportAudit(cmd.Context(), q, func(line []byte) error {
+			err := c.ExportAudit(cmd.Context(), q, func(line []byte) error {
+				empty = false
 				_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s\n", line)
 				return err
 			})
+			if err == nil && empty {
+				explainEmptyAudit(ctx, cmd, c, q)
+			}
+			return err
 		})
 	}
 	return cmd

@@ -44,6 +44,9 @@ many sign-ins, this delay can grow to 2 minutes. Identical refusals share one li
 			if err != nil {
 				return fmt.Errorf("the audit log cannot be read: %w", err)
 			}
+			if len(events.Events) == 0 {
+				explainEmptyAudit(ctx, cmd, c, q)
+			}
 			sortByTime(events.Events, false)
 			var rows []table.Row
 			for _, e := range events.Events {
