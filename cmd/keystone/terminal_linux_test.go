@@ -83,6 +83,10 @@ func TestTerminalGetsSentences(t *testing.T) {
 	person("client create till --scope read:orders --scope read:order",
 		`keystone: the client was not created: the scope "read:order" in --scope does not exist. Did you mean "read:orders"?`)
 	person("client update shop --allowed-group Finanse", `keystone: the group "Finanse" in --allowed-group does not exist. Did you mean "Finance"?`)
+	person("client update shop --allowed-role Finance",
+		`keystone: the role "Finance" in --allowed-role does not exist, but a group has this name. Did you mean --allowed-group?`)
+	person("client update shop --allowed-group admin",
+		`keystone: the group "admin" in --allowed-group does not exist, but a role has this name. Did you mean --allowed-role?`)
 	person("client update shop --allowed-ip 10.0.0", `keystone: --allowed-ip "10.0.0" must be CIDR ranges such as 10.0.0.0/8 or 2001:db8::/32`)
 	person("group add Finance ada --for soon", `keystone: --for "soon" must be a length of time such as 30m, 4h, 1d12h or 2w`)
 	person("provider create apple --client-id shop --apple-team-id A1B2C3D4E5",

@@ -192,6 +192,30 @@ func TestEachFinding(t *testing.T) {
 	}
 }
 
+func TestSecondFactorAdviceSkipsWhatIsDone(t *testing.T) {
+	s := teststate.New(t).Store
+	for want, change := range map[string]func(*patient){
+		"keystone role update admin --second-factor": func(*patient) {},
+		"keystone role update ROLE --second-factor": func(p *patient) {
+			role, exists := p.tx.RoleByName(iam.RoleAdmin)
+			if !exists {
+				role = iam.Role{ID: iam.NewID(), Name: iam.RoleAdmin}
+			}
+			role.SecondFactor = true
+			p.tx.PutRole(role)
+		},
+		"": func(p *patient) { p.settings.SecondFactor = iam.PolicyRequired },
+	} {
+		found := examine(t, s, func(p *patient) {
+			p.factor = false
+			change(p)
+		})
+		if len(found) != 1 || found[0].Command != want || strings.Contains(found[0].Remedy, "sign in and set up") != (want == "") {
+			t.Errorf("the findings are %+v, want one with the command %q", found, want)
+		}
+	}
+}
+
 func TestManualPagesExist(t *testing.T) {
 	for _, text := range texts {
 		page, _, _ := strings.Cut(text.manual, ".html")

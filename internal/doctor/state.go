@@ -18,10 +18,24 @@ const (
 	samlNotice = 30 * day
 )
 
+// adaptSecondFactorAdvice leaves out the steps that were already taken for the administrators who have no second factor.
+func (e *examination) adaptSecondFactorAdvice(r *store.Reader, requiredForAll bool) {
+	f, found := e.found[adminWithoutFactor]
+	if !found {
+		return
+	}
+	if requiredForAll {
+		f.Remedy, f.Command = "A second factor is already required for these administrators. Ask them to sign in and set up a passkey or an authenticator app.", ""
+	} else if role, _ := r.RoleByName(iam.RoleAdmin); role.SecondFactor {
+		f.Command = "keystone role update ROLE --second-factor"
+	}
+	e.found[adminWithoutFactor] = f
+}
+
 func (e *examination) checkPeople(r *store.Reader) {
 	admins := administrators(r)
 	var weak []string
-	active := 0
+	active, factorIsRequired := 0, true
 	for _, u := range admins {
 		if !u.Active || u.Blocked || u.ExpiredAt(iam.TimeOf(e.now)) {
 			continue
@@ -30,9 +44,11 @@ func (e *examination) checkPeople(r *store.Reader) {
 		// Whoever has neither a password nor a directory signs in at a provider, whose factors Keystone does not see.
 		if !access.HasSecondFactor(r, u.ID) && (!iam.Unusable(u.PasswordHash) || access.OwnerOf(r, u).IsDirectory()) {
 			weak = append(weak, u.Username)
+			factorIsRequired = factorIsRequired && access.NeedsSecondFactor(r, u)
 		}
 	}
 	e.reportEach(adminWithoutFactor, iam.ScopeReadUsers, weak)
+	e.adaptSecondFactorAdvice(r, factorIsRequired)
 	e.checkUnsentEmails(r)
 	e.checkUnverifiedAddresses(r)
 	e.checkOpenedByHelpDesk(r)

@@ -23,7 +23,7 @@ func clientLDAPCommand() *cobra.Command {
 			return err
 		}
 		if application != "" {
-			return showLDAPApplication(cmd, settings, application)
+			return showLDAPApplication(cmd, name, settings, application)
 		}
 		if asJSON, _ := cmd.Flags().GetBool("json"); asJSON {
 			return json.NewEncoder(cmd.OutOrStdout()).Encode(settings)
@@ -72,7 +72,7 @@ func printLDAP(cmd *cobra.Command, clientID string, s api.LDAPSettings, password
 	for _, a := range s.Applications {
 		fmt.Fprintf(out, "keystone client ldap %s --for %s\t# %s\n", clientID, a.Name, testedWords(a))
 	}
-	defer warnWithoutLDAPListener(cmd, s)
+	defer warnWithoutLDAPListener(cmd, clientID, s)
 	return out.Flush()
 }
 
@@ -83,13 +83,13 @@ func testedWords(a api.LDAPApplication) string {
 	return "not tested with the real application"
 }
 
-func warnWithoutLDAPListener(cmd *cobra.Command, s api.LDAPSettings) {
+func warnWithoutLDAPListener(cmd *cobra.Command, clientID string, s api.LDAPSettings) {
 	if len(s.URLs) == 0 {
-		fmt.Fprintln(cmd.ErrOrStderr(), "\nThis node does not listen for LDAP. Set KEYSTONE_LDAPS=:636 and restart the node. Then run \"keystone client ldap\" to see the node's LDAP address.")
+		fmt.Fprintf(cmd.ErrOrStderr(), "\nThis node does not listen for LDAP. Set KEYSTONE_LDAPS=:636 and restart the node. Then run \"keystone client ldap %s\" to see the node's LDAP address.\n", clientID)
 	}
 }
 
-func showLDAPApplication(cmd *cobra.Command, s api.LDAPSettings, name string) error {
+func showLDAPApplication(cmd *cobra.Command, clientID string, s api.LDAPSettings, name string) error {
 	var known []string
 	for _, a := range s.Applications {
 		if known = append(known, a.Name); !strings.EqualFold(a.Name, name) {
@@ -103,7 +103,7 @@ func showLDAPApplication(cmd *cobra.Command, s api.LDAPSettings, name string) er
 		for _, setting := range a.Settings {
 			fmt.Fprintf(cmd.OutOrStdout(), "%s = %s\n", setting.Name, setting.Value)
 		}
-		warnWithoutLDAPListener(cmd, s)
+		warnWithoutLDAPListener(cmd, clientID, s)
 		return nil
 	}
 	return fmt.Errorf("there are no ready-made settings for %q: choose one of %s, or leave out --for", name, strings.Join(known, ", "))

@@ -12,6 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 func roleCommand() *cobra.Command {
@@ -83,10 +84,12 @@ func roleCreateCommand() *cobra.Command {
 		if protected := protectedFlag(cmd.Flags()); protected.Sent {
 			request.Protected = &protected.Value
 		}
+		builtIn := builtInRoleNamed(ctx, cmd, c, name)
 		r, err := c.CreateRole(ctx, request)
 		if err != nil {
 			return fmt.Errorf("the role was not created: %w", err)
 		}
+		announceRenamedBuiltInRole(ctx, cmd, c, builtIn)
 		if cli.Summarize(cmd, "Created the role %q, with the ID %s.", r.Name, r.ID) {
 			return nil
 		}
@@ -94,6 +97,26 @@ func roleCreateCommand() *cobra.Command {
 	})
 	roleFlags(cmd.Flags())
 	return cmd
+}
+
+// builtInRoleNamed returns the built-in role that Keystone may rename to free this name. It returns nil in a script.
+func builtInRoleNamed(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) *api.Role {
+	if !iam.IsDelegationRole(iam.Fold(name)) {
+		return nil
+	}
+	if role := readBefore(ctx, cmd, c.Role, iam.Fold(name)); role != nil && role.BuiltIn {
+		return role
+	}
+	return nil
+}
+
+func announceRenamedBuiltInRole(ctx context.Context, cmd *cobra.Command, c *client.Client, before *api.Role) {
+	if before == nil {
+		return
+	}
+	if now, err := c.Role(ctx, before.ID); err == nil && now.Name != before.Name {
+		cli.Announce(cmd, "Keystone renamed its unused built-in role %q to %q, so that your role can have this name.", before.Name, now.Name)
+	}
 }
 
 func roleUpdateCommand() *cobra.Command {
@@ -114,10 +137,12 @@ func roleUpdateCommand() *cobra.Command {
 			}
 		})
 		before := readBefore(ctx, cmd, c.Role, name)
+		builtIn := builtInRoleNamed(ctx, cmd, c, change.Name.Value)
 		r, err := c.PatchRole(ctx, name, change)
 		if err != nil {
 			return err
 		}
+		announceRenamedBuiltInRole(ctx, cmd, c, builtIn)
 		return presentChange(cmd, "the role "+name, before, r, printRole)
 	})
 	roleFlags(cmd.Flags())

@@ -272,6 +272,7 @@ func createUser(ctx context.Context, cmd *cobra.Command, c *client.Client, r api
 		}
 		u.SetupLinkExpiresAt = &link.ExpiresAt
 		fmt.Fprintf(cmd.ErrOrStderr(), "invitation: %s\nIt is shown only once.\n", link.URL)
+		announcePassOnLink(cmd, u.Username)
 	}
 	if generated {
 		fmt.Fprintf(cmd.ErrOrStderr(), "password: %s\nIt is shown only once.\n", r.Password)

@@ -75,6 +75,9 @@ func inviteUser(ctx context.Context, cmd *cobra.Command, c *client.Client, ref s
 	if err := cli.Present(cmd, link, table.Row{link.Purpose, link.Username}, rows); err != nil {
 		return err
 	}
+	if !send {
+		announcePassOnLink(cmd, link.Username)
+	}
 	if link.Delivery == api.DeliveryFailed {
 		return fmt.Errorf("the email was not sent. %s The node's log has the details. Fix the problem and run the command again, or leave out --send and give the link to the user yourself", link.DeliveryProblem)
 	}
@@ -97,6 +100,10 @@ func inviteUser(ctx context.Context, cmd *cobra.Command, c *client.Client, ref s
 		}
 	}
 	return nil
+}
+
+func announcePassOnLink(cmd *cobra.Command, username string) {
+	cli.Announce(cmd, "Keystone has not sent this link to anybody. Give it to %s yourself.", username)
 }
 
 // printedSheet is a page with an invitation. qr is an SVG document, and the other fields are plain text.

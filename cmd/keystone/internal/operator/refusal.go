@@ -73,7 +73,7 @@ func describeProblem(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 		return fmt.Sprintf("the %s in %s %s", strings.ReplaceAll(problem.Field, "_", " "), cli.FlagWithValue(flag), problem.Message)
 	}
 	if match := unknownName.FindStringSubmatch(problem.Message); match != nil {
-		if text := describeUnknownName(ctx, c, match[1], flag); text != "" {
+		if text := describeUnknownName(ctx, cmd, c, match[1], flag); text != "" {
 			return text
 		}
 	}
@@ -127,14 +127,14 @@ func flagOfField(cmd *cobra.Command, field string) *pflag.Flag {
 }
 
 // describeUnknownName finds the value of a flag that is not the name of a scope, role or group, and suggests a similar name.
-func describeUnknownName(ctx context.Context, c *client.Client, kind string, flag *pflag.Flag) string {
+func describeUnknownName(ctx context.Context, cmd *cobra.Command, c *client.Client, kind string, flag *pflag.Flag) string {
 	known, complete := listNames(ctx, c, kind)
 	if !complete {
 		return ""
 	}
 	var missing []string
 	for _, value := range cli.FlagValues(flag) {
-		if !slices.ContainsFunc(known, func(name string) bool { return name == value || kind == "group" && strings.EqualFold(name, value) }) {
+		if !containsName(known, kind, value) {
 			missing = append(missing, value)
 		}
 	}
@@ -142,10 +142,24 @@ func describeUnknownName(ctx context.Context, c *client.Client, kind string, fla
 		return ""
 	}
 	text := fmt.Sprintf("the %s %q in --%s does not exist", kind, missing[0], flag.Name)
+	if other := roleOrGroup[kind]; other != "" && strings.Contains(flag.Name, kind) {
+		if otherFlag := strings.Replace(flag.Name, kind, other, 1); cmd.Flags().Lookup(otherFlag) != nil {
+			if names, _ := listNames(ctx, c, other); containsName(names, other, missing[0]) {
+				return fmt.Sprintf("%s, but a %s has this name. Did you mean --%s?", text, other, otherFlag)
+			}
+		}
+	}
 	if meant := cli.Nearest(missing[0], known); meant != "" {
 		text += fmt.Sprintf(". Did you mean %q?", meant)
 	}
 	return text
+}
+
+// roleOrGroup has the two kinds that people mistake for each other.
+var roleOrGroup = map[string]string{"role": "group", "group": "role"}
+
+func containsName(names []string, kind, value string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return name == value || (kind == "group" && strings.EqualFold(name, value)) })
 }
 
 // listNames returns the names of all scopes, roles or groups, unless there are thousands or the caller may not read them.

@@ -1,6 +1,6 @@
 import { KeyRound, Link2Off, Smartphone, Trash2 } from "lucide-react";
 import { api, call, must, type Schemas } from "../api/client";
-import { allows } from "../api/may";
+import { allows, useMay } from "../api/may";
 import { APIKeys } from "../apikeys/apikeys";
 import { DevicePasswords } from "../apikeys/devicepasswords";
 import { AllCredentials } from "../apikeys/made";
@@ -68,6 +68,11 @@ export function Credentials({ user }: { user: Editable<User> }) {
 function Password({ user }: { user: User }) {
 	const isSelf = api.useQuery("get", "/api/v1/users/me", {}, { staleTime: Number.POSITIVE_INFINITY }).data?.id === user.id;
 	const name = nameOf(user);
+	const may = useMay();
+	const whyNoReset =
+		may("support:users") && !may("admin:users") && user.protected_because
+			? `The help desk can't reset this password, because ${name} ${user.protected_because}. Ask an administrator.`
+			: `You can't reset this password. You would need the scope admin:users, and also every role and group that ${name} has. Ask another administrator.`;
 	const reset: Action = {
 		label: "Set a password",
 		icon: KeyRound,
@@ -115,9 +120,7 @@ function Password({ user }: { user: User }) {
 				{user.setup_link_delivery && (user.setup_link_delivery === "failed" ? " But the email with the link was not sent, so the person doesn't have the link. Create a new link." : " The email with the link has not been sent yet.")}
 			</p>
 			{!directory && !allows(user, "set_password") && !allows(user, "create_setup_link") && (
-				<p className="quiet">
-					{isSelf ? "Change your own password on your account page." : `You can't reset this password. You would need the scope admin:users, and also every role and group that ${name} has. Ask another administrator.`}
-				</p>
+				<p className="quiet">{isSelf ? "Change your own password on your account page." : whyNoReset}</p>
 			)}
 			{!directory && (
 				<Actions actions={[canSignIn(user) && allows(user, "create_setup_link") && linkAction(user), Boolean(linked) && allows(user, "revoke_setup_link") && withdraw, allows(user, "set_password") && reset]} />
