@@ -88,6 +88,8 @@ type FeedImport struct {
 	Added    int  `json:"added"`   // How many people, applications, groups, roles and scopes were added.
 	Changed  int  `json:"changed"` // How many people, applications, groups, roles and scopes were changed.
 	Removed  int  `json:"removed"` // How many people, applications, groups, roles and scopes were removed.
+	// Whether this is the final, empty feed of a retired site. That feed deletes all users and applications that came from the center.
+	Retired bool `json:"retired,omitzero"`
 }
 
 // SiteBlocks is one page of the people whom this site has blocked.

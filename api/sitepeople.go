@@ -72,6 +72,9 @@ type PasswordForSitesRequest struct {
 // cluster) was restored from an older backup, which gave the access back. The sites therefore blocked these people automatically.
 type SiteReview struct {
 	People []ReviewedPerson `json:"people"` // The people, sorted by username.
+	// The names of the sites that have not yet reported importing a feed that was made after the restore. These sites may block people who
+	// are not listed yet. Absent if there are no such sites.
+	UnreportedSites []string `json:"unreported_sites,omitzero"`
 }
 
 // ReviewedPerson is a user whose access was revoked, and then came back when the center (your main cluster) was restored from a backup.

@@ -157,6 +157,23 @@ func (c *PutFeedSource) apply(tx *store.Tx, m Meta) (any, error) {
 	return nil, nil
 }
 
+// coverLostFeeds moves each site's deadline to that of a feed made just now. The lost history may have handed out such a feed.
+func coverLostFeeds(tx *store.Tx, m Meta) {
+	if m.Version < 5 {
+		return
+	}
+	var moved []iam.SiteStatus
+	tx.EachSite(func(s iam.Site, status iam.SiteStatus) {
+		if end := m.At.Add(s.MaxAge() + s.LongestExtension()); !s.Retired() && end > status.Deadline {
+			status.Site, status.Deadline = s.ID, end
+			moved = append(moved, status)
+		}
+	})
+	for _, status := range moved {
+		tx.PutSiteStatus(status)
+	}
+}
+
 // noteRestore pauses the feeds of a center that was restored, and has a site remember that it may have known more.
 func noteRestore(tx *store.Tx, m Meta, e iam.Epoch) {
 	lostFrom, keptAudit := e.Index, tx.Meta.AuditSequence
@@ -167,6 +184,7 @@ func noteRestore(tx *store.Tx, m Meta, e iam.Epoch) {
 		source.Restores = append(source.Restores, iam.Restore{Epoch: e.Number, Index: lostFrom, At: e.At})
 		source.Restores = source.Restores[max(0, len(source.Restores)-iam.MaxRestores):]
 		tx.PutFeedSource(source)
+		coverLostFeeds(tx, m)
 	}
 	if center, _ := tx.Center(); center.Joined() {
 		center.RestoredEpoch, center.RestoredAudit, center.Behind, center.Version = e.Number, keptAudit, true, m.Index

@@ -28,6 +28,21 @@ func (h FeedHead) LatestEnd() Time {
 	return h.ValidUntil.Add(h.Allowance.MaxExtension() + h.Allowance.Emergency())
 }
 
+// LongestExtension is how much both extensions together can add to a feed that is made for the site now.
+func (s Site) LongestExtension() time.Duration {
+	return boundedAllowance(s.MaxExtensionSeconds) + boundedAllowance(s.EmergencyExtensionSeconds)
+}
+
+// MayHoldLostFeed tells whether a site may still use a feed that the center has forgotten in its last restore.
+func (f FeedSource) MayHoldLostFeed(s Site, status SiteStatus) bool {
+	if len(f.Restores) == 0 {
+		return false
+	}
+	last := f.Restores[len(f.Restores)-1]
+	wasFed := s.CreatedAt <= last.At && (!s.Retired() || s.RetiredAt >= last.At)
+	return wasFed && status.Report.Applied.Epoch < last.Epoch
+}
+
 // FeedExtensions says how the deadline of the current feed was moved. The next feed clears it.
 type FeedExtensions struct {
 	ByCode    bool `cbor:"1,keyasint,omitempty"`

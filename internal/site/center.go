@@ -50,6 +50,10 @@ func (c *Center) Close() { c.closing.Do(func() { close(c.closed) }) }
 func (c *Center) FeedFile(ctx context.Context, o fsm.Origin, ref string) (api.SiteFile, error) {
 	asOf := c.Now() // before the read, so that the feed has everything up to then
 	site, err := c.findLatest(ctx, ref)
+	if err == nil && site.Retired() { // the message repeats ref, because a new site may have the name of one that was given by its id
+		err = iam.Errorf(iam.Conflict, "The site is retired, so it gets no more updates. "+
+			"To write the final feed, which makes the site delete this cluster's users and applications, run: keystone site retire %s -o FILE", ref)
+	}
 	if err == nil {
 		err = c.State.Read(func(r *store.Reader) error { return fsm.CheckFed(r, site) })
 	}

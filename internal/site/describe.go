@@ -27,6 +27,8 @@ func Fingerprint(r *store.Reader) string {
 // Describe returns a site as the center knows it, without its blocks.
 func Describe(r *store.Reader, s iam.Site, now iam.Time) api.Site {
 	status := r.SiteStatus(s.ID)
+	source, _ := r.FeedSource()
+	status.Deadline = revocationDeadline(source, s, status)
 	report := status.Report
 	out := api.Site{
 		ID: s.ID.String(), Name: s.Name, URL: s.URL, Fingerprint: siteFingerprint(s.ReportKey, s.Recipient),
@@ -37,6 +39,15 @@ func Describe(r *store.Reader, s iam.Site, now iam.Time) api.Site {
 	}
 	describeDefinition(r, s, now, &out)
 	return out
+}
+
+// revocationDeadline is when all feeds that a site may hold have expired. A feed that a restored center has forgotten may last longer
+// than the restored settings allow, and only the site's report tells of that.
+func revocationDeadline(source iam.FeedSource, s iam.Site, status iam.SiteStatus) iam.Time {
+	if status.Report.Applied.AsOf == 0 || !source.MayHoldLostFeed(s, status) {
+		return status.Deadline
+	}
+	return max(status.Deadline, min(status.Report.ValidUntil.Add(s.LongestExtension()), lastDate))
 }
 
 // DescribeBlocks names the people as far as this cluster knows them. It is never nil.
@@ -112,11 +123,13 @@ func (c *Center) Pending(after uint64) *api.PendingSites {
 		if len(subjects) == 0 && !everywhere {
 			return nil
 		}
+		source, _ := r.FeedSource()
 		for _, s := range allSites(r) {
-			if !everywhere && !slices.ContainsFunc(subjects, concernsSite(r, s)) {
+			status := r.SiteStatus(s.ID)
+			if !everywhere && !source.MayHoldLostFeed(s, status) && !slices.ContainsFunc(subjects, concernsSite(r, s)) {
 				continue
 			}
-			if deadline := r.SiteStatus(s.ID).Deadline; deadline > now {
+			if deadline := revocationDeadline(source, s, status); deadline > now {
 				all = append(all, api.PendingSite{Name: s.Name, Deadline: deadline.Std()})
 			}
 		}

@@ -1,6 +1,7 @@
 package site
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 
@@ -118,6 +119,9 @@ func siteToChange(r *store.Reader, ref, text string) (iam.Site, error) {
 		return Find(r, ref)
 	}
 	req, err := parseRequest(text)
+	if own, _ := r.Center(); err == nil && bytes.Equal(own.Keys.ReportKey, req.ReportKey) {
+		return iam.Site{}, iam.Invalid("request", "was written by this cluster, which can't be its own site. Run \"keystone site request\" at the site, and use that file")
+	}
 	s := iam.Site{ID: iam.SiteID(req.ReportKey), URL: req.URL, Recipient: req.Recipient, ReportKey: req.ReportKey}
 	if r.ActiveCommands() >= 5 {
 		s.Format, s.MaxExtensionSeconds = req.Format, defaultMaxExtension

@@ -36,7 +36,7 @@ func (f *Follower) ImportFeed(ctx context.Context, by iam.Permissions, o fsm.Ori
 	head := feed.head
 	out := api.FeedImport{
 		Name: head.Name, CenterURL: head.CenterURL, Fingerprint: fingerprint(feed.signingKey()), Trusted: feed.isFrom(center),
-		AsOf: head.Mark.AsOf.Std(), ValidUntil: head.ValidUntil.Std(), People: head.People,
+		AsOf: head.Mark.AsOf.Std(), ValidUntil: head.ValidUntil.Std(), People: head.People, Retired: head.Retired,
 	}
 	a := &arrival{openedFeed: feed, chunks: map[digest][]byte{}, begin: fsm.BeginFeed{Join: !out.Trusted, File: true}}
 	for i, chunk := range feed.Chunks {

@@ -97,6 +97,10 @@ func (c *Center) ImportReport(ctx context.Context, o fsm.Origin, data []byte) (i
 		return iam.Site{}, errDamaged()
 	}
 	site, content, err := c.sender(ctx, f)
+	if err == nil && site.Retired() {
+		err = iam.Errorf(iam.Conflict, "The site is retired. This cluster accepts no reports from a retired site, because the site's keys may have been stolen. "+
+			"Nothing was changed. To read the site's audit events, run \"keystone audit list\" at the site.")
+	}
 	if err == nil {
 		_, err = c.takeReport(ctx, o, site, content, true)
 	}

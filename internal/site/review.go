@@ -16,7 +16,12 @@ import (
 // Review lists the people whom sites have reported as blocked because a restore of the center gave them something back.
 func Review(r *store.Reader) api.SiteReview {
 	people := map[iam.ID]*api.ReviewedPerson{}
+	out := api.SiteReview{People: []api.ReviewedPerson{}}
+	source, _ := r.FeedSource()
 	r.EachSite(func(s iam.Site, status iam.SiteStatus) {
+		if !s.Retired() && source.MayHoldLostFeed(s, status) {
+			out.UnreportedSites = append(out.UnreportedSites, s.Name)
+		}
 		for _, b := range status.Report.Blocks {
 			if !b.Review || s.Retired() {
 				continue
@@ -28,7 +33,7 @@ func Review(r *store.Reader) api.SiteReview {
 			people[b.User].Sites = append(people[b.User].Sites, s.Name)
 		}
 	})
-	out := api.SiteReview{People: []api.ReviewedPerson{}}
+	slices.Sort(out.UnreportedSites)
 	for _, p := range slices.SortedFunc(maps.Values(people), func(a, b *api.ReviewedPerson) int {
 		return cmp.Or(cmp.Compare(a.Username, b.Username), cmp.Compare(a.ID, b.ID))
 	}) {

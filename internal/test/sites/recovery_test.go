@@ -124,6 +124,43 @@ func TestReviewCoversGroupsAndRoles(t *testing.T) {
 	admitted(map[string]bool{"unchanged": true, "by-role": true, "by-group": true})
 }
 
+func TestRestoredCenterAllowsForLostFeeds(t *testing.T) {
+	t.Parallel()
+	f, ctx := startFleet(t, "olga"), t.Context()
+	s := f.startSite("ship7", 1)
+	f.CreateUser("late")
+	old := f.backup()
+	must(f.admin().ChangeMembers(ctx, "crew", api.MembersRequest{Add: []string{"late"}}))(t)
+	lost := f.carry(s)
+	f.restore(old)
+	for _, name := range []string{"olga", "late"} {
+		var receipt api.Effective
+		must(f.admin().WithReceipt(&receipt).LockDownUser(ctx, name))(t)
+		if p := receipt.PendingSites; p == nil || p.Deadline.Before(lost.ValidUntil.Add(14*day)) {
+			t.Errorf("the site can admit %s for 14 days after %s, but the center promises %+v", name, lost.ValidUntil, p)
+		}
+	}
+
+	// Only a report tells of a longer lifetime.
+	must(f.admin().ResumeSite(ctx, "ship7"))(t)
+	must(f.admin().UpdateSite(ctx, "ship7", api.SiteSpec{MaxAge: api.To[int64](100 * 86400)}))(t)
+	lost = f.carry(s)
+	f.restore(old)
+	if promised := f.carryBack(s).Deadline; promised.Before(lost.ValidUntil.Add(14 * day)) {
+		t.Errorf("the site has reported a feed until %s, but the center promises %s", lost.ValidUntil, promised)
+	}
+
+	must(f.admin().ResumeSite(ctx, "ship7"))(t)
+	f.carry(s)
+	if waiting := must(f.admin().SiteReview(ctx))(t).UnreportedSites; len(waiting) != 1 {
+		t.Errorf("before the report, the review waits for %q", waiting)
+	}
+	f.carryBack(s)
+	if waiting := must(f.admin().SiteReview(ctx))(t).UnreportedSites; len(waiting) != 0 {
+		t.Errorf("after the report, the review waits for %q", waiting)
+	}
+}
+
 func TestSiteLocksDownAnyFedApplication(t *testing.T) {
 	t.Parallel()
 	f, ctx := startFleet(t, "mira"), t.Context()

@@ -140,14 +140,15 @@ func (s siteCall) wrongCluster(at siteRole) error {
 	command := s.cmd.CommandPath()
 	switch {
 	case s.role == roleSite:
-		return fmt.Errorf("this cluster is the site %s, and the command \"%s\" works only at the center (your main cluster). Run the command at %s", printable(s.status.Name), command, printable(s.status.CenterURL))
+		return fmt.Errorf("this cluster is the site %s, and the command \"%s\" works only at the center (your main cluster). Run the command on a node of that cluster (%s)",
+			printable(s.status.Name), command, printable(s.status.CenterURL))
 	case s.role == roleCenter:
 		return fmt.Errorf("this cluster is a center (a main cluster that has sites): run \"%s\" at the site instead", command)
 	case at == roleCenter:
 		return errors.New("this cluster has no sites: add one with keystone site add")
 	case s.role == roleRequested:
-		return errors.New("this site has not joined its main cluster yet. First run \"keystone site add\" at the main cluster, with this site's request file. " +
-			"Then pass the resulting file to \"keystone site join\" here")
+		return errors.New("this site has not joined its main cluster yet. To join, run \"keystone site join FILE\" with the feed file from the main cluster. " +
+			"If you have no feed file yet, run \"keystone site add\" at the main cluster, with this site's request file")
 	case at&roleCenter != 0:
 		return errors.New("this cluster is not a remote site, and has no remote sites. To set one up, see keystone site --help")
 	}

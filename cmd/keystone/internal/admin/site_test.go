@@ -5,11 +5,13 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 )
 
@@ -31,6 +33,20 @@ func TestEachPart(t *testing.T) {
 	})
 	if want := []string{"", "x", "x", "xx"}; err == nil || err.Error() != "interrupted" || !slices.Equal(asked, want) {
 		t.Errorf("it asked for %q and ended with %v, want %q", asked, err, want)
+	}
+}
+
+func TestReviewGivesNoEarlyAllClear(t *testing.T) {
+	for want, review := range map[string]api.SiteReview{
+		"not listed: ship7": {UnreportedSites: []string{"ship7"}},
+		"--lift USER":       {People: []api.ReviewedPerson{{Username: "olga"}}},
+	} {
+		var said strings.Builder
+		s := siteCall{cmd: new(cobra.Command)}
+		s.cmd.SetErr(&said)
+		if s.sayReviewSteps(review); !strings.Contains(said.String(), want) || strings.Contains(said.String(), "no users to review") {
+			t.Errorf("%+v: %s", review, &said)
+		}
 	}
 }
 

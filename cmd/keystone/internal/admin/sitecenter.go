@@ -46,8 +46,12 @@ func listSites(_ context.Context, s siteCall) error {
 	} else {
 		defer s.say("This cluster signs the data that it sends to its remote sites. The fingerprint of the signing key is %s.", all.Fingerprint)
 	}
-	return cli.Present(s.cmd, all, table.Row{"name", "state", "people", "last contact", "feed as of", "deadline", "pending", "blocks", "profile", "attention"}, rows)
+	header := table.Row{"name", "state", "people", "last contact", "feed as of", deadlineLabel(s.cmd.OutOrStdout()), "pending", "blocks", "profile", "attention"}
+	return cli.Present(s.cmd, all, header, rows)
 }
+
+// deadlineLabel names api.Site.Deadline, which is later than the expiry of the feed if the site may extend the feed.
+func deadlineLabel(out io.Writer) string { return cli.Wording(out, "deadline", "revocations apply by") }
 
 func shownAttention(site api.Site) string {
 	return strings.ReplaceAll(strings.Join(site.Attention, ", "), "_", " ")
@@ -106,7 +110,7 @@ func (s siteCall) printSite(site api.Site) error {
 		{"password hashes", yes(!site.NoPasswords)},
 		{"max age", shownFeedAge(site.MaxAge)},
 		{cli.Wording(out, "people in the newest feed", "people in the site's newest data update"), site.People},
-		{"deadline", shownTime(site.Deadline)},
+		{deadlineLabel(out), shownTime(site.Deadline)},
 		{"pending revocations", site.PendingRevocations},
 		{"last contact", shownTime(site.LastContact)},
 		{cli.Wording(out, "its feed is as of", "site's copy of users was made"), shownTime(site.FeedAsOf)},
@@ -131,7 +135,12 @@ func (s siteCall) printSite(site api.Site) error {
 func reportedBlocks(out io.Writer, site api.Site) string {
 	lines := []string{fmt.Sprint(site.BlockCount)}
 	for _, b := range site.Blocks {
-		lines = append(lines, printable(fmt.Sprintf("%s, %s: %s", cmp.Or(b.Username, b.UserID), cli.UTC(b.BlockedAt), blockReason(out, b))))
+		reason := blockReason(out, b)
+		if b.Review {
+			reason = cli.Wording(out, reason, "blocked as a precaution after this cluster was restored. See \"keystone site review\".")
+		}
+		line := fmt.Sprintf("%s, %s: %s", cmp.Or(b.Username, b.UserID), cli.UTC(b.BlockedAt), reason)
+		lines = append(lines, cli.Wording(out, printable(line), wrappedText(line)))
 	}
 	return strings.Join(lines, "\n")
 }
@@ -195,10 +204,16 @@ so again first. Then run this command for each of the remaining sites.`,
 			return err
 		}
 		s.announce("Resumed the data updates (feeds) for the site %s.", site.Name)
+		defer s.suggestAfterResuming(site.Name)
 		return s.printSite(site)
 	}, resumeManySites)
 	cmd.Flags().Bool("yes", false, "with --all or --profile, do not ask for confirmation; required in scripts")
 	return cmd
+}
+
+func (s siteCall) suggestAfterResuming(site string) {
+	s.suggest("A connected site now fetches a feed and sends a report by itself. For an offline site, write a feed and import it there:", "keystone site feed "+site)
+	s.suggest("Then run \"keystone site report\" at the offline site, and import the report here. When the sites have reported, see whom they have blocked:", "keystone site review")
 }
 
 func siteRotateKeyCommand() *cobra.Command {

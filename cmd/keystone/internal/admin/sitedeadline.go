@@ -21,7 +21,8 @@ func siteExtensionCodeCommand() *cobra.Command {
 		Use: "extension-code NAME", Short: "Create a code that delays the expiry of a site's feed (the site's copy of users and applications)",
 		Long: `A remote site has a copy of users and applications (its feed) from your main cluster. If the site gets no update in
 time, the copy expires, and those users can no longer sign in there. This command creates a one-time code that delays
-the expiry. You can read the code to the site's administrator over the phone.
+the expiry. You can read the code to the site's administrator over the phone. A site accepts only one code for each
+feed, so choose a longer time than you expect to need.
 
 The command also lists access that was revoked at the main cluster but may still work at the site. Give this list to
 the site's administrator, who can then block the listed people.`,
@@ -38,12 +39,20 @@ the site's administrator, who can then block the listed people.`,
 			return err
 		}
 		s.announce("Created a code that lets the site %s use its copy of users and applications for longer.", code.Site)
-		defer s.say("\nGive the code to an administrator of the site. The administrator enters the code in the site's console under Sites, or runs: keystone site extend CODE")
+		defer s.sayHowToUseCode(code)
 		return describe(s.cmd, code, table.Row{"site", code.Site}, table.Row{"code", code.Code},
 			table.Row{"extra time that the site can work offline", shownFeedAge(code.Duration)}, table.Row{"revoked access that may still work at the site", revocationLines(code)})
 	})
 	cmd.Flags().StringVar(&length, "for", "", "how much longer the site may work offline, such as 36h or 5d (default: the site's maximum)")
 	return cmd
+}
+
+func (s siteCall) sayHowToUseCode(code api.ExtensionCode) {
+	s.say("\nGive the code to an administrator of the site. The administrator enters the code in the site's console under Sites, or runs: keystone site extend CODE")
+	if code.RevocationCount > 0 {
+		s.say("Read out the list of revoked access with the code. The administrator can block the listed users with \"keystone site block USER\".")
+	}
+	s.say("The site accepts only one code for each feed, so make sure that this code gives enough time.")
 }
 
 func revocationLines(code api.ExtensionCode) string {

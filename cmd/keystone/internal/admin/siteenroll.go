@@ -143,7 +143,7 @@ func addConfirmedSite(s siteCall, spec api.SiteSpec, out siteOutput) error {
 	}
 	s.announce("Added the site %s, and wrote its users and applications to the feed file %s.", added.Name, feed.File)
 	defer s.say("\nSend the feed file to the site's administrator. Give them this cluster's fingerprint separately, such as by phone. Next, at the site:\n"+
-		"  keystone site join %s --fingerprint %s", wordAtOtherEnd(feed.File), feed.Fingerprint)
+		"  keystone site join %s --fingerprint %s\nIf the site has no network link to this cluster, add --offline to that command.", wordAtOtherEnd(feed.File), feed.Fingerprint)
 	return describe(s.cmd, struct {
 		Site api.Site    `json:"site"`
 		Feed writtenFile `json:"feed"`
@@ -185,6 +185,9 @@ func joinCenter(ctx context.Context, s siteCall) (err error) {
 	done, err := s.ImportFeed(ctx, r)
 	if err != nil {
 		return err
+	}
+	if done.Retired {
+		return s.printFinalFeed(done)
 	}
 	if err := describe(s.cmd, done, importedRows(done)...); err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -207,7 +208,11 @@ func siteReportCommand() *cobra.Command {
 			return err
 		}
 		s.announce("Wrote this site's status report to %s.", written.File)
-		defer s.say("\nNext, take the report file to the main cluster, and run this command there:\n  keystone site import %s", wordAtOtherEnd(written.File))
+		if s.status.State == api.FeedRetired {
+			defer s.suggest("The main cluster has retired this site, so it will refuse this report. To read this site's audit events, run:", "keystone audit list")
+		} else {
+			defer s.say("\nNext, take the report file to the main cluster, and run this command there:\n  keystone site import %s", wordAtOtherEnd(written.File))
+		}
 		return describe(s.cmd, written, table.Row{"report", written.File}, table.Row{"as of", written.AsOf}, table.Row{"audit events", written.AuditEvents})
 	}), reportFile)
 }
@@ -238,10 +243,14 @@ or meant for another cluster.`,
 		if err != nil {
 			return err
 		}
-		if done.Repeated {
+		switch {
+		case done.Repeated:
 			s.say("This site has that feed already. Nothing was changed.")
-		} else {
+		case !done.Retired:
 			s.announce("Imported the users and applications from the main cluster. These users can sign in here until %s, so import a newer file before then.", cli.UTC(done.ValidUntil))
+		}
+		if done.Retired {
+			return s.printFinalFeed(done)
 		}
 		if err := describe(s.cmd, done, importedRows(done)...); err != nil {
 			return err
@@ -255,6 +264,17 @@ or meant for another cluster.`,
 		}
 		return nil
 	}))
+}
+
+// printFinalFeed is the result of importing the empty feed of a retired site.
+func (s siteCall) printFinalFeed(done api.FeedImport) error {
+	s.say("The main cluster has retired this site. The users and applications that came from the main cluster have been deleted here. " +
+		"Only accounts that were created at this site can sign in.")
+	rows := importedRows(done)
+	if cli.AtTerminal(s.cmd) {
+		rows = slices.DeleteFunc(rows, func(row table.Row) bool { return row[0] == "valid until" })
+	}
+	return describe(s.cmd, done, rows...)
 }
 
 // feedRows describe a feed. Until its fingerprint is compared anybody may have written it, so no text may add a line.

@@ -34,7 +34,8 @@ var feedAdvice = map[string]string{
 	api.FeedNone: "This cluster is not a site. To enroll it as a site, first run \"keystone site request\".",
 	api.FeedRequested: "This cluster is not a remote site yet. To finish the setup:\n" +
 		"  1. At the main cluster, run \"keystone site add\" with the file that \"keystone site request\" wrote here.\n" +
-		"  2. Step 1 writes a file with the site's users. Bring that file here, and pass it to \"keystone site join\".",
+		"  2. Step 1 writes a file with the site's users. Bring that file here, and pass it to \"keystone site join\".\n" +
+		"If this cluster is meant to be the main cluster, ignore its request. You can still add sites here.",
 	api.FeedApplying: "This site is still importing its first copy of the users and applications from the main cluster.",
 	api.FeedEnding: "This site's copy of the users has used up more than half of its lifetime. When it expires, users from the main cluster can't sign in here. " +
 		"Reconnect the site, or import a new feed file with \"keystone site import\".",
@@ -49,6 +50,9 @@ func (s siteCall) printStatus(status api.SiteStatus) error {
 	rows := []table.Row{{"state", status.State}}
 	if status.Fingerprint != "" {
 		rows = append(rows, table.Row{"site's fingerprint", status.Fingerprint})
+	}
+	if s.role == roleCenter && cli.AtTerminal(s.cmd) { // a request that was written here by mistake has no effect
+		rows = []table.Row{{"state", "main cluster"}}
 	}
 	if status.CenterFingerprint != "" {
 		rows = append(rows,

@@ -135,6 +135,7 @@ func resumeManySites(_ context.Context, s siteCall) error {
 			"Those sites would get your user accounts again, unless you first run \"keystone site retire\" for each"); err != nil {
 			return err
 		}
+		defer s.suggestAfterResuming("NAME")
 	}
 	return s.eachSite(sites, "Resumed", func(ctx context.Context, site api.Site) (string, error) {
 		_, err := s.ResumeSite(ctx, site.ID)
@@ -162,6 +163,9 @@ func retireManySites(_ context.Context, s siteCall) (err error) {
 			return err
 		}
 		defer s.suggest("To list the people whose password hashes were sent to a site:", "keystone site exposed NAME")
+		if !writesFeeds {
+			defer s.suggestFinalFeed("NAME")
+		}
 	}
 	return s.eachSite(sites, "Retired", func(ctx context.Context, site api.Site) (string, error) {
 		if _, err := s.RetireSite(ctx, site.ID); err != nil || !writesFeeds {

@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -159,10 +160,21 @@ func reviewSites(_ context.Context, s siteCall) (err error) {
 	for _, p := range review.People {
 		rows = append(rows, table.Row{p.Username, p.ID, strings.Join(p.Sites, ", "), yes(p.Lifted)})
 	}
-	if len(rows) == 0 {
+	defer s.sayReviewSteps(review)
+	return cli.Present(s.cmd, review, table.Row{"username", "id", "blocked at", "lifted here"}, rows)
+}
+
+// sayReviewSteps says what is left to do, and gives no all-clear while a site has yet to report.
+func (s siteCall) sayReviewSteps(review api.SiteReview) {
+	if slices.ContainsFunc(review.People, func(p api.ReviewedPerson) bool { return !p.Lifted }) {
+		s.say("If a listed user should have no access, run \"keystone user disable USER\". To unblock a user, run \"keystone site review --lift USER\".")
+	}
+	if len(review.UnreportedSites) > 0 {
+		s.say("The review is not complete. These sites have not reported on a feed that was made after the restore, so they may have blocked users who are not listed: %s", wrapped(review.UnreportedSites))
+		s.say("Resume any paused site with \"keystone site resume\". For an offline site, import a new feed there, run \"keystone site report\" there, and import the report here.")
+	} else if len(review.People) == 0 {
 		s.say("There are no users to review. No site has reported blocking anybody after a restore.")
 	}
-	return cli.Present(s.cmd, review, table.Row{"username", "id", "blocked at", "lifted here"}, rows)
 }
 
 // sayLifted says who will be unblocked. A terminal gets the names, because the table that follows also lists users who stay blocked.

@@ -32,7 +32,8 @@ each person.
 
 If the site is connected, it deletes all data that came from the main cluster. An offline site keeps that data, and
 keeps signing people in until the data expires. To make an offline site delete the data, write a file with -o, and
-import it at the site with "keystone site import". It is safe to run "keystone site retire" again.
+import it at the site with "keystone site import". It is safe to run "keystone site retire" again. If you need an
+offline site's latest audit events, import its report before you retire the site.
 
 To retire many sites, use --all, or use --profile for the sites that share one configuration profile. In both cases, -o
 must name a folder, and you can't use --stolen.`,
@@ -88,11 +89,18 @@ func retireSite(ctx context.Context, s siteCall) error {
 		}
 		s.say("\nWrote a file that tells the site to delete the users and applications it got from this cluster. "+
 			"Take the file to the site, and run this command there:\n  keystone site import %s", wordAtOtherEnd(written.File))
+	} else {
+		s.suggestFinalFeed(cli.ShellWord(s.args[0]))
 	}
 	if stolen {
 		return endExposedPasswords(s, site)
 	}
 	return listExposedOfRetired(ctx, s, site, held)
+}
+
+// suggestFinalFeed follows the retiring of sites without -o.
+func (s siteCall) suggestFinalFeed(site string) {
+	s.suggest("An offline site keeps this cluster's users and applications until it imports its final feed. To write that file, run:", "keystone site retire "+site+" -o FILE")
 }
 
 func listExposedOfRetired(ctx context.Context, s siteCall, site api.Site, held api.SiteHoldings) error {

@@ -150,7 +150,7 @@ function Overview({ site }: { site: Site }) {
 						["Last contact", dated(site.last_contact) ?? "No report has arrived"],
 						["Confirmed feed", dated(site.feed_as_of)],
 						["It expires", dated(site.feed_valid_until)],
-						["Deadline", dated(site.deadline)],
+						["Revocations apply by", dated(site.deadline)],
 						["Pending revocations", site.pending_revocations > 0 ? count.format(site.pending_revocations) : "None"],
 						["People", site.deadline && count.format(site.people)],
 						["Version", site.version],

@@ -26,6 +26,7 @@ export function Review({ manages }: { manages: boolean }) {
 	return (
 		<Card title="Review after a restore">
 			<p>This cluster was restored from a backup, which may have brought back access that you had revoked. As a precaution, remote sites have blocked the people below. Remove any access that a person should not have, then unblock that person.</p>
+			{data.unreported_sites && <p>The list may be incomplete. These sites have not reported on a feed that was made after the restore: {data.unreported_sites.join(", ")}.</p>}
 			<ul className="lines roomy">
 				{data.people.map(({ id, username, sites, lifted }) => (
 					<li key={id}>

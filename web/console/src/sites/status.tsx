@@ -65,6 +65,9 @@ export function ThisSite({ status }: { status: Status }) {
 }
 
 export function FeedOutcome({ feed }: { feed: Schemas["FeedImport"] }) {
+	if (feed.retired && !feed.repeated) {
+		return <Note tone="warn">The final feed was imported, so this site is retired. The users and applications that came from the main cluster have been deleted here. Only accounts that were created at this site can sign in.</Note>;
+	}
 	return feed.repeated ? (
 		<Note>This site has already imported this copy of users and applications. Nothing was changed.</Note>
 	) : (
