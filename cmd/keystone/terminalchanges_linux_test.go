@@ -145,11 +145,12 @@ var changesAtTerminal = []terminalChange{
 	{"site extension-code ship7", `Created a code that lets the site ship7 use its copy of users and applications for longer\.\n.*│ code +│ (?P<ID>\S+)`},
 	{"site extend $ID $SITE", `This site's copy of users and applications is now valid until \d{4}-`},
 	{"site report -o ship7.report $SITE", `Wrote this site's status report to ship7\.report\.`},
-	{"site import ship7.report", `Imported the report of the site ship7\.`},
+	{"site import ship7.report", `Imported the report of the site ship7\..*revocations apply by`},
 	{"site disable-account ship7 mate", `The account "mate" at the site ship7 is marked to be disabled with the site's next data update\.`},
 	{"site release-account ship7 mate", `Allowed the site ship7 to enable the account "mate" again\.`},
 	{"site end-credentials mira --yes", `The passwords, second factors, sessions and API keys that mira set up for remote sites will stop working when each site gets its next data update from this cluster\.`},
 	{"site resume ship7", `Resumed the data updates \(feeds\) for the site ship7\.`},
+	{"site status", `│ state +│ main cluster `},
 	{"site retire ship7 --yes", `The site ship7 is retired\.`},
 	{"site exposed ship7 --reset --yes", `Revoked all passwords whose hashes were sent to the site ship7\.`},
 
