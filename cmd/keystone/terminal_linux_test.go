@@ -104,6 +104,7 @@ func TestTerminalGetsSentences(t *testing.T) {
 	script("group remove Finance ada", `(?s)ADDED +│ REMOVED.*\nIn force on all nodes \(1/1 confirmed\) after`)
 	script("client update shop --name Shop", `FIELD +│ VALUE`)
 	script("client create till --scope read:order", `In particular: scopes names a scope that does not exist \(validation_error\)\n$`)
+	script("api-key create Laptop --user ada --scope read:profile", `Use the scopes of your own services`)
 	script("group add Finance ada --for soon", `^keystone: --for must be`)
 	if got := atTerminal(t, argsOf("group add Finance ada --json")...); !strings.HasPrefix(got, `{"added":1,`) {
 		t.Errorf("--json at a terminal: %s", got)
