@@ -161,7 +161,7 @@ var changesAtTerminal = []terminalChange{
 	{"cluster revoke-all --reason drill --yes", `Revoked all tokens and sessions, and replaced the signing keys\.`},
 	{"upgrade finish --yes", `There is no upgrade to finish\. All features of this release are already available\.`},
 	{"secret save cluster-secret", `Saved the cluster secret in cluster-secret\.`},
-	{"backup create drill.ksb --plain", `Wrote the backup to drill\.ksb\.`},
+	{"backup create drill.ksb --plain", `Wrote the backup to drill\.ksb\..*encrypted +│ no[\s│]+log index`},
 	{"restore drill.ksb --force-new-cluster --data copy", `Restored the backup into \S*copy\.`},
 	{"cluster recover --data copy --yes", `Recovered the node "\S+" as a single-node cluster\.`},
 }
