@@ -7,6 +7,7 @@ import (
 	"log"
 	"log/slog"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -17,6 +18,9 @@ import (
 // repeatAfter is how long the same complaint about the same peer is not repeated: raft tries a node
 // that is away many times a second, and says so each time.
 const repeatAfter = 30 * time.Second
+
+// electionMessage is raft's warning before an election. A single node logs it at every start.
+const electionMessage = "heartbeat timeout reached, starting election"
 
 // raftLogger lets raft speak into our log. Only warnings and errors: the rest tells raft's authors
 // more than an operator.
@@ -38,6 +42,9 @@ type logSink struct {
 func (s *logSink) Accept(_ string, level hclog.Level, message string, args ...any) {
 	if level < hclog.Warn || isClosed(s.closed) || s.said.before(message+peerIn(args)) {
 		return
+	}
+	if message == electionMessage {
+		args = append(slices.Clip(args), "detail", "This node hears from no leader, so it calls an election. This is normal right after the node starts.")
 	}
 	s.to.Log(context.Background(), slog.LevelWarn, message, args...)
 }
