@@ -79,9 +79,11 @@ var changesAtTerminal = []terminalChange{
 	{"request decline $ID", `Declined the request\.`},
 
 	{"client create wiki --redirect-uri https://wiki.example.test/callback", `Created the client wiki\.\n.*CLIENT_SECRET=`},
+	{"access explain mira wiki", `│ allowed +│ yes, after the user has set up a second factor `},
+	{"access explain ada wiki", `│ allowed +│ yes +│`},
 	{"client create billing", `Created the client billing\.\n.*│ secret `},
 	{"client create wifi --radius --allowed-ip 127.0.0.1/32", `Created the RADIUS client wifi\.\n.*│ shared secret `},
-	{"client create servers --linux", `servers was created\.`},
+	{"client create servers --linux", `\Aservers was created\..*--output servers-setup\n.*client_secret: \S+`},
 	{"client update billing --name Billing", `Changed the client billing:\n  name: "billing" → "Billing"`},
 	{"client rotate-secret billing", `Created a new secret for the client billing\.\n.*│ secret `},
 	{"api-key create Export --client billing", `Created the API key "Export" for billing\.\n.*key, shown only once.*│ id +│ (?P<ID>\S+)`},

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -35,24 +36,27 @@ func explainCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return describe(cmd, e, explanationRows(e)...)
+			return describe(cmd, e, explanationRows(cmd.OutOrStdout(), e)...)
 		})
 	}
 	return cmd
 }
 
-func explanationRows(e api.AccessExplanation) []table.Row {
-	factor := "not needed"
+func explanationRows(out io.Writer, e api.AccessExplanation) []table.Row {
+	allowed, factor := yes(e.Allowed), "not needed"
 	switch {
 	case e.HasSecondFactor:
 		factor = "set up"
 	case e.SecondFactorRequired:
 		factor = "needed, and not set up yet"
+		if e.Allowed {
+			allowed = cli.Wording(out, allowed, "yes, after the user has set up a second factor")
+		}
 	}
 	rows := []table.Row{
 		{"user", e.Username},
 		{"client", e.ClientID},
-		{"allowed", yes(e.Allowed)},
+		{"allowed", allowed},
 		{"reason", e.Reason},
 		{"through", pathLines(e.Paths)},
 		{"second factor", factor},

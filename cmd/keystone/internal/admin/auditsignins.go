@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -14,6 +15,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 func auditSignInsCommand() *cobra.Command {
@@ -54,7 +56,7 @@ many sign-ins, this delay can grow to 2 minutes. Identical refusals share one li
 					e.Explanation = cli.Wording(cmd.OutOrStdout(), e.Explanation, "The person must sign in again. Their earlier session was revoked, along with all other sessions of this application.")
 				}
 				rows = append(rows, table.Row{
-					e.Time.Local().Format(time.DateTime), Dash(cmp.Or(e.Username, e.UserID)), Dash(e.ClientID), signInOutcome(e), max(1, e.Count), Dash(e.IPAddress),
+					e.Time.Local().Format(time.DateTime), Dash(cmp.Or(e.Username, e.UserID)), Dash(e.ClientID), signInOutcome(e, cli.IsTerminal(cmd.OutOrStdout())), max(1, e.Count), Dash(e.IPAddress),
 				})
 			}
 			return cli.Present(cmd, events, table.Row{"time", "person", "application", "outcome", "times", "from"}, rows)
@@ -64,8 +66,11 @@ many sign-ins, this delay can grow to 2 minutes. Identical refusals share one li
 }
 
 // signInOutcome says how a sign-in ended. A search by request id finds events of other kinds too.
-func signInOutcome(e api.AuditEvent) string {
+func signInOutcome(e api.AuditEvent, atTerminal bool) string {
+	lacksSecondFactor := e.Reason == string(iam.SecondFactorRequired) || e.Reason == string(iam.SecondFactorUnset)
 	switch {
+	case atTerminal && strings.HasPrefix(e.Type, "browser.") && lacksSecondFactor: // a pipe gets "refused", as in release 0.3.0
+		return "waiting: " + cmp.Or(e.Explanation, e.Reason)
 	case e.Result != "success":
 		return "refused: " + cmp.Or(e.Explanation, e.Reason)
 	case e.Routine:

@@ -15,6 +15,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 )
 
 func clientLinuxCommand() *cobra.Command {
@@ -37,7 +38,8 @@ func clientLinuxCommand() *cobra.Command {
 				return json.NewEncoder(cmd.OutOrStdout()).Encode(settings)
 			}
 			if folder == "" {
-				printHostFiles(cmd, name, settings)
+				printHostFiles(cmd, settings)
+				adviseSavingHostFiles(cmd, name)
 				fmt.Fprintf(cmd.ErrOrStderr(), "In sssd.conf, %s is a placeholder for the client's secret.\n", api.LDAPSecretPlaceholder)
 			}
 			return nil
@@ -63,8 +65,11 @@ func showLinuxConnection(ctx context.Context, cmd *cobra.Command, c *client.Clie
 			Settings api.LinuxSettings `json:"linux_settings"`
 		}{made, settings})
 	}
-	printHostFiles(cmd, made.ClientID, settings)
+	if !cli.IsTerminal(cmd.OutOrStdout()) { // the files fill several screens
+		printHostFiles(cmd, settings)
+	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "%s was created. Its secret is shown only once, so store it now.\n", made.ClientID)
+	adviseSavingHostFiles(cmd, made.ClientID)
 	if len(made.AllowedGroups.Value)+len(made.AllowedRoles.Value) == 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "Everybody with an account may log in. To limit that, run: keystone client update %s --allowed-group GROUP\n", made.ClientID)
 	}
@@ -72,11 +77,14 @@ func showLinuxConnection(ctx context.Context, cmd *cobra.Command, c *client.Clie
 	return nil
 }
 
-func printHostFiles(cmd *cobra.Command, clientID string, s api.LinuxSettings) {
+func printHostFiles(cmd *cobra.Command, s api.LinuxSettings) {
 	for _, f := range s.Files {
 		fmt.Fprintf(cmd.OutOrStdout(), "==> %s (mode %s) <==\n%s\n", f.Path, f.Mode, f.Content)
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "To save these files and an install script to a folder, run: keystone client linux %[1]s --output %[1]s-setup\n", clientID)
+}
+
+func adviseSavingHostFiles(cmd *cobra.Command, clientID string) {
+	fmt.Fprintf(cmd.ErrOrStderr(), "To save the settings for the hosts and an install script to a folder, run: keystone client linux %[1]s --output %[1]s-setup\n", clientID)
 }
 
 func warnOfMissingNodes(cmd *cobra.Command, s api.LinuxSettings) {

@@ -171,6 +171,7 @@ func listMembers(ctx context.Context, cmd *cobra.Command, c *client.Client, name
 func groupAddCommand() *cobra.Command {
 	cmd := membersCommand("add", "Add people to a group", func(people []string) api.MembersRequest { return api.MembersRequest{Add: people} })
 	cmd.Long += "\n\nWith --for or --until the membership ends automatically. If a person is already a member, the new end time replaces the old one. If you give no end time, the membership becomes permanent."
+	cmd.Long += "\n\nIf one of the group's roles requires a second factor, new members who have none must set one up at their next sign-in."
 	cmd.Example += "\n  keystone group add On-call ada --for 4h\n  keystone group add Interns grace --until 2030-06-30"
 	membershipEndFlags(cmd, "the membership")
 	return cmd

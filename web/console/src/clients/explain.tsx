@@ -32,7 +32,8 @@ function Explanation({ user, client }: { user: string; client: string }) {
 				<>
 					<Note tone={access.allowed ? "good" : "warn"}>
 						<strong>
-							{access.username} {access.allowed ? "can" : "can't"} use {access.client_id}.
+							{access.username} {access.allowed ? "can" : "can't"} use {access.client_id}
+							{access.allowed && access.second_factor_required && !access.has_second_factor && " after setting up a second factor"}.
 						</strong>{" "}
 						{access.reason} {access.remedy}
 					</Note>
