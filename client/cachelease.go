@@ -132,7 +132,7 @@ func (c *Client) pollCacheLease(ctx context.Context, timeout time.Duration, r ap
 		return out, err
 	}
 	if out.Stream == "" || (r.Stream != "" && out.Stream != r.Stream) {
-		return out, errors.New("the server's answer has no valid field \"stream\", so tokens can't be cached. Check that the URL points to Keystone")
+		return out, errors.New("tokens can't be cached, because the server's answer is not a valid cache lease (its field \"stream\" is missing or invalid). Check that the URL points to Keystone")
 	}
 	return out, nil
 }

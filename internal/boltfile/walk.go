@@ -156,7 +156,7 @@ func (w *walker) checkFreelist(states []pageState) error {
 	for i := range count {
 		id := native.Uint64(ids[8*i:])
 		if id <= previous || !w.inFile(id) || states[id] != unused {
-			return badPage{w.freelist, "lists a page that is not free"}
+			return badPage{w.freelist, "holds the list of free pages, and that list has a wrong entry"}
 		}
 		previous = id
 	}

@@ -56,7 +56,7 @@ var warningsAtCenter = []text{
 		"keystone client create CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
-		clientKeysRefused, warning, "%d {client|clients} can't authenticate at this cluster, because Keystone once copied {its|their} credentials to a remote site.",
+		clientKeysRefused, warning, "%d {client|clients} can't authenticate at this cluster. The cluster refuses {its|their} credentials, because they were once copied to a remote site.",
 		"This cluster refuses keys, certificates and workload identities that were sent to a site, because they could be stolen there. Give each client new credentials, or disable it.",
 		"keystone client update CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},

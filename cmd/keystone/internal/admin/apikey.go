@@ -63,7 +63,7 @@ func apiKeyCreateCommand() *cobra.Command {
 		})
 	})
 	f := cmd.Flags()
-	f.StringSliceVar(&r.Scopes, "scope", nil, "scope of one of your own services that the key grants; can be repeated")
+	f.StringSliceVar(&r.Scopes, "scope", nil, "scope that the key grants; can be repeated. The scope must belong to one of your own services")
 	f.Int64Var(&r.ExpiresInDays, "days", iam.APIKeyDays, "days until the key expires, at most 730")
 	f.StringVar(&r.Application, "application", "", "client_id of the application that the key is for; only with --user. The key follows that application's access rules, audiences and claims")
 	return cmd
