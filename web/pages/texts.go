@@ -127,7 +127,7 @@ type texts struct {
 		Refused string
 	}
 	Problem struct {
-		Title, NotFound, NotSetUp, Unavailable, LinkExpired, PageExpired, Details, Status, Code, Text, Request, Restart string
+		Title, NotFound, NotSetUp, Unavailable, Details, Status, Code, Text, Request, Restart string
 	}
 	FormPost struct {
 		Title, Explain, Submit string
