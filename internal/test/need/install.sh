@@ -6,10 +6,10 @@ tools=$PWD/bin/tools
 PATH=$PATH:/usr/sbin:$tools/bin
 
 install_helm() {
-  echo "Installing Helm in bin/tools." >&2
   if command -v micromamba >/dev/null; then # saves minutes of compiling
-    micromamba create -q -y -p "$tools" -c conda-forge 'kubernetes-helm=4' >&2 && return
+    install_from_conda helm kubernetes-helm=4 && return
   fi
+  echo "Building Helm in bin/tools." >&2
   GOBIN=$tools/bin go install helm.sh/helm/v4/cmd/helm@v4.2.4
 }
 
@@ -20,7 +20,7 @@ install_from_conda() {
     exit 1
   fi
   echo "Installing $1 in bin/tools." >&2
-  micromamba create -q -y -p "$tools/$1" -c conda-forge "$2" >&2
+  micromamba create -q -y -p "$tools/$1" -c conda-forge "$2" >&2 || return
   mkdir -p "$tools/bin"
   ln -sf "../$1/bin/$1" "$tools/bin/$1"
 }
