@@ -115,6 +115,7 @@ func (l *Languages) add(folder fs.FS, name string) error {
 		l.all[i] = made
 		return errors.Join(faults...)
 	}
+	made.ProblemTitles.fillGaps(made.Problem.Title) // or a file for an earlier release would get English titles above its own sentences
 	l.all = append(l.all, made)
 	return errors.Join(complete(name, "", reflect.ValueOf(&made.texts).Elem(), reflect.ValueOf(l.all[0].texts), false)...)
 }

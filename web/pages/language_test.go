@@ -1,6 +1,7 @@
 package pages
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -64,6 +65,52 @@ func TestMoreLanguages(t *testing.T) {
 	}
 	if l := Builtin().Choose("en"); l.SignIn.Username == "Staff number" {
 		t.Error("the built-in languages were changed")
+	}
+}
+
+func TestProblemTitles(t *testing.T) {
+	for _, c := range []struct {
+		reason Code
+		en, de string
+	}{
+		{LinkExpired, "This link no longer works", "Dieser Link funktioniert nicht mehr"},
+		{SetupLinkExpired, "This link no longer works", "Dieser Link funktioniert nicht mehr"},
+		{SessionExpired, "This page has expired", "Diese Seite ist abgelaufen"},
+		{NoCookies, "Cookies are required", "Cookies sind erforderlich"},
+		{TooManyTries, "Too many attempts", "Zu viele Versuche"},
+		{RegistrationClosed, "Registration is closed", "Registrierung nicht möglich"},
+		{Blocked, "You can’t sign in at this location", "Sie können sich an diesem Standort nicht anmelden"},
+		{FeedExpired, "You can’t sign in at this location", "Sie können sich an diesem Standort nicht anmelden"},
+		{ClockBehindFeed, "You can’t sign in at this location", "Sie können sich an diesem Standort nicht anmelden"},
+		{Internal, "Something went wrong", "Etwas ist schiefgegangen"},
+	} {
+		for tag, want := range map[string]string{"en": c.en, "de": c.de} {
+			html := render(t, frame(Builtin().Choose(tag)), Problem{Status: 400, Reason: c.reason})
+			if !strings.Contains(html, "<title>"+want) || !strings.Contains(html, ">"+want+"</h1>") {
+				t.Errorf("the page for %s in %s lacks the title %q", c.reason, tag, want)
+			}
+		}
+	}
+}
+
+func TestLanguageWithoutProblemTitles(t *testing.T) {
+	german, err := embedded.ReadFile("text/de.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	earlier := regexp.MustCompile(`"ProblemTitles": \{[^}]*\},`).ReplaceAllString(string(german), "")
+	set, err := Builtin().With(fstest.MapFS{
+		"fr.json": {Data: []byte(strings.Replace(earlier, "Etwas ist schiefgegangen", "Une erreur est survenue", 1))},
+		"nl.json": {Data: []byte(strings.Replace(string(german), "Diese Seite ist abgelaufen", "Deze pagina is verlopen", 1))},
+		"de.json": {Data: []byte(`{"Problem":{"Restart":"Von vorn"}}`)},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for tag, want := range map[string]string{"fr": "Une erreur est survenue", "nl": "Deze pagina is verlopen", "de": "Diese Seite ist abgelaufen"} {
+		if got := (Problem{Reason: SessionExpired}).title(&set.Choose(tag).texts); got != want {
+			t.Errorf("the title in %s is %q, want %q", tag, got, want)
+		}
 	}
 }
 

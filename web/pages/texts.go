@@ -1,6 +1,7 @@
 package pages
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"time"
@@ -129,7 +130,8 @@ type texts struct {
 	Problem struct {
 		Title, NotFound, NotSetUp, Unavailable, Details, Status, Code, Text, Request, Restart string
 	}
-	FormPost struct {
+	ProblemTitles problemTitles
+	FormPost      struct {
 		Title, Explain, Submit string
 	}
 	HTTPS struct {
@@ -177,6 +179,19 @@ type texts struct {
 	Time struct {
 		Soon, Minutes, Hours, Days, Now, Ago, Date string
 		Months                                     string // twelve words
+	}
+}
+
+// problemTitles are the titles of error pages that say what happened. They are not in texts.Problem, because a new field there would
+// change an exported type.
+type problemTitles struct {
+	LinkExpired, PageExpired, NoCookies, TooManyTries, RegistrationClosed, RefusedAtSite string
+}
+
+// fillGaps gives a title to each page that has none.
+func (p *problemTitles) fillGaps(general string) {
+	for _, title := range []*string{&p.LinkExpired, &p.PageExpired, &p.NoCookies, &p.TooManyTries, &p.RegistrationClosed, &p.RefusedAtSite} {
+		*title = cmp.Or(*title, general)
 	}
 }
 

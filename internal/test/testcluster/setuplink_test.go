@@ -68,7 +68,7 @@ func checkInvitation(v *visitor) {
 	late := v.opens(link.URL)
 	v.opens(link.URL).shows(name).submit("password", "short").shows(`class="broken"`).submit("password", testcluster.Password).
 		follow("done-login").logIn(name).shows(`id="nav-sign-out"`)
-	late.submit("password", nextPassword).shows("has been used already")
+	late.submit("password", nextPassword).shows("has been used already").shows("This link no longer works")
 
 	link = v.setupLink(name)
 	v.must(nil, v.operator.DeleteSetupLink(v.t.Context(), name))
