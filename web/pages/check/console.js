@@ -4,7 +4,7 @@
 
 import { spawnSync } from "node:child_process";
 import { createServer } from "node:http";
-import { conclude, confirm, examine, expect, launch, openConsole, openTab, phone, photograph, report, save, warnedOfLoss, wide } from "./browser.js";
+import { conclude, confirm, examine, expect, launch, openConsole, openTab, phone, photograph, report, save, signIn, warnedOfLoss, wide } from "./browser.js";
 import { clientTasks } from "./clienttasks.js";
 import { create, logIn, password, start } from "./cluster.js";
 import { listTasks } from "./listtasks.js";
@@ -137,6 +137,24 @@ const tasks = {
 		await page.getByText("hugo could not sign in").waitFor();
 		await page.getByText("created the user hugo").waitFor();
 		await page.getByText("created the user ada").waitFor({ state: "detached" });
+		await page.context().close();
+	},
+
+	async "see in the audit log that a sign-in waits for a second factor"() {
+		await create(cluster, "roles", { name: "treasurer", second_factor: true });
+		await create(cluster, "users", { username: "wanda", email: "wanda@example.com", password, roles: ["user", "treasurer"] });
+		const own = await browser.newPage();
+		await own.goto(`${cluster.url}/login`);
+		await signIn(own, "wanda", password);
+		await own.close();
+		await logIn(cluster, "wanda", password); // a program has no page on which it could go on
+
+		const page = await open({ path: "/audit?search=wanda" });
+		const waiting = page.getByRole("row").filter({ hasText: "wanda was asked to set up a second factor to finish signing in" });
+		await waiting.getByText("Waiting", { exact: true }).waitFor();
+		await page.getByRole("row").filter({ hasText: "wanda could not sign in" }).getByText("Refused", { exact: true }).waitFor();
+		await waiting.getByRole("link").first().click();
+		await page.getByRole("dialog").getByText("Waiting", { exact: true }).waitFor();
 		await page.context().close();
 	},
 

@@ -6,9 +6,9 @@ import { useAddress } from "../ui/address";
 import { download } from "../ui/file";
 import { type Filter, List } from "../ui/list";
 import { Facts, Sheet } from "../ui/sheet";
-import { Badge, Empty, Loaded, Trouble } from "../ui/state";
+import { Empty, Loaded, Trouble } from "../ui/state";
 import { Clock, exactly } from "../ui/time";
-import { Sentence } from "./latest";
+import { ResultBadge, Sentence } from "./latest";
 import { type AuditEvent, told, types } from "./words";
 
 const hour = 3_600_000;
@@ -88,7 +88,7 @@ export function Audit() {
 						name: "What happened",
 						cell: (event) => (
 							<>
-								<Sentence event={event} /> {event.result === "refused" && <Badge tone="bad">Refused</Badge>}
+								<Sentence event={event} /> <ResultBadge event={event} />
 							</>
 						),
 					},
@@ -162,7 +162,7 @@ function Details({ event, others }: { event: AuditEvent; others: AuditEvent[] })
 				facts={[
 					["Time", exactly(event.time)],
 					["Type", event.type],
-					["Result", event.result === "refused" ? <Badge tone="bad">Refused</Badge> : "Done"],
+					["Result", event.result === "refused" ? <ResultBadge event={event} /> : "Done"],
 					[event.result === "refused" ? "Reason" : "Changes", event.reason],
 					["Cause", event.cause],
 					["Application", event.client_id],

@@ -1,9 +1,9 @@
 import { Link } from "wouter";
 import { api } from "../api/client";
 import { Card } from "../ui/page";
-import { Badge, Loaded } from "../ui/state";
+import { Loaded } from "../ui/state";
 import { Time } from "../ui/time";
-import { Sentence } from "./latest";
+import { ResultBadge, Sentence } from "./latest";
 import { told } from "./words";
 
 // History is what a user, client, group or site did last, and what was done to them.
@@ -18,7 +18,7 @@ export function History({ id }: { id: string }) {
 							{told(events).map((event) => (
 								<li key={event.sequence}>
 									<span>
-										<Sentence event={event} /> {event.result === "refused" && <Badge tone="bad">Refused</Badge>}
+										<Sentence event={event} /> <ResultBadge event={event} />
 									</span>
 									<Time at={event.time} />
 								</li>

@@ -3,7 +3,7 @@ import { api } from "../api/client";
 import { Badge, Empty, Loaded } from "../ui/state";
 import { Clock } from "../ui/time";
 import { Who } from "../ui/who";
-import { type AuditEvent, changesOf, isSignIn, sentence, told } from "./words";
+import { type AuditEvent, awaitsSecondFactor, changesOf, isSignIn, sentence, told } from "./words";
 
 export function Sentence({ event }: { event: AuditEvent }) {
 	const [before = "", ...rest] = sentence(event).split("{}");
@@ -28,6 +28,14 @@ export function Sentence({ event }: { event: AuditEvent }) {
 	);
 }
 
+// ResultBadge marks an event that did not succeed.
+export function ResultBadge({ event }: { event: AuditEvent }) {
+	if (event.result !== "refused") {
+		return null;
+	}
+	return awaitsSecondFactor(event) ? <Badge>Waiting</Badge> : <Badge tone="bad">Refused</Badge>;
+}
+
 // Latest lists what happened last.
 export function Latest() {
 	const events = api.useQuery("get", "/api/v1/admin/audit", { params: { query: { view: "brief", per_page: 8 } } }, { refetchInterval: 15_000 });
@@ -47,7 +55,7 @@ export function Latest() {
 									<span>
 										<Sentence event={event} />
 									</span>
-									{event.result === "refused" && <Badge tone="bad">Refused</Badge>}
+									<ResultBadge event={event} />
 								</li>
 							))}
 						</ul>

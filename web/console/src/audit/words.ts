@@ -163,7 +163,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"user.left_directory": "found that {} is no longer in the LDAP directory",
 	"user.returned_to_directory": "found that {} is in the LDAP directory again",
 	"user.site_credentials_ended": "revoked the credentials that {} had at remote sites",
-	"user.site_credentials_returned": "added {} back to this remote site, and restored the credentials or account lock that the person had here before",
+	"user.site_credentials_returned": "added {} to this remote site again. Keystone restored what the account had here before, such as a password, second factors or a lock",
 	"site.added": "added the site {}",
 	"site.emergency_extended": "approved an emergency request to let this remote site work offline for longer",
 	"site.emergency_requested": "made an emergency request to let this remote site work offline for longer. A second administrator must approve it",
@@ -241,6 +241,9 @@ const signIns = ["login.failed", "login.succeeded", "browser.started", "browser.
 
 // isSignIn tells whether an event is an attempt to sign in, however it ended.
 export const isSignIn = ({ type }: AuditEvent) => signIns.includes(type);
+
+// awaitsSecondFactor tells whether a sign-in went on to the page for the second factor. A program has no such page, so its sign-in is refused.
+export const awaitsSecondFactor = ({ type, reason }: AuditEvent) => type.startsWith("browser.") && ["second_factor_required", "second_factor_unset"].includes(reason);
 
 // givenAndTaken reads a reason such as "+Sales Team -Finance". Names of groups can contain spaces.
 function givenAndTaken(reason: string): [given: string, taken: string] {
@@ -320,6 +323,9 @@ export function changesOf(event: AuditEvent): string {
 // sentence says what somebody did, with {} for the target's name. Types that it does not know are spelled out.
 export function sentence(event: AuditEvent): string {
 	const { type, actor, target, reason } = event;
+	if (awaitsSecondFactor(event)) {
+		return reason === "second_factor_unset" ? "was asked to set up a second factor to finish signing in" : "was asked for a second factor to finish signing in";
+	}
 	if (isSignIn(event) && event.result === "refused") {
 		return "could not sign in";
 	}

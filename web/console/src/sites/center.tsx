@@ -136,7 +136,7 @@ function Introduction({ manages, requested }: { manages: boolean; requested: boo
 			</header>
 			{requested && manages && (
 				<Note>
-					This cluster's enrollment as a remote site is not finished. Ask the administrator of your main cluster for the feed file with this site's users and applications. <Link href="/sites?open=join">Import that file to finish</Link>
+					This cluster's enrollment as a remote site is not finished. Ask the administrator of your main cluster for the feed file with this site's users and applications. <Link href="/sites?open=join">Import that file to finish</Link>. If you created the request by mistake, you can ignore this note. The request alone does not change how this cluster works.
 				</Note>
 			)}
 			<div className="card">

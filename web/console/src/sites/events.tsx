@@ -1,6 +1,6 @@
 import { useInfiniteQuery } from "@tanstack/react-query";
 import { call, must } from "../api/client";
-import { Sentence } from "../audit/latest";
+import { ResultBadge, Sentence } from "../audit/latest";
 import { Card } from "../ui/page";
 import { Badge, Loaded } from "../ui/state";
 import { Time } from "../ui/time";
@@ -25,7 +25,7 @@ export function SiteEvents({ site: { id, name } }: { site: Site }) {
 							{events.map((event, i) => (
 								<li key={i}>
 									<div>
-										<Sentence event={event} /> {event.result === "refused" && <Badge tone="bad">Refused</Badge>} <span className="quiet">{[event.reason, event.ip_address && `from ${event.ip_address}`].filter(Boolean).join(" ")}</span>
+										<Sentence event={event} /> <ResultBadge event={event} /> <span className="quiet">{[event.reason, event.ip_address && `from ${event.ip_address}`].filter(Boolean).join(" ")}</span>
 										{event.break && <Break kind={event.break} />}
 									</div>
 									<Time at={event.time} />

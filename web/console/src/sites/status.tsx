@@ -17,9 +17,9 @@ import type { Status } from "./origin";
 import { BlockList, ShowMore, byCursor, dated, people } from "./parts";
 
 const verdicts: Record<string, [tone: Tone, title: string, meaning: string]> = {
-	applying: ["plain", "The first feed is being applied.", "The feed is a copy of users and applications from your main cluster. These users can sign in here after the feed has been applied."],
-	valid: ["good", "The feed is valid.", "The feed is a copy of users and applications from your main cluster. These users can sign in here until the feed expires."],
-	ending: ["warn", "The feed is more than halfway to its expiry date.", "The feed is a copy of users and applications from your main cluster. When the feed expires, these users can no longer sign in here. Import a new feed before then."],
+	applying: ["plain", "The first feed is being applied.", "This site gets its users and applications from your main cluster, in a copy called the feed. Users from the main cluster can sign in here after the feed has been applied."],
+	valid: ["good", "The feed is valid.", "This site gets its users and applications from your main cluster, in a copy called the feed. Users from the main cluster can sign in here until the feed expires."],
+	ending: ["warn", "Import a new feed before the current feed expires.", "This site gets its users and applications from your main cluster, in a copy called the feed. The current feed has less than half of its time left. When the feed expires, users from the main cluster can't sign in here."],
 	expired: ["bad", "The feed has expired.", "Users from your main cluster can't sign in here. Import a new feed (a copy of users and applications), or extend the expired feed. Local accounts keep working."],
 	clock_behind: ["bad", "This site's clock is behind.", "Users from your main cluster can't sign in here until you correct the clock. It shows a time before the site's feed (its copy of users and applications) was created."],
 	retired: ["bad", "The main cluster has retired this site.", "The users and applications that came from the main cluster have been deleted here. Accounts that were created at this site keep working."],
