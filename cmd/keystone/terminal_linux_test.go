@@ -80,6 +80,16 @@ func TestTerminalGetsSentences(t *testing.T) {
 	person("group update Finance --protected", "Changed the group Finance:\n  protected: false → true\nAll nodes have confirmed.")
 	person("user disable grace", "Disabled grace. All nodes have confirmed.")
 
+	script("role create cashier --second-factor", "cashier")
+	script("group create Tills --role cashier", "Tills")
+	script("group add Tills ada", `\A[^a-z]*\nIn force on all nodes [^\n]*\n\z`)
+	const rule = "Nothing was changed, because the group Tills already includes %s.\nMembers of Tills get the role cashier, which requires a second factor. %s\nAll nodes have confirmed."
+	script("group add Tills grace", "ADDED")
+	person("group add Tills ada grace", fmt.Sprintf(rule, "ada, grace", "These users have no second factor yet, and must set one up at their next sign-in: ada, grace."))
+	person("group add Tills"+strings.Repeat(" ada", 21),
+		fmt.Sprintf(rule, strings.Repeat("ada, ", 20)+"ada", "Members who have no second factor yet must set one up at their next sign-in."))
+	script("group remove Tills ada grace", "REMOVED")
+
 	person("client create till --scope read:orders --scope read:order",
 		`keystone: the client was not created: the scope "read:order" in --scope does not exist. Did you mean "read:orders"?`)
 	person("client update shop --allowed-group Finanse", `keystone: the group "Finanse" in --allowed-group does not exist. Did you mean "Finance"?`)

@@ -23,6 +23,15 @@ import (
 var credentialChanges = []terminalChange{
 	{"ssh certificate revoke $SERIAL --user ada", `Revoked the SSH certificate \d+ for the hosts of the client "servers"\.`},
 	{"user one-time-code ada", `Created a one-time code for ada\.\n.*code, shown only once +│ \S+`},
+	{"role create officer --second-factor", ""},
+	{"group create Officers --role officer", ""},
+	{"group create Bridge --parent Officers", ""},
+	{"group add Officers ada", `Added ada to Officers\. All nodes have confirmed\.\n\z`},
+	{"group add Bridge ada grace", `Added ada, grace to Bridge\.\nMembers of Bridge get the role officer, which requires a second factor\. ` +
+		`The user grace has no second factor yet, and must set one up at the next sign-in\.\nAll nodes have confirmed\.\n\z`},
+	{"group add Officers grace --json", `\A\{"added":1,[^\n]*\n(?:In force [^\n]*\n)?\z`},
+	{"group remove Officers ada grace", `Removed ada, grace from Officers\. All nodes have confirmed\.\n\z`},
+	{"group delete Bridge", ""},
 	{"user remove-factor ada --id $FACTOR", `Removed the second factor [0-9a-f-]{36} of ada\.`},
 }
 

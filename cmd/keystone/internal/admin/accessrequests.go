@@ -100,7 +100,8 @@ func requestApproveCommand() *cobra.Command {
 		if until != nil {
 			end = "The membership ends " + shownExpiry(*until) + "."
 		}
-		return reportDone(cmd, c.ApproveAccessRequest(ctx, id, api.AccessApproval{Until: until}), "Approved the request. "+end)
+		note := requestFactorNote(ctx, cmd, c, id) // an approved request is no longer listed
+		return reportDone(cmd, c.ApproveAccessRequest(ctx, id, api.AccessApproval{Until: until}), withNote("Approved the request. "+end, note))
 	})
 	membershipEndFlags(cmd, "the membership")
 	cmd.MarkFlagsOneRequired("for", "until")

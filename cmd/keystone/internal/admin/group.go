@@ -200,7 +200,11 @@ func membersCommand(verb, short string, request func(people []string) api.Member
 				}
 				total.Added, total.Removed, total.Updated = total.Added+done.Added, total.Removed+done.Removed, total.Updated+done.Updated
 			}
-			if cli.Summarize(cmd, "%s", describeMembersChanged(verb, args[0], args[1:], total, until)) {
+			summary := describeMembersChanged(verb, args[0], args[1:], total, until)
+			if verb == "add" {
+				summary = withNote(summary, groupFactorNote(ctx, cmd, c, args[0], args[1:]))
+			}
+			if cli.Summarize(cmd, "%s", summary) {
 				return nil
 			}
 			header, row := table.Row{"added", "removed"}, table.Row{total.Added, total.Removed}

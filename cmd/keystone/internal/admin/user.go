@@ -265,6 +265,9 @@ func createUser(ctx context.Context, cmd *cobra.Command, c *client.Client, r api
 		return notMade("the user", generated, "password", r.Password, err)
 	}
 	cli.Announce(cmd, "Created the user %s.", u.Username)
+	if note := roleFactorNote(ctx, cmd, c, u, u.EffectiveRoles); note != "" {
+		cli.Announce(cmd, "%s", note)
+	}
 	if r.WithoutPassword {
 		link, err := c.CreateSetupLink(ctx, u.ID, api.SetupLinkRequest{})
 		if err != nil {
@@ -404,7 +407,10 @@ func userRolesCommand() *cobra.Command {
 			rows, names = append(rows, table.Row{shown}), append(names, shown)
 		}
 		changed := slices.ContainsFunc([]string{"add", "remove", "set"}, cmd.Flags().Changed)
-		if changed && cli.Summarize(cmd, "The roles of %s are now: %s.", u.Username, cmp.Or(strings.Join(names, ", "), "none")) {
+		added, _ := cmd.Flags().GetStringSlice("add")
+		set, _ := cmd.Flags().GetStringSlice("set")
+		summary := fmt.Sprintf("The roles of %s are now: %s.", u.Username, cmp.Or(strings.Join(names, ", "), "none"))
+		if changed && cli.Summarize(cmd, "%s", withNote(summary, roleFactorNote(ctx, cmd, c, u, slices.Concat(added, set)))) {
 			return nil
 		}
 		return cli.Present(cmd, api.RolesRequest{Roles: u.Roles}, table.Row{"roles of " + u.Username}, rows)

@@ -1,0 +1,138 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+)
+
+// The notes in this file tell a person at a terminal that a user must now set up a second factor. A note is "" for scripts, and also if
+// a lookup fails: a group's manager may change its members without the permission to read roles or users.
+
+const (
+	// factorNotePatience is how long a command waits for the lookups of a note.
+	factorNotePatience = 5 * time.Second
+	// maxFactorLookups keeps a long list of users from using up the caller's rate limit.
+	maxFactorLookups = 20
+)
+
+// withNote puts a note on its own line below a summary.
+func withNote(summary, note string) string {
+	if note == "" {
+		return summary
+	}
+	return summary + "\n" + note + "\n"
+}
+
+// roleFactorNote is the note for a user who got these roles.
+func roleFactorNote(ctx context.Context, cmd *cobra.Command, c *client.Client, u api.User, roles []string) string {
+	if !cli.AtTerminal(cmd) || u.HasSecondFactor {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, factorNotePatience)
+	defer cancel()
+	role := roleRequiringFactor(ctx, c, roles)
+	if role == "" {
+		return ""
+	}
+	return fmt.Sprintf("The role %s requires a second factor. %s", role, mustSetUpFactor([]string{u.Username}))
+}
+
+// groupFactorNote is the note for people who were added to a group.
+func groupFactorNote(ctx context.Context, cmd *cobra.Command, c *client.Client, group string, people []string) string {
+	if !cli.AtTerminal(cmd) {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, factorNotePatience)
+	defer cancel()
+	role := roleRequiringFactor(ctx, c, rolesThroughGroup(ctx, c, group))
+	if role == "" {
+		return ""
+	}
+	rule := fmt.Sprintf("Members of %s get the role %s, which requires a second factor. ", group, role)
+	aboutAll := rule + "Members who have no second factor yet must set one up at their next sign-in."
+	if len(people) > maxFactorLookups {
+		return aboutAll
+	}
+	var lacking []string
+	for _, ref := range people {
+		u, err := c.User(ctx, ref)
+		if err != nil {
+			return aboutAll
+		}
+		if !u.HasSecondFactor && !slices.Contains(lacking, u.Username) {
+			lacking = append(lacking, u.Username)
+		}
+	}
+	if len(lacking) == 0 {
+		return ""
+	}
+	return rule + mustSetUpFactor(lacking)
+}
+
+// requestFactorNote is the note for the user who made an access request that is about to be approved.
+func requestFactorNote(ctx context.Context, cmd *cobra.Command, c *client.Client, id string) (note string) {
+	if !cli.AtTerminal(cmd) {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, factorNotePatience)
+	defer cancel()
+	_ = walk(client.ListQuery{PerPage: 100}, func(q client.ListQuery) (*string, error) {
+		part, err := c.AccessRequests(ctx, q)
+		for _, r := range part.Requests {
+			if r.ID == id {
+				note = groupFactorNote(ctx, cmd, c, r.Group, []string{r.UserID})
+				return nil, nil
+			}
+		}
+		return part.NextCursor, err
+	})
+	return note
+}
+
+// rolesThroughGroup returns the roles of a group and of all groups in which it is nested.
+func rolesThroughGroup(ctx context.Context, c *client.Client, group string) (roles []string) {
+	groups := []string{group}
+	for i := 0; i < len(groups); i++ {
+		g, err := c.Group(ctx, groups[i])
+		if err != nil {
+			break
+		}
+		roles = append(roles, g.Roles...)
+		for _, parent := range g.Parents {
+			if !slices.Contains(groups, parent) {
+				groups = append(groups, parent)
+			}
+		}
+	}
+	return roles
+}
+
+// roleRequiringFactor returns the name of one of the roles that requires a second factor, or "".
+func roleRequiringFactor(ctx context.Context, c *client.Client, roles []string) string {
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(roles))) {
+		role, err := c.Role(ctx, name)
+		if err != nil {
+			break
+		}
+		if role.SecondFactor {
+			return role.Name
+		}
+	}
+	return ""
+}
+
+func mustSetUpFactor(usernames []string) string {
+	if len(usernames) == 1 {
+		return "The user " + usernames[0] + " has no second factor yet, and must set one up at the next sign-in."
+	}
+	return "These users have no second factor yet, and must set one up at their next sign-in: " + strings.Join(usernames, ", ") + "."
+}
