@@ -65,6 +65,7 @@ func TestScript(t *testing.T) {
 
 			"capture": capture,
 			"mailed":  mailedByWindows,
+			"emptied": emptied,
 
 			"emptydatabase": func(ts *testscript.TestScript, _ bool, args []string) { emptyDatabase(ts, t, args) },
 			"sql":           runSQL,

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 	"golang.org/x/text/encoding/unicode"
@@ -37,6 +38,18 @@ func mailedByWindows(ts *testscript.TestScript, _ bool, args []string) {
 	saved, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(mail + strings.Repeat("This email is confidential.\r\n", 500))
 	ts.Check(err)
 	ts.Check(os.WriteFile(ts.MkAbs(args[1]), []byte(saved), 0o600))
+}
+
+// emptied FOLDER waits until the node of a retired site has restarted with new data files.
+func emptied(ts *testscript.TestScript, neg bool, args []string) {
+	for end := time.Now().Add(within); ; time.Sleep(20 * time.Millisecond) {
+		if _, err := os.Stat(filepath.Join(ts.MkAbs(args[0]), "emptied")); err == nil {
+			break
+		} else if time.Now().After(end) {
+			ts.Fatalf("the node has not recreated its files: %v", err)
+		}
+	}
+	serving(ts, neg, args)
 }
 
 // TestDevSite signs in at the site with and without its link, and after a restart with other ports.

@@ -21,9 +21,17 @@ func siteRequestCommand() *cobra.Command {
 	return outputFlag(siteSubcommand(&cobra.Command{
 		Use: "request", Short: "Write a request file that asks your main cluster to add this cluster as a remote site",
 		Long: `Writes an enrollment request to a file, and prints the request. The center (your main cluster) needs this request before
-it can add this cluster as a site. The request is one line of text. It contains no secret, and is the same each time you
-run the command. Before you run the command, set KEYSTONE_PUBLIC_URL for this cluster. This cluster also needs its own
-administrator before it can join the center.`,
+it can add this cluster as a site. The request is one line of text, and contains no secret. Before you run the command,
+set KEYSTONE_PUBLIC_URL for this cluster. This cluster also needs its own administrator before it can join the center.
+
+If you wrote a request by mistake, delete the file. You don't need to withdraw the request, because the command sends
+nothing to the center, and this cluster becomes a site only when you run "keystone site join". The command only stores a
+key pair in this cluster. "keystone site status" then shows the state "requested", but the cluster works as before, and
+can still be a main cluster with its own sites.
+
+If the request has the wrong URL, correct KEYSTONE_PUBLIC_URL and run the command again. The new request has the same keys
+and the same fingerprint. If the center has already added the site, run "keystone site update NAME --site-url URL" at the
+center instead. Don't retire the site to correct a mistake: the center never accepts the keys of a retired site again.`,
 		Example: "  keystone site request -o ship7.request",
 	}, anyRole&^roleCenter, requestEnrollment), requestFile)
 }
@@ -45,6 +53,10 @@ func requestEnrollment(ctx context.Context, s siteCall) error {
 	s.announce("Wrote this cluster's enrollment request to %s.", path)
 	if asJSON, _ := s.cmd.Flags().GetBool("json"); !asJSON && out.pipe == nil {
 		fmt.Fprintln(s.cmd.OutOrStdout(), request.Request) // for whoever would rather paste it
+	}
+	if s.role != roleSite {
+		defer s.announce("\nIf you wrote this request by mistake, delete the file. There is nothing to withdraw: this cluster works as before until you run \"keystone site join\". " +
+			"If the request has the wrong URL, correct KEYSTONE_PUBLIC_URL and run this command again.")
 	}
 	defer s.say("\nSend the request file to the administrator of the center (the main cluster). Give them the site's fingerprint separately, such as by phone. Next, at the center:\n"+
 		"  keystone site add NAME %s --group GROUP --client CLIENT_ID", wordAtOtherEnd(path))

@@ -72,6 +72,9 @@ func (s siteCall) printStatus(status api.SiteStatus) error {
 	} else if advice := feedAdvice[status.State]; advice != "" {
 		s.say("%s", advice)
 	}
+	if s.role == roleRequested {
+		s.announce("If you wrote the request by mistake, you don't need to withdraw it. This cluster works as before until you run \"keystone site join\".")
+	}
 	if status.Restored {
 		s.say("This site was restored from a backup, so its users and applications may be out of date. Write a new feed file at the main cluster with \"keystone site feed\", " +
 			"and import it here with \"keystone site import\". If you blocked people after the backup was made, block them again.")
