@@ -124,7 +124,7 @@ var warningTexts = []text{
 	},
 	{
 		adminWithoutFactor, warning, "Administrators without a second factor: %d.", "Ask them to add a passkey or an authenticator app to their account, and require a second factor for their role.",
-		"keystone role update admin --second-factor", "operator/users.html",
+		"keystone role update admin --second-factor", "operator/roles.html",
 	},
 	openedByHelpDeskText,
 	{certificateExpiring, warning, "The TLS certificate expires on %s.", "Replace the certificate files, or check the log to see why the renewal fails.", "", pageTLS},

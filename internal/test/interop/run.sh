@@ -81,4 +81,4 @@ export CHECKOUT="$here/../../.."
 export PIP_COMPILE=0 # Most modules of a package are never imported.
 guides=$CHECKOUT/docs/guides
 node interop/main.mjs "$issuer" "$(cat password)" apps "$only" \
-  "$guides/add-login.md" "$guides/client-keys.md" "$guides/protect-a-website.md" "$guides/check-tokens.md" "$guides/check-tokens-offline.md" "$here/clients.md"
+  "$guides/add-login.md" "$guides/client-keys.md" "$guides/protect-a-website-oidc.md" "$guides/check-tokens.md" "$guides/check-tokens-offline.md" "$here/clients.md"
