@@ -88,7 +88,7 @@ func (l *stateLender) begin(from caller, request loanRequest) error {
 		return errors.New("it is busy sending its data to a third node")
 	}
 	if applied := l.fsm.Applied(); applied < request.AtLeast {
-		return fmt.Errorf("its data is too old (it ends at Raft log entry %d, but entry %d is needed)", applied, request.AtLeast)
+		return fmt.Errorf("its data is too old (it ends at Raft log entry %d, but must reach entry %d)", applied, request.AtLeast)
 	}
 	l.dropCopy()
 	meta, copied, err := l.snapshots.OpenLive()

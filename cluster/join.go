@@ -46,7 +46,7 @@ func (f *bootstrapper) join(ctx context.Context) error {
 		case errors.As(err, &refusal) && refusal.Code != iam.TemporarilyUnavailable:
 			return errors.New(refusal.Message)
 		case healing && errors.As(err, &other) && other.replaces:
-			return rejoinError{fmt.Errorf("the repair of this node's %w data has to start over, because the cluster was recovered in the meantime. The cluster's new ID is %s", store.ErrDamaged, other.theirs)}
+			return rejoinError{fmt.Errorf("this node's data is %w. Its repair has to start over, because somebody ran keystone cluster recover in the meantime. The cluster's new ID is %s", store.ErrDamaged, other.theirs)}
 		case errors.Is(err, errOtherCluster) && !healing: // another healing node may still be waiting for the old cluster
 			return err
 		case err != nil && !f.said.before("join"):

@@ -30,7 +30,7 @@ func (*ExtendFeed) event() Event { return Event{} }
 // Validate implements Command.
 func (c *ExtendFeed) Validate() error {
 	if hasCode := c.CodeIssuedAt > 0 && c.CodeSeconds > 0; hasCode != c.Administrator.IsZero() {
-		return iam.Errorf(iam.InternalError, "A request to extend a feed must specify either an extension code or an administrator.")
+		return iam.Errorf(iam.InternalError, "Extending a site's offline time needs either an extension code or an administrator's approval.")
 	}
 	return nil
 }

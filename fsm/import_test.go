@@ -412,7 +412,7 @@ func TestImportDeletes(t *testing.T) {
 	gone := func(kind iam.ImportKind, of iam.ID) ImportBatch {
 		return ImportBatch{Deleted: []ImportedKey{{kind, of}}}
 	}
-	const foreign = "; %s refused id: the source's deletion of this row was refused, because this import did not create the row"
+	const foreign = "; %s refused id: this row was deleted in the source, but Keystone keeps it, because this import did not create it"
 	for kind, native := range map[iam.ImportKind]iam.ID{
 		iam.ImportUser: bob, iam.ImportClient: id('c', 1), iam.ImportRole: roleUser, iam.ImportScope: scopeRead,
 	} {

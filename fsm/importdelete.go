@@ -16,7 +16,7 @@ func (b *importing) delete(key ImportedKey) {
 	if !known || rec.Source != b.batch.Source {
 		if b.exists(key) {
 			b.refuse(key.Kind, key.ID, "id", b.m.wording("this import has not brought it",
-				"the source's deletion of this row was refused, because this import did not create the row"))
+				"this row was deleted in the source, but Keystone keeps it, because this import did not create it"))
 		} else {
 			b.done(key.Kind, key.ID, iam.ImportUnchanged)
 		}
@@ -98,7 +98,7 @@ func (b *importing) remove(key ImportedKey) (reason string) {
 }
 
 // tooMuchAtOnce is why a row stays that others refer to, after a batch has changed thousands of rows.
-const tooMuchAtOnce = "the source deleted this row, but Keystone put off the deletion, because too many rows changed at once. To finish the deletion, run \"keystone import\""
+const tooMuchAtOnce = "this row was deleted in the source, but Keystone has not deleted it yet, because too many rows changed at once. To finish the deletion, run \"keystone import\""
 
 func (b *importing) removeScope(id iam.ID) (reason string) {
 	s, _ := b.tx.Scope(id)

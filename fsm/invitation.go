@@ -197,7 +197,7 @@ func (c *AcceptInvitation) addToGroups(tx *store.Tx, m Meta, i iam.Invitation) e
 		return err
 	}
 	if c.User == i.Maker {
-		return iam.Errorf(iam.Forbidden, "You can't use an invitation that you have created yourself.")
+		return iam.Errorf(iam.Forbidden, "You can't use an invitation that you created yourself.")
 	}
 	for _, group := range i.Groups {
 		if err := grantMembership(tx, m, c.User, group, i.Until); err != nil {

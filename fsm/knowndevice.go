@@ -40,7 +40,7 @@ func (c *RememberDevice) apply(tx *store.Tx, m Meta) (any, error) {
 	case !ok || !signedIn || b.UserID != u.ID || b.ExpiresAt <= m.At || b.ACR == iam.ACRPassword:
 		return nil, iam.Errorf(iam.InsufficientLogin, "Keystone can remember this browser only after you have used a second factor in it.")
 	case !MayKnowDevices(&tx.Reader, u):
-		return nil, iam.Errorf(iam.Forbidden, "This browser can't be allowed to skip the second factor, because this account must use a second factor at every login.")
+		return nil, iam.Errorf(iam.Forbidden, "You can't skip the second factor in this browser, because your account needs a second factor at every sign-in.")
 	}
 	if known := tx.KnownDevices(u.ID); len(known) >= iam.MaxKnownDevices {
 		tx.DeleteKnownDevice(u.ID, known[0].ID)

@@ -70,7 +70,7 @@ func (c *DisableSiteAccount) checkAccount(s iam.Site, status iam.SiteStatus) err
 		return iam.Errorf(iam.Conflict, "You can't disable the last local administrator of the site %s. "+
 			"Ask the site's staff to create another administrator, and to send you a new report with \"keystone site report\".", s.Name)
 	case len(status.DisabledAccounts) >= iam.MaxDisabledLocalAccounts:
-		return iam.Errorf(iam.Conflict, "You have already disabled %d local accounts of the site %s, which is the limit. Accounts that the site later deleted still count. "+
+		return iam.Errorf(iam.Conflict, "You have already disabled %d local accounts of the site %s, which is the limit. The limit includes accounts that the site has since deleted. "+
 			"To make room, run \"keystone site release-account\" for an account that no longer needs to be disabled.", iam.MaxDisabledLocalAccounts, s.Name)
 	}
 	return nil

@@ -212,7 +212,7 @@ func (s *Source) writeAccess(w *strings.Builder, shape *tableSpec, found *relati
 		case clear && fits:
 			fmt.Fprintf(w, "      # %s: %s\n", yamlText(a.name), g.yaml())
 		default:
-			fmt.Fprintf(w, "      %s: %s # a guess: check that this rule fits your column\n", yamlText(a.name), accessBlocked)
+			fmt.Fprintf(w, "      %s: %s # Keystone guessed this rule: check that it matches what the column means\n", yamlText(a.name), accessBlocked)
 		}
 	}
 }

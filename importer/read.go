@@ -123,8 +123,8 @@ func (r *reader) table(ctx context.Context, t *table, after string, out chan<- *
 		if nameless > 0 {
 			first := &batch{kind: t.tableSpec.kind, rows: nameless, refused: nameless}
 			first.notes = append(first.notes, api.ImportNote{
-				Kind: t.tableSpec.kind, Outcome: api.ImportRefused, Field: "id", Reason: fmt.Sprintf("is null in %d rows, so all of them were refused. "+
-					"They are counted here as one row, because they have no IDs to tell them apart", nameless),
+				Kind: t.tableSpec.kind, Outcome: api.ImportRefused, Field: "id", Reason: fmt.Sprintf("is null in %d rows, so those rows were not imported. "+
+					"The totals count them as a single row", nameless),
 			})
 			if err := hand(ctx, out, first); err != nil {
 				return err
@@ -346,7 +346,7 @@ func (r *reader) link(ctx context.Context, conn *pgx.Conn, t *table, page []*row
 		for _, one := range page {
 			id, _ := one.value("id")
 			if _, ok := one.value("name"); ok && own[id] == "" && !one.gone {
-				one.refuse("name", "contains unsupported characters, and removing them would produce a name that is already used")
+				one.refuse("name", "contains unsupported characters, and the name without those characters is already in use")
 			}
 		}
 	}

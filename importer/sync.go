@@ -184,7 +184,7 @@ func (s *Source) Sync(ctx context.Context, o SyncOptions) error {
 	if err == nil {
 		err = y.run(ctx)
 		for err != nil && s.planAgain(ctx, o.Name) {
-			y.o.Say("Reading the whole source database again, because a table was created or dropped there. That change came from a separate run of \"keystone export\".")
+			y.o.Say("Reading the whole source database again, because \"keystone export\" has created or dropped a table there.")
 			y.kept, y.retry = syncPlace{}, map[rowKey]bool{} // all of the source is read again
 			err = y.run(ctx)
 		}
@@ -297,7 +297,7 @@ func (y *syncer) slot(ctx context.Context, conn *pgx.Conn, republished bool) (fr
 	case y.kept.phase != following || !same:
 		fresh = "Keystone has not used this replication slot before and may have missed changes"
 	case is.confirmed > y.kept.lsn:
-		fresh = "the sync has missed changes: another program consumed them from the replication slot"
+		fresh = "another program has read from the replication slot, so the sync has missed changes"
 	default:
 		return "", nil
 	}

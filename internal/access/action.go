@@ -164,7 +164,7 @@ func init() {
 
 // mayChoosePosixIdentity is holdsEverything with the reason that applies to Linux hosts.
 func mayChoosePosixIdentity(a *Actor, _ Target) *obstacle {
-	return a.lacksAny("you do not have all administrative scopes. You need them because a name or number may carry administrator rights on Linux hosts")
+	return a.lacksAny("you do not have all administrative scopes. On Linux hosts, a name or ID number can give somebody administrator rights")
 }
 
 func (a Action) rule() (actionRule, bool) {

@@ -65,7 +65,7 @@ func GrantExchange(m Moment, s *Subject, client *iam.Client, source Rights, poss
 		allowed = Filter(allowed, func(audience string) bool { return !settings.IsOwnAudience(audience) })
 	}
 	if len(allowed) == 0 {
-		return Rights{}, iam.Errorf(iam.InvalidTarget, "The subject token is not valid for Keystone's own API, which is this client's only audience. "+
+		return Rights{}, iam.Errorf(iam.InvalidTarget, "This client can get tokens only for Keystone's own API, but the subject token is not valid for that API. "+
 			"The token has another audience, or is bound to a key that you did not use. To get tokens for another service, add it to the client's audiences.")
 	}
 	audience, err := narrowAudience(settings, allowed, ask.Audience)

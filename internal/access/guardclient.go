@@ -67,7 +67,7 @@ var clientEffects = []struct {
 	purpose string
 	has     func(old, next *iam.Client) bool
 }{
-	{"let more people use the application. Your change to the field \"allowed_groups\" or \"allowed_roles\" would do that", admitsMore},
+	{"open the application to more people (the fields \"allowed_groups\" and \"allowed_roles\")", admitsMore},
 	{"set how a client uses LDAP or RADIUS. Such a client can check people's passwords and read their profiles", func(old, next *iam.Client) bool {
 		return old.Protocol != next.Protocol || old.Passwords != next.Passwords
 	}},
@@ -78,7 +78,7 @@ var clientEffects = []struct {
 		return next.SudoGroup != old.SudoGroup
 	}},
 	{"add paths to the field \"open_paths\". Anybody can reach those paths without signing in", func(old, next *iam.Client) bool { return len(iam.Without(next.OpenPaths, old.OpenPaths)) > 0 }},
-	{"turn off the field \"second_factor\". People could then sign in with only a password", func(old, next *iam.Client) bool { return old.SecondFactor && !next.SecondFactor }},
+	{"stop requiring a second factor for an application (the field \"second_factor\")", func(old, next *iam.Client) bool { return old.SecondFactor && !next.SecondFactor }},
 	{"set the field \"claims\". That field decides what people may do in the application", func(old, next *iam.Client) bool {
 		return len(old.Claims)+len(next.Claims) > 0 && !reflect.DeepEqual(old.Claims, next.Claims)
 	}},
@@ -148,8 +148,8 @@ func givenToClient(a *Actor, t Target) *obstacle {
 	}
 	o := cmp.Or(a.cannotGive(how, gets), a.cannotOpenFirstParty(before, next), a.cannotAssociate(before, next), a.cannotLeaseCache(old, next))
 	if next.WaivesSecondFactor() && (reopened || !old.WaivesSecondFactor()) {
-		o = cmp.Or(o, a.lacksAny(missingScope+"With the field \"passwords\" set to \"alone\", a password would be enough to sign in to this application. "+
-			"Nobody would need a second factor, not even administrators"))
+		o = cmp.Or(o, a.lacksAny(missingScope+"Your change would let everybody sign in to this application with only a password, even administrators "+
+			"(the value \"alone\" in the field \"passwords\")"))
 	}
 	if reopened || changesKeys(old, next) {
 		o = cmp.Or(o, a.cannotGetServiceRoles(next))

@@ -183,7 +183,7 @@ func removedFromUser(a *Actor, t Target) *obstacle {
 // provider gives it back at the next sign-in, so the actor could remove it, reset the password, and wait.
 func (a *Actor) cannotRemoveProvided(u iam.User, roles, groups []iam.ID) *obstacle {
 	isLocal := func(id iam.ID) bool { return !u.IsMember(id) || TermsOf(a.at.State, u, id).Provider.IsZero() }
-	const how = "an identity provider gave this access, and you could not grant it yourself. This person would lose"
+	const how = "you can remove access that comes from an identity provider only if you could grant it yourself. The provider gave this person"
 	return cmp.Or(
 		a.cannotGiveRoles(how, slices.DeleteFunc(slices.Clone(roles), isLocal)),
 		a.cannotGiveGroups(how, slices.DeleteFunc(slices.Clone(groups), isLocal)),
@@ -209,7 +209,7 @@ func (a *Actor) lacksAttributesOf(u iam.User) *obstacle {
 	}
 	for _, m := range a.mappedAttributes() {
 		if value := u.Attributes[m.name]; value != "" && value != a.self.Attributes[m.name] {
-			return forbidden(setsAttributes, "this person may have more rights than you in the application %q. It grants access by the attribute %q, and their value differs from yours", m.client, m.name)
+			return forbidden(setsAttributes, "this person may have more rights than you in the application %q. That application grants access by the attribute %q, and this person has a different value for it than you", m.client, m.name)
 		}
 	}
 	return nil

@@ -73,7 +73,7 @@ func managerDoesNotOutstay(a *Actor, t Target) *obstacle {
 	}
 	for _, m := range a.reachableGroups(t.group.ID) {
 		if slices.Contains(managers, m.ID) {
-			return &obstacle{code: iam.Forbidden, because: "its members also become its managers, and you are only a temporary manager", remedy: remedy}
+			return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time, and a new member could become a manager too", remedy: remedy}
 		}
 	}
 	return nil

@@ -249,8 +249,8 @@ func (s Settings) CheckAll() error {
 	case s.SecondFactorFrom < 0:
 		return Invalid("second_factor_from", "must be a date after 1970. It is the date from which a second factor is enforced (the setting KEYSTONE_SECOND_FACTOR_FROM)")
 	case p.PassphraseLength != 0 && (p.PassphraseLength < MinPassphraseLength || p.PassphraseLength > 1024):
-		return Invalid("passphrase_length", "is the length at which a password no longer needs digits, special characters and the like. "+
-			"It must be %d to 1024, or 0 to require them in every password", MinPassphraseLength)
+		return Invalid("passphrase_length", "must be 0, or from %d to 1024. "+
+			"Passwords of at least this length don't need digits or special characters. With 0, the rules apply to every password", MinPassphraseLength)
 	case s.DeviceDays < 0 || s.DeviceDays > MaxDeviceDays:
 		return Invalid("known_devices", "has a time limit that is out of range. The setting KEYSTONE_KNOWN_DEVICE_DAYS must be 0 to %d", MaxDeviceDays)
 	case l.Attempts < 0 || l.Attempts > 1000 || l.Minutes < 1 || l.Minutes > 525_600:

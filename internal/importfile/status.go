@@ -86,7 +86,7 @@ func (r *row) setStatus(field, value string, ifYes accountStatus) {
 // lockOut carries over a lockout after failed sign-ins. Most sources don't export when it ends, and it then lasts a day.
 func (r *row) lockOut(until time.Time) {
 	if r.user.LockedUntil.IsZero() {
-		r.note("locked_until", "was set, because the account is locked after failed sign-ins. The lock ends at the time in the file, "+
+		r.note("locked_until", "was set, because the file shows that the account is locked after failed sign-ins. The lock ends at the time in the file, "+
 			"or after one day if the file has no time. To end it earlier, run keystone user unlock USER")
 	}
 	r.user.LockedUntil = cmp.Or(until, time.Now().Add(24*time.Hour).Truncate(time.Minute))
@@ -107,7 +107,7 @@ func (r *row) setDirectoryState(s accountstate.State) {
 	}
 	if s.LoginsEndedBy != "" && s.DisabledBy == "" {
 		s.DisabledBy = s.LoginsEndedBy
-		r.note(fieldActive, "was set to false, because Linux hosts refuse this account due to its attribute "+s.LoginsEndedBy+". Enable the user if they should be able to sign in")
+		r.note(fieldActive, "was set to false, because this account is blocked on Linux hosts by its attribute "+s.LoginsEndedBy+". Enable the user if they should be able to sign in")
 	}
 	// Most locks are operational attributes, which a search leaves out unless asked. So a file without any must lift none.
 	if s.DisabledBy != "" || s.Enabled {
@@ -148,7 +148,7 @@ func (r *run) keepDisabledOut(one *row) {
 	switch {
 	case one.kind != kindUser || !isDisabled:
 	case one.refused() && one.saysDisabled():
-		one.refusal.Message += ". The row was not imported, although it disables the user. If the user exists in Keystone, disable the account yourself"
+		one.refusal.Message += ". The row was not imported. It marks the user as disabled, so if the user already exists in Keystone, disable the account yourself"
 	case one.user.Active && r.o.OnConflict != api.ConflictRename: // with rename, the two rows are two people
 		one.user.Active = false
 		one.note(fieldActive, fmt.Sprintf("was set to false, because line %d disables a user with the same username", line))
@@ -206,7 +206,7 @@ func errUnknownStatus(r *row) error {
 func checkChosenStatus(format string, chosen map[string]string) error {
 	for column, field := range chosen {
 		if !slices.Contains(statusFields, field) {
-			return &Error{Option: "columns", Reason: fmt.Sprintf("cannot map %[3]q to %[4]q. For %[1]s files, a mapping can only set the account status: %[2]s. To ignore %[3]q, map it to an empty value",
+			return &Error{Option: "columns", Reason: fmt.Sprintf("cannot import %[3]q as the field %[4]q, because %[1]s files have fixed fields. You can map %[3]q only to one of the status fields (%[2]s), or to an empty value to ignore it",
 				format, strings.Join(statusFields[:len(statusFields)-1], ", "), printable(column), printable(field))}
 		}
 	}

@@ -117,8 +117,8 @@ func (f *Fleet) warnings(s iam.Site) []string {
 		return all
 	}
 	if f.isOlder(s) {
-		all = append(all, "The site has not reported that it runs release 0.4.0 or later. Upgrade it. "+
-			"Until then, you can't appoint its administrators or extend its offline time from here. "+
+		all = append(all, "The site may still run a release before 0.4.0. If so, upgrade it. "+
+			"Until the site reports its new release, you can't appoint its administrators or extend its offline time from here. "+
 			"The site also ignores your security settings, except for the password rules. "+
 			"And it ignores any group membership or role that ends before the person's account does.")
 	}

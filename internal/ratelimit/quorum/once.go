@@ -54,7 +54,7 @@ func (t *Limiter) asksOnce(a Ask) (bool, error) {
 			return true, nil
 		}
 	}
-	return false, iam.Unavailable(time.Second, "Too few nodes are reachable to check that this request is not a replay. "+
+	return false, iam.Unavailable(time.Second, "Keystone can't check whether this request was sent before, because too few nodes are reachable. "+
 		"Wait a moment, then create a new request. Don't resend this one, because it may already count as used.")
 }
 

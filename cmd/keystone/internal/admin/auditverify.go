@@ -275,7 +275,7 @@ func checkpointOf(c api.AuditCheckpoint) (iam.AuditCheckpoint, error) {
 	key, badKey := hex.DecodeString(c.PublicKey)
 	signature, badSignature := hex.DecodeString(c.Signature)
 	if !ok || badKey != nil || badSignature != nil {
-		return iam.AuditCheckpoint{}, &iam.AuditBreak{Sequence: c.Sequence, What: "the signature record for this entry is malformed, so the entry can't be verified. " +
+		return iam.AuditCheckpoint{}, &iam.AuditBreak{Sequence: c.Sequence, What: "the entry can't be verified, because the record with its signature is malformed. " +
 			"The record may be damaged, or somebody may have altered it"}
 	}
 	return iam.AuditCheckpoint{Sequence: c.Sequence, Hash: hash, At: iam.TimeOf(c.Time), Removed: c.Removed, Key: key, Signature: signature}, nil
