@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -122,7 +123,7 @@ type envelope struct {
 // Encode validates the command and makes a log entry of it. The error is an *iam.Error.
 func Encode(origin Origin, at iam.Time, cmd Command) ([]byte, error) {
 	if err := cmd.Validate(); err != nil {
-		return nil, err
+		return nil, explainInvalidCommand(err)
 	}
 	entry := store.Encode(envelope{
 		Format: envelopeFormat, Kind: cmd.Kind(), MinVersion: Needs(cmd), At: at,
@@ -137,6 +138,16 @@ func Encode(origin Origin, at iam.Time, cmd Command) ([]byte, error) {
 		return nil, iam.Errorf(iam.InvalidRequest, "The request contains too many values, or contains text that is not valid UTF-8.")
 	}
 	return entry, nil
+}
+
+// explainInvalidCommand tells the reader of the log what to do about a rule that only Keystone's own code can have broken.
+// Refusals of a caller's input stay as they are.
+func explainInvalidCommand(err error) error {
+	var refusal *iam.Error
+	if !errors.As(err, &refusal) || refusal.Code != iam.InternalError {
+		return err
+	}
+	return iam.Errorf(iam.InternalError, "Nothing was changed, because of a bug in Keystone. Please report the bug with this detail: %q", refusal.Message)
 }
 
 // tidy cuts what a caller chose the length and the bytes of, where refusing would harm others: one

@@ -41,7 +41,7 @@ func (c *IssueEmailToken) needsVersion() uint64 { return withField(c.Client != "
 // Validate implements Command.
 func (c *IssueEmailToken) Validate() error {
 	if c.Purpose != iam.ResetPassword && c.Purpose != iam.VerifyEmail || c.User.IsZero() || len(c.Digest) != sha256.Size {
-		return iam.Errorf(iam.InternalError, "Keystone could not create the email link, because of a fault in Keystone itself. Report this to your administrator.")
+		return iam.Errorf(iam.InternalError, "An email link needs a purpose, a user and a digest.")
 	}
 	return iam.CheckEmail(c.Email)
 }

@@ -133,7 +133,7 @@ func (c *ChoosePasswordForSites) event() Event {
 // Validate implements Command.
 func (c *ChoosePasswordForSites) Validate() error {
 	if !isKeptHash(c.Hash) {
-		return iam.Errorf(iam.InternalError, "Your password for remote sites was not saved, because Keystone failed to hash it correctly. Report this to your administrator.")
+		return iam.Errorf(iam.InternalError, "A password for remote sites can be stored only as an Argon2id hash.")
 	}
 	return nil
 }

@@ -32,8 +32,7 @@ func (c *PutStream) needsVersion() uint64 { return withField(c.Stream.IsSyslog()
 // Validate implements Command.
 func (c *PutStream) Validate() error {
 	if c.Stream.ID.IsZero() || len(c.Stream.Secret) > 4<<10 || len(c.Stream.OldSecret) > 4<<10 {
-		return iam.Errorf(iam.InternalError, "The event receiver, such as a webhook, was not saved. If its secret is about 4 KiB or longer, use a shorter secret. "+
-			"Otherwise, report this as a fault in Keystone.")
+		return iam.Errorf(iam.InternalError, "A webhook or other event receiver needs an id, and its encrypted secret must be at most 4 KiB.")
 	}
 	return c.Stream.Check()
 }

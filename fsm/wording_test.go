@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/keystone-auth/keystone/internal/iam"
@@ -11,7 +12,7 @@ func TestVersion1KeepsItsWording(t *testing.T) {
 	m := peopled(t)
 	s := importInto(m)
 	native := ImportBatch{Deleted: []ImportedKey{{iam.ImportUser, bob}}}
-	s.want("+0 ~0 =0 -0 !1; user refused id: the source's deletion of this row was refused, because this import did not create the row", native)
+	s.want("+0 ~0 =0 -0 !1; user refused id: this row was deleted in the source, but Keystone keeps it, because this import did not create it", native)
 	m.firstVersion()
 	s.want("+0 ~0 =0 -0 !1; user refused id: this import has not brought it", native)
 }
@@ -29,5 +30,17 @@ func TestStoredRefusalsFollowTheVersion(t *testing.T) {
 	m.firstVersion()
 	if got := stored(2); got != "It was changed by somebody else meanwhile: read it again." {
 		t.Errorf("version 1 stores %q", got)
+	}
+}
+
+func TestInvalidCommandsSayWhoseFaultItIs(t *testing.T) {
+	_, err := Encode(Origin{}, 1, &PutScope{})
+	want := `internal_error: Nothing was changed, because of a bug in Keystone. Please report the bug with this detail: "A scope needs an id."`
+	if err == nil || err.Error() != want {
+		t.Errorf("a command without an id: %v", err)
+	}
+	_, err = Encode(Origin{}, 1, &PutScope{Scope: iam.Scope{ID: iam.NewID(), Name: "two words"}})
+	if iam.CodeOf(err) != iam.ValidationError || strings.Contains(err.Error(), "bug") {
+		t.Errorf("a caller's bad input: %v", err)
 	}
 }
