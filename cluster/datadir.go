@@ -17,7 +17,7 @@ const placeFormat = 1
 
 // orRecover ends the advice to join anew, which would lose the only copy of a single node.
 const orRecover = ". If you can't, check whether the cluster still works without this node. " +
-	"If it works, empty the data folder and let this node join again. If not, keep the folder and run keystone cluster recover"
+	"If the cluster works, empty the data folder and let this node join again. If the cluster is down, keep the folder and run keystone cluster recover"
 
 // location is cluster.json: who the owner of this data folder is, in which cluster.
 type location struct {

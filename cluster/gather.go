@@ -120,7 +120,7 @@ func (g *Gathered) checkOneHistory(s Sources) error {
 		}
 	}
 	if jump, restored := g.Meta.LastJump(); restored && ownEnd > jump.KeptIndex && ownEnd < jump.NextIndex {
-		return fmt.Errorf("%s holds data from the restored cluster, but this node still has its data from before the restore. Nothing was changed. To keep this node's data, run the recovery without that file. "+
+		return fmt.Errorf("%s is newer than this node's data: the cluster was restored in between, and this node missed that restore. Nothing was changed. To keep this node's data, run the recovery without that file. "+
 			"To keep the file's data, run the recovery on a restored node", g.Used[0])
 	}
 	return nil

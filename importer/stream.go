@@ -240,5 +240,5 @@ type truncatedError struct{ table string }
 // Error implements error.
 func (e *truncatedError) Error() string {
 	return fmt.Sprintf("the table %s was truncated in the source, and a sync does not copy a TRUNCATE. Nothing was deleted in Keystone. "+
-		"To delete those rows, run \"keystone sync --drop\", then \"keystone import\", then \"keystone sync\"", e.table)
+		"To delete the truncated rows in Keystone too, run \"keystone sync --drop\", then \"keystone import\", then \"keystone sync\"", e.table)
 }

@@ -44,7 +44,7 @@ With --against, the command compares this build of Keystone with another build, 
 	f.StringVar(&port, "port", "9000", "lowest HTTP port for the nodes")
 	f.StringVar(&tokens, "tokens", "1000000", "number of tokens to use in the measurements with many tokens")
 	f.DurationVar(&o.Duration, "duration", 3*time.Second, "length of each measurement")
-	f.StringSliceVar(&o.Only, "only", nil, "names of the measurements to run, such as introspect,login. If you give an unknown name, the command lists all names (default: all)")
+	f.StringSliceVar(&o.Only, "only", nil, "names of the measurements to run, such as introspect,login (default: all). If you give an unknown name, the command lists all names")
 	f.StringVar(&report, "report", "", "folder for limits.json")
 	f.StringVar(&o.Against, "against", "", "path of another keystone program to compare with")
 	f.DurationVar(&o.Soak, "soak", 20*time.Minute, "length of the soak test")

@@ -23,7 +23,7 @@ data folder.
 Anybody who has the cluster secret can add a node again. If an attacker may control the removed node, also replace the
 secret with "keystone secret rotate". Then revoke all tokens and sessions with "keystone cluster revoke-all".
 
-Don't remove a node that is only stopped, or that lost its disk. Just start it again.`,
+Don't remove a node that you want to keep, even if it lost its disk. Just start it again.`,
 		Example: `  keystone cluster remove b --yes`,
 	}, "the node leaves the cluster, and can rejoin only with an empty data folder", "%s was removed", "Removed the node %q from the cluster.", (*client.Client).RemoveNode)
 }

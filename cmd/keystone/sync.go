@@ -29,7 +29,7 @@ func syncCommand() *cobra.Command {
 		Use:   "sync",
 		Short: "Keep importing changes from a PostgreSQL database",
 		Long: `Keeps copying changes from a PostgreSQL database to Keystone until you stop the command. Use it after "keystone import",
-until everybody has moved to Keystone. A change that you make in Keystone is kept, unless the same value also changes in
+until everybody has moved to Keystone. A change that you make in Keystone is kept, unless the same field also changes in
 the database. If the command is interrupted, run it again from any machine. It continues where it stopped.
 
 If possible, the command uses logical replication. The database then needs wal_level = logical, a role with REPLICATION,
@@ -93,7 +93,7 @@ func (r *syncRun) flags(cmd *cobra.Command) {
 		"For these tokens to work, create the cluster with JWT_ALGORITHM=HS256 and the source system's JWT_SECRET_KEY and JWT_ISSUER")
 	f.BoolVar(&r.s.RateLimits, "rate-limits", false, rateLimitsUsage)
 	f.StringVar(&r.s.OnConflict, "on-conflict", api.ConflictSkip, "what to do if a username, email address or client_id is already in use: \"skip\", \"rename\" or \"fail\"")
-	f.StringVar(&r.s.Name, "name", "", "name under which Keystone saves the progress of this sync. If you gave keystone import a --name, use the same one (default: derived from the database)")
+	f.StringVar(&r.s.Name, "name", "", "name under which Keystone saves the progress of this sync (default: derived from the database). If you gave keystone import a --name, use the same one")
 	f.StringVar(&r.batch, "batch", "1000", "number of rows to send in each request, from 1 to 2000")
 	f.StringVar(&r.notes, "report", "", "file to which notes about individual rows are appended, as JSON lines")
 }
@@ -182,7 +182,7 @@ func (r *syncRun) do(cmd *cobra.Command) (err error) {
 	show.last(err == nil)
 	if (err == nil || errors.As(err, new(*importer.MassDeletionError))) && show.method() == importer.SyncLogical {
 		live.say("The source database keeps its write-ahead log for the replication slot " + r.s.Slot +
-			", so that log keeps growing. Run keystone sync again, or remove the slot with keystone sync --drop.")
+			". The log therefore keeps growing. Run keystone sync again, or remove the slot with keystone sync --drop.")
 	}
 	return err
 }

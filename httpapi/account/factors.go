@@ -10,7 +10,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-const freshLogin = "To make this call, you must have signed in within the last ten minutes. If you have a second factor, you must have used it. " +
+const freshLogin = "To make this call, you must have signed in within the last ten minutes. If you have a second factor, that sign-in must have included it. " +
 	"Use an access token from a trusted client (`is_trusted`), or get one with the password grant and leave out the parameter `scope`."
 
 func (a *API) factorRoutes() []engine.Route {

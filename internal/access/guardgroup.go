@@ -121,7 +121,7 @@ func groupNotAbove(a *Actor, t Target) *obstacle {
 }
 
 func decidesForMembers(a *Actor, _ Target) *obstacle {
-	return a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, missingScope+"This change affects every member of the group")
+	return a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, missingScope+"More are needed because the change would affect every member of the group")
 }
 
 func couldRemoveMembers(a *Actor, t Target) *obstacle {

@@ -20,7 +20,7 @@ const maxInternalURLs = 20
 func internalURLs() Setting {
 	return Setting{
 		Name: "KEYSTONE_INTERNAL_URLS", List: true,
-		Doc:  "additional URLs for servers that cannot reach the cluster at KEYSTONE_PUBLIC_URL. If a server fetches the discovery document from one of these URLs, the endpoints in that document use the same URL. Endpoints for browsers always use the public URL (default: none)",
+		Doc:  "additional URLs for servers that cannot reach the cluster at KEYSTONE_PUBLIC_URL (default: none). If a server fetches the discovery document from one of these URLs, the endpoints in that document use the same URL. Endpoints for browsers always use the public URL",
 		Want: "at most 20 URLs such as http://keystone:8000, separated by commas or spaces",
 		set: func(s *iam.Settings, v string) error {
 			urls := strings.Fields(strings.ReplaceAll(v, ",", " "))

@@ -75,7 +75,7 @@ func clientSettings() []Setting {
 		},
 		{
 			Name: "KEYSTONE_MTLS_URL",
-			Doc:  "URL at which applications with client certificates reach the nodes (see KEYSTONE_MTLS_HTTP). Keystone publishes this URL in the discovery document, in the field mtls_endpoint_aliases (default: client certificates are not offered)",
+			Doc:  "URL at which applications with client certificates reach the nodes (default: client certificates are not offered). See also KEYSTONE_MTLS_HTTP. Keystone publishes this URL in the discovery document, in the field mtls_endpoint_aliases",
 			Want: "an https URL without a path, such as https://auth.example.com:8443",
 			set: func(s *iam.Settings, v string) error {
 				s.MTLSURL = strings.TrimSuffix(v, "/")

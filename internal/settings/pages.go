@@ -66,7 +66,7 @@ func pageSettings() []Setting {
 		}, func(t *iam.SignInTimes) *int64 { return &t.Remember }, iam.SignInRemember, 24*time.Hour, 0, 365),
 		{
 			Name: "KEYSTONE_PASSKEY_DOMAIN",
-			Doc:  "domain that passkeys are bound to. You can change it only if nobody has a passkey (default: the host of KEYSTONE_PUBLIC_URL)",
+			Doc:  "domain that passkeys are bound to (default: the host of KEYSTONE_PUBLIC_URL). You can change it only if nobody has a passkey",
 			Want: "the host of KEYSTONE_PUBLIC_URL or a parent domain of it, such as example.com",
 			set: func(s *iam.Settings, v string) error {
 				s.Domain = v

@@ -45,7 +45,7 @@ func HonorRequiredCharacters(s *iam.Settings, named []string) {
 func secondFactorFrom() Setting {
 	return Setting{
 		Name: "KEYSTONE_SECOND_FACTOR_FROM",
-		Doc:  "date from which a second factor is enforced, if you require a second factor for everybody. Until that date, people without a second factor can still sign in and are asked to set one up (default: no grace period)",
+		Doc:  "date from which a second factor is enforced, if you require a second factor for everybody (default: no grace period). Until that date, people without a second factor can still sign in and are asked to set one up",
 		Want: "a date such as 2027-03-01, which begins at midnight UTC, or a time such as 2027-03-01T08:00:00+01:00",
 		set: func(s *iam.Settings, v string) error {
 			if s.SecondFactorFrom = 0; v == "" {

@@ -45,7 +45,7 @@ of a website's client. The configuration for Envoy is untested.`,
 	f.StringVar(&o.Bind, "bind", "", "IP address on which the proxy listens (default: all)")
 	f.StringVar(&o.Certificates, "certificates", "", "folder with each host's TLS certificate and key, named HOST.pem and HOST.key. Without this flag, nginx uses /etc/nginx/tls, Envoy uses /etc/envoy/tls, and Caddy and Traefik use their own certificates")
 	f.StringVar(&o.NodeCA, "node-ca", "", "file with the certificate authority that issued the nodes' certificates, if they use TLS (default: the authorities of the system)")
-	f.StringVar(&o.VerifyAddress, "verify-address", "", "Traefik only: local address that Traefik uses for sign-in checks. Change it if the default is in use (default: 127.0.0.1:8001)")
+	f.StringVar(&o.VerifyAddress, "verify-address", "", "Traefik only: local address that Traefik uses for sign-in checks (default: 127.0.0.1:8001). Change it if the default is in use")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.Proxy = args[0]
 		return operator.Run(cmd, func(ctx context.Context, c *client.Client) error {

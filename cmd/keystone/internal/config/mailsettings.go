@@ -36,7 +36,7 @@ func linkTemplate(target func(*Config) *string) func(*Config, string) error {
 
 func smtpTokenURL() Setting {
 	return Setting{
-		Env: "KEYSTONE_SMTP_OAUTH_TOKEN_URL", Doc: "token endpoint of your mail provider. Set this if Keystone must sign in to the mail server with XOAUTH2 (default: Keystone signs in with the password)",
+		Env: "KEYSTONE_SMTP_OAUTH_TOKEN_URL", Doc: "token endpoint of your mail provider (default: Keystone signs in with the password). Set this if Keystone must sign in to the mail server with XOAUTH2",
 		Want: "a URL such as https://login.microsoftonline.com/TENANT/oauth2/v2.0/token",
 		Set: func(c *Config, v string) error {
 			c.Mail.SMTP.OAuth.TokenURL = v

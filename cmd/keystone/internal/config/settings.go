@@ -206,12 +206,12 @@ var Settings = []Setting{
 		Set:  text(func(c *Config) *string { return &c.Mail.SMTP.Hello }, helloForm),
 	},
 	{
-		Env: "KEYSTONE_PASSWORD_RESET_URL", Doc: "URL of your own page for choosing a new password. The page must post the token to /api/v1/users/password-reset/confirm (default: Keystone's page, if KEYSTONE_PUBLIC_URL is set)",
+		Env: "KEYSTONE_PASSWORD_RESET_URL", Doc: "URL of your own page for choosing a new password (default: Keystone's page, if KEYSTONE_PUBLIC_URL is set). The page must post the token to /api/v1/users/password-reset/confirm",
 		Want: "a URL that contains {token}, such as https://app.example.com/reset?token={token}",
 		Set:  linkTemplate(func(c *Config) *string { return &c.Node.Links.Reset }),
 	},
 	{
-		Env: "KEYSTONE_EMAIL_VERIFICATION_URL", Doc: "URL of your own page for confirming an email address. The page must post the token to /api/v1/users/email-verification/confirm (default: Keystone's page, if KEYSTONE_PUBLIC_URL is set)",
+		Env: "KEYSTONE_EMAIL_VERIFICATION_URL", Doc: "URL of your own page for confirming an email address (default: Keystone's page, if KEYSTONE_PUBLIC_URL is set). The page must post the token to /api/v1/users/email-verification/confirm",
 		Want: "a URL that contains {token}, such as https://app.example.com/verify?token={token}",
 		Set:  linkTemplate(func(c *Config) *string { return &c.Node.Links.Verify }),
 	},

@@ -7,7 +7,7 @@ import (
 
 func applyFile() Setting {
 	return Setting{
-		Env: "KEYSTONE_APPLY", Doc: "configuration file that the node applies at each start (same as running \"keystone apply\"). Give all nodes the same file (default: none)",
+		Env: "KEYSTONE_APPLY", Doc: "configuration file that the node applies at each start, as \"keystone apply\" does (default: none). Give all nodes the same file",
 		Set: text(func(c *Config) *string { return &c.Node.ApplyFile }, nil),
 	}
 }

@@ -16,7 +16,7 @@ const plainBackups = "plain"
 
 func backupFolder() Setting {
 	return Setting{
-		Env: "KEYSTONE_BACKUP_DIR", Doc: "folder for scheduled backups. Set it on every node, because whichever node is the leader makes the backups. The folder can be shared or local (default: no scheduled backups)",
+		Env: "KEYSTONE_BACKUP_DIR", Doc: "folder for scheduled backups (default: no scheduled backups). Set it on every node, because whichever node is the leader makes the backups. The folder can be shared or local",
 		Set: text(func(c *Config) *string { return &c.Node.Backup.Folder }, nil),
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 func smsURL() Setting {
 	return Setting{
-		Env: "KEYSTONE_SMS_URL", Doc: "URL of your webhook that sends codes by SMS. Also set KEYSTONE_SMS_SECRET. If the webhook runs on the same machine as the node, add the webhook's address to KEYSTONE_OUTBOUND_ALLOW (default: no SMS)",
+		Env: "KEYSTONE_SMS_URL", Doc: "URL of your webhook that sends codes by SMS (default: no SMS). Also set KEYSTONE_SMS_SECRET. If the webhook runs on the same machine as the node, add the webhook's address to KEYSTONE_OUTBOUND_ALLOW",
 		Want: "a URL such as https://sms.example.com/keystone (http:// is allowed only for this machine)",
 		Set: func(c *Config, v string) error {
 			c.Node.SMS.URL = v
