@@ -267,7 +267,7 @@ func (n *Node) close(ctx context.Context) error {
 	n.mux.close()       // first, so that raft waits for no answer of a node that gives none
 	if r = n.members.raft.Load(); r != nil {
 		// The future also closes the transport.
-		if err := bounded(ctx, func() { _ = r.Shutdown().Error(); _ = transport.Close() }); err != nil {
+		if err := bounded(ctx, func() { _ = r.Shutdown().Error(); _ = transport.closeAfterHeartbeats() }); err != nil {
 			return fmt.Errorf("raft did not stop: %w", err)
 		}
 	}
