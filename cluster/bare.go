@@ -11,7 +11,8 @@ import (
 // the work of a node is measured against.
 type Bare struct {
 	*raft.Raft
-	log *raftLog
+	log       *raftLog
+	transport raft.Transport
 }
 
 // StartBare begins one member of a cluster of the given servers, each of which has its address for its id.
@@ -20,6 +21,9 @@ func StartBare(path string, machine raft.FSM, transport raft.Transport, servers 
 	log, err := openLog(path)
 	if err != nil {
 		return nil, err
+	}
+	if network, ok := transport.(*raft.NetworkTransport); ok {
+		transport = trackHeartbeats(network)
 	}
 	config := raftConfig(string(transport.LocalAddr()), Timings{}.withDefaults(), nil)
 	config.LogOutput = io.Discard
@@ -36,8 +40,14 @@ func StartBare(path string, machine raft.FSM, transport raft.Transport, servers 
 	if err != nil {
 		return nil, errors.Join(err, log.Close())
 	}
-	return &Bare{r, log}, nil
+	return &Bare{r, log, transport}, nil
 }
 
 // Close ends it.
-func (b *Bare) Close() error { return errors.Join(b.Shutdown().Error(), b.log.Close()) }
+func (b *Bare) Close() error {
+	err := b.Shutdown().Error()
+	if tracked, ok := b.transport.(heartbeatTransport); ok {
+		err = errors.Join(err, tracked.closeAfterHeartbeats())
+	}
+	return errors.Join(err, b.log.Close())
+}

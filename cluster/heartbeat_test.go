@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"io"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -19,7 +18,7 @@ func TestClosingWaitsForHeartbeats(t *testing.T) {
 		t.Cleanup(func() { _ = network.Close() })
 		return network
 	}
-	leader, follower := listen(), raftTransport{NetworkTransport: listen(), heartbeats: new(sync.RWMutex)}
+	leader, follower := listen(), trackHeartbeats(listen())
 	began := make(chan struct{})
 	var handled atomic.Bool
 	follower.SetHeartbeatHandler(func(rpc raft.RPC) {

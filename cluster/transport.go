@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -17,32 +16,13 @@ import (
 // raftTransport is raft's network over the cluster port. It embeds the concrete transport: behind
 // the interface raft would not see that it knows pre-vote, and would quietly go without.
 type raftTransport struct {
-	*raft.NetworkTransport
+	heartbeatTransport
 	// trouble tells whether this node cannot keep anything. Then it says nothing: raft's main loop may stand
 	// still, and heartbeats, which do not come from there, would keep a leader in office that does nothing.
 	trouble func() error
 	aside   func() error // as trouble, and nil where the others could not go on without this node
 	moved   *whereabouts
 	commits *commitNotifier
-	// heartbeats is held for reading while raft handles a heartbeat.
-	heartbeats *sync.RWMutex
-}
-
-// SetHeartbeatHandler implements raft.Transport.
-func (t raftTransport) SetHeartbeatHandler(handle func(raft.RPC)) {
-	t.NetworkTransport.SetHeartbeatHandler(func(rpc raft.RPC) {
-		t.heartbeats.RLock()
-		defer t.heartbeats.RUnlock()
-		handle(rpc)
-	})
-}
-
-// closeAfterHeartbeats closes the transport when no heartbeat is being handled. Raft's shutdown does not wait for these, and
-// raft panics if one of them brings a new term after the log was closed.
-func (t raftTransport) closeAfterHeartbeats() error {
-	t.heartbeats.Lock()
-	defer t.heartbeats.Unlock()
-	return t.Close()
 }
 
 // errSettling is told to raft, which tries again.
@@ -112,14 +92,14 @@ func (t raftTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, a
 // a refusal or a newer term, can wait for ever to hand over an answer: the follower is then sent
 // heartbeats and no entries until the leader restarts, and Shutdown never ends (raft #612).
 func newRaftTransport(m *mux, advertise string, timeout time.Duration, d *disk, commits *commitNotifier, logger hclog.Logger) raftTransport {
-	t := raftTransport{trouble: d.stalled, aside: d.aside, moved: &m.identity.members.moved, commits: commits, heartbeats: new(sync.RWMutex), NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+	t := raftTransport{trouble: d.stalled, aside: d.aside, moved: &m.identity.members.moved, commits: commits, heartbeatTransport: trackHeartbeats(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream:                  &raftStream{queue: m.queues[protocolRaft], mux: m, advertise: advertise},
 		MaxPool:                 3,
 		Timeout:                 timeout,
 		Logger:                  logger,
 		MaxRPCsInFlight:         1, // no pipelining, see below
 		MsgpackUseNewTimeFormat: true,
-	})}
+	}))}
 	commits.send = t.AppendEntries
 	return t
 }
