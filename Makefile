@@ -24,8 +24,16 @@ export CGO_ENABLED := 0
 export GOFLAGS := -trimpath -buildvcs=false -gcflags=all=-dwarf=false
 export PATH := $(PATH):$(CURDIR)/bin/tools/bin
 
+# The race detector watches all of Keystone's code, but not these libraries. They only compute, on values that nobody changes
+# at the same time, and the detector makes them many times slower.
+PURE_LIBRARIES := $(addprefix crypto/internal/fips140/,bigmod edwards25519/... mlkem) crypto/ecdh \
+	$(addprefix golang.org/x/crypto/,argon2 blowfish scrypt) compress/flate regexp/... go/parser go/scanner \
+	github.com/boombuler/barcode/... github.com/fasthttp/router/radix github.com/google/go-cmp/...
+# Exported for the tests that build the program with the race detector.
+export RACE_FLAGS := -race $(PURE_LIBRARIES:%=-gcflags=%=-race=false)
+
 GO_TEST   := go test -vet=off -tags $(TAGS)
-RACE_TEST := CGO_ENABLED=1 $(GO_TEST) -race
+RACE_TEST := CGO_ENABLED=1 $(GO_TEST) $(RACE_FLAGS)
 # The packages that wait most go first, beside the others. The other slow ones follow, so that none is left to run alone at the end.
 SUITE      = -p $(PACKAGES) -timeout 70m ./internal/test/testcluster ./internal/test/crash ./cmd/keystone ./cluster ./importer \
 	./internal/test/history ./internal/test/sites ./internal/test/proxies ./internal/test/corruption ./httpapi ./internal/test/compat ./internal/test/hosts \
@@ -75,22 +83,18 @@ manifests: ## Write deploy/kubernetes from the chart
 	@$(NEED) helm
 	helm template keystone deploy/helm/keystone > deploy/kubernetes/keystone.yaml
 
-# The quick checks come first. With REQUIRE_TOOLS, a test fails where it would skip for a missing program.
+# With REQUIRE_TOOLS, a test fails where it would skip for a missing program.
 # The early stages often wait for a download or a browser. Meanwhile, the packages of the last stage are compiled at the lowest priority.
 check: export REQUIRE_TOOLS := 1
 check: ## Everything that CI runs, with the time of each stage; needs root on Linux
-	@CGO_ENABLED=1 nice -n 19 go list -race -tags $(TAGS) -p 1 -export -deps -test ./... >/dev/null 2>&1 & \
+	@CGO_ENABLED=1 nice -n 19 go list $(RACE_FLAGS) -tags $(TAGS) -p 1 -export -deps -test ./... >/dev/null 2>&1 & \
 	trap 'pkill -P $$$$ -x go 2>/dev/null' EXIT; trap 'exit 130' INT TERM; \
-	times=; for stage in need-tools check-types lint check-deploy check-artifacts check-pages check-console check-login check-sdks test-sockets test-race; do \
-	  began=$$(date +%s); \
-	  $(MAKE) --no-print-directory $$stage || { echo "make check: the stage $$stage failed" >&2; exit 1; }; \
-	  took=$$(printf '%-16s %5d s' $$stage $$(($$(date +%s) - began))); \
-	  echo "$$took"; times="$$times$$took\n"; \
-	done; printf '\nAll stages passed:\n%b' "$$times"
+	MAKE='$(MAKE_COMMAND)' internal/test/check.sh
 
-# Without the race detector, the tests wait more and need less memory. So more packages run at once, and garbage is collected less often.
+# The tests hold little data, so garbage can be collected less often.
+test test-race: export GOGC ?= 300
+# Without the race detector, the tests wait more and need less memory. So more packages run at once.
 test: PACKAGES = $(shell echo $$(($(PROCESSORS) + 3)))
-test: export GOGC ?= 300
 test: need-go need-postgres need-slapd ## Run all Go tests
 	TMPDIR="$$(internal/test/need/tmpdir.sh)" $(GO_TEST) $(SUITE)
 

@@ -8,8 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime/debug"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -46,8 +44,8 @@ func TestMain(m *testing.M) {
 // for what takes too long otherwise or is measured.
 var (
 	watched = sync.OnceValues(func() (string, error) {
-		if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
-			return build("watched", "1", "-race")
+		if flags := release.RaceFlags(); flags != nil {
+			return build("watched", "1", flags...)
 		}
 		return shipped()
 	})

@@ -3,11 +3,13 @@
 package release
 
 import (
+	"cmp"
 	_ "embed"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -88,6 +90,15 @@ func Build(t testing.TB, source string, flags ...string) string {
 // build cache. So each program is linked only once, however many test packages need it.
 func BuildArgs(path string, flags ...string) []string {
 	return slices.Concat([]string{"run"}, sharedFlags, flags, []string{"-exec", "cp", "github.com/keystone-auth/keystone/cmd/keystone", path})
+}
+
+// RaceFlags returns the flags that build the program with the race detector, or nothing if the test itself runs without it.
+// The Makefile sets RACE_FLAGS to the flags of the tests, so that no package is compiled twice.
+func RaceFlags() []string {
+	if info, ok := debug.ReadBuildInfo(); !ok || !slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		return nil
+	}
+	return strings.Fields(cmp.Or(os.Getenv("RACE_FLAGS"), "-race"))
 }
 
 var sharedFlags = []string{"-trimpath", "-buildvcs=false", "-tags=hashicorpmetrics"}
