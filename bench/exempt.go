@@ -18,7 +18,7 @@ func (s *fixtures) exempt(ctx context.Context) error {
 		return err
 	}
 	anchor, err := s.site.Admin.CreateClient(ctx, api.CreateClientRequest{
-		ClientID: s.name("run"), Name: "Load test", Description: "exempts a run of keystone bench from the rate limits until it is deleted",
+		ClientID: s.name("run"), Name: "Load test", Description: "Created by keystone bench. While this client exists, the load test is exempt from the rate limits",
 	})
 	if err != nil {
 		return fmt.Errorf("no client could be made for the bench: %w", err)

@@ -50,7 +50,7 @@ a flag overrides a variable, and a variable overrides the file. Empty variables 
   YAML lists. If a key is unknown or repeated, or a value is invalid, the node does not start, and the error names the line.
 - **.env:** ` + "`--config .env`" + ` reads a file of variables, which may contain secrets. Quotes and comments work; references to other variables don't.
 - **Secrets** cannot be in a YAML file or on the command line. Put them into files, and set ` + "`NAME_FILE`" + ` (in the file: ` + "`name_file`" + `).
-- **Cluster** marks settings that all nodes share. Their initial values come from the configuration of the first node of a new cluster. Later, change them with
+- **Cluster-wide settings** are shared by all nodes. Their initial values come from the configuration of the first node of a new cluster. Later, change them with
   ` + "`keystone settings set`" + `, without a restart. If a node's own configuration has a different value, the node's log and ` + "`keystone cluster status`" + ` report the difference.
 - Relative paths are resolved from the folder in which you start the program.
 - ` + "`keystone config check`" + ` reports all problems without starting a node. ` + "`keystone config show`" + ` shows the values and where they come from.
@@ -107,7 +107,7 @@ func TestPageOfConfiguration(t *testing.T) {
 		}
 		what := ""
 		if s.Shared {
-			what = "**Cluster:** "
+			what = "**Cluster-wide setting.** "
 		}
 		key := "`" + s.Key() + "`"
 		if s.Env == config.FileVariable {

@@ -29,7 +29,7 @@ var addressTexts = []text{
 	},
 	{
 		proxyForwarded, warning, "A sign-in was recorded without the visitor's IP address, because the request's Forwarded and X-Forwarded-For headers contained different addresses.",
-		"Your proxy sets only one of these two headers. Configure the proxy to remove the other header from requests.", "keystone proxy config PROXY", pageProxy + "#the-visitors-address",
+		"Find out which of the two headers your proxy sets, and configure the proxy to remove the other header from requests.", "keystone proxy config PROXY", pageProxy + "#the-visitors-address",
 	},
 	{
 		issuerDiffers, warning, "Keystone uses two issuers. ID tokens get their issuer from KEYSTONE_PUBLIC_URL. Tokens from /api/v1/auth get theirs from JWT_ISSUER, which is %s.",

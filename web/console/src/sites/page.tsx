@@ -113,7 +113,7 @@ const resume = (site: Site): Action => ({
 	label: "Resume",
 	icon: CirclePlay,
 	question: `Send updates (feeds) to ${site.name} again? This cluster was restored from a backup, and has lost all changes made after the backup. Before you resume, repeat any revocations that were lost. Also check that nobody retired the site after the backup was made.`,
-	run: async () => <Receipt effective={(await must(call.POST("/api/v1/admin/sites/{id}/resume", pathOf(site.id)))).effective}>This cluster sends updates of users and applications to {site.name} again.</Receipt>,
+	run: async () => <Receipt effective={(await must(call.POST("/api/v1/admin/sites/{id}/resume", pathOf(site.id)))).effective}>{site.name} will now receive updates of users and applications from this cluster.</Receipt>,
 });
 
 const retire = (site: Site): Action => ({
@@ -169,7 +169,7 @@ function Overview({ site }: { site: Site }) {
 						["Password hashes", site.no_passwords ? "No" : "Yes"],
 						["Maximum age", duration(site.max_age)],
 						["Admin groups", site.admin_groups.length > 0 && <Badges key="admins" names={site.admin_groups} empty="none" />],
-						["Extension by code", site.max_extension > 0 && duration(site.max_extension)],
+						["Longest extension with a code", site.max_extension > 0 && duration(site.max_extension)],
 						["Emergency extension", site.emergency_extension > 0 && duration(site.emergency_extension)],
 						["Variables", pairLines(site.variables).join(", ")],
 						["Security settings", pairLines(site.settings).join(", ")],

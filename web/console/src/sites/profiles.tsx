@@ -173,7 +173,7 @@ function ProfileFacts({ profile }: { profile: Profile }) {
 					["Admin groups", <Badges key="admins" names={profile.admin_groups} empty="none" />],
 					["Password hashes", profile.no_passwords ? "No" : "Yes"],
 					["Maximum age", duration(profile.max_age)],
-					["Extension by code", profile.max_extension > 0 ? duration(profile.max_extension) : "None"],
+					["Longest extension with a code", profile.max_extension > 0 ? duration(profile.max_extension) : "None"],
 					["Emergency extension", profile.emergency_extension > 0 ? duration(profile.emergency_extension) : "None"],
 					["Security settings", pairLines(profile.settings).join(", ")],
 				]}
