@@ -79,7 +79,7 @@ var Settings = []Setting{
 		Set:  boolean(func(c *Config) *bool { return &c.Node.NonVoter }),
 	},
 	{
-		Env: "KEYSTONE_SECRET", Secret: true, Doc: "cluster secret, which must be the same on every node. A single node creates its own secret in the data folder. During a rotation, list several secrets, separated by spaces: the node uses the first secret, and accepts all of them",
+		Env: "KEYSTONE_SECRET", Secret: true, Doc: "cluster secret, which must be the same on every node. If you run only one node and set no secret, the node creates one in its data folder. During a rotation, list several secrets, separated by spaces: the node uses the first secret, and accepts all of them",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.Secret, c.Node.Previous, err = secret.ParseClusterSecrets(v)
 			return err
