@@ -92,6 +92,7 @@ func createAdmin(ctx context.Context, cmd *cobra.Command, c *client.Client, user
 	if !cli.Announce(cmd, "Created the administrator %s.", user.Username) {
 		fmt.Fprintf(out, "administrator %s was made\n", user.Username)
 	}
+	announceFactorNote(ctx, cmd, c, user)
 	if generated {
 		fmt.Fprintf(out, "password: %s\nIt is shown only once.\n", password)
 	}

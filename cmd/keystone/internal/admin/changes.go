@@ -16,8 +16,8 @@ import (
 
 // readBefore reads a resource that a command is about to change, so that a person at a terminal can be told what has changed. It
 // returns nil for scripts, and if the resource can't be read: the change then reports the problem itself.
-func readBefore[T any](ctx context.Context, cmd *cobra.Command, read func(context.Context, string) (T, error), name string) *T {
-	if !cli.AtTerminal(cmd) {
+func readBefore[T any](ctx context.Context, cmd *cobra.Command, scope string, read func(context.Context, string) (T, error), name string) *T {
+	if !cli.AtTerminal(cmd) || cli.LacksScope(ctx, scope) {
 		return nil
 	}
 	before, err := read(ctx, name)

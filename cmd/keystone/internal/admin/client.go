@@ -313,7 +313,7 @@ func clientUpdateCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		before := readBefore(ctx, cmd, c.ClientByID, name)
+		before := readBefore(ctx, cmd, iam.ScopeReadClients, c.ClientByID, name)
 		changed, err := c.PatchClient(ctx, name, change)
 		if err != nil {
 			return err

@@ -12,10 +12,11 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// The notes in this file tell a person at a terminal that a user must now set up a second factor. A note is "" for scripts, and also if
-// a lookup fails: a group's manager may change its members without the permission to read roles or users.
+// The notes in this file tell a person at a terminal that a user must now set up a second factor. A note is "" for scripts, if a lookup
+// fails, and for callers who may not read roles, such as a group's manager.
 
 const (
 	// factorNotePatience is how long a command waits for the lookups of a note.
@@ -32,23 +33,34 @@ func withNote(summary, note string) string {
 	return summary + "\n" + note + "\n"
 }
 
-// roleFactorNote is the note for a user who got these roles.
-func roleFactorNote(ctx context.Context, cmd *cobra.Command, c *client.Client, u api.User, roles []string) string {
-	if !cli.AtTerminal(cmd) || u.HasSecondFactor {
+func wantsFactorNote(ctx context.Context, cmd *cobra.Command) bool {
+	return cli.AtTerminal(cmd) && !cli.LacksScope(ctx, iam.ScopeReadRoles)
+}
+
+// announceFactorNote prints the note for a user who was created, or whose roles have changed.
+func announceFactorNote(ctx context.Context, cmd *cobra.Command, c *client.Client, u api.User) {
+	if note := roleFactorNote(ctx, cmd, c, u); note != "" {
+		cli.Announce(cmd, "%s", note)
+	}
+}
+
+// roleFactorNote is the note about the roles that a user now has.
+func roleFactorNote(ctx context.Context, cmd *cobra.Command, c *client.Client, u api.User) string {
+	if !wantsFactorNote(ctx, cmd) || u.HasSecondFactor {
 		return ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, factorNotePatience)
 	defer cancel()
-	role := roleRequiringFactor(ctx, c, roles)
+	role := roleRequiringFactor(ctx, c, u.EffectiveRoles)
 	if role == "" {
 		return ""
 	}
-	return fmt.Sprintf("The role %s requires a second factor. %s", role, mustSetUpFactor([]string{u.Username}))
+	return fmt.Sprintf("The role %s requires a second factor. %s", role, mustSetUpFactor([]api.User{u}))
 }
 
 // groupFactorNote is the note for people who were added to a group.
 func groupFactorNote(ctx context.Context, cmd *cobra.Command, c *client.Client, group string, people []string) string {
-	if !cli.AtTerminal(cmd) {
+	if !wantsFactorNote(ctx, cmd) {
 		return ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, factorNotePatience)
@@ -59,17 +71,17 @@ func groupFactorNote(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 	}
 	rule := fmt.Sprintf("Members of %s get the role %s, which requires a second factor. ", group, role)
 	aboutAll := rule + "Members who have no second factor yet must set one up at their next sign-in."
-	if len(people) > maxFactorLookups {
+	if len(people) > maxFactorLookups || cli.LacksScope(ctx, iam.ScopeReadUsers) {
 		return aboutAll
 	}
-	var lacking []string
+	var lacking []api.User
 	for _, ref := range people {
 		u, err := c.User(ctx, ref)
 		if err != nil {
 			return aboutAll
 		}
-		if !u.HasSecondFactor && !slices.Contains(lacking, u.Username) {
-			lacking = append(lacking, u.Username)
+		if !u.HasSecondFactor && !slices.ContainsFunc(lacking, func(other api.User) bool { return other.ID == u.ID }) {
+			lacking = append(lacking, u)
 		}
 	}
 	if len(lacking) == 0 {
@@ -80,7 +92,7 @@ func groupFactorNote(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 
 // requestFactorNote is the note for the user who made an access request that is about to be approved.
 func requestFactorNote(ctx context.Context, cmd *cobra.Command, c *client.Client, id string) (note string) {
-	if !cli.AtTerminal(cmd) {
+	if !wantsFactorNote(ctx, cmd) {
 		return ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, factorNotePatience)
@@ -130,9 +142,17 @@ func roleRequiringFactor(ctx context.Context, c *client.Client, roles []string) 
 	return ""
 }
 
-func mustSetUpFactor(usernames []string) string {
-	if len(usernames) == 1 {
-		return "The user " + usernames[0] + " has no second factor yet, and must set one up at the next sign-in."
+func mustSetUpFactor(users []api.User) string {
+	var names []string
+	var codes strings.Builder
+	for _, u := range users {
+		names = append(names, u.Username)
+		if u.NeedsSetupCode {
+			fmt.Fprintf(&codes, "\nTo do so at this site, %s needs a code from you: run \"keystone site setup-code %s\".", u.Username, cli.ShellWord(u.Username))
+		}
 	}
-	return "These users have no second factor yet, and must set one up at their next sign-in: " + strings.Join(usernames, ", ") + "."
+	if len(names) == 1 {
+		return "The user " + names[0] + " has no second factor yet, and must set one up at the next sign-in." + codes.String()
+	}
+	return "These users have no second factor yet, and must set one up at their next sign-in: " + strings.Join(names, ", ") + "." + codes.String()
 }

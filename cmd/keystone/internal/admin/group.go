@@ -16,6 +16,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/plural"
 )
 
@@ -138,7 +139,7 @@ func groupCreateCommand() *cobra.Command {
 func groupUpdateCommand() *cobra.Command {
 	cmd := named("update", "GROUP", "Change a group", `  keystone group update Backend --role developer --role auditor
   keystone group update Backend --parent ""`, func(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) error {
-		before := readBefore(ctx, cmd, c.Group, name)
+		before := readBefore(ctx, cmd, iam.ScopeReadRoles, c.Group, name)
 		g, err := c.PatchGroup(ctx, name, groupChange(cmd.Flags()))
 		if err != nil {
 			return fmt.Errorf("the group was not changed: %w", err)

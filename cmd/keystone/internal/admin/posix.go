@@ -9,6 +9,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 func userPosixCommand() *cobra.Command {
@@ -26,7 +27,7 @@ func userPosixCommand() *cobra.Command {
 			if cmd.Flags().Changed("gid-number") {
 				r.GIDNumber = &gid
 			}
-			before := readBefore(ctx, cmd, c.User, ref)
+			before := readBefore(ctx, cmd, iam.ScopeReadUsers, c.User, ref)
 			u, err := c.SetUserPosix(ctx, ref, r)
 			if err != nil {
 				return fmt.Errorf("the user was not changed: %w", err)

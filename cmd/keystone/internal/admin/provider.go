@@ -202,7 +202,7 @@ func providerUpdateCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			before := readBefore(ctx, cmd, c.Provider, name)
+			before := readBefore(ctx, cmd, iam.ScopeReadCluster, c.Provider, name)
 			p, err := c.PatchProvider(ctx, name, r)
 			if err != nil {
 				return err

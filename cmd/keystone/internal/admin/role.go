@@ -104,7 +104,7 @@ func builtInRoleNamed(ctx context.Context, cmd *cobra.Command, c *client.Client,
 	if !iam.IsDelegationRole(iam.Fold(name)) {
 		return nil
 	}
-	if role := readBefore(ctx, cmd, c.Role, iam.Fold(name)); role != nil && role.BuiltIn {
+	if role := readBefore(ctx, cmd, iam.ScopeReadRoles, c.Role, iam.Fold(name)); role != nil && role.BuiltIn {
 		return role
 	}
 	return nil
@@ -136,7 +136,7 @@ func roleUpdateCommand() *cobra.Command {
 				change.SecondFactor = api.To(second)
 			}
 		})
-		before := readBefore(ctx, cmd, c.Role, name)
+		before := readBefore(ctx, cmd, iam.ScopeReadRoles, c.Role, name)
 		builtIn := builtInRoleNamed(ctx, cmd, c, change.Name.Value)
 		r, err := c.PatchRole(ctx, name, change)
 		if err != nil {

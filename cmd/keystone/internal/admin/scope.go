@@ -11,6 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 func scopeCommand() *cobra.Command {
@@ -85,7 +86,7 @@ func scopeUpdateCommand() *cobra.Command {
 				*text = api.To(flag.Value.String())
 			}
 		})
-		before := readBefore(ctx, cmd, c.Scope, name)
+		before := readBefore(ctx, cmd, iam.ScopeReadScopes, c.Scope, name)
 		s, err := c.PatchScope(ctx, name, change)
 		if err != nil {
 			return err

@@ -73,7 +73,7 @@ func (s siteCall) printStatus(status api.SiteStatus) error {
 		s.say("%s", advice)
 	}
 	if s.role == roleRequested {
-		s.announce("If you wrote the request by mistake, you don't need to withdraw it. This cluster works as before until you run \"keystone site join\".")
+		s.announce("There is nothing to withdraw: this cluster works as before until you run \"keystone site join\".")
 	}
 	if status.Restored {
 		s.say("This site was restored from a backup, so its users and applications may be out of date. Write a new feed file at the main cluster with \"keystone site feed\", " +

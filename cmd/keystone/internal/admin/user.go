@@ -17,6 +17,7 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/newpassword"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 func userCommand() *cobra.Command {
@@ -265,9 +266,7 @@ func createUser(ctx context.Context, cmd *cobra.Command, c *client.Client, r api
 		return notMade("the user", generated, "password", r.Password, err)
 	}
 	cli.Announce(cmd, "Created the user %s.", u.Username)
-	if note := roleFactorNote(ctx, cmd, c, u, u.EffectiveRoles); note != "" {
-		cli.Announce(cmd, "%s", note)
-	}
+	announceFactorNote(ctx, cmd, c, u)
 	if r.WithoutPassword {
 		link, err := c.CreateSetupLink(ctx, u.ID, api.SetupLinkRequest{})
 		if err != nil {
@@ -294,10 +293,16 @@ func userUpdateCommand() *cobra.Command {
 		if !any && !r.ExpiresAt.Sent {
 			return errors.New("no change was given: see keystone user update --help")
 		}
-		before := readBefore(ctx, cmd, c.User, ref)
+		before := readBefore(ctx, cmd, iam.ScopeReadUsers, c.User, ref)
 		u, err := c.UpdateUser(ctx, ref, r)
 		if err != nil {
 			return fmt.Errorf("the user was not changed: %w", err)
+		}
+		if before != nil && !slices.Equal(before.EffectiveRoles, u.EffectiveRoles) {
+			if note := roleFactorNote(ctx, cmd, c, u); note != "" {
+				cli.Summarize(cmd, "%s", withNote(strings.TrimSpace(describeChanges("the user "+ref, *before, u)), note))
+				return nil
+			}
 		}
 		return presentChange(cmd, "the user "+ref, before, u, showUser)
 	})
@@ -407,10 +412,8 @@ func userRolesCommand() *cobra.Command {
 			rows, names = append(rows, table.Row{shown}), append(names, shown)
 		}
 		changed := slices.ContainsFunc([]string{"add", "remove", "set"}, cmd.Flags().Changed)
-		added, _ := cmd.Flags().GetStringSlice("add")
-		set, _ := cmd.Flags().GetStringSlice("set")
 		summary := fmt.Sprintf("The roles of %s are now: %s.", u.Username, cmp.Or(strings.Join(names, ", "), "none"))
-		if changed && cli.Summarize(cmd, "%s", withNote(summary, roleFactorNote(ctx, cmd, c, u, slices.Concat(added, set)))) {
+		if changed && cli.Summarize(cmd, "%s", withNote(summary, roleFactorNote(ctx, cmd, c, u))) {
 			return nil
 		}
 		return cli.Present(cmd, api.RolesRequest{Roles: u.Roles}, table.Row{"roles of " + u.Username}, rows)

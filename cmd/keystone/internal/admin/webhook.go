@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 func webhookCommand() *cobra.Command {
@@ -132,7 +133,7 @@ func webhookUpdateCommand() *cobra.Command {
 				on, _ := cmd.Flags().GetBool("enabled")
 				r.Enabled = api.To(on)
 			}
-			before := readBefore(ctx, cmd, c.Webhook, id)
+			before := readBefore(ctx, cmd, iam.ScopeReadCluster, c.Webhook, id)
 			hook, err := c.PatchWebhook(ctx, id, r)
 			if err != nil {
 				return err

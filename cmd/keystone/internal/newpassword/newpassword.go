@@ -5,8 +5,11 @@ import (
 	"context"
 	"strconv"
 
+	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/internal/accounts"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // Generate returns a password that the cluster accepts for a user with these names. The command generates it, and not
@@ -16,7 +19,10 @@ func Generate(ctx context.Context, c *client.Client, names ...string) string {
 	policy.PassphraseLength = 0 // with every kind of character, the password meets the rules whichever of them are on
 	limits := map[string]*int{"PASSWORD_MIN_LENGTH": &policy.MinLength, "PASSWORD_MAX_LENGTH": &policy.MaxLength}
 	// A caller without read:cluster gets the default length. If the cluster refuses that length, its error names the limit.
-	shared, _ := c.Settings(ctx)
+	var shared api.ClusterSettings
+	if !cli.LacksScope(ctx, iam.ScopeReadCluster) {
+		shared, _ = c.Settings(ctx)
+	}
 	for _, setting := range shared.Settings {
 		length, err := strconv.Atoi(setting.Value)
 		if limit := limits[setting.Name]; limit != nil && err == nil && length > 0 {
@@ -28,6 +34,9 @@ func Generate(ctx context.Context, c *client.Client, names ...string) string {
 
 // GenerateForUser is Generate for an existing user. If the user can't be read, the change that follows reports why.
 func GenerateForUser(ctx context.Context, c *client.Client, ref string) string {
+	if cli.LacksScope(ctx, iam.ScopeReadUsers) {
+		return Generate(ctx, c, ref)
+	}
 	u, _ := c.User(ctx, ref)
 	return Generate(ctx, c, ref, u.Username, u.Email)
 }

@@ -91,11 +91,12 @@ func Run(cmd *cobra.Command, use func(ctx context.Context, c *client.Client) err
 
 func withToken(cmd *cobra.Command, url string, use func(ctx context.Context, c *client.Client) error) error {
 	file, _ := cmd.Flags().GetString("token-file")
-	c, err := ClientWithToken(cmd, url, file)
+	c, token, err := clientAndToken(cmd, url, file)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
+	cmd.SetContext(cli.WithOwnScopes(cmd.Context(), token))
 	ctx, cancel := context.WithTimeout(cmd.Context(), AskTimeout)
 	defer cancel()
 	err = use(ctx, c)
@@ -108,28 +109,33 @@ func withToken(cmd *cobra.Command, url string, use func(ctx context.Context, c *
 
 // ClientWithToken is a client of a node elsewhere, with the token in a file, in the environment, or of keystone login.
 func ClientWithToken(cmd *cobra.Command, url, file string) (*client.Client, error) {
+	c, _, err := clientAndToken(cmd, url, file)
+	return c, err
+}
+
+func clientAndToken(cmd *cobra.Command, url, file string) (*client.Client, string, error) {
 	token := os.Getenv(cli.TokenVariable)
 	if file != "" {
 		text, err := cli.LineFrom(file, cmd.InOrStdin())
 		if err != nil {
-			return nil, fmt.Errorf("can't use --token-file: %w", err)
+			return nil, "", fmt.Errorf("can't use --token-file: %w", err)
 		}
 		token = text
 	}
 	token = typed.Line(token)
 	if strings.ContainsFunc(token, unicode.IsControl) { // net/http would refuse it with an error that looks like a lost connection
-		return nil, fmt.Errorf("the token in %s has a line break or another control character in it: give only the token, on one line", cmp.Or(file, cli.TokenVariable))
+		return nil, "", fmt.Errorf("the token in %s has a line break or another control character in it: give only the token, on one line", cmp.Or(file, cli.TokenVariable))
 	}
 	c, err := NodeElsewhere(cmd, url)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	if token == "" {
 		if token, err = savedToken(cmd.Context(), c, url); err != nil {
-			return nil, err
+			return nil, "", err
 		}
 	}
-	return c.WithToken(token), nil
+	return c.WithToken(token), token, nil
 }
 
 // OverSocket calls use with a client of the node on this machine.

@@ -15,6 +15,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // The API speaks of fields, and never repeats what it was sent. A person at a terminal has typed flags and values, so the error that
@@ -164,6 +165,13 @@ func containsName(names []string, kind, value string) bool {
 
 // listNames returns the names of all scopes, roles or groups, unless there are thousands or the caller may not read them.
 func listNames(ctx context.Context, c *client.Client, kind string) (names []string, complete bool) {
+	needed := iam.ScopeReadRoles // also for groups
+	if kind == "scope" {
+		needed = iam.ScopeReadScopes
+	}
+	if cli.LacksScope(ctx, needed) {
+		return nil, false
+	}
 	query := client.ListQuery{PerPage: 100}
 	for range 20 {
 		var page api.Page

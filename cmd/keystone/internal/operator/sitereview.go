@@ -18,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 // Every change that takes something from a site, or device passwords from several people, shows that first. The review looks at requests
@@ -91,7 +92,7 @@ func previewAtSites(ctx context.Context, c *client.Client, method, path string, 
 	if r.Kind == "user" {
 		maps.DeleteFunc(r.Change, func(field string, _ any) bool { return !slices.Contains(userFieldsAtSites, field) })
 	}
-	if err != nil || (!r.Delete && len(r.Change) == 0) {
+	if err != nil || (!r.Delete && len(r.Change) == 0) || cli.LacksScope(ctx, iam.ScopeReadUsers) {
 		return none, err
 	}
 	return c.PreviewAccess(ctx, r)
@@ -103,6 +104,9 @@ func previewApply(ctx context.Context, c *client.Client, body []byte, evenWithou
 		return none, err
 	}
 	if !evenWithoutSites {
+		if cli.LacksScope(ctx, iam.ScopeReadCluster) {
+			return none, nil
+		}
 		if sites, err := c.Sites(ctx, ""); err != nil || len(sites.Sites) == 0 {
 			return none, err
 		}
