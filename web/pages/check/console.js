@@ -151,10 +151,10 @@ const tasks = {
 
 		const page = await open({ path: "/audit?search=wanda" });
 		const waiting = page.getByRole("row").filter({ hasText: "wanda was asked to set up a second factor to finish signing in" });
-		await waiting.getByText("Waiting", { exact: true }).waitFor();
+		await waiting.getByText("Second factor requested", { exact: true }).waitFor();
 		await page.getByRole("row").filter({ hasText: "wanda could not sign in" }).getByText("Refused", { exact: true }).waitFor();
 		await waiting.getByRole("link").first().click();
-		await page.getByRole("dialog").getByText("Waiting", { exact: true }).waitFor();
+		await page.getByRole("dialog").getByText("Second factor requested", { exact: true }).waitFor();
 		await page.context().close();
 	},
 

@@ -33,7 +33,7 @@ export function ResultBadge({ event }: { event: AuditEvent }) {
 	if (event.result !== "refused") {
 		return null;
 	}
-	return awaitsSecondFactor(event) ? <Badge>Waiting</Badge> : <Badge tone="bad">Refused</Badge>;
+	return awaitsSecondFactor(event) ? <Badge>Second factor requested</Badge> : <Badge tone="bad">Refused</Badge>;
 }
 
 // Latest lists what happened last.
