@@ -92,7 +92,7 @@ const tasks = {
 		await page.getByLabel("Username").fill(part);
 		expect("the generated password contains the username", (await proposal.inputValue()).includes(part), false);
 		await page.getByLabel("Username").fill("olga");
-		await page.getByLabel("They must choose another password").uncheck();
+		await page.getByLabel("The user must choose another password").uncheck();
 		await page.getByRole("checkbox", { name: "storekeeper" }).check();
 		await page.getByRole("button", { name: "Create user" }).click();
 		const secret = await page.locator("code").textContent(); // the form has a field of the same name
@@ -188,7 +188,7 @@ const tasks = {
 			await save(second);
 		};
 		await second.getByLabel("Last name").fill("Nowak-Berg");
-		await first.getByLabel("Phone").fill("+4930123456");
+		await first.getByLabel("Phone", { exact: true }).fill("+4930123456");
 		await save(first);
 		await again("Phone: +4930123456");
 		await openTab(second, "Access");
@@ -314,13 +314,13 @@ const tasks = {
 		const first = await open({ path: "/providers?open=new" });
 		await first.getByLabel("Provider", { exact: true }).selectOption("SAML 2.0");
 		await first.getByLabel("Name", { exact: true }).fill("acme");
-		await first.getByLabel("Button").fill("Acme");
+		await first.getByLabel("Button text").fill("Acme");
 		await first.getByLabel("Metadata").fill(await (await fetch(`${cluster.url}/saml/metadata`)).text()); // its own: any provider's will do
 		await first.getByRole("button", { name: "Add provider" }).click();
 		await first.getByText(`${cluster.url}/login/with/acme/metadata`).waitFor();
 		const second = await open({ path: "/providers" });
 		await second.getByRole("link", { name: "Acme" }).click();
-		await second.getByLabel("Button").fill("Acme Inc");
+		await second.getByLabel("Button text").fill("Acme Inc");
 		await first.getByRole("checkbox", { name: "Accept the provider's second factor instead of Keystone's" }).check();
 		await first.getByRole("button", { name: "Save" }).click();
 		await first.getByRole("dialog").waitFor({ state: "detached" });

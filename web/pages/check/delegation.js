@@ -108,7 +108,7 @@ const steps = {
 		await page.getByText("Open day, by root").waitFor();
 		await look(page, "managers of a group");
 		await confirm(page, "Withdraw");
-		await page.getByText("No invitation is open").waitFor();
+		await page.getByText("There are no active invitations").waitFor();
 		await page.context().close();
 	},
 
@@ -123,9 +123,9 @@ const steps = {
 		await page.goto(`${cluster.url}/console/users?open=${ids.grace}&tab=credentials`);
 		await page.getByText("The help desk can't change the account of grace").waitFor();
 		await settled(page);
-		expect("the reset buttons for Grace", await page.getByRole("button", { name: "Create a link" }).count(), 0);
+		expect("the reset buttons for Grace", await page.getByRole("button", { name: "Create a password link" }).count(), 0);
 		await page.goto(`${cluster.url}/console/users?open=${ids.colleague1}&tab=credentials`);
-		await confirm(page, "Create a link");
+		await confirm(page, "Create a password link");
 		const code = await page.locator(".typed-code").first().textContent();
 		await look(page, "help desk reset");
 		await page.context().close();
@@ -248,7 +248,7 @@ const steps = {
 		await page.getByText(/tariq changed the end date of a group membership or role of dana ?: group Wiki users until \w{3} \d/).waitFor();
 		await look(page, "audit of temporary access");
 		await page.goto(`${cluster.url}/console/groups?open=${ids["Wiki users"]}&tab=managers`);
-		await page.getByText("No invitation is open").waitFor();
+		await page.getByText("There are no active invitations").waitFor();
 		const changing = page.getByRole("main").getByRole("button", { name: /Save|Create|Add|Remove|Delete|Disable|Lock|Off-board/ });
 		expect("the buttons on a group", await changing.count(), 0);
 		await look(page, "auditor");

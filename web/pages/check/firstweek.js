@@ -94,7 +94,7 @@ const steps = {
 		await look("invitations");
 		await page.getByRole("link", { name: /Ada Okafor/ }).click();
 		await openTab(page, "Credentials");
-		await confirm(page, "Create a link");
+		await confirm(page, "Create a password link");
 		await page.getByRole("button", { name: "Copy link" }).click();
 		links["ada.okafor"] = await page.evaluate(() => navigator.clipboard.readText());
 		await look("invitation");
@@ -107,7 +107,7 @@ const steps = {
 
 	async "invite the rest of the spreadsheet at once"() {
 		await go("Imports");
-		await confirm(page, "Invite its people");
+		await confirm(page, "Invite the imported people");
 		await page.getByRole("figure", { name: "27 links" }).waitFor();
 		await look("imported invitations");
 	},
@@ -150,7 +150,7 @@ const steps = {
 		await openTab(page, "Claims");
 		await page.getByRole("button", { name: "Add a claim" }).click();
 		await page.getByLabel("Name", { exact: true }).fill("policy");
-		await page.getByLabel("From", { exact: true }).fill("attributes.policy");
+		await page.getByLabel("Source", { exact: true }).fill("attributes.policy");
 		await page.getByRole("button", { name: "Add a value for a group or role" }).click();
 		await page.getByLabel("Group", { exact: true }).fill("Engineering");
 		await page.getByLabel("Value", { exact: true }).fill("readwrite");
@@ -181,7 +181,7 @@ const steps = {
 		await go("Audit log");
 		await page.getByRole("searchbox").fill(request);
 		await page.getByRole("link", { name: /bruno\.okafor could not sign in to wiki ?\. The person has none of the roles or groups/ }).click();
-		await page.getByRole("link", { name: "Explain their access" }).click();
+		await page.getByRole("link", { name: "Explain this person's access" }).click();
 		await card("Explain access").getByText("bruno.okafor can't use wiki. The application allows only certain roles and groups, and the user has none").waitFor();
 		await card("People with access").getByRole("link", { name: "Ada Okafor" }).click();
 		await card("Explain access").getByText("開発部 Backend → Engineering").waitFor();

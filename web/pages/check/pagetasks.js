@@ -27,7 +27,7 @@ export const pageTasks = ({ open, read, create }) => ({
 		const page = await open({ path: "/users?open=new" });
 		await page.getByLabel("Username").fill("intern");
 		await page.getByRole("checkbox", { name: "Berlin office" }).check();
-		await page.getByLabel("The account expires").fill("2099-01-31T17:00");
+		await page.getByLabel("Account expiry date").fill("2099-01-31T17:00");
 		await page.getByRole("button", { name: "Create user" }).click();
 		await page.getByRole("img", { name: "QR code" }).waitFor();
 		await examine(page, "invited");
@@ -40,7 +40,7 @@ export const pageTasks = ({ open, read, create }) => ({
 		await page.getByText("The link no longer works").waitFor();
 		await confirm(page, "Set a password");
 		await page.getByText("is shown only now").waitFor();
-		await page.getByLabel("The account expires").fill("");
+		await page.getByLabel("Account expiry date").fill("");
 		await save(page);
 		const changed = await intern();
 		expect("afterwards", `${changed.must_change_password} ${changed.expires_at} ${changed.setup_link_expires_at}`, "true undefined undefined");
@@ -137,16 +137,16 @@ export const pageTasks = ({ open, read, create }) => ({
 	async "give a membership an end, which the form shows the next time"() {
 		const { id } = await create("users", { username: "temp", groups: ["Berlin office"], password });
 		const page = await open({ path: `/users?open=${id}&tab=access` });
-		await confirm(page, "Set an end", async (question) => {
+		await confirm(page, "Set an end date", async (question) => {
 			await question.getByLabel("Membership").selectOption("Group Berlin office");
-			await question.getByLabel("Ends").fill("2130-06-30T17:00");
+			await question.getByLabel("End date", { exact: true }).fill("2130-06-30T17:00");
 		});
 		await page.getByText("from an administrator, until Jun 30, 2130").waitFor();
-		await page.getByRole("button", { name: "Set an end" }).click();
-		const question = page.getByRole("group", { name: "Set an end" });
+		await page.getByRole("button", { name: "Set an end date" }).click();
+		const question = page.getByRole("group", { name: "Set an end date" });
 		for (const [membership, end] of [["Role user", ""], ["Group Berlin office", "2130-06-30T17:00"]]) {
 			await question.getByLabel("Membership").selectOption(membership);
-			expect(`the end of ${membership}`, await question.getByLabel("Ends").inputValue(), end);
+			expect(`the end of ${membership}`, await question.getByLabel("End date", { exact: true }).inputValue(), end);
 		}
 		await examine(page, "end of a membership");
 		await page.context().close();
@@ -157,7 +157,7 @@ export const pageTasks = ({ open, read, create }) => ({
 		await page.getByLabel("Provider", { exact: true }).selectOption("ldap");
 		await page.getByLabel("Servers").fill("ldaps://localhost");
 		await page.getByLabel("Search account").fill("cn=keystone,dc=example,dc=org");
-		await page.getByLabel("Its password").fill("a password");
+		await page.getByLabel("Bind password").fill("a password");
 		await page.getByLabel("Base DN", { exact: true }).fill("dc=example,dc=org");
 		await page.getByLabel("Roles for groups").fill("shop-agent=cn=helpdesk,dc=example,dc=org");
 		await page.getByRole("button", { name: "Add provider" }).click();

@@ -66,7 +66,7 @@ const steps = {
 			"Base DN": "dc=nas,dc=keystone",
 			"Bind DN": "cn=service,dc=nas,dc=keystone",
 			"Bind password": secret,
-			"Base of people": "ou=people,dc=nas,dc=keystone",
+			"Base DN of people": "ou=people,dc=nas,dc=keystone",
 			"SHA-256 of the certificate authority to trust": (await ask("GET", "listeners")).ca_fingerprint,
 		});
 		await page.getByLabel("Show the settings for").selectOption("gitea");

@@ -27,7 +27,7 @@ function afterGracePeriod(later: Schemas["AccessLoss"]["after_grace_period"]): s
 	}
 	const missing = later.second_factor > 0 ? `${people(later.second_factor)} would have to set up a second factor before the deadline${among(later.usernames, later.second_factor)}` : "Everybody has a second factor already";
 	const ending = [later.api_keys && counted(later.api_keys, "API key"), later.device_passwords && `${counted(later.device_passwords, "device password")} (for Wi-Fi, VPN or LDAP sign-in)`].filter(Boolean);
-	const keys = ending.length > 0 ? `. It would also stop accepting ${ending.join(" and ")} created without one` : "";
+	const keys = ending.length > 0 ? `. Keystone would also stop accepting ${ending.join(" and ")} created without a second factor` : "";
 	return [`Nothing changes until ${exactly(later.at)}`, `At that deadline, Keystone would end the sessions that were started without a second factor${keys}`, missing];
 }
 

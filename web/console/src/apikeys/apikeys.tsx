@@ -22,7 +22,7 @@ function revokeKey({ id, service }: Owner, key_id: string) {
 }
 
 const createAction = (owner: Owner): Action => ({
-	label: "Create a key",
+	label: "Create an API key",
 	icon: KeyRound,
 	question: "Anybody who has the key can act on behalf of the key's owner. The key is limited to the scopes that you enter here.",
 	fields: (
@@ -50,7 +50,7 @@ const createAction = (owner: Owner): Action => ({
 });
 
 const revokeAction = (owner: Owner, keys: Schemas["APIKey"][]): Action => ({
-	label: "Revoke a key",
+	label: "Revoke an API key",
 	icon: Trash2,
 	danger: true,
 	question: "Revoke an API key? Programs that use it lose access at once.",

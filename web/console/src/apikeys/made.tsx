@@ -35,7 +35,7 @@ export function AllCredentials({ id, service }: { id: string; service?: boolean 
 						{credentials.length > 0 ? <Lines all={credentials} detail={({ made_by }) => made_by && `made by ${partyName(made_by)}`} /> : <p className="quiet">None.</p>}
 						{made.length > 0 && (
 							<>
-								<p>This account created the credentials below for others. If you block this account with “Lock down”, they may be revoked too.{truncated && " Only the first 1,000 are shown."}</p>
+								<p>This account created the credentials below for others. If you block this account with “Lock down”, Keystone automatically revokes the credentials marked “would be revoked”.{truncated && " Only the first 1,000 are shown."}</p>
 								<Lines all={made} detail={(one) => `belongs to ${partyName(one.owner)} · ${one.ends_with_maker ? "would be revoked" : "would keep working"}`} />
 							</>
 						)}

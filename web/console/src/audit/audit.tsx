@@ -156,7 +156,7 @@ function Details({ event, others }: { event: AuditEvent; others: AuditEvent[] })
 				<Sentence event={event} />
 			</p>
 			{event.result === "refused" && event.client_id && event.username && (
-				<Link href={`/clients?${new URLSearchParams({ open: event.client_id, tab: "access", explain: event.username })}`}>Explain their access to this application</Link>
+				<Link href={`/clients?${new URLSearchParams({ open: event.client_id, tab: "access", explain: event.username })}`}>Explain this person's access to the application</Link>
 			)}
 			<Facts
 				facts={[
@@ -172,14 +172,14 @@ function Details({ event, others }: { event: AuditEvent; others: AuditEvent[] })
 					["IP address", event.ip_address],
 					["User agent", event.user_agent],
 					["Request", event.request_id],
-					["Same refusal", event.other_request_ids],
+					["Other requests with the same refusal", event.other_request_ids],
 					["Sequence number", event.sequence],
 					["Hash", event.hash],
 				]}
 			/>
 			{others.length > 0 && (
 				<section aria-labelledby="others">
-					<h3 id="others">In the same request</h3>
+					<h3 id="others">Other events of the same request</h3>
 					<ul className="lines">
 						{others.map((other) => (
 							<li key={other.sequence}>

@@ -25,7 +25,7 @@ export function History({ id }: { id: string }) {
 							))}
 						</ul>
 					) : (
-						<p className="quiet">Nothing has happened.</p>
+						<p className="quiet">No events to show.</p>
 					)
 				}
 			</Loaded>

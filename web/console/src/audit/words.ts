@@ -66,7 +66,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"cluster.backup_read": "downloaded a backup",
 	"cluster.epoch_raised": "revoked all tokens of the cluster",
 	"cluster.initialized": "started the cluster",
-	"cluster.leadership_transferred": "made {} the leader",
+	"cluster.leadership_transferred": "made the node {} the cluster's leader",
 	"cluster.load_test_started": "turned off the rate limits for the load test {}",
 	"cluster.log_read": "downloaded the Raft log",
 	"cluster.node_demoted": "demoted the node {}",
@@ -87,7 +87,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"email.verification_requested": "sent {} a link to confirm their email address",
 	"email.verified": "confirmed their email address",
 	"factor.added": "added a second factor",
-	"factor.code_sent": "was sent a code",
+	"factor.code_sent": "was sent a second-factor code",
 	"factor.removed": "removed a second factor",
 	"factor.renamed": "renamed a second factor",
 	"factor.reset": "removed all second factors of {}",
@@ -116,7 +116,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"limit.exceeded": "sent too many requests",
 	"login.failed": "could not sign in",
 	"look.changed": "changed the look of the sign-in pages",
-	"notice.accepted": "accepted the notice",
+	"notice.accepted": "accepted the sign-in notice",
 	"password.changed": "changed their password",
 	"password.removed": "removed the password of {}",
 	"password.reset": "chose a new password",
@@ -132,7 +132,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"scope.deleted": "deleted the scope {}",
 	"scope.saved": "saved the scope {}",
 	"session.ended": "signed {} out",
-	"session.limit_reached": "ended the oldest session of {}, who has reached the session limit",
+	"session.limit_reached": "signed {} in. This exceeded the session limit, so Keystone automatically ended that person's oldest session",
 	"session.redeemed": "stayed signed in after the migration to Keystone, by using a refresh token from the previous system",
 	"session.refreshed": "renewed a session",
 	"session.replayed": "used a refresh token that had already been replaced",
@@ -169,16 +169,16 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"site.emergency_requested": "made an emergency request to let this remote site work offline for longer. A second administrator must approve it",
 	"site.extension_code_created": "created a code that lets the remote site {} work offline for longer",
 	"site.feed_extended": "entered a code that lets this remote site work offline for longer",
-	"site.feed_applied": "applied a feed",
-	"site.feed_created": "downloaded a feed for {}",
-	"site.feed_imported": "imported a feed",
+	"site.feed_applied": "applied a data update (feed) from the main cluster",
+	"site.feed_created": "downloaded a data update (feed) for the remote site {}",
+	"site.feed_imported": "imported a data update (feed) from the main cluster",
 	"site.feed_key_added": "created a new key for signing the data updates (feeds) that are sent to remote sites",
 	"site.joined": "connected this cluster to a main cluster, from which it now gets users as the remote site {}",
 	"site.link_changed": "changed this remote site's connection to the main cluster",
 	"site.local_name_changed": "renamed this site's own user, group, role or client “{}”, because the main cluster sent one with the same name",
-	"site.report_imported": "imported a report of {}",
+	"site.report_imported": "imported a status report from the remote site {}",
 	"site.requested": "created a request to enroll this cluster as a remote site, which gets its users from a main cluster",
-	"site.resumed": "resumed the site {}",
+	"site.resumed": "resumed sending updates to the remote site {}",
 	"site.retired": "retired the site {}",
 	"site.selection_changed": "changed which users or applications are available at the remote site {}",
 	"site.updated": "changed the site {}",
@@ -186,8 +186,8 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"site_profile.definition_changed": "changed the selection of users or applications in “{}”, a shared configuration for remote sites",
 	"site_profile.deleted": "deleted the profile “{}”, a shared configuration for remote sites",
 	"site_profile.updated": "changed the profile “{}”, a shared configuration for remote sites",
-	"ssh_authority.created": "created the SSH authority",
-	"ssh_authority.replaced": "replaced the SSH authority",
+	"ssh_authority.created": "created the SSH certificate authority",
+	"ssh_authority.replaced": "replaced the SSH certificate authority",
 	"ssh_certificate.issued": "got an SSH certificate",
 	"ssh_certificate.revoked": "revoked an SSH certificate of {}",
 	"ssh_key.added": "added an SSH key for {}",
@@ -214,7 +214,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"user.revoked": "revoked all tokens of {}",
 	"user.roles_changed": "changed the roles of {}",
 	"user.superuser_changed": ["made {} a superuser", "made {} an ordinary user"],
-	"user.unblocked": "lifted the block of {}",
+	"user.unblocked": "unblocked {}",
 	"user.unlocked": "unlocked {}",
 	"user.updated": "changed the user {}",
 };
@@ -235,7 +235,7 @@ const own: Record<string, string> = {
 	"user.updated": "changed their profile",
 };
 
-const factors: Record<string, string> = { totp: "an authenticator app", passkey: "a passkey", email: "codes by email", sms: "codes by SMS", recovery_codes: "recovery codes" };
+const factors: Record<string, string> = { totp: "an authenticator app", passkey: "a passkey", email: "the second factor “Codes by email”", sms: "the second factor “Codes by SMS”", recovery_codes: "recovery codes" };
 
 const signIns = ["login.failed", "login.succeeded", "browser.started", "browser.proved", "browser.finished", "session.started"];
 
@@ -259,7 +259,7 @@ function membershipSentence({ type, reason, result }: AuditEvent): string {
 		return given ? `added {} to ${given}${taken && ` and removed them from ${taken}`}` : taken ? `removed {} from ${taken}` : "";
 	}
 	if (type === "user.roles_changed") {
-		return given ? `gave {} the role ${given}${taken && ` and removed ${taken}`}` : taken ? `removed the role ${taken} from {}` : "";
+		return given ? `gave {} the role ${given}${taken && ` and removed the role ${taken}`}` : taken ? `removed the role ${taken} from {}` : "";
 	}
 	return "";
 }
@@ -277,7 +277,7 @@ const fieldNames: Record<string, string> = {
 // membershipName spells out "group/Sales" and "support", as reasons name groups and roles.
 const membershipName = (name: string) => (name.startsWith("group/") ? `group ${name.slice("group/".length)}` : `role ${name}`);
 
-const until = (end: string) => (Number.isNaN(Date.parse(end)) ? "with no end" : `until ${exactly(end)}`);
+const until = (end: string) => (Number.isNaN(Date.parse(end)) ? "with no end date" : `until ${exactly(end)}`);
 
 // termsOf reads the reasons of the events about temporary access. It is undefined for all other events.
 function termsOf({ type, reason }: AuditEvent): string | undefined {

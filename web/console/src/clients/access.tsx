@@ -35,7 +35,7 @@ export function AccessFields({ client }: { client?: Client }) {
 	const merged = (allowed: string[]) => allowed.length > 0 && setAdmits("some"); // else saving would lift the limit that somebody else has just set
 	return (
 		<>
-			<FieldGroup legend="Who can use it" name="admits">
+			<FieldGroup legend="Who can use this application" name="admits">
 				<Check label="Everybody with an account" {...option("all")} />
 				<Check label="Only some groups or roles" hint="A person needs at least one of these groups or roles. Everybody else is refused." {...option("some")} />
 			</FieldGroup>
@@ -97,7 +97,7 @@ function Report({ id }: { id: string }) {
 							))}
 						</ul>
 					) : (
-						<p className="quiet">{query.hasNextPage ? "Nobody so far." : "Nobody."}</p>
+						<p className="quiet">{query.hasNextPage ? "Nobody among the users checked so far." : "Nobody."}</p>
 					)
 				}
 			</Loaded>

@@ -52,7 +52,7 @@ function read(entered: Entered) {
 	const rows: Row[] = JSON.parse(entered.text("claims"));
 	const twice = rows.find((row, i) => rows.findIndex(({ name }) => name === row.name) < i);
 	if (twice) {
-		throw invalid("claims", `“${twice.name}” is there twice`);
+		throw invalid("claims", `“${twice.name}” is listed twice`);
 	}
 	return { claims: Object.fromEntries(rows.map((row) => [row.name, claimOf(row)])) };
 }
@@ -106,7 +106,7 @@ function ClaimFields({ row, number, change }: { row: Row; number: number; change
 		<div className="claim fields" role="group" aria-label={`Claim ${number}`}>
 			<div className="pair">
 				<Field label="Name" name={`claims.${row.name}`} required autoFocus={row.name === ""} placeholder="policy" value={row.name} onChange={({ target }) => change({ name: target.value.trim() })} />
-				<Field label="From" name="from" list={list} placeholder="attributes.policy" value={row.from} onChange={({ target }) => change({ from: target.value })} />
+				<Field label="Source" name="from" list={list} placeholder="attributes.policy" value={row.from} onChange={({ target }) => change({ from: target.value })} />
 			</div>
 			<datalist id={list}>
 				{sources.map((source) => (
@@ -117,7 +117,7 @@ function ClaimFields({ row, number, change }: { row: Row; number: number; change
 				<Field label="Default or fixed value" name="value" value={row.value} onChange={({ target }) => change({ value: target.value })} />
 				<Select label="Type" name="type" options={types} value={row.type} onChange={({ target }) => change({ type: target.value })} />
 			</div>
-			{(row.nested || row.name.includes(".")) && <Check label="Dots create nested objects" name="nested" checked={row.nested} onChange={({ target }) => change({ nested: target.checked })} />}
+			{(row.nested || row.name.includes(".")) && <Check label="Dots in the name create nested objects" name="nested" checked={row.nested} onChange={({ target }) => change({ nested: target.checked })} />}
 			{row.cases.length > 0 && <p className="hint">Each row below overrides the claim's value for the people in one group or role. If several rows apply to a person, Keystone uses the first one. If the claim's type is “list”, Keystone combines their values instead.</p>}
 			{row.cases.map((one, i) => (
 				<CaseFields key={one.id} one={one} number={i + 1} change={(changed) => change({ cases: replaced(row.cases, one.id, changed) })} />

@@ -39,11 +39,11 @@ function Explanation({ user, client }: { user: string; client: string }) {
 					</Note>
 					<Facts
 						facts={[
-							["Through", access.paths.length > 0 && access.paths.map(wayOf).map((way) => <div key={way}>{way}</div>)],
+							["Access through", access.paths.length > 0 && access.paths.map(wayOf).map((way) => <div key={way}>{way}</div>)],
 							["Groups", <Badges key="groups" names={access.groups} empty="none" />],
 							["Roles", <Badges key="roles" names={access.roles} empty="none" />],
 							["Second factor", `${access.second_factor_required ? "Required" : "Not required"}, ${access.has_second_factor ? "set up" : "not set up"}`],
-							["Claims for", access.scopes.join(" ")],
+							["Scopes used for the claims", access.scopes.join(" ")],
 						]}
 					/>
 					{Object.entries(access.claims)

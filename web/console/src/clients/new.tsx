@@ -90,7 +90,7 @@ function Details({ kind, back, done }: { kind: Kind; back: () => void; done: (cl
 				)
 			}
 		>
-			<Field label="Name" name="name" required hint={kind.id === "service" ? undefined : `People see it ${protocol ? "on their account page" : "when they sign in"}.`} value={name} onChange={(event) => setName(event.target.value)} />
+			<Field label="Name" name="name" required hint={kind.id === "service" ? undefined : `People see this name ${protocol ? "on their account page" : "when they sign in"}.`} value={name} onChange={(event) => setName(event.target.value)} />
 			<Field
 				label="Client ID"
 				name="client_id"

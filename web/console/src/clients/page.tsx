@@ -128,7 +128,7 @@ function Overview({ client }: { client: Client }) {
 					]}
 				/>
 			</Card>
-			<Card title="Connect it">
+			<Card title="How to connect">
 				<Snippets client={client} />
 			</Card>
 		</div>

@@ -140,7 +140,7 @@ function LinuxFields({ client }: { client?: Client }) {
 				name="sudo_group"
 				defaultValue={client?.sudo_group ?? ""}
 				placeholder="Nobody"
-				hint="The group's members can become root on these hosts, if they may log in there. Because of this power, Keystone doesn't let the help desk change the accounts of the group's members."
+				hint="The group's members can become root on these hosts, if they are allowed to log in there. Because of this power, Keystone doesn't let the help desk change the accounts of the group's members."
 			/>
 			<Field
 				label="Lifetime of SSH certificates (seconds)"

@@ -63,8 +63,8 @@ function LDAPValues({ client }: { client: Client }) {
 									["Base DN", ldap.base_dn],
 									["Bind DN", ldap.bind_dn],
 									["Bind password", secretPlaceholder],
-									["Base of people", ldap.people_dn],
-									["Base of groups", ldap.groups_dn],
+									["Base DN of people", ldap.people_dn],
+									["Base DN of groups", ldap.groups_dn],
 									["Filter for people", ldap.user_filter],
 									["Filter for signing in", ldap.login_filter],
 									["Filter for groups", ldap.group_filter],
@@ -96,7 +96,7 @@ function LinuxValues({ client }: { client: Client }) {
 						<Snippet label="This command writes the setup files to a folder. If you are not on a Keystone node, run “keystone login” first, and add --url to the command" text={`keystone client linux ${id} --output ${id}-setup`} />
 						<Snippet label="Copy the folder to each host, and run these commands there" text={`sudo apt install sssd-ldap libnss-sss libpam-sss openssh-server curl\nsudo ${id}-setup/install.sh`} />
 						<p className="quiet">The script asks for the client's secret, and replaces CLIENT_SECRET in sssd.conf with that secret.</p>
-						<Select label="Show a file" name="file" options={files.map(({ path }): [string, string] => [path, path])} value={chosen} onChange={(event) => choose(event.target.value)} />
+						<Select label="Setup file to preview" name="file" options={files.map(({ path }): [string, string] => [path, path])} value={chosen} onChange={(event) => choose(event.target.value)} />
 						{file && <Snippet label={file.purpose} text={file.content} />}
 					</>
 				);
@@ -151,7 +151,7 @@ function Authority({ listeners: { ca_certificate: certificate, ca_fingerprint, c
 	return (
 		<>
 			<Values all={[["SHA-256 of the certificate authority to trust", ca_fingerprint]]} />
-			<Actions actions={[{ label: "Download its certificate", icon: Download, run: save }, cluster_authority && may("admin:keys") && replaceAuthority]} />
+			<Actions actions={[{ label: "Download the CA certificate", icon: Download, run: save }, cluster_authority && may("admin:keys") && replaceAuthority]} />
 		</>
 	);
 }

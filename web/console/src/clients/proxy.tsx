@@ -53,7 +53,7 @@ export function ProxyConfig({ client }: { client: Client }) {
 		<>
 			<div className="pair">
 				<Select label="Proxy" name="proxy" options={proxies} value={proxy} onChange={(event) => setProxy(event.target.value)} />
-				<Field label="The website listens at" name="upstream" placeholder="127.0.0.1:3001" onBlur={(event) => setUpstream(event.target.value.trim())} />
+				<Field label="Website's upstream address" name="upstream" placeholder="127.0.0.1:3001" onBlur={(event) => setUpstream(event.target.value.trim())} />
 			</div>
 			<Loaded query={query}>{(config) => <Snippet label={config.file_name} text={config.text} />}</Loaded>
 			<p className="quiet">

@@ -96,7 +96,7 @@ export function SAMLValues() {
 type SAML = NonNullable<Client["saml"]>;
 
 const nameIDs: [string, string][] = [
-	["", "As the application asks"],
+	["", "The format that the application requests"],
 	["persistent", "Persistent ID for this application"],
 	["email", "Email address"],
 	["username", "Username"],
@@ -167,7 +167,7 @@ export function SAMLSettings({ client }: { client: Editable<Client> }) {
 						columns={["Attribute", "Claim"]}
 						add="Add an attribute"
 						suggestions={[...Object.keys(client.row.claims ?? {}), ...claims]}
-						hint="Enter the attribute name that the application expects, and the claim that supplies its value. If you add no attributes, the application gets the five default attributes."
+						hint="Enter the attribute name that the application expects, and the claim that supplies its value. If you add no attributes, the application gets the default attributes: email, name, given_name, family_name and preferred_username."
 					/>
 					<MissingAttributes client={client.row} />
 					<div className="pair">

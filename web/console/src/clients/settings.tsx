@@ -27,7 +27,7 @@ export function General({ client }: { client: Editable<Client> }) {
 					<Field label="Description" name="description" defaultValue={client.description} />
 					<div className="pair">
 						<Field label="Website" name="website_url" type="url" defaultValue={client.website_url} placeholder="https://app.example.com" />
-						<Field label="Email of its owner" name="contact_email" type="email" defaultValue={client.contact_email} />
+						<Field label="Owner's email address" name="contact_email" type="email" defaultValue={client.contact_email} />
 					</div>
 					{client.protocol ? <input type="hidden" name="first_party" value="on" /> : <FirstParty checked={client.first_party} />}
 				</>
@@ -78,7 +78,7 @@ export function SignIn({ client }: { client: Editable<Client> }) {
 							<OpenPaths paths={client.open_paths} />
 						</>
 					)}
-					<Check label="Require PKCE" name="require_pkce" defaultChecked={client.require_pkce} hint="A stolen authorization code is then useless. Turn this off only for an application that does not support PKCE." />
+					<Check label="Require PKCE" name="require_pkce" defaultChecked={client.require_pkce} hint="With PKCE, a stolen authorization code is useless. Turn this off only for an application that does not support PKCE." />
 					<Several legend="Grant types" name="grant_types" chosen={client.grant_types} options={grantTypes.filter(({ value }) => client.client_type !== "public" || value !== "client_credentials")} />
 					<Lines label="Post-logout redirect URIs" name="post_logout_redirect_uris" values={client.post_logout_redirect_uris} hint="People can return here after signing out." />
 					<Field
@@ -150,8 +150,8 @@ export function Tokens({ client }: { client: Editable<Client> }) {
 							]}
 							hint="Sets the typ header of access tokens. Choose “JWT” if a library, such as Spring Security, rejects “at+jwt”."
 						/>
-						<Select label="Access token signature" name="token_algorithm" defaultValue={client.token_algorithm} options={[["", "Cluster setting"], ...algorithms]} />
-						<Select label="ID token signature" name="id_token_signed_response_alg" defaultValue={client.id_token_signed_response_alg} options={algorithms} />
+						<Select label="Access token signing algorithm" name="token_algorithm" defaultValue={client.token_algorithm} options={[["", "Cluster setting"], ...algorithms]} />
+						<Select label="ID token signing algorithm" name="id_token_signed_response_alg" defaultValue={client.id_token_signed_response_alg} options={algorithms} />
 					</div>
 				</>
 			)}

@@ -24,8 +24,8 @@ export function ExplainToken({ client }: { client: string }) {
 					{found.notes.map((note) => (
 						<p key={note}>{note}</p>
 					))}
-					{found.answer && <Snippet label="What introspection answers" text={JSON.stringify(found.answer, null, 2)} />}
-					{found.claims && <Snippet label={found.genuine ? "What the token says" : "What the token says (not verified)"} text={JSON.stringify(found.claims, null, 2)} />}
+					{found.answer && <Snippet label="Introspection response" text={JSON.stringify(found.answer, null, 2)} />}
+					{found.claims && <Snippet label={found.genuine ? "Claims in the token" : "Claims in the token (not verified)"} text={JSON.stringify(found.claims, null, 2)} />}
 				</div>
 			)}
 		</Card>

@@ -63,15 +63,15 @@ function NodeCard({ node, cluster }: { node: Node; cluster: Cluster }) {
 						["API", node.http],
 						["Cluster port", node.address],
 						["Version", node.version],
-						["Held at", !!node.hold_commands && `command version ${node.hold_commands}`],
+						["Upgrade held at", !!node.hold_commands && `command version ${node.hold_commands}`],
 						["Started", node.started_at && <Time key="started" at={node.started_at} />],
 						["Known to be up to date", node.state === "alive" && (node.has_lease ? "Yes" : "No. This node may refuse requests, such as token checks, until the leader confirms that its data is current")],
 						["Free disk", node.disk_free_bytes > 0 && bytes(node.disk_free_bytes)],
 						["Log", node.state === "alive" && `entry ${count.format(node.applied_index)}${node.lag > 0 ? `, ${count.format(node.lag)} behind` : ""}`],
 						["Stored data", cluster.nodes.length > 1 && node.agrees !== null && (node.agrees ? "the same as on the other nodes" : "differs from the other nodes")],
-						["Own settings", node.other_settings?.join(", ")],
-						["Services with a cache", !!node.callers && count.format(node.callers)],
-						["Slow services", node.slow_callers?.map((slow) => `${slow.caller} (${slow.client_id})`).join(", ")],
+						["Ignored node settings", node.other_settings?.join(", ")],
+						["Services that cache token checks", !!node.callers && count.format(node.callers)],
+						["Services that delayed revocations", node.slow_callers?.map((slow) => `${slow.caller} (${slow.client_id})`).join(", ")],
 					]}
 				/>
 				{may("admin:cluster") && !cluster.stale && node.role !== "leader" && <Actions actions={actionsOf(node)} />}

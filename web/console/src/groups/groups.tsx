@@ -56,7 +56,7 @@ function GroupList({ close }: { close: () => void }) {
 				columns={[
 					{ name: "Name", sort: "name", cell: (group) => <MarkedName name={group.name} of={group} /> },
 					{ name: "Description", wide: true, cell: (group) => group.description },
-					{ name: "Inside", wide: true, cell: (group) => <Badges names={group.parents} /> },
+					{ name: "Parent groups", wide: true, cell: (group) => <Badges names={group.parents} /> },
 					{ name: "Roles", wide: true, cell: (group) => <Badges names={group.roles} /> },
 					{ name: "Members", cell: membersOf },
 				]}
@@ -78,7 +78,7 @@ const deleteGroups = (groups: Group[]): Action => ({
 	label: "Delete",
 	icon: Trash2,
 	danger: true,
-	question: `Delete ${listed(groups.map(({ name }) => name))}? The members keep their accounts. If a member has a role or application only through these groups, they lose it.`,
+	question: `Delete ${listed(groups.map(({ name }) => name))}? The members keep their accounts. They lose any role or application that they have only through these groups.`,
 	loss: { kind: "group", names: groups.map(({ id }) => id), delete: true },
 	run: () => eachRow(groups, ({ name }) => name, "Deleted", deleteGroup),
 });
@@ -103,5 +103,5 @@ function NewGroup({ close }: { close: () => void }) {
 }
 
 export const Parents = ({ group }: { group?: Group }) => (
-	<Picker legend="Inside these groups" name="parents" source={groupSource} chosen={group?.parents} except={group?.name} hint="Choose the parent groups. This group's members also become members of each parent group." />
+	<Picker legend="Parent groups" name="parents" source={groupSource} chosen={group?.parents} except={group?.name} hint="This group's members also become members of each parent group." />
 );

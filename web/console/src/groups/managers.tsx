@@ -182,7 +182,7 @@ function Invitations({ group }: { group: Group }) {
 								<Actions actions={[allows(group, "change_members") && withdrawAction(invitation, say)]} />
 							</div>
 						))}
-						{invitations.length === 0 && <p className="quiet">No invitation is open.</p>}
+						{invitations.length === 0 && <p className="quiet">There are no active invitations.</p>}
 					</>
 				)}
 			</Loaded>

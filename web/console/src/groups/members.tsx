@@ -35,13 +35,13 @@ export function Members({ group }: { group: Group }) {
 	const isDirect = (user: User) => !!membershipOf(user);
 	const about = (user: User) => {
 		const membership = membershipOf(user);
-		return membership ? `${user.username}, ${termsOf(membership)}` : "through a group inside";
+		return membership ? `${user.username}, ${termsOf(membership)}` : "through a subgroup";
 	};
 	const marked = query.data?.users.filter((user) => isDirect(user) && chosen.includes(user.id)) ?? [];
 	const add: Action = {
 		label: "Add people",
 		icon: UserPlus,
-		question: `They get the roles and applications of ${group.name}.`,
+		question: `The people that you add get the roles and applications of ${group.name}.`,
 		fields: (
 			<>
 				<Picker legend="People" name="add" source={localUserSource} />

@@ -71,7 +71,7 @@ function Rights({ group }: { group: Editable<Group> }) {
 					</>
 				)}
 			</EditCard>
-			<Card title="Groups inside this one">
+			<Card title="Subgroups">
 				<Loaded query={query} size="2.5rem">
 					{({ groups, total }) =>
 						total > 0 ? (
@@ -129,7 +129,7 @@ function Settings({ group, close }: { group: Editable<Group>; close: () => void 
 						<Field label="Description" name="description" defaultValue={group.description} />
 						<Check label="Protected" name="protected" defaultChecked={group.protected} disabled={!allows(group, "administer_group")} hint="The help desk can't change the accounts of this group's members and managers. Groups with administrative roles are always protected." />
 						<Field label="Identity provider" name="provider" defaultValue={group.provider} readOnly={!allows(group, "administer_group")} hint="If an identity provider manages this group's members, enter the provider's name. Leave this empty if you manage the members by hand or through SCIM." />
-						<Field label="Its name there" name="external_id" defaultValue={group.external_id} hint="The group's name in the provider's “groups” claim, or the group's DN in the directory." />
+						<Field label="Group at the provider" name="external_id" defaultValue={group.external_id} hint="The group's name in the provider's “groups” claim, or the group's DN in the directory." />
 					</>
 				)}
 			</EditCard>

@@ -6,7 +6,7 @@ import { Lifetime, LinkTable } from "../users/links";
 
 // inviteImported makes links for the people of an import. After a failure it still shows those that it has: nobody can get them again.
 export const inviteImported = (id: string): Action => ({
-	label: "Invite its people",
+	label: "Invite the imported people",
 	icon: Link2,
 	question: "Create an invitation link for each imported person who can't sign in yet. People who already have a link are skipped. To print or email invitations, select the people on the Users page instead.",
 	fields: <Lifetime invitation />,

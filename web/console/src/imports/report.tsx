@@ -16,10 +16,10 @@ export function Report({ report }: { report: Schemas["ImportFileReport"] }) {
 		<>
 			<Facts
 				facts={[
-					["Read as", `${report.format}, ${report.encoding}`],
+					["File format", `${report.format}, ${report.encoding}`],
 					...report.counts.map((counts): [string, string] => [kinds[counts.kind] ?? counts.kind, summary(counts)]),
 					["People without a password", report.without_password > 0 && `${count.format(report.without_password)}. Invite them, so that they can choose a password`],
-					["Left behind", report.left_behind.length > 0 && report.left_behind.map(({ what, count: n }) => <div key={what}>{`${what}: ${count.format(n)}`}</div>)],
+					["Not imported", report.left_behind.length > 0 && report.left_behind.map(({ what, count: n }) => <div key={what}>{`${what}: ${count.format(n)}`}</div>)],
 				]}
 			/>
 			{report.notes.length > 0 && (

@@ -22,7 +22,7 @@ function explain(key: Key): string {
 		case "signing":
 			return `This key has signed new tokens since ${exactly(key.sign_from)}.`;
 		case "retired":
-			return key.verify_until ? `This key no longer signs tokens. The tokens that it signed are valid until ${exactly(key.verify_until)}.` : "No longer signs.";
+			return key.verify_until ? `This key no longer signs tokens. The tokens that it signed are valid until ${exactly(key.verify_until)}.` : "This key no longer signs tokens.";
 	}
 }
 

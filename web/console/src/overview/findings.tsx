@@ -15,7 +15,7 @@ const thisSite: [string, string] = ["See this site", "/sites"];
 const places: Record<string, [label: string, path: string]> = {
 	addresses_unverified: ["See the users", "/users?state=unconfirmed"],
 	admin_without_second_factor: ["Require a second factor for the administrators' role", "/roles?search=admin"],
-	api_keys_suspended: ["Review the keys", "/backups"],
+	api_keys_suspended: ["Review the API keys", "/backups"],
 	backup_missing: ["Make a backup", "/backups"],
 	backup_not_scheduled: ["Schedule backups", "/settings?tab=backups"],
 	backup_old: ["Make a backup", "/backups"],
@@ -23,7 +23,7 @@ const places: Record<string, [label: string, path: string]> = {
 	client_registration_open: setting("KEYSTONE_CLIENT_REGISTRATION"),
 	clients_without_secret: thisSite,
 	damaged_data: cluster,
-	device_passwords_suspended: ["Review the passwords", "/backups"],
+	device_passwords_suspended: ["Review the device passwords", "/backups"],
 	disk_low: cluster,
 	emails_unsent: ["See the users", "/users"],
 	feed_ending: thisSite,

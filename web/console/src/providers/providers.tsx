@@ -81,7 +81,7 @@ function NewProvider({ close, created }: { close: () => void; created: (provider
 		>
 			<Select label="Provider" name="kind" options={kinds} value={kind} onChange={(event) => setKind(event.target.value as Provider["kind"])} />
 			{unnamed && <Field label="Name" name="name" required placeholder="acme" hint="This name becomes part of the redirect URI." />}
-			{issuers[kind] && <Field label="Issuer" name="issuer" type="url" required={kind === "oidc"} placeholder={issuers[kind]} hint={kind === "oidc" ? "Enter it exactly as the provider shows it." : "Fill this in only if you use your own server or tenant of this provider."} />}
+			{issuers[kind] && <Field label="Issuer" name="issuer" type="url" required={kind === "oidc"} placeholder={issuers[kind]} hint={kind === "oidc" ? "Enter the issuer URL exactly as the provider shows it." : "Fill this in only if you use your own server or tenant of this provider."} />}
 			<Settings key={kind} kind={kind} title={unnamed ? "" : (kinds.find(([value]) => value === kind)?.[1] ?? "")} />
 		</Form>
 	);
@@ -106,7 +106,7 @@ function Settings({ kind, title, provider }: { kind: Provider["kind"]; title: st
 	if (kind === "saml") return <SAMLSettings provider={provider} />;
 	return (
 		<>
-			<Field key={title} label="Button" name="title" required defaultValue={provider?.title ?? title} hint="The button says “Continue with …”." />
+			<Field key={title} label="Button text" name="title" required defaultValue={provider?.title ?? title} hint="The button says “Continue with …”." />
 			<Field label="Client ID" name="client_id" required defaultValue={provider?.client_id} />
 			{apple && <Field label="Team ID" name="apple_team_id" required defaultValue={provider?.apple_team_id} />}
 			{apple && <Field label="Key ID" name="apple_key_id" required defaultValue={provider?.apple_key_id} />}
@@ -142,7 +142,7 @@ function DirectorySettings({ title, provider }: { title: string; provider?: Prov
 			<Field label="Title" name="title" required defaultValue={provider?.title ?? title} />
 			<Lines label="Servers" name="addresses" values={provider?.addresses} placeholder="ldaps://ldap.example.org" hint="One address per line. Begin it with ldaps://, or with ldap:// to use StartTLS. If a server fails, the next one is tried." />
 			<Field label="Search account" name="client_id" required defaultValue={provider?.client_id} placeholder="cn=keystone,dc=example,dc=org" hint="The DN of an account that is allowed to search the directory for people and groups." />
-			<Field label="Its password" name="client_secret" type="password" required={!provider} hint={provider && "Leave this empty to keep the current password."} />
+			<Field label="Bind password" name="client_secret" type="password" required={!provider} hint={provider && "Leave this empty to keep the current password."} />
 			<Field label="Base DN" name="base_dn" required defaultValue={provider?.base_dn} placeholder="dc=example,dc=org" />
 			<Field label="Base DN of groups" name="group_base_dn" defaultValue={provider?.group_base_dn} hint="Leave this empty to search for groups under the base DN above." />
 			<Field label="Filter" name="user_filter" defaultValue={provider?.user_filter} placeholder="(objectClass=person)" hint="Only people who match this filter can sign in. Leave this empty to allow everybody." />
@@ -158,7 +158,7 @@ function DirectorySettings({ title, provider }: { title: string; provider?: Prov
 function SAMLSettings({ provider }: { provider?: Provider }) {
 	return (
 		<>
-			<Field label="Button" name="title" required defaultValue={provider?.title} hint="The button says “Continue with …”." />
+			<Field label="Button text" name="title" required defaultValue={provider?.title} hint="The button says “Continue with …”." />
 			<Lines
 				label="Metadata"
 				name="saml_metadata"
@@ -247,7 +247,7 @@ function ProviderSheet({ id, close }: { id: string; close: () => void }) {
 							{ label: "Test", icon: PlugZap, run: () => testProvider(id) },
 							provider.kind === "ldap" &&
 								may("admin:users") && {
-									label: "Test a person",
+									label: "Look up a person",
 									icon: UserSearch,
 									question: "Keystone looks the person up in the same way as during a sign-in, but changes nothing.",
 									fields: <Field label="Username or email address" name="user" required />,

@@ -142,7 +142,7 @@ function Holders({ scope }: { scope: string }) {
 	];
 	return (
 		<section aria-labelledby="holders">
-			<h3 id="holders">Who has it</h3>
+			<h3 id="holders">Who has this scope</h3>
 			{holders.length > 0 ? (
 				<ul className="lines">
 					{holders.map(({ key, kind, name, to }) => (

@@ -120,8 +120,8 @@ export function MailServer() {
 			test={{
 				label: "Send a test",
 				question: "The test uses the saved settings.",
-				fields: <Field label="Send it to" name="to" type="email" required />,
-				run: async (entered) => outcome(await must(call.POST("/api/v1/admin/infrastructure/test-mail", { body: { to: entered.text("to") } })), "has sent the message"),
+				fields: <Field label="Recipient" name="to" type="email" required />,
+				run: async (entered) => outcome(await must(call.POST("/api/v1/admin/infrastructure/test-mail", { body: { to: entered.text("to") } })), "has sent the test email"),
 			}}
 		/>
 	);
@@ -178,7 +178,7 @@ export function Authorities() {
 				label: "Test a server",
 				question: "The test uses the saved settings.",
 				fields: <Field label="Server" name="server" required placeholder="ldaps://dc1.example.com" />,
-				run: async (entered) => outcome(await must(call.POST("/api/v1/admin/infrastructure/test-connection", { body: { server: entered.text("server") } })), "trusts its certificate"),
+				run: async (entered) => outcome(await must(call.POST("/api/v1/admin/infrastructure/test-connection", { body: { server: entered.text("server") } })), "trusts the server's certificate"),
 			}}
 		/>
 	);

@@ -148,7 +148,7 @@ function SettingSheet({ setting, all, changeable, close }: { setting: Setting; a
 							{
 								label: "Use the default",
 								icon: Undo2,
-								question: <>Change it back to “{shown(setting, usual) || "not set"}”?<WhoLoses kind="settings" change={{ settings: { [name]: null } }} /></>,
+								question: <>Change this setting back to “{shown(setting, usual) || "not set"}”?<WhoLoses kind="settings" change={{ settings: { [name]: null } }} /></>,
 								run: async () => {
 									await change({ [name]: null });
 									close();

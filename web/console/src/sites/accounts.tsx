@@ -68,9 +68,9 @@ function AccountLine({ account }: { account: Account }) {
 	return (
 		<li>
 			<span>
-				<strong>{account.username || account.id}</strong> {account.local ? <Badge>Local</Badge> : <Badge tone="accent">Fed</Badge>}{" "}
+				<strong>{account.username || account.id}</strong> {account.local ? <Badge>Local</Badge> : <Badge tone="accent">From center</Badge>}{" "}
 				{account.administrator && <Badge tone="warn">{account.has_second_factor ? "Administrator" : "Administrator without a second factor"}</Badge>}{" "}
-				{account.disabled_by_center ? <Badge tone="bad">{account.active ? "To be disabled" : "Disabled by the main cluster"}</Badge> : !account.active && <Badge>Disabled</Badge>}
+				{account.disabled_by_center ? <Badge tone="bad">{account.active ? "Will be disabled with the next feed" : "Disabled by the main cluster"}</Badge> : !account.active && <Badge>Disabled</Badge>}
 			</span>
 			<span className="quiet">{[...direct, ...inherited.map((role) => `role ${role}`)].join(", ")}</span>
 		</li>

@@ -34,7 +34,7 @@ const columns: Column<Site>[] = [
 	{ name: "Profile", wide: true, cell: (site) => site.profile || <span className="quiet">none</span> },
 	{ name: "Last contact", sort: "last_contact", wide: true, cell: (site) => <Time at={site.last_contact} /> },
 	{ name: "Confirmed feed", wide: true, cell: (site) => <Time at={site.feed_as_of} empty="none" /> },
-	{ name: "Revocations apply by", sort: "deadline", wide: true, cell: (site) => <Time at={site.deadline} empty="none" /> },
+	{ name: "Revocation deadline", sort: "deadline", wide: true, cell: (site) => <Time at={site.deadline} empty="none" /> },
 	{ name: "Pending revocations", wide: true, cell: (site) => amount(site.pending_revocations) },
 	{ name: "Blocks", wide: true, cell: (site) => amount(site.block_count) },
 	{ name: "State", cell: (site) => <SiteState site={site} /> },

@@ -40,7 +40,7 @@ export function Exposed({ site }: { site: Site }) {
 								<li key={person.id}>
 									<span>
 										<Link href={`/users?open=${person.id}&tab=credentials`}>{person.username}</Link> <span className="quiet">{person.has_second_factor ? "has a second factor." : "has no second factor."}
-											{person.directory && ` Keystone can't reset this person's password, because it belongs to the LDAP directory “${person.directory}”. If the site's machines are stolen, change it there.`}</span>
+											{person.directory && ` Keystone can't reset this person's password, because the LDAP directory “${person.directory}” manages it. If the site's machines are stolen, change the password in that directory.`}</span>
 									</span>
 									{retired && (person.needs_reset ? <Badge tone="warn">Needs a reset</Badge> : <Badge tone="good">Old password revoked</Badge>)}
 								</li>
@@ -97,7 +97,7 @@ function ResetLinks({ site, touched }: { site: Site; touched: Person[] }) {
 					<ul>
 						{failed.map(({ id, username, problem, needs_reset: stillWorks }) => (
 							<li key={id}>
-								{username}: {problem} {stillWorks ? "The password was not reset, so anybody who cracks it can still use it." : "The old password is revoked, so this person still needs a way to choose a new one."}
+								{username}: {problem} {stillWorks ? "The password was not reset, so anybody who cracks it can still use it." : "The old password is already revoked. This person still needs a way to choose a new password."}
 							</li>
 						))}
 					</ul>

@@ -38,7 +38,7 @@ const changes: Record<string, string> = { disabled: "disabled", removed: "lost a
 
 function Revocations({ made: { revocations, revocation_count: total } }: { made: Schemas["ExtensionCode"] }) {
 	if (total === 0) {
-		return <p>The site has received all revocations so far, so its administrator doesn't need to block anybody.</p>;
+		return <p>An offline site doesn't learn about new revocations, so its administrator must block the affected people by hand. Right now there is nobody to block, because the site has confirmed all revocations.</p>;
 	}
 	return (
 		<>
@@ -88,7 +88,7 @@ export function Extensions({ status, manages }: { status: Status; manages: boole
 	const left = status.extensions;
 	const takesCode = left.max_extension > 0 && !left.code_used;
 	const takesEmergency = left.emergency_extension > 0 && !left.emergency_used;
-	const without = (used: boolean) => (used ? "Already used. You can get a new one after the main cluster next updates this site" : "Turned off by the main cluster");
+	const without = (used: boolean) => (used ? "Already used. You can get another extension after the main cluster next updates this site" : "Turned off by the main cluster");
 	return (
 		<Card title="Extend this site's offline use">
 			<p>This site's copy of users and applications expires unless the main cluster updates it. To postpone the expiry, get an extension code from the main cluster's administrator. An emergency extension needs no code, but two administrators of this site must agree.</p>

@@ -47,7 +47,7 @@ export function SitePage({ id }: { id: string }) {
 								may("read:users") && row.state !== "retired" && ["readiness", "Readiness", <Readiness key="readiness" id={row.id} />],
 								may("read:users") && ["blocks", row.block_count > 0 ? `Blocked people (${count.format(row.block_count)})` : "Blocked people", <Blocks key="blocks" site={row} />],
 								may("read:users") && ["accounts", "Accounts", <SiteAccounts key="accounts" site={row} />],
-								may("read:audit") && ["audit", "Its audit log", <SiteEvents key="audit" site={row} />],
+								may("read:audit") && ["audit", "Site's audit log", <SiteEvents key="audit" site={row} />],
 								may("read:users") && ["passwords", "Passwords", <Exposed key="passwords" site={row} />],
 								may("read:audit") && ["history", "History", <History key="history" id={row.id} />],
 							]}
@@ -149,8 +149,8 @@ function Overview({ site }: { site: Site }) {
 					facts={[
 						["Last contact", dated(site.last_contact) ?? "No report has arrived"],
 						["Confirmed feed", dated(site.feed_as_of)],
-						["It expires", dated(site.feed_valid_until)],
-						["Revocations apply by", dated(site.deadline)],
+						["Confirmed feed expires", dated(site.feed_valid_until)],
+						["Revocation deadline", dated(site.deadline)],
 						["Pending revocations", site.pending_revocations > 0 ? count.format(site.pending_revocations) : "None"],
 						["People", site.deadline && count.format(site.people)],
 						["Version", site.version],
@@ -167,7 +167,7 @@ function Overview({ site }: { site: Site }) {
 						["Other roles", site.all_roles && "The site gets all roles and groups of its users"],
 						["Applications", <Badges key="clients" names={site.clients} empty="none" />],
 						["Password hashes", site.no_passwords ? "No" : "Yes"],
-						["Maximum age", duration(site.max_age)],
+						["Feed lifetime", duration(site.max_age)],
 						["Admin groups", site.admin_groups.length > 0 && <Badges key="admins" names={site.admin_groups} empty="none" />],
 						["Longest extension with a code", site.max_extension > 0 && duration(site.max_extension)],
 						["Emergency extension", site.emergency_extension > 0 && duration(site.emergency_extension)],

@@ -21,7 +21,7 @@ const verdicts: Record<string, [tone: Tone, title: string, meaning: string]> = {
 	valid: ["good", "The feed is valid.", "This site gets its users and applications from your main cluster, in a copy called the feed. Users from the main cluster can sign in here until the feed expires."],
 	ending: ["warn", "Import a new feed before the current feed expires.", "This site gets its users and applications from your main cluster, in a copy called the feed. The current feed has less than half of its time left. When the feed expires, users from the main cluster can't sign in here."],
 	expired: ["bad", "The feed has expired.", "Users from your main cluster can't sign in here. Import a new feed (a copy of users and applications), or extend the expired feed. Local accounts keep working."],
-	clock_behind: ["bad", "This site's clock is behind.", "Users from your main cluster can't sign in here until you correct the clock. It shows a time before the site's feed (its copy of users and applications) was created."],
+	clock_behind: ["bad", "This site's clock is behind.", "Users from your main cluster can't sign in here until you correct the clock. The clock shows a time before the site's feed (its copy of users and applications) was created."],
 	retired: ["bad", "The main cluster has retired this site.", "The users and applications that came from the main cluster have been deleted here. Accounts that were created at this site keep working."],
 };
 
@@ -135,7 +135,7 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 			<Facts
 				facts={[
 					["Address", status.center_url],
-					["Link for syncing", status.link || "Off. You transfer feeds and reports as files"],
+					["URL for syncing", status.link || "Off. You transfer feeds and reports as files"],
 					["Center's fingerprint", status.center_fingerprint],
 					["Site's fingerprint", status.fingerprint],
 				]}

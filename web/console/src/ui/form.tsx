@@ -144,7 +144,7 @@ export class Entered {
 			.filter(([key, value]) => key || value);
 		const twice = rows.find(([key], i) => rows.findIndex(([other]) => other === key) < i);
 		if (twice) {
-			throw invalid(name, `“${twice[0]}” is there twice`);
+			throw invalid(name, `“${twice[0]}” is listed twice`);
 		}
 		return Object.fromEntries(rows);
 	}

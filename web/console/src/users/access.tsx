@@ -32,7 +32,7 @@ export function UserAccess({ user }: { user: Editable<User> }) {
 				)}
 			</EditCard>
 			<div className="fields">
-				<Card title="In effect">
+				<Card title="Effective access">
 					<Facts
 						facts={[
 							["Groups", <Badges key="groups" names={row.effective_groups} empty="none" />],

@@ -159,7 +159,7 @@ function bulkChanges(users: User[]): (Action | false)[] {
 		{
 			label: "Remove a role",
 			icon: ShieldMinus,
-			question: `Take a role from ${names}.`,
+			question: `Remove a role from ${names}.`,
 			loss: roles("remove_roles"),
 			fields: role,
 			run: (entered) => eachRow(users, nameOf, "Role removed", (user) => changeRoles(user, (held) => held.filter((name) => name !== entered.text("role")))),

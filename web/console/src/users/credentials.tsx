@@ -18,11 +18,11 @@ import { linkAction } from "./links";
 import { type User, nameOf } from "./users";
 
 export const Temporary = ({ checked }: { checked?: boolean }) => (
-	<Check label="They must choose another password when they sign in" name="must_change_password" defaultChecked={checked} />
+	<Check label="The user must choose another password at sign-in" name="must_change_password" defaultChecked={checked} />
 );
 
 export const Expiry = ({ at }: { at?: string | null }) => (
-	<Field label="The account expires" name="expires_at" type="datetime-local" defaultValue={localTime(at)} hint="Leave this empty for no expiry. When the account expires, its sessions and tokens end too." />
+	<Field label="Account expiry date" name="expires_at" type="datetime-local" defaultValue={localTime(at)} hint="Leave this empty for no expiry. When the account expires, its sessions and tokens end too." />
 );
 
 // The field has no seconds, so a time that nobody has touched stays as it is.
@@ -147,10 +147,10 @@ function Factors({ user }: { user: User }) {
 		},
 	};
 	const removeOne = (factors: Schemas["Factor"][]): Action => ({
-		label: "Remove a factor",
+		label: "Remove a second factor",
 		icon: Trash2,
 		danger: true,
-		question: `Which second factor do you want to remove for ${name}? They will be signed out wherever they signed in with it.`,
+		question: `Which second factor do you want to remove for ${name}? The person will be signed out wherever they signed in with that factor.`,
 		fields: <Select label="Factor" name="factor" options={factors.map((factor) => [factor.id, `${kinds[factor.kind] ?? factor.kind}: ${factor.name ?? factor.phone ?? `added ${exactly(factor.created_at)}`}`])} />,
 		run: async (entered) => {
 			const { effective } = await must(call.DELETE("/api/v1/admin/users/{id}/factors/{factor_id}", { params: { path: { id: user.id, factor_id: entered.text("factor") } } }));

@@ -27,7 +27,7 @@ export async function issueLink(user: User, entered?: Entered): Promise<Issued> 
 export const Lifetime = ({ invitation }: { invitation: boolean }) => <Select label="Valid for" name="expires_in" options={lifetimes} defaultValue={invitation ? 7 * 24 * hour : 24 * hour} autoFocus />;
 
 function SendByEmail() {
-	return useMail() ? <Check label="Send it by email" name="send_email" hint="If you leave this off, you can copy or print the link instead." /> : <p className="hint">Keystone can't email the link for choosing a password, because no mail server is set up. Copy or print the link in the next step, and pass it on yourself.</p>;
+	return useMail() ? <Check label="Send the link by email" name="send_email" hint="If you leave this off, you can copy or print the link instead." /> : <p className="hint">Keystone can't email the link for choosing a password, because no mail server is set up. Copy or print the link in the next step, and pass it on yourself.</p>;
 }
 
 const linkFields = (users: User[]) => (
@@ -38,7 +38,7 @@ const linkFields = (users: User[]) => (
 );
 
 export const linkAction = (user: User): Action => ({
-	label: "Create a link",
+	label: "Create a password link",
 	icon: Link2,
 	question: `Anybody who opens the link can set a password or a passkey for ${nameOf(user)}. The link works once.`,
 	fields: linkFields([user]),

@@ -35,7 +35,7 @@ function EndFields({ memberships }: { memberships: Membership[] }) {
 	return (
 		<>
 			<Select label="Membership" name="membership" options={labels.map((label) => [label, label])} value={chosen} onChange={({ target }) => choose(target.value)} />
-			<Field key={chosen} label="Ends" name="until" type="datetime-local" defaultValue={localTime(until)} hint="Leave this empty for a permanent membership." />
+			<Field key={chosen} label="End date" name="until" type="datetime-local" defaultValue={localTime(until)} hint="Leave this empty for a permanent membership." />
 		</>
 	);
 }
@@ -58,7 +58,7 @@ export function Memberships({ user }: { user: User }) {
 		const { effective } = group
 			? await must(call.PATCH("/api/v1/admin/groups/{id}/members", { params: { path: { id: group } }, body: { add: [user.id], remove: [], until } }))
 			: await must(call.PATCH("/api/v1/admin/users/{id}", { params: { path: { id: user.id } }, body: { role_ends: { [role ?? ""]: (until ?? null) as string } } })); // null: never
-		return <Receipt effective={effective}>{until ? `The membership ends on ${exactly(until)}.` : "The membership has no end."}</Receipt>;
+		return <Receipt effective={effective}>{until ? `The membership ends on ${exactly(until)}.` : "The membership has no end date."}</Receipt>;
 	};
 	return (
 		<Card title="Memberships">
@@ -75,7 +75,7 @@ export function Memberships({ user }: { user: User }) {
 				<p className="quiet">None.</p>
 			)}
 			{allows(user, "administer_user") && !user.fed && editable.length > 0 && (
-				<Actions actions={[{ label: "Set an end", icon: Timer, question: "When a membership ends, the person loses the roles and applications that came with the membership.", fields: <EndFields memberships={editable} />, loss: lossAtEnd, run: setEnd }]} />
+				<Actions actions={[{ label: "Set an end date", icon: Timer, question: "When a membership ends, the person loses the roles and applications that came with the membership.", fields: <EndFields memberships={editable} />, loss: lossAtEnd, run: setEnd }]} />
 			)}
 		</Card>
 	);

@@ -107,7 +107,7 @@ function NewUserFields() {
 			{email && <Check label="The email address is confirmed" name="is_verified" hint={mail ? "Choose this if you know that the address belongs to this person. Keystone then sends no confirmation link." : "Choose this if you know that the address belongs to this person. Many applications need a confirmed address."} />}
 			<Field label="Username" name="username" required hint="No spaces. The person signs in with this name." value={username ?? email.split("@")[0]} onChange={(event) => setUsername(event.target.value)} />
 			{administers && (
-				<FieldGroup legend="How they get in" name="entry">
+				<FieldGroup legend="How the user first signs in" name="entry">
 					<Check type="radio" name="entry" value="link" label="With an invitation" hint="You get a link that lets the person choose a password or a passkey." checked={invited} onChange={() => invite(true)} />
 					<Check type="radio" name="entry" value="password" label="With a password that you give them" checked={!invited} onChange={() => invite(false)} />
 				</FieldGroup>

@@ -41,7 +41,7 @@ export function Profile({ user }: { user: Editable<User> }) {
 							["Groups", <Badges key="groups" names={row.groups} empty="none" />],
 							["Roles", <Badges key="roles" names={row.roles} empty="none" />],
 							["New email", row.pending_email && `${row.pending_email} (not confirmed yet)`],
-							["Hold", row.hold && `${row.hold === "locked_down" ? "Locked down" : "Disabled"} until an administrator enables the account`],
+							["Status", row.hold && `${row.hold === "locked_down" ? "Locked down" : "Disabled"} until an administrator enables the account`],
 							["Expires", row.expires_at && expiry(row.expires_at)],
 							["Created", exactly(row.created_at)],
 							["ID", row.id],
@@ -74,7 +74,7 @@ function ProfileFields({ user }: { user: User }) {
 				<Field label="Phone" name="phone" type="tel" defaultValue={user.phone} readOnly={!allows(user, "administer_user")} onChange={({ target }) => setVerified({ ...verified, phone: user.phone_verified && target.value === user.phone })} />
 				<Field label="Language" name="locale" defaultValue={user.locale} placeholder="en-US" />
 			</div>
-			<Check label="The number is confirmed" name="phone_verified" {...box("phone")} />
+			<Check label="The phone number is confirmed" name="phone_verified" {...box("phone")} />
 			<Lines label="About" name="bio" values={[user.bio]} />
 			<Pairs legend="Attributes" name="attributes" values={user.attributes} columns={["Attribute", "Value"]} add="Add an attribute" hint="Custom fields, such as a department. The person can't change them. Applications can receive these fields as claims, and might grant access based on them." />
 		</>

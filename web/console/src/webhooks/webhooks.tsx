@@ -202,7 +202,7 @@ function Replay({ id }: { id: string }) {
 				send={(entered) => must(call.POST("/api/v1/admin/webhooks/{id}/replay", { params: { path: { id } }, body: { from: new Date(Date.now() - entered.number("hours") * hour).toISOString() } }))}
 			>
 				<Select
-					label="Events of"
+					label="Time range"
 					name="hours"
 					options={[
 						["1", "The last hour"],
