@@ -267,7 +267,7 @@ func (s *fixtures) people(ctx context.Context, count int) (named []person, _ err
 
 func (s *fixtures) needAdmin() error {
 	if s.site.Admin == nil {
-		return errors.New("this scenario makes users of its own, for which it needs the administrator of a Keystone: name the data folder of a node with --data, or put a token into KEYSTONE_TOKEN")
+		return errors.New("this scenario creates test users, so it needs administrator access to the Keystone cluster. Pass a node's data folder to --data, or set KEYSTONE_TOKEN to an administrator's token")
 	}
 	return nil
 }

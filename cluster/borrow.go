@@ -168,7 +168,7 @@ func (n *Node) borrowFromAny(ctx context.Context, peers []target) bool {
 			n.config.Logger.Info("replaced this node's lost database with a copy from another node", "from", nameOf(peer.nodeID))
 			return true
 		}
-		failures = append(failures, fmt.Errorf("no copy from node %s: %s", nameOf(peer.nodeID), plainReason(err)))
+		failures = append(failures, fmt.Errorf("no copy from node %q: %s", nameOf(peer.nodeID), plainReason(err)))
 	}
 	if !n.bootstrapper.said.before("borrow") {
 		n.config.Logger.Warn("this node has lost its database, and is waiting for a copy from another node. "+

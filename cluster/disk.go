@@ -166,7 +166,7 @@ func (c *spaceCheck) run(ctx context.Context) {
 			continue
 		}
 		if s, found := c.roomierVoter(ctx); found {
-			c.logger.Error("giving up the leadership", "error", fmt.Errorf("little disk space is left for %s, and the node %s has more space: free some space", c.disk.folder, nameOf(string(s.ID))))
+			c.logger.Error("giving up the leadership", "error", fmt.Errorf("little disk space is left for %s, and the node %q has more space: free some space", c.disk.folder, nameOf(string(s.ID))))
 			// Left to itself, raft would choose by the log alone. A failure is tried again in the next round.
 			_ = await(ctx, c.disk.closed, c.members.raft.Load().LeadershipTransferToServer(s.ID, s.Address))
 		}

@@ -245,7 +245,8 @@ func (f *bootstrapper) fault(a found) error {
 	i := a.intro
 	switch {
 	case i.NodeID == f.nodeID && a.peer.Name != "":
-		return fmt.Errorf("the address %s should belong to node %q, but leads back to this node. Either two nodes are called %q, or the list in --initial is wrong", a.peer.Address, a.peer.Name, f.config.Name)
+		return fmt.Errorf("the address %s should belong to node %q, but leads back to this node, which is called %q. "+
+			"Either another node has the same name as this node, or the list in --initial is wrong", a.peer.Address, a.peer.Name, f.config.Name)
 	case i.NodeID == f.nodeID:
 		return fmt.Errorf("the address %s in --join leads to this node itself: give the address of another node", a.peer.Address)
 	case i.Name == f.config.Name:

@@ -126,7 +126,7 @@ func (c *TakeLock) apply(tx *store.Tx, m Meta) (any, error) {
 	case exists && held.Holder != c.Holder && held.ExpiresAt > m.At:
 		return nil, iam.Errorf(iam.Conflict, "Another node or task already holds this lock.")
 	case !exists && len(tx.Locks(maxLocks)) == maxLocks:
-		return nil, iam.Errorf(iam.Conflict, "There are too many locks already.")
+		return nil, iam.Errorf(iam.Conflict, "Keystone can't get an internal lock for this task, because the cluster already stores the maximum of %d locks.", maxLocks)
 	}
 	tx.PutLock(iam.Lock{Name: c.Name, Holder: c.Holder, ExpiresAt: m.At + iam.Time(c.Seconds*1_000_000)})
 	return nil, nil

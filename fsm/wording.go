@@ -18,6 +18,10 @@ var firstWordings = []struct{ today, first string }{
 	},
 	{"Another node or task already holds this lock.", "Somebody else holds the lock."},
 	{
+		"Keystone can't get an internal lock for this task, because the cluster already stores the maximum of 1000 locks.",
+		"There are too many locks already.",
+	},
+	{
 		"No link was sent, because the user's e-mail address changed while Keystone was handling the request. Try again.",
 		"The user has another e-mail address meanwhile.",
 	},

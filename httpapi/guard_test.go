@@ -254,9 +254,10 @@ func TestTemporaryMembershipIsNotPassedOn(t *testing.T) {
 		patch("/admin/groups/Finance/members", `{"add":["desk"],"until":`+end+`}`), patch("/admin/groups/Interns/members", `{"add":["desk"]}`),
 	)
 	desk, limited := s.login("desk", "").AccessToken, []string{"only for a limited time"}
+	limitedRole := []string{`the role \"editor\", because you have that role yourself only for a limited time`}
 	s.run([]scenario{
 		{"a group", patch("/admin/groups/Finance/members", `{"add":["bob"]}`).as(desk), 403, limited, nil},
-		{"a role", patch("/admin/users/bob", `{"roles":["editor"]}`).as(desk), 403, limited, nil},
+		{"a role", patch("/admin/users/bob", `{"roles":["editor"]}`).as(desk), 403, limitedRole, nil},
 		{"a group without an end", patch("/admin/groups/Interns/members", `{"add":["bob"]}`).as(desk), 200, nil, nil},
 	})
 }

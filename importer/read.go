@@ -346,7 +346,7 @@ func (r *reader) link(ctx context.Context, conn *pgx.Conn, t *table, page []*row
 		for _, one := range page {
 			id, _ := one.value("id")
 			if _, ok := one.value("name"); ok && own[id] == "" && !one.gone {
-				one.refuse("name", "contains unsupported characters, and the name without those characters is already in use")
+				one.refuse("name", "cannot be told from another one's in the characters that a name can have here")
 			}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"regexp"
 	"syscall"
 	"time"
 
@@ -94,6 +95,7 @@ func runLimits(cmd *cobra.Command, o limits.Options, report string) error {
 			return err
 		}
 	}
+	out := cmd.OutOrStdout()
 	var lines []table.Row
 	for _, r := range rows {
 		target := fmt.Sprintf("≤ %.4g %s", r.Target, r.Unit)
@@ -105,11 +107,29 @@ func runLimits(cmd *cobra.Command, o limits.Options, report string) error {
 		}
 		lines = append(lines, table.Row{
 			r.What, r.Against, fmt.Sprintf("%.2f %s", r.Figure.Median, r.Unit), fmt.Sprintf("%.2f–%.2f", r.Figure.Least, r.Figure.Most),
-			target, r.Verdict, r.Detail,
+			target, r.Verdict, cli.Wording(out, r.Detail, plainerDetail(r.Detail)),
 		})
 	}
-	err := cli.Present(cmd, rows, table.Row{"what", "against", "median", "least–most", "target", "", "absolute"}, lines)
-	return errors.Join(failure, err)
+	header := table.Row{"what", cli.Wording(out, "against", "baseline"), "median", "least–most", "target", "", "absolute"}
+	return errors.Join(failure, cli.Present(cmd, rows, header, lines))
+}
+
+// detailWordings say which of two figures is the baseline.
+var detailWordings = []struct {
+	pattern   *regexp.Regexp
+	forPeople string
+}{
+	{regexp.MustCompile(`([\d.]+) (?:of|and) ([\d.]+) a second`), "$1 per second (baseline: $2)"},
+	{regexp.MustCompile(`([\d.]+) and ([\d.]+) (µs of processor time each|ms|MB under load|MB)`), "$1 $3 (baseline: $2)"},
+	{regexp.MustCompile(`p99 ([\d.]+ ms), without ([\d.]+ ms)`), "p99 latency of $1 (baseline: $2)"},
+}
+
+// plainerDetail rewords a row's detail for terminals. Reports and scripts keep the words of release 0.3.0.
+func plainerDetail(detail string) string {
+	for _, w := range detailWordings {
+		detail = w.pattern.ReplaceAllString(detail, w.forPeople)
+	}
+	return detail
 }
 
 // benchBareCommand is the other side of the measurements. It is a process of its own because a node is one.

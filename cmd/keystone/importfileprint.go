@@ -130,6 +130,14 @@ func isNameConflict(n api.ImportFileNote) bool {
 // plainerReason rewords, for terminals, reasons that release 0.3.0 printed.
 func plainerReason(field, reason string) string {
 	switch field {
+	case "":
+		if reason == "is not valid" {
+			return "this row contains an invalid value"
+		}
+	case "name":
+		return strings.Replace(reason, "cannot be told from another one's in the characters that a name can have here",
+			"contains characters that Keystone does not allow. The import can't correct the name, because another row already has the corrected name. "+
+				"Change the name in the source database", 1)
 	case "password_hash":
 		return strings.NewReplacer("the hash of ", "this ", "asks for more work than is allowed", "hash is too slow to check",
 			"; a new one must be set", ". Give the user a new password").Replace(reason)

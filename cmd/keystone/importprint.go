@@ -165,7 +165,8 @@ func formAtSource(ctx context.Context, url string, mapping importer.Mapping, use
 	form, err := secret.Recognize(hash)
 	if err != nil {
 		form = "it"
-		sentence := "Keystone can't use this user's password hash from the source database, so even the correct password fails. The reason is that " + err.Error()
+		sentence := "Keystone can't use this user's password hash from the source database, so even the correct password fails. " +
+			"The reason is that " + plainerReason("password_hash", err.Error())
 		if beginning := secret.Beginning(hash); beginning != "" {
 			form = "a hash that begins with " + beginning
 			sentence += ". The hash begins with " + beginning

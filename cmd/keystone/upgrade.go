@@ -220,9 +220,9 @@ func (c upgradeCheck) print(cmd *cobra.Command) error {
 		row(cli.Wording(out, "state at index", "last Raft log entry in the node's data"), p.Index, n.Index),
 		row(cli.Wording(out, "state hash", "hash of the node's data (must match)"), short(p.Hash), short(n.Hash)),
 		row(cli.Wording(out, "entries applied anew", "past writes replayed as a test"), p.Anew, n.Anew),
-		row(cli.Wording(out, "hash of that", "hash after the past writes (must match)"), short(p.AnewHash), short(n.AnewHash)),
+		row(cli.Wording(out, "hash of that", "hash of the data after the replay (must match)"), short(p.AnewHash), short(n.AnewHash)),
 		row(cli.Wording(out, "entries behind the state", "new writes applied as a test"), p.Tail, n.Tail),
-		row(cli.Wording(out, "hash after them", "hash after the new writes (must match)"), short(p.TailHash), short(n.TailHash)),
+		row(cli.Wording(out, "hash after them", "hash of the data after the new writes (must match)"), short(p.TailHash), short(n.TailHash)),
 	})
 	switch asJSON, _ := cmd.Flags().GetBool("json"); {
 	case err != nil:

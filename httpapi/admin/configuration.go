@@ -35,7 +35,7 @@ func (a *API) configurationRoutes() []engine.Route {
 			Method: "POST", Path: "/configuration", Handle: engine.Handle(inTurn(running, a.applyConfiguration)), Permission: iam.ScopeReadCluster,
 			Body: engine.BodyJSON, BodyLimit: engine.MaxImportBody, Timeout: engine.ImportTimeout, Revokes: true,
 			Doc: engine.Doc{
-				Tag: "Cluster", Summary: "Apply a configuration", ID: "applyConfiguration", Success: "What was changed, or in a dry run, what would be changed.",
+				Tag: "Cluster", Summary: "Apply a configuration", ID: "applyConfiguration", Success: "The list of changes that were made. In a dry run, the changes are only listed.",
 				Text: "Everything is checked before anything changes, and each change needs the same permissions as its own API call. " +
 					"If the request is refused, `details` identifies each invalid field by its path, such as `clients[2].scopes`. If the " +
 					"call is interrupted, send it again: completed changes are not repeated.",

@@ -32,7 +32,7 @@ func (a *API) importRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/import/file", Handle: engine.Handle(a.importFile), Timeout: engine.ImportTimeout, BodyLimit: engine.MaxImportBody, Action: access.Import, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
-				Tag: "Import", Summary: "Preview or import a file", ID: "importFile", Success: "What the file contains, and what was imported or would be imported.",
+				Tag: "Import", Summary: "Preview or import a file", ID: "importFile", Success: "A report on the file's contents and on the imported rows. In a dry run, nothing is imported.",
 				Text: "Accepts CSV, LDIF, htpasswd, a Keycloak realm export or an Auth0 export, of at most 16 MiB and 100,000 rows. A file that cannot be read is refused before anything changes. " +
 					"Invalid rows are reported with their line numbers, and valid rows are imported. After a timeout, send the same request again. The " +
 					"import then continues where it stopped. You need all administrative scopes, not only the one named below.",

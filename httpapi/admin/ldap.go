@@ -18,7 +18,7 @@ func (a *API) ldapRoutes() []engine.Route {
 		Method: "GET", Path: "/clients/{id}/ldap", Handle: engine.Handle(a.ldapSettings), Permission: iam.ScopeReadClients, Timeout: engine.KeyTimeout,
 		Doc: engine.Doc{
 			Tag: "Clients", Summary: "Get the values to enter in an LDAP application", ID: "readLDAPSettings",
-			Success: "The values, without the secret.", InPath: "The client_id.",
+			Success: "The LDAP settings for the application, without the client's secret.", InPath: "The client_id.",
 		},
 	}}
 }

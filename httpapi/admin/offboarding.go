@@ -33,14 +33,14 @@ func (a *API) offboardingRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/users/{id}/offboarding", Handle: engine.Handle(a.previewOffboarding), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
-				Tag: "Users", Summary: "Preview the off-boarding of a user", ID: "previewOffboarding", Success: "What off-boarding would end.", InPath: "The user's id.",
+				Tag: "Users", Summary: "Preview the off-boarding of a user", ID: "previewOffboarding", Success: "The groups, roles, sessions and credentials that the user would lose. Nothing is changed.", InPath: "The user's id.",
 				Fails: []iam.Code{iam.Conflict},
 			},
 		},
 		{
 			Method: "POST", Path: "/users/{id}/offboard", Handle: engine.Handle(a.offboardUser), Action: access.OffboardUser, Revokes: true,
 			Doc: engine.Doc{
-				Tag: "Users", Summary: "Off-board a user", ID: "offboardUser", Success: "What was ended.", InPath: "The user's id.", IfMatch: true,
+				Tag: "Users", Summary: "Off-board a user", ID: "offboardUser", Success: "The groups, roles, sessions and credentials that the user has lost.", InPath: "The user's id.", IfMatch: true,
 				Text: "Disables the account, and revokes its sessions, tokens, API keys and device passwords. Also removes its password, " +
 					"second factors, consents, groups and roles. Enabling the account again does not restore any of these. " + lastAdmin,
 				Fails: []iam.Code{iam.Conflict, iam.Forbidden},

@@ -52,7 +52,7 @@ func (a *API) siteAccountRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/sites/{id}/accounts/disable", Handle: engine.Handle(a.disableSiteAccount), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "Disable a local account of a site", ID: "disableSiteAccount", Success: "The accounts.", InPath: siteRef, Fails: fails,
+				Tag: sitesTag, Summary: "Disable a local account of a site", ID: "disableSiteAccount", Success: "The site's local accounts.", InPath: siteRef, Fails: fails,
 				Text: "A local account is one that was created at the remote site. The site disables the account when it gets its next data update from this cluster. " +
 					"The site never disables its last local administrator. You need all administrative scopes, not only the one named below.",
 			},
@@ -60,7 +60,7 @@ func (a *API) siteAccountRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/sites/{id}/accounts/release", Handle: engine.Handle(a.releaseSiteAccount), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "Allow a remote site to re-enable an account that the main cluster disabled", ID: "releaseSiteAccount", Success: "The accounts.", InPath: siteRef, Fails: fails,
+				Tag: sitesTag, Summary: "Allow a remote site to re-enable an account that the main cluster disabled", ID: "releaseSiteAccount", Success: "The site's local accounts.", InPath: siteRef, Fails: fails,
 				Text: "When the main cluster disables a user account that was created at a remote site, the site's administrators can't enable it again. This call allows them to. " +
 					"The account stays disabled until they do. You need all administrative scopes, not only the one named below.",
 			},

@@ -71,8 +71,8 @@ func (a *API) siteRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/sites/{id}/resume", Handle: engine.Handle(a.resumeSite), Permission: iam.ScopeAdminCluster, Revokes: true,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "Resume sending user data to a remote site", ID: "resumeSite", Success: "The site. " +
-					"This cluster creates data updates (feeds) for the site again.", InPath: siteRef, Versioned: true, Fails: conflict,
+				Tag: sitesTag, Summary: "Resume sending user data to a remote site", ID: "resumeSite", Success: "The updated site. " +
+					"This cluster has resumed creating data updates (feeds) for the site.", InPath: siteRef, Versioned: true, Fails: conflict,
 				Text: "After you restore this cluster from a backup, it stops sending user data, so that revoked access does not come back at remote sites. " +
 					"Repeat the revocations that you made after the backup, and then make this call. " + allRights,
 			},

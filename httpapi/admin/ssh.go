@@ -37,7 +37,7 @@ func (a *API) sshRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/ssh-authority", Handle: engine.Handle(a.sshAuthority), Permission: iam.ScopeReadClients,
 			Doc: engine.Doc{
-				Tag: "SSH", Summary: "Get the SSH authority", ID: "readSSHAuthority", Success: "Its public key.",
+				Tag: "SSH", Summary: "Get the SSH authority", ID: "readSSHAuthority", Success: "The public key of the SSH certificate authority.",
 				Text: "The response is 404 if the cluster has no Linux hosts, because it then has no SSH certificate authority.", Fails: []iam.Code{iam.NotFound},
 			},
 		},

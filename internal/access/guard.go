@@ -231,10 +231,14 @@ func unmetNeed(field string, need iam.Need) *obstacle {
 	if field == "" {
 		return nil
 	}
-	o := forbidden(need.Scope, "you don't have permission to set the field %q, which %s", field, need.Why)
+	o := forbidden(need.Scope, missingScope+"Changing this field %s", need.Why)
 	o.code = cmp.Or(need.Code, iam.Forbidden)
+	o.verb = "change the field " + quotedInVerb(field) + " of %s"
 	return o
 }
+
+// quotedInVerb quotes a name for an obstacle's verb, which is a format string.
+func quotedInVerb(name string) string { return strings.ReplaceAll(quoted(name), "%", "%%") }
 
 func (o *obstacle) within(rule actionRule) *obstacle {
 	if o != nil && o.verb == "" {

@@ -33,13 +33,17 @@ func (a *Actor) cannotGiveRoles(how string, roles []iam.ID) *obstacle {
 			scopes = Filter(scopes, r.Administers)
 		}
 		if scope := a.holds.Ungivable(scopes); scope != "" {
-			return forbidden(scope, "%[2]s the role %[3]q. That role has the scope %[1]s, which you do not have", scope, how, role.Name)
+			subject := "that role"
+			if how != alreadyNamed {
+				subject = how + " the role " + quoted(role.Name) + ". That role"
+			}
+			return forbidden(scope, "%s has the scope %s, which you do not have", subject, scope)
 		}
 		if need := a.holds.MissingForRoleName(role.Name); need != "" && !isDefault {
-			return forbidden(need, "%s the role %q, and you don't have that role yourself", how, role.Name)
+			return forbidden(need, "%syou don't have that role yourself", introduceRole(how, role))
 		}
 		if !isDefault && a.holdsOnlyForNow(id) {
-			return forbidden(iam.ScopeAdminRoles, "%s the role %q, and you have that role yourself only for a limited time. "+onlyLastingRole, how, role.Name)
+			return forbidden(iam.ScopeAdminRoles, "%syou have that role yourself only for a limited time. "+onlyLastingRole, introduceRole(how, role))
 		}
 	}
 	return nil
@@ -70,8 +74,16 @@ func (a *Actor) cannotGiveGroup(how string, g iam.Group) *obstacle {
 	return cmp.Or(a.cannotGiveRoles(introduceGroup(how, g)+"that group gives", g.Roles), a.cannotGiveManagement(introduceGroup(how, g)+"that group's members", g))
 }
 
-// alreadyNamed is the how for the group that the refusal is about.
+// alreadyNamed is the how for the role or group that the refusal is about.
 const alreadyNamed = ""
+
+// introduceRole begins a reason that goes on to speak of "that role".
+func introduceRole(how string, role iam.Role) string {
+	if how == alreadyNamed {
+		return ""
+	}
+	return how + " the role " + quoted(role.Name) + ", and "
+}
 
 // introduceGroup begins a reason that goes on to speak of "that group".
 func introduceGroup(how string, g iam.Group) string {

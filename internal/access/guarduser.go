@@ -147,10 +147,39 @@ func newUserFields(a *Actor, t Target) *obstacle {
 func givenToUser(a *Actor, t Target) *obstacle {
 	old, next := t.user, t.nextUser
 	return cmp.Or(
-		a.cannotGiveRoles("your change would give this person", iam.Without(next.Roles, old.Roles)),
-		a.cannotGiveGroups("your change would add this person to", iam.Without(next.Groups, old.Groups)),
+		a.cannotAddRoles(iam.Without(next.Roles, old.Roles)),
+		a.cannotAddToGroups(iam.Without(next.Groups, old.Groups)),
 		a.cannotSetAttributes(old, next),
 	)
+}
+
+// cannotAddRoles is cannotGiveRoles with a refusal that begins with the role.
+func (a *Actor) cannotAddRoles(roles []iam.ID) *obstacle {
+	for _, id := range roles {
+		if o := a.cannotGiveRoles(alreadyNamed, []iam.ID{id}); o != nil {
+			role, _ := a.at.State.Role(id)
+			o.verb = "give %s the role " + quotedInVerb(role.Name)
+			return o
+		}
+	}
+	return nil
+}
+
+// cannotAddToGroups is cannotGiveGroups with a refusal that begins with the group.
+func (a *Actor) cannotAddToGroups(groups []iam.ID) *obstacle {
+	if a.holds.All {
+		return nil
+	}
+	for _, m := range Memberships(a.at.State, groups) {
+		if o := a.cannotGiveGroup(alreadyNamed, m.Group); o != nil {
+			o.verb = "add %s to the group " + quotedInVerb(m.Group.Name)
+			if !slices.Contains(groups, m.Group.ID) {
+				o.verb = "add %s to a subgroup of the group " + quotedInVerb(m.Group.Name)
+			}
+			return o
+		}
+	}
+	return nil
 }
 
 // MakerCouldGive tells whether the maker of a credential, a user or a client, has the permissions to give what a change adds to the

@@ -66,7 +66,7 @@ func sites(s *resource.Service) section {
 			return remarkOnNewSite(s, spec)
 		},
 		spared: func(*store.Reader, Caller, iam.Site) string {
-			return "can be removed only with the command \"keystone site retire\""
+			return "you must remove with \"keystone site retire\" instead"
 		},
 	}}
 }

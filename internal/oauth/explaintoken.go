@@ -223,7 +223,6 @@ func verdictOnAudience(c *token.Claims, reader *iam.Client) tokenVerdict {
 }
 
 func verdictOnRules(m access.Moment, c *token.Claims, reader *iam.Client) tokenVerdict {
-	limited := "The client \"" + reader.ClientID + "\" is limited to users who have a certain role, group or second factor. "
 	switch {
 	case c.Type == token.TypeService:
 		return tokenVerdict{
@@ -234,7 +233,8 @@ func verdictOnRules(m access.Moment, c *token.Claims, reader *iam.Client) tokenV
 	case c.APIKey && c.ClientID != "":
 		return tokenVerdict{
 			"other_application", "This API key was created for the client \"" + c.ClientID + "\", not for \"" + reader.ClientID + "\". " +
-				limited + "Clients with such limits refuse the API keys of other clients.",
+				"The client \"" + reader.ClientID + "\" refuses the API keys of all other clients, " +
+				"because it requires a certain role, group or second factor.",
 			"Create an API key for " + reader.ClientID + ".",
 		}
 	}

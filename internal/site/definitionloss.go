@@ -140,7 +140,7 @@ func (l lossFinder) ofClient(old, s iam.Site, was, is iam.Client) string {
 	case !is.Active:
 		return "is disabled"
 	case slices.ContainsFunc(was.Addresses(), func(address string) bool { return !slices.Contains(kept, address) }):
-		return "loses an address, such as a redirect URI"
+		return "can no longer use one of its URLs, such as a redirect URI, because that URL is changed or removed"
 	case iam.AdmitsFewer(&was, &is):
 		return "gets stricter access rules, so fewer people may be able to use it"
 	case was.Generation != is.Generation:

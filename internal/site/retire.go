@@ -188,7 +188,9 @@ func (c *Center) checkOwnSecret(text string) error {
 	}
 	for _, mark := range c.Keys.Sealer.Marks(req.ReportKey) {
 		if slices.ContainsFunc(req.SecretMarks, func(theirs []byte) bool { return slices.Equal(mark, theirs) }) {
-			return iam.Invalid("request", "comes from a site that shares this cluster's secret. Set the site up again, with an empty data folder and its own secret from \"keystone secret new\"")
+			return iam.Invalid("request", "comes from a site that uses the same cluster secret as this cluster. "+
+				"This is not allowed, because anybody who steals the site's machines could then join this cluster. "+
+				"Set the site up again, with an empty data folder and its own secret from \"keystone secret new\"")
 		}
 	}
 	return nil

@@ -188,7 +188,7 @@ func TestEveryLossIsShownAndPending(t *testing.T) {
 		{"role", "purser", change{"scopes": []string{"read:audit"}}, "ship7:1", func() error {
 			return second(c.PatchRole(ctx, "purser", api.PatchRoleRequest{Scopes: list("read:audit")}))
 		}},
-		{"site", "ship7", change{"variables": change{"domain": "new.example.com"}}, `"wiki" loses an address`, func() error { return second(c.UpdateSite(ctx, "ship7", api.SiteSpec{Variables: domainOf("new")})) }},
+		{"site", "ship7", change{"variables": change{"domain": "new.example.com"}}, `"wiki" can no longer use one of its URLs`, func() error { return second(c.UpdateSite(ctx, "ship7", api.SiteSpec{Variables: domainOf("new")})) }},
 		{"site", "ship7", change{"clients": []string{}}, `"wiki" is removed`, func() error { return second(c.UpdateSite(ctx, "ship7", api.SiteSpec{Clients: list()})) }},
 		{"site_profile", "ships", change{"clients": []string{}}, `"log" is removed`, func() error { return second(c.UpdateSiteProfile(ctx, "ships", api.SiteProfileSpec{Clients: list()})) }},
 		{"site_profile", "ships", change{"no_passwords": true}, "with their password from the main cluster", func() error {

@@ -123,8 +123,8 @@ func TestSiteWithTheCentersSecretCannotEnroll(t *testing.T) {
 	f, ctx := startFleet(t, "mira"), t.Context()
 	s := startPlace(t, "ship7", shipURL, 1, func(c *node.Config) { c.Secret = f.node().Config().Secret })
 	spec := api.SiteSpec{Name: api.To("ship7"), Request: must(s.admin().RequestEnrollment(ctx))(t).Request, Groups: list("crew")}
-	refused(t, second(f.admin().PreviewSite(ctx, api.SitePreviewRequest{SiteSpec: spec})), "shares this cluster's secret")
-	refused(t, second(f.admin().AddSite(ctx, spec)), "shares this cluster's secret")
+	refused(t, second(f.admin().PreviewSite(ctx, api.SitePreviewRequest{SiteSpec: spec})), "uses the same cluster secret")
+	refused(t, second(f.admin().AddSite(ctx, spec)), "uses the same cluster secret")
 }
 
 func TestRetiringKeepsTheKeysThatOtherSitesPublishThemselves(t *testing.T) {

@@ -104,7 +104,8 @@ func writeHostFiles(folder string, s api.LinuxSettings) error {
 	}
 	defer func() { _ = root.Close() }()
 	if _, err := root.Stat("etc/passwd"); err == nil {
-		return errors.New("the folder contains etc/passwd, so it may be the root folder of a Linux host. Give --output a new folder, and then run the install.sh that is written there")
+		return errors.New("the folder contains etc/passwd, so it may be the root folder of a Linux host. " +
+			"Writing there could overwrite that host's login settings. Give --output a new folder, and then run the install.sh that is written there")
 	}
 	for _, f := range append(s.Files, api.HostFile{Path: "install.sh", Mode: "0755", Content: s.InstallScript}) {
 		name := strings.TrimPrefix(f.Path, "/")

@@ -173,7 +173,8 @@ func retireManySites(_ context.Context, s siteCall) (err error) {
 		}
 		written, err := last.keep(s.LastSiteFeed(ctx, site.ID))
 		if err != nil {
-			return "", fmt.Errorf("the site is retired, but the file for erasing its data was not saved. To try again, run \"keystone site retire %s -o FOLDER\".\nCause: %w", site.Name, err)
+			return "", fmt.Errorf("the site is retired, but the file that tells an offline site to delete its data was not saved. "+
+				"To save the file, run \"keystone site retire %s -o FOLDER\". This command also works for a site that is already retired.\nCause: %w", site.Name, err)
 		}
 		return "retired; last feed: " + written.File, nil
 	})

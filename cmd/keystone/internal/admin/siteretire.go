@@ -85,7 +85,8 @@ func retireSite(ctx context.Context, s siteCall) error {
 	if writesFeed {
 		written, err := last.keep(s.LastSiteFeed(ctx, site.ID))
 		if err != nil {
-			return fmt.Errorf("the site is retired, but the file for erasing its data was not saved. You can safely run the command again.\nCause: %w", err)
+			return fmt.Errorf("the site is retired, but the file that tells an offline site to delete its data was not saved. "+
+				"To save the file, run this command again. The command also works for a site that is already retired.\nCause: %w", err)
 		}
 		s.say("\nWrote a file that tells the site to delete the users and applications it got from this cluster. "+
 			"Take the file to the site, and run this command there:\n  keystone site import %s", wordAtOtherEnd(written.File))

@@ -62,10 +62,10 @@ func (f *fleet) start(i int) error {
 	n := f.dev.allNodes()[i]
 	folder := f.dev.Folder(n)
 	if err := os.MkdirAll(folder, 0o700); err != nil {
-		return fmt.Errorf("the folder of %s cannot be created (%w). Choose another data folder with --data", n.Name, err)
+		return fmt.Errorf("can't create the folder of the node %q (%w). Choose another data folder with --data", n.Name, err)
 	}
 	if err := node.WriteFile(node.SecretFile(folder), []byte(f.dev.secretOf(n)+"\n")); err != nil {
-		return fmt.Errorf("can't write the cluster secret of %s: %w", n.Name, err)
+		return fmt.Errorf("can't write the cluster secret of the node %q: %w", n.Name, err)
 	}
 	program, err := os.Executable()
 	if err != nil {
@@ -73,11 +73,11 @@ func (f *fleet) start(i int) error {
 	}
 	log, err := os.OpenFile(f.log(i), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
-		return fmt.Errorf("the log of %s cannot be written (%w). Choose another data folder with --data", n.Name, err)
+		return fmt.Errorf("can't write the log file of the node %q (%w). Choose another data folder with --data", n.Name, err)
 	}
 	defer log.Close() // the process has its own handle
 	if f.logFrom[i], err = log.Seek(0, io.SeekEnd); err != nil {
-		return fmt.Errorf("the log of %s cannot be written (%w). Choose another data folder with --data", n.Name, err)
+		return fmt.Errorf("can't write the log file of the node %q (%w). Choose another data folder with --data", n.Name, err)
 	}
 	cmd := exec.Command(program, f.arguments(n)...)
 	cmd.Env = append(nodeEnvironment(os.Environ()), PublicURLVariable+"="+f.dev.publicURL()) // the last one counts
@@ -88,7 +88,7 @@ func (f *fleet) start(i int) error {
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = dieWithParent()
 	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("%s cannot be started: %w", n.Name, err)
+		return fmt.Errorf("can't start the node %q: %w", n.Name, err)
 	}
 	f.running[i] = cmd
 	go func() { f.exits <- exit{i, cmd, cmd.Wait()} }()
@@ -177,7 +177,7 @@ func (f *fleet) whileStarting(ctx context.Context, work func(context.Context) er
 			if !said {
 				reason = "see the end of " + f.log(e.index)
 			}
-			return fmt.Errorf("%s did not start: %s", f.dev.allNodes()[e.index].Name, reason)
+			return fmt.Errorf("the node %q did not start: %s", f.dev.allNodes()[e.index].Name, reason)
 		case s := <-f.signals:
 			if s != syscall.SIGHUP {
 				return errInterrupted
@@ -203,7 +203,7 @@ func (f *fleet) ended(e exit) {
 		return
 	}
 	f.running[e.index] = nil
-	fmt.Fprintf(f.progress, "%s (pid %d) is down: %s. To start the node again, send SIGHUP to the \"keystone dev\" process: kill -HUP %d\n",
+	fmt.Fprintf(f.progress, "the node %q (pid %d) is down: %s. To start the node again, send SIGHUP to the \"keystone dev\" process: kill -HUP %d\n",
 		f.dev.allNodes()[e.index].Name, e.cmd.Process.Pid, f.how(e), os.Getpid())
 }
 
@@ -240,7 +240,7 @@ func (f *fleet) revive() {
 			fmt.Fprintln(f.progress, "keystone: "+err.Error())
 			continue
 		}
-		fmt.Fprintf(f.progress, "%s is started again, pid %d\n", n.Name, f.running[i].Process.Pid)
+		fmt.Fprintf(f.progress, "started the node %q again, with pid %d\n", n.Name, f.running[i].Process.Pid)
 	}
 }
 

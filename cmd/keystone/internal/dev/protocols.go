@@ -106,7 +106,7 @@ func (f *fleet) saveAuthorities(ctx context.Context) error {
 			err = node.WriteFile(f.caFile(n), []byte(certificate))
 		}
 		if err != nil {
-			return fmt.Errorf("can't save the certificate authority of %s: %w", n.Name, err)
+			return fmt.Errorf("can't save the certificate authority of the node %q: %w", n.Name, err)
 		}
 	}
 	return nil

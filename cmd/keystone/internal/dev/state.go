@@ -213,16 +213,16 @@ func (d *Cluster) claimPorts(known bool) error {
 	for i := range d.Nodes {
 		n := &d.Nodes[i]
 		if d.isClusterPort(n.Port) {
-			return fmt.Errorf("port %d is needed for traffic between the nodes, so %s can't use it for HTTP. Choose another port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
+			return fmt.Errorf("port %d is needed for traffic between the nodes, so the node %q can't use it for HTTP. Choose another port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
 		}
 		if !freeBy(patience, portIsFree, n.address()) {
-			return fmt.Errorf("port %d, which %s needs, is in use: choose other ports with --port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
+			return fmt.Errorf("port %d, which the node %q needs, is in use: choose other ports with --port, such as --port %d", n.Port, n.Name, otherPort(n.Port))
 		}
 		if n.ClusterPort == 0 {
 			n.ClusterPort = d.pickPort()
 		}
 		if !freeBy(patience, freeForCluster, n.clusterAddress()) {
-			return fmt.Errorf("port %d is in use, but %s needs it for traffic between the nodes: stop the program that uses the port, or create a new test cluster by passing another folder to --data", n.ClusterPort, n.Name)
+			return fmt.Errorf("port %d is in use, but the node %q needs it for traffic between the nodes: stop the program that uses the port, or create a new test cluster by passing another folder to --data", n.ClusterPort, n.Name)
 		}
 	}
 	return nil
