@@ -82,7 +82,7 @@ const steps = {
 		for (const name of ["Crew", "Bridge", "Logbook"]) {
 			await atCenter.getByRole("checkbox", { name, exact: true }).check();
 		}
-		await atCenter.getByLabel("Feed lifetime").fill("7");
+		await atCenter.getByLabel("Maximum feed age").fill("7");
 		await button(atCenter, "Preview").click();
 		await card(atCenter, "Preview").getByText("ada, bruno, clara, david").waitFor();
 		expect("the site's fingerprint", await fingerprintOf(atCenter, "site"), siteFingerprint);
@@ -118,11 +118,11 @@ const steps = {
 		await confirm(atSite, "New secret", (question) => question.getByText("the first secret").waitFor());
 		const client_secret = await atSite.getByLabel("Client secret", { exact: true }).textContent();
 		expect("its token", (await asClient(`${site.url}/oauth2/token`, { client_id: "logbook", client_secret }, { grant_type: "client_credentials" })).status, 200);
-		await open(atSite, "Roles", "officer From center");
+		await open(atSite, "Roles", "officer From main cluster");
 		await atSite.getByText("This role comes from the center").waitFor();
 		expect("its buttons", await atSite.getByRole("dialog").getByRole("button").count(), 1);
 		await button(atSite, "Close").click();
-		await open(atSite, "Groups", "Crew From center");
+		await open(atSite, "Groups", "Crew From main cluster");
 		await confirm(atSite, "Add people", async (question) => {
 			await question.getByRole("checkbox", { name: "root" }).check();
 			expect("who can be added", await question.getByRole("checkbox").count(), 1);
@@ -134,7 +134,7 @@ const steps = {
 		await go(atSite, "Users");
 		await atSite.getByRole("link", { name: "root Local" }).waitFor();
 		await look("users", atSite);
-		await open(atSite, "Users", "david From center");
+		await open(atSite, "Users", "david From main cluster");
 		await openTab(atSite, "Credentials");
 		await confirm(atSite, "Create a setup code");
 		await atSite.getByLabel("Setup code", { exact: true }).waitFor();
@@ -143,7 +143,7 @@ const steps = {
 		await atSite.getByLabel("The user must choose another password").uncheck();
 		await save(atSite);
 		await look("setup code", atSite);
-		await open(atSite, "Users", "bruno From center");
+		await open(atSite, "Users", "bruno From main cluster");
 		await atSite.getByText("This account comes from the center").waitFor();
 		expect("his name is locked", await atSite.getByLabel("Username").isDisabled(), true);
 		expect("his actions", await offered(atSite), "End sessions, Block, Lock");

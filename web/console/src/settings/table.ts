@@ -47,7 +47,7 @@ export const groups: [title: string, settings: Record<string, string>][] = [
 			PASSWORD_REQUIRE_LOWERCASE: "Require a lower-case letter",
 			PASSWORD_REQUIRE_DIGITS: "Require a digit",
 			PASSWORD_REQUIRE_SPECIAL: "Require a special character",
-			PASSWORD_PASSPHRASE_LENGTH: "Length from which character rules don't apply",
+			PASSWORD_PASSPHRASE_LENGTH: "Passphrase length (no character rules)",
 			PASSWORD_PREVENT_REUSE_COUNT: "Previous passwords that can't be reused",
 			PASSWORD_MAX_AGE_DAYS: "Maximum age (days)",
 		},

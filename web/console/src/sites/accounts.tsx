@@ -68,7 +68,7 @@ function AccountLine({ account }: { account: Account }) {
 	return (
 		<li>
 			<span>
-				<strong>{account.username || account.id}</strong> {account.local ? <Badge>Local</Badge> : <Badge tone="accent">From center</Badge>}{" "}
+				<strong>{account.username || account.id}</strong> {account.local ? <Badge>Local</Badge> : <Badge tone="accent">From main cluster</Badge>}{" "}
 				{account.administrator && <Badge tone="warn">{account.has_second_factor ? "Administrator" : "Administrator without a second factor"}</Badge>}{" "}
 				{account.disabled_by_center ? <Badge tone="bad">{account.active ? "Will be disabled with the next feed" : "Disabled by the main cluster"}</Badge> : !account.active && <Badge>Disabled</Badge>}
 			</span>

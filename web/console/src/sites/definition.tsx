@@ -59,7 +59,7 @@ export function LimitFields({ limits }: { limits?: Limits }) {
 	return (
 		<>
 			<div className="pair">
-				<Field label="Feed lifetime" name="max_age" type="number" min={0} step="any" required defaultValue={age / unit} hint="The site keeps working for this long without an update (feed) from this cluster. A revocation can therefore take this long to reach the site." />
+				<Field label="Maximum feed age" name="max_age" type="number" min={0} step="any" required defaultValue={age / unit} hint="The site keeps working for this long without an update (feed) from this cluster. A revocation can therefore take this long to reach the site." />
 				<Select
 					label="Unit"
 					name="unit"

@@ -24,7 +24,7 @@ export const onlyLocal = <T extends Row>(rows: T[]) => rows.filter((row) => !row
 // Origin says at a site whether something is fed or local.
 export function Origin({ of }: { of: Row }) {
 	const site = useSite();
-	return of.fed ? <Badge tone="accent">From center</Badge> : site && <Badge>Local</Badge>;
+	return of.fed ? <Badge tone="accent">From main cluster</Badge> : site && <Badge>Local</Badge>;
 }
 
 // MarkedName is the name of a row in a list, with its origin.

@@ -167,7 +167,7 @@ function Overview({ site }: { site: Site }) {
 						["Other roles", site.all_roles && "The site gets all roles and groups of its users"],
 						["Applications", <Badges key="clients" names={site.clients} empty="none" />],
 						["Password hashes", site.no_passwords ? "No" : "Yes"],
-						["Feed lifetime", duration(site.max_age)],
+						["Maximum feed age", duration(site.max_age)],
 						["Admin groups", site.admin_groups.length > 0 && <Badges key="admins" names={site.admin_groups} empty="none" />],
 						["Longest extension with a code", site.max_extension > 0 && duration(site.max_extension)],
 						["Emergency extension", site.emergency_extension > 0 && duration(site.emergency_extension)],
