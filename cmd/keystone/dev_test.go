@@ -135,7 +135,7 @@ func TestDev(t *testing.T) {
 	if err := syscall.Kill(victim.PID, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the killed node is told of", func() bool { return strings.Contains(dev.stderr.String(), `"node-2" (pid`) })
+	eventually(t, "the killed node is told of", func() bool { return strings.Contains(dev.stderr.String(), "node-2 (pid") })
 	dev.loginVerifyRevoke(t, 0, 2, 0)
 	if err := dev.cmd.Process.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)

@@ -203,7 +203,7 @@ func (f *fleet) ended(e exit) {
 		return
 	}
 	f.running[e.index] = nil
-	fmt.Fprintf(f.progress, "the node %q (pid %d) is down: %s. To start the node again, send SIGHUP to the \"keystone dev\" process: kill -HUP %d\n",
+	fmt.Fprintf(f.progress, "%s (pid %d) is down: %s. To start the node again, send SIGHUP to the \"keystone dev\" process: kill -HUP %d\n",
 		f.dev.allNodes()[e.index].Name, e.cmd.Process.Pid, f.how(e), os.Getpid())
 }
 
@@ -240,7 +240,7 @@ func (f *fleet) revive() {
 			fmt.Fprintln(f.progress, "keystone: "+err.Error())
 			continue
 		}
-		fmt.Fprintf(f.progress, "started the node %q again, with pid %d\n", n.Name, f.running[i].Process.Pid)
+		fmt.Fprintf(f.progress, "%s is started again, pid %d\n", n.Name, f.running[i].Process.Pid)
 	}
 }
 
