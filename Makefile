@@ -91,10 +91,9 @@ check: ## Everything that CI runs, with the time of each stage; needs root on Li
 	trap 'pkill -P $$$$ -x go 2>/dev/null' EXIT; trap 'exit 130' INT TERM; \
 	MAKE='$(MAKE_COMMAND)' internal/test/check.sh
 
-# The tests hold little data, so garbage can be collected less often.
-test test-race: export GOGC ?= 300
-# Without the race detector, the tests wait more and need less memory. So more packages run at once.
+# Without the race detector, the tests wait more and need less memory. So more packages run at once, and garbage is collected less often.
 test: PACKAGES = $(shell echo $$(($(PROCESSORS) + 3)))
+test: export GOGC ?= 300
 test: need-go need-postgres need-slapd ## Run all Go tests
 	TMPDIR="$$(internal/test/need/tmpdir.sh)" $(GO_TEST) $(SUITE)
 
