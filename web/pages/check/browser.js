@@ -1,9 +1,10 @@
-// Chromium, and what every check of the console demands of a page.
+// Chromium, and what every check demands of a page.
 
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import axe from "axe-core";
 import { chromium } from "playwright-core";
+
+const axeSource = readFileSync(new URL(import.meta.resolve("axe-core/axe.min.js")), "utf8");
 
 export const wide = { width: 1440, height: 840 };
 export const phone = { width: 360, height: 740 };
@@ -26,8 +27,9 @@ export function expect(what, got, want) {
 	}
 }
 
+// launch prefers Chromium's headless shell, which has the same engine and needs less processor time.
 export function launch() {
-	const program = [process.env.CHROMIUM, "/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"].find((p) => p && existsSync(p));
+	const program = [process.env.CHROMIUM, "/usr/bin/chromium-headless-shell", "/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"].find((p) => p && existsSync(p));
 	if (!program) {
 		console.error("Chromium is missing: install it, or name the program in the variable CHROMIUM.");
 		process.exit(1);
@@ -68,16 +70,24 @@ export async function examine(page, name) {
 	await settled(page);
 	await page.evaluate(() => scrollTo(0, 0)); // elsewhere, axe takes what has slid half under the header for too small
 	const where = `${name} ${page.viewportSize().width}`;
-	await page.evaluate(axe.source);
-	const { violations } = await page.evaluate(() => axe.run({ runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"] }));
-	for (const { id, nodes } of violations) {
+	await checkAccessibility(page, where);
+	await photograph(page, where);
+}
+
+// checkAccessibility reports what axe finds on a page, and whether the page is wider than the window.
+export async function checkAccessibility(page, where) {
+	if (!(await page.evaluate(() => "axe" in window))) {
+		await page.evaluate(axeSource);
+	}
+	// Describing the elements that pass, and copying them out of the page, would take longer than the rules do.
+	const options = { runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"], resultTypes: ["violations"] };
+	for (const { id, nodes } of await page.evaluate(async (options) => (await window.axe.run(options)).violations, options)) {
 		report(where, `${id}: ${nodes.map((node) => `${node.html} ${node.failureSummary}`).join("\n  ")}`);
 	}
 	const over = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
 	if (over > 0) {
 		report(where, `${over} pixels wider than the window`);
 	}
-	await photograph(page, where);
 }
 
 export async function photograph(page, name) {
