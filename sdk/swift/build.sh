@@ -5,7 +5,9 @@ cd "$(dirname "$0")/../.."
 swift() { sdk/swift/toolchain.sh swift "$@"; }
 
 swift format lint --strict --recursive --configuration sdk/swift/.swift-format Package.swift sdk/swift
-swift build --quiet --scratch-path bin/swift -Xswiftc -warnings-as-errors
+# Both builds share the compiled modules of the system, such as Foundation.
+build() { swift build --quiet -Xswiftc -module-cache-path -Xswiftc "$PWD/bin/swift-modules" "$@"; }
+build --scratch-path bin/swift -Xswiftc -warnings-as-errors
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -28,4 +30,4 @@ let package = Package(
     targets: [.target(name: "App", dependencies: [.product(name: "KeystoneAuth", package: "keystone")], path: "Sources")]
 )
 END
-swift build --quiet --package-path "$work/app"
+build --package-path "$work/app"
