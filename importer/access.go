@@ -130,7 +130,7 @@ func (s *Source) statuses(ctx context.Context, conn *pgx.Conn, t *table, a attri
 		return nil, false, err
 	}
 	for _, value := range found {
-		switch plain := strings.NewReplacer("_", "", "-", "", " ", "").Replace(value); {
+		switch plain := withoutSeparators.Replace(value); {
 		case slices.Contains(statusIn, plain):
 			in = append(in, value)
 		case !slices.Contains(statusOut, plain) && !slices.Contains(statusGone, plain):

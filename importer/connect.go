@@ -176,7 +176,7 @@ func settingsOfList(address string, settings map[string]string) error {
 
 // take sorts a parameter in under the name that libpq has for it.
 func take(settings map[string]string, key string, values []string) {
-	plain := strings.ToLower(strings.NewReplacer(" ", "", "_", "", "-", "").Replace(key))
+	plain := plainName(key)
 	name := strings.ToLower(key)
 	if other, known := otherNames[plain]; known {
 		name = other

@@ -302,8 +302,10 @@ var synonyms = map[string][]string{
 
 // plainName is a name in lower case and without what stands between its words.
 func plainName(name string) string {
-	return strings.NewReplacer("_", "", "-", "", " ", "").Replace(strings.ToLower(name))
+	return withoutSeparators.Replace(strings.ToLower(name))
 }
+
+var withoutSeparators = strings.NewReplacer("_", "", "-", "", " ", "")
 
 // nearest is the name among those that means the same as a documented one, or "".
 func nearest(documented string, among []string) string {
