@@ -35,12 +35,16 @@ export RACE_FLAGS := -race $(PURE_LIBRARIES:%=-gcflags=%=-race=false)
 GO_TEST   := go test -vet=off -tags $(TAGS)
 RACE_TEST := CGO_ENABLED=1 $(GO_TEST) $(RACE_FLAGS)
 # The packages that wait most go first, beside the others. The other slow ones follow, so that none is left to run alone at the end.
-SUITE      = -p $(PACKAGES) -timeout 70m ./internal/test/testcluster ./internal/test/crash ./cmd/keystone ./cluster ./importer \
+SUITE     := ./internal/test/testcluster ./internal/test/crash ./cmd/keystone ./cluster ./importer \
 	./internal/test/history ./internal/test/sites ./internal/test/proxies ./internal/test/corruption ./httpapi ./internal/test/compat ./internal/test/hosts \
 	./internal/test/accessmodel ./internal/lease ./fsm ./...
+# The tests of these packages compute a lot, one step after the other: models, parsers and checks of the source. The race detector
+# would make them five times slower, so only `make torture` uses it for them. The cluster tests run the same server code with it.
+SEQUENTIAL := ./fsm ./internal/test/accessmodel ./internal/test/archtest ./internal/importfile ./internal/docsite ./internal/saml ./deploy
+CONCURRENT  = $(filter-out $(shell go list -e $(SEQUENTIAL)),$(shell go list -e -tags $(TAGS) $(SUITE)))
 
 .DEFAULT_GOAL := help
-.PHONY: help run build package image bundle release manifests check test test-race test-sockets check-types check-artifacts check-deploy check-login check-sdks interop bench bench-callers bench-ldap bench-radius bench-release bench-import bench-table lint fmt pages check-pages console check-console screenshots docs docs-site fuzz torture openapi-lint clean need-go need-cc need-postgres need-slapd need-node need-browser need-tools api-types
+.PHONY: help run build package image bundle release manifests check test test-race test-sequential test-sockets check-types check-artifacts check-deploy check-login check-sdks interop bench bench-callers bench-ldap bench-radius bench-release bench-import bench-table lint fmt pages check-pages console check-console screenshots docs docs-site fuzz torture openapi-lint clean need-go need-cc need-postgres need-slapd need-node need-browser need-tools api-types
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -87,7 +91,7 @@ manifests: ## Write deploy/kubernetes from the chart
 # The early stages often wait for a download or a browser. Meanwhile, the packages of the last stage are compiled at the lowest priority.
 check: export REQUIRE_TOOLS := 1
 check: ## Everything that CI runs, with the time of each stage; needs root on Linux
-	@CGO_ENABLED=1 nice -n 19 go list $(RACE_FLAGS) -tags $(TAGS) -p 1 -export -deps -test ./... >/dev/null 2>&1 & \
+	@CGO_ENABLED=1 nice -n 19 go list $(RACE_FLAGS) -tags $(TAGS) -p 1 -export -deps -test $(CONCURRENT) >/dev/null 2>&1 & \
 	trap 'pkill -P $$$$ -x go 2>/dev/null' EXIT; trap 'exit 130' INT TERM; \
 	MAKE='$(MAKE_COMMAND)' internal/test/check.sh
 
@@ -95,11 +99,15 @@ check: ## Everything that CI runs, with the time of each stage; needs root on Li
 test: PACKAGES = $(shell echo $$(($(PROCESSORS) + 3)))
 test: export GOGC ?= 300
 test: need-go need-postgres need-slapd ## Run all Go tests
-	TMPDIR="$$(internal/test/need/tmpdir.sh)" $(GO_TEST) $(SUITE)
+	TMPDIR="$$(internal/test/need/tmpdir.sh)" $(GO_TEST) -p $(PACKAGES) -timeout 70m $(SUITE)
 
-test-race: need-cc need-postgres need-slapd ## Run all Go tests with the race detector
-	$(RACE_TEST) $(SUITE)
-	$(GO_TEST) -timeout 40m ./internal/lease # its simulation is cut short under the race detector
+test-race: need-cc need-postgres need-slapd ## Run the Go tests with the race detector, except those of test-sequential
+	@$(RACE_TEST) -p $(PACKAGES) -timeout 70m $(CONCURRENT)
+
+# The simulation of internal/lease is cut short under the race detector, so its full length runs here. Three tests of fsm use goroutines.
+test-sequential: need-cc need-postgres need-slapd ## Run the Go tests that work one step after the other, without the race detector
+	$(GO_TEST) -timeout 40m $(SEQUENTIAL) ./internal/lease
+	$(RACE_TEST) -run 'TestWaitApplied|FullDisk' ./fsm
 
 # The race detector's builds leave httpapi/engine/socket_linux.go out, and allocate more.
 test-sockets: need-go ## Test the raw socket code and the counts of allocations as they ship, without the race detector
@@ -260,7 +268,7 @@ need-node:
 	@command -v npm >/dev/null || { echo "npm is missing: install Node.js 20.19 or later from https://nodejs.org." >&2; exit 1; }
 
 need-browser: need-node
-	@[ -n "$$CHROMIUM" ] || internal/test/interop/chromium.sh >/dev/null
+	@[ -n "$$CHROMIUM" ] || $(NEED) chromium-headless-shell || internal/test/interop/chromium.sh >/dev/null
 	npm ci --silent --no-audit --no-fund --prefix web/pages/check
 
 need-tools: need-cc need-node need-postgres ## Install every program that `make check` uses

@@ -37,7 +37,7 @@ func TestScript(t *testing.T) {
 			e.Setenv("KEYSTONE_ARGON2_MEMORY_KIB", "64")
 			e.Setenv("KEYSTONE_ARGON2_PASSES", "1")
 			e.Setenv("GORACE", "atexit_sleep_ms=0") // the detector would keep each process for a second
-			e.Setenv("GOGC", os.Getenv("GOGC"))     // make test raises it, which spares short commands their only garbage collections
+			e.Setenv("GOGC", "300")                 // spares short commands their only garbage collections
 			return nil
 		},
 		Condition: func(name string) (bool, error) {

@@ -23,10 +23,10 @@ stages() {
 stages need-tools check-types lint check-deploy
 
 # The stages with a browser wait half of the time, and so do those with packages and SDKs. So the two groups run side by side,
-# each on its own ports. The browser's output is held back, so that it isn't mixed with the other.
+# each on its own ports. The first group's output is held back, so that it isn't mixed with the other.
 # Nothing passes through the pipe. Unlike a job in the background, both of its sides end with Ctrl-C.
-(export FIRST_PORT=17000 && stages check-pages check-console) >"$work/browser" 2>&1 |
-  (export FIRST_PORT=18000 && stages check-artifacts check-login check-sdks test-sockets) </dev/null
+(export FIRST_PORT=17000 && stages check-pages check-console test-sequential test-sockets) >"$work/browser" 2>&1 |
+  (export FIRST_PORT=18000 && stages check-artifacts check-login check-sdks) </dev/null
 cat "$work/browser"
 
 # This stage keeps every processor busy.
