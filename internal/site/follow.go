@@ -218,6 +218,7 @@ const maxReportsInRow = 20
 func (l *link) report(ctx context.Context) error {
 	if l.reportedAt.IsZero() {
 		l.acknowledged = l.center.Begun.Acknowledged
+		l.wasDown = l.wasDown || l.center.LinkProblem != "" // from before a restart, or from another leader
 	}
 	if err := l.refreshAccounts(); err != nil {
 		return err
