@@ -33,6 +33,8 @@ var credentialChanges = []terminalChange{
 	{"group remove Officers ada grace", `Removed ada, grace from Officers\. All nodes have confirmed\.\n\z`},
 	{"group delete Bridge", ""},
 	{"user remove-factor ada --id $FACTOR", `Removed the second factor [0-9a-f-]{36} of ada\.`},
+	{"user reset-factors linus", `Removed all second factors of linus, and ended their sessions\.`},
+	{"user delete linus", ""},
 }
 
 // exportChanges write to an empty database and to a folder.
@@ -91,6 +93,8 @@ func TestPreparedChangesSaySo(t *testing.T) {
 	variables["DATABASE"] = testpostgres.Database(t) // before Chdir, because PostgreSQL may be installed in the repository
 	variables["SERIAL"] = issueSSHCertificate(t, center, "ada")
 	variables["FACTOR"] = addAuthenticatorApp(t, center, "ada")
+	c.CreateUser("linus", "user")
+	addAuthenticatorApp(t, center, "linus")
 	t.Chdir(t.TempDir())
 	t.Setenv("KEYSTONE_DATA", center.Dir)
 	run := func(rows []terminalChange) {

@@ -29,11 +29,20 @@ func readBefore[T any](ctx context.Context, cmd *cobra.Command, scope string, re
 
 // presentChange lists the fields that differ from what readBefore has returned. Without that, it shows the whole resource.
 func presentChange[T any](cmd *cobra.Command, what string, before *T, after T, show func(*cobra.Command, T) error) error {
+	return presentChangeWithNote(cmd, what, before, after, show, "")
+}
+
+// presentChangeWithNote adds a line about the effect of the change below the changed fields.
+func presentChangeWithNote[T any](cmd *cobra.Command, what string, before *T, after T, show func(*cobra.Command, T) error, note string) error {
 	if before == nil {
 		cli.Announce(cmd, "Saved %s.", what)
 		return show(cmd, after)
 	}
-	cli.Summarize(cmd, "%s", describeChanges(what, *before, after))
+	summary := describeChanges(what, *before, after)
+	if note != "" {
+		summary = withNote(strings.TrimSpace(summary), note)
+	}
+	cli.Summarize(cmd, "%s", summary)
 	return nil
 }
 

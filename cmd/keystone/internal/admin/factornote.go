@@ -58,7 +58,7 @@ func roleFactorNote(ctx context.Context, cmd *cobra.Command, c *client.Client, u
 	return fmt.Sprintf("The role %s requires a second factor. %s", role, mustSetUpFactor([]api.User{u}))
 }
 
-// groupFactorNote is the note for people who were added to a group.
+// groupFactorNote is the note for people who were added to a group. Without people, it is about all members.
 func groupFactorNote(ctx context.Context, cmd *cobra.Command, c *client.Client, group string, people []string) string {
 	if !wantsFactorNote(ctx, cmd) {
 		return ""
@@ -71,7 +71,7 @@ func groupFactorNote(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 	}
 	rule := fmt.Sprintf("Members of %s get the role %s, which requires a second factor. ", group, role)
 	aboutAll := rule + "Members who have no second factor yet must set one up at their next sign-in."
-	if len(people) > maxFactorLookups || cli.LacksScope(ctx, iam.ScopeReadUsers) {
+	if len(people) == 0 || len(people) > maxFactorLookups || cli.LacksScope(ctx, iam.ScopeReadUsers) {
 		return aboutAll
 	}
 	var lacking []api.User
@@ -88,6 +88,14 @@ func groupFactorNote(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 		return ""
 	}
 	return rule + mustSetUpFactor(lacking)
+}
+
+// newRequirementNote is the note for a role that has just begun to require a second factor.
+func newRequirementNote(before *api.Role, after api.Role) string {
+	if before == nil || before.SecondFactor || !after.SecondFactor {
+		return ""
+	}
+	return fmt.Sprintf("People who have the role %s and no second factor yet must set one up at their next sign-in.", after.Name)
 }
 
 // requestFactorNote is the note for the user who made an access request that is about to be approved.

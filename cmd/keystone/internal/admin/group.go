@@ -144,7 +144,11 @@ func groupUpdateCommand() *cobra.Command {
 		if err != nil {
 			return fmt.Errorf("the group was not changed: %w", err)
 		}
-		return presentChange(cmd, "the group "+name, before, g, printGroup)
+		var note string
+		if before != nil && (!slices.Equal(before.Roles, g.Roles) || !slices.Equal(before.Parents, g.Parents)) {
+			note = groupFactorNote(ctx, cmd, c, g.Name, nil)
+		}
+		return presentChangeWithNote(cmd, "the group "+name, before, g, printGroup, note)
 	})
 	groupFlags(cmd.Flags())
 	cmd.Flags().String("name", "", "new name")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 func userFactorsCommand() *cobra.Command {
@@ -32,11 +33,16 @@ func userFactorsCommand() *cobra.Command {
 
 func userResetFactorsCommand() *cobra.Command {
 	cmd := aboutUser("reset-factors", "Remove all second factors of a user and end all of their sessions", "  keystone user reset-factors ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
+		before := readBefore(ctx, cmd, iam.ScopeReadUsers, c.User, ref)
 		done, err := c.ResetUserFactors(ctx, ref)
 		if err != nil {
 			return err
 		}
-		if cli.Summarize(cmd, "Removed all second factors of %s, and ended their sessions.", ref) {
+		summary := "Removed all second factors of %s, and ended their sessions."
+		if before != nil && !before.HasSecondFactor {
+			summary = "The user %s had no second factor to remove. Ended their sessions."
+		}
+		if cli.Summarize(cmd, summary, ref) {
 			return nil
 		}
 		return cli.Present(cmd, done, table.Row{"", ref}, []table.Row{{"sessions ended", done.SessionsTerminated}})
