@@ -81,7 +81,7 @@ func openDataDir(path, name string) (*dataDir, error) {
 	case d.location.Format < 1 || d.location.NodeID == "" || nameOf(d.location.NodeID) != d.location.Name:
 		return nil, fmt.Errorf("%s is not complete. Restore the file%s", d.file(), orRecover)
 	case d.location.Name != name:
-		return nil, fmt.Errorf("the data in %s belongs to the node called %q, but this node is called %q: start this node with the name that the data belongs to, or use another data folder", path, d.location.Name, name)
+		return nil, fmt.Errorf("the data in %s belongs to the node called %q, but this node is called %q: start this node with --name %[2]s, or use another data folder", path, d.location.Name, name)
 	}
 	return d, nil
 }

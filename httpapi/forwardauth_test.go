@@ -47,6 +47,19 @@ func TestForwardAuth(t *testing.T) {
 	}
 }
 
+func TestForwardAuthNamesTheRule(t *testing.T) {
+	s := newStack(t)
+	s.makeClient(`{"client_id":"board","name":"Board","allowed_roles":["admin"]}`)
+	s.makeClient(`{"client_id":"vault","name":"Vault","second_factor":true}`)
+	ask := func(client string) call {
+		return call{method: "GET", path: v1 + "/auth/verify?application=" + client}.as(s.user.AccessToken)
+	}
+	s.run([]scenario{
+		{"a missing role", ask("board"), 403, []string{"has none of the roles or groups"}, nil},
+		{"a missing second factor", ask("vault"), 403, []string{"requires a sign-in with a second factor"}, nil},
+	})
+}
+
 // TestForwardAuthOfHead: bytes behind the answer to a HEAD would be taken for the answer to the next request, which
 // may be somebody else's.
 func TestForwardAuthOfHead(t *testing.T) {

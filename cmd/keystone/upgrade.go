@@ -76,9 +76,9 @@ func upgradeCheckCommand() *cobra.Command {
 program checks all rows and indexes, replays the changes in the Raft log, and computes a hash of the result. The command
 fails if the two hashes differ, or if the new program rejects the data.
 
-The command never changes the node's data, so the node can keep running. The new program gets no secret and opens no
-connection. With --wait, the command also records the cluster's new changes for the given time. Both programs then apply
-these changes.
+The command never changes the node's data, so the node can keep running. The new program is not given the cluster secret,
+and does not connect to the network. With --wait, the command also records the cluster's new changes for the given
+time. Both programs then apply these changes.
 
 The copies are created in TMPDIR, where only your user can read them, and are deleted afterwards.`,
 		Example: `  keystone upgrade check ./keystone-new --data /var/lib/keystone

@@ -90,7 +90,7 @@ func (x *Exchange) identify() error {
 		return err
 	}
 	if claims.APIKey && x.Route.Path != VerifyPath {
-		return iam.Errorf(iam.InvalidToken, "Keystone's own API does not accept API keys: use an access token.")
+		return iam.Errorf(iam.InvalidToken, "Keystone's own API does not accept API keys: use an access token. People get a token with keystone login, and services get one from /oauth2/token.")
 	}
 	afterDeadline := iam.IsForExpiredFeed(claims.ClientID, claims.Audience)
 	if afterDeadline && !x.Route.AfterDeadline {

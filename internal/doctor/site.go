@@ -93,7 +93,7 @@ var remediesAtSite = map[code]string{
 	noPeople:      "At the main cluster, choose whose accounts are copied to this site: keystone site update NAME --add-group GROUP. Or create local accounts here.",
 	peerCertificateEnding: "Get new metadata from these applications or providers. Enter it in Keystone before they start using their new keys. " +
 		"If an application or provider comes from the main cluster, enter its metadata there.",
-	settingsIgnored: "These nodes ignore their own values, so remove those values from their configuration. To change a password rule, set it at the main cluster.",
+	settingsIgnored: "These nodes ignore their own values, so remove those values from their configuration. If the main cluster sets a value, such as a password rule, you can change that value only there.",
 }
 
 // checkSite comes after the other checks, some of whose findings it puts differently.

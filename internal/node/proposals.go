@@ -39,7 +39,7 @@ func measure(to fsm.Proposer) *proposals {
 
 func newFenceHistogram() prometheus.Histogram {
 	return prometheus.NewHistogram(prometheus.HistogramOpts{
-		Name: "keystone_fence_seconds", Help: "On the leader: time from the commit of a revocation until no node accepts the revoked token any more.",
+		Name: "keystone_fence_seconds", Help: "Time from the commit of a revocation until all nodes refuse the revoked token. Only the leader measures this time.",
 		Buckets: []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5},
 	})
 }

@@ -3,6 +3,7 @@ package oauth
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/keystone-auth/keystone/fsm"
@@ -24,10 +25,27 @@ type KeyRequest struct {
 	Days        int64 // 0 = iam.APIKeyDays
 }
 
+// refuseHelpDeskScope names the real reason. The state machine would only say that the key's owner lacks the scope.
+func (s *Service) refuseHelpDeskScope(ctx context.Context, scopes []string) error {
+	if !slices.Contains(scopes, iam.ScopeSupportUsers) {
+		return nil
+	}
+	_, isApplicationScope, err := state.Find(ctx, s.State, func(r *store.Reader) (struct{}, bool) {
+		return struct{}{}, r.IsNamesakeScope(iam.ScopeSupportUsers)
+	})
+	if err != nil || isApplicationScope {
+		return err
+	}
+	return iam.Invalid("scopes", "must not include %s, because Keystone's own API does not accept API keys. Use an access token instead", iam.ScopeSupportUsers)
+}
+
 // CreateAPIKey returns a new key and its secret, which nobody can see again.
 func (s *Service) CreateAPIKey(ctx context.Context, o fsm.Origin, r KeyRequest) (k iam.APIKey, plain string, err error) {
 	if r.Service && r.Application != "" {
 		return k, "", iam.Invalid("application", "can't be set for a service's API key")
+	}
+	if err := s.refuseHelpDeskScope(ctx, r.Scope); err != nil {
+		return k, "", err
 	}
 	plain = secret.NewAPIKey()
 	digest := secret.DigestOf(plain)

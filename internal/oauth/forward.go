@@ -12,7 +12,6 @@ import (
 // client. It returns the application's mapped claims.
 func (s *Service) AdmitForwarded(c *token.Claims, app *iam.Client) (mapped map[string]any, err error) {
 	own := c.ClientID == app.ClientID // the view has admitted it then
-	refusal := iam.Errorf(iam.Forbidden, "Either the application does not allow this user, or the user must sign in with a second factor.")
 	switch {
 	case !app.Active:
 		return nil, iam.Errorf(iam.Forbidden, "The application is disabled.").Because(iam.CauseClientDisabled)
@@ -28,13 +27,24 @@ func (s *Service) AdmitForwarded(c *token.Claims, app *iam.Client) (mapped map[s
 	err = s.withSubject(id, func(r *store.Reader, subject *access.Subject) error {
 		if !own {
 			if decision := s.admitDelegated(r, subject.User, app, c); decision != access.Admitted {
-				return refusal.Because(iam.Cause(decision))
+				return iam.Errorf(iam.Forbidden, "%s", explainForwardRefusal(decision)).Because(iam.Cause(decision))
 			}
 		}
 		mapped = claims.Mapped(r, subject, app)
 		return nil
 	})
 	return mapped, err
+}
+
+func explainForwardRefusal(decision access.Decision) string {
+	switch decision {
+	case access.NotAssigned:
+		return "This user has none of the roles or groups that the application allows. Ask an administrator for access."
+	case access.SecondFactorRequired, access.SecondFactorUnset:
+		return "This application requires a sign-in with a second factor."
+	default:
+		return "The application does not allow this user."
+	}
 }
 
 // admitDelegated decides whether a token that was issued through one client counts at another.

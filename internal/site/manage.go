@@ -108,7 +108,17 @@ func (c *Center) bindSite(r *store.Reader, ref string, spec api.SiteSpec) (old, 
 	if site, err = bindSpec(r, old, spec); err != nil {
 		return old, site, err
 	}
-	return old, site, cmp.Or(site.Check(), checkAddress(r, site), c.checkOwnSecret(spec.Request), fsm.CheckSitePlace(r, site, ref == ""))
+	return old, site, cmp.Or(site.Check(), checkAddress(r, site), c.checkOwnSecret(spec.Request), checkCorrectedRequest(r, site, ref), fsm.CheckSitePlace(r, site, ref == ""))
+}
+
+// checkCorrectedRequest explains what to do with a second request that only corrects the URL of a site.
+func checkCorrectedRequest(r *store.Reader, s iam.Site, ref string) error {
+	old, exists := r.Site(s.ID)
+	if ref != "" || !exists || old.Retired() || old.URL == s.URL {
+		return nil
+	}
+	return iam.Errorf(iam.Conflict, "The site %s was already added with the URL %s, and this request from it has the URL %s. "+
+		"To change the URL, run: keystone site update %[1]s --site-url URL", old.Name, old.URL, s.URL)
 }
 
 func siteToChange(r *store.Reader, ref, text string) (iam.Site, error) {

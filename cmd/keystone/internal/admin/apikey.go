@@ -65,7 +65,7 @@ func apiKeyCreateCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.StringSliceVar(&r.Scopes, "scope", nil, "scope that the key grants; can be repeated. The scope must belong to one of your own services")
 	f.Int64Var(&r.ExpiresInDays, "days", iam.APIKeyDays, "days until the key expires, at most 730")
-	f.StringVar(&r.Application, "application", "", "client_id of the application that the key is for; only with --user. The key follows that application's access rules, audiences and claims")
+	f.StringVar(&r.Application, "application", "", "client_id of the application that the key is for; only with --user. The key works only while the user may use that application, and gets the same audiences and claims as the application's tokens")
 	return cmd
 }
 

@@ -128,9 +128,13 @@ func printEvents(cmd *cobra.Command, all api.AuditEvents) error {
 		if e.Reason != "" {
 			result += " (" + e.Reason + ")"
 		}
+		cause := e.Cause
+		if cause == e.Reason && e.Explanation != "" { // the code would only repeat the result
+			cause = cli.Wording(cmd.OutOrStdout(), cause, printable(e.Explanation))
+		}
 		rows = append(rows, table.Row{
 			e.Sequence, e.Time.Local().Format(time.DateTime), e.Type, max(1, e.Count), nameOrID(e.ActorName, e.Actor), nameOrID(e.TargetName, e.Target), result, Dash(e.IPAddress),
-			Dash(e.ClientID), Dash(e.Cause),
+			Dash(e.ClientID), Dash(cause),
 		})
 	}
 	return cli.Present(cmd, all, table.Row{"sequence", "time", "type", "times", "actor", "target", "result", "from", "application", "cause"}, rows)

@@ -29,10 +29,10 @@ nothing to the center, and this cluster becomes a site only when you run "keysto
 key pair in this cluster. "keystone site status" then shows the state "requested", but the cluster works as before, and
 can still be a main cluster with its own sites.
 
-If the request has the wrong URL, run "keystone settings set KEYSTONE_PUBLIC_URL=URL JWT_ISSUER=URL" here, and write the
-request again. The new request has the same keys and the same fingerprint. If the center has already added the site, also
-run "keystone site update NAME --site-url URL" at the center. Don't retire the site to correct a mistake: the center never
-accepts the keys of a retired site again.`,
+If the request has the wrong URL, run "keystone settings set KEYSTONE_PUBLIC_URL=URL JWT_ISSUER=URL" here. If
+keystone.yaml contains the URL, correct it there too. If the center has not added the site yet, write the request again.
+If the center has already added the site, run "keystone site update NAME --site-url URL" at the center instead. Don't
+retire the site to correct a mistake: the center never accepts the keys of a retired site again.`,
 		Example: "  keystone site request -o ship7.request",
 	}, anyRole&^roleCenter, requestEnrollment), requestFile)
 }
@@ -57,7 +57,7 @@ func requestEnrollment(ctx context.Context, s siteCall) error {
 	}
 	if s.role != roleSite {
 		defer s.announce("\nIf you wrote this request by mistake, delete the file. There is nothing to withdraw: this cluster works as before until you run \"keystone site join\". " +
-			"If the request has the wrong URL, run \"keystone settings set KEYSTONE_PUBLIC_URL=URL JWT_ISSUER=URL\", and write the request again.")
+			"If the request has the wrong URL, see \"keystone site request --help\".")
 	}
 	defer s.say("\nSend the request file to the administrator of the center (the main cluster). Give them the site's fingerprint separately, such as by phone. Next, at the center:\n"+
 		"  keystone site add NAME %s --group GROUP --client CLIENT_ID", wordAtOtherEnd(path))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"strings"
 
@@ -41,6 +42,9 @@ func readConfigFile(named, path string) (configFile, []error) {
 		return nil, []error{fmt.Errorf("%s names a file that cannot be used: %w", named, err)}
 	}
 	file, err := os.Open(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return refuse(fmt.Errorf("%w. Check the path, or leave out %s", err, named))
+	}
 	if err != nil {
 		return refuse(fmt.Errorf("%w. Choose a file that this user may read", err))
 	}
