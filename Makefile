@@ -24,8 +24,8 @@ export CGO_ENABLED := 0
 export GOFLAGS := -trimpath -buildvcs=false -gcflags=all=-dwarf=false
 export PATH := $(PATH):$(CURDIR)/bin/tools/bin
 
-# The race detector watches all of Keystone's code, but not these libraries. They only compute, on values that nobody changes
-# at the same time, and the detector makes them many times slower.
+# Where the race detector is used, it watches all of Keystone's code, but not these libraries.
+# They only compute, on values that nobody changes at the same time, and the detector makes them many times slower.
 PURE_LIBRARIES := $(addprefix crypto/internal/fips140/,bigmod edwards25519/... mlkem) crypto/ecdh \
 	$(addprefix golang.org/x/crypto/,argon2 blowfish scrypt) compress/flate regexp/... go/parser go/scanner \
 	github.com/boombuler/barcode/... github.com/fasthttp/router/radix github.com/google/go-cmp/...

@@ -56,7 +56,7 @@ func (a *API) importRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/imports/{id}/rows", Handle: engine.Handle(a.importedRows), Permission: iam.ScopeReadImport,
 			Doc: engine.Doc{
-				Tag: "Import", Summary: "List the rows of an import", ID: "importedRows", Success: "One page of the IDs that the imported rows have in the source system.", InPath: "The name of the import.",
+				Tag: "Import", Summary: "List the rows of an import", ID: "importedRows", Success: "One page of source IDs. A source ID identifies an imported row in the system that the row came from.", InPath: "The name of the import.",
 				Query: []engine.Parameter{
 					{Name: "kind", Text: "Only this kind.", Schema: engine.Object{{"type", "string"}, {"enum", iam.ImportKinds[iam.ImportScope:]}}},
 					{Name: "after", Text: "The value of `next` in the previous response.", Schema: engine.Object{{"type", "string"}}},

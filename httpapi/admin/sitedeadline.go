@@ -27,7 +27,7 @@ func (a *API) extensionRoutes() []engine.Route {
 		},
 		{
 			Method: "POST", Path: "/center/extension", Handle: engine.Handle(a.extendFeed), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true, AfterDeadline: true,
-			Doc: engine.Doc{Tag: "Center", Summary: "Delay the expiry of this remote site's user data with a code from the main cluster", ID: "extendFeed", Success: "The remote site's status, which shows when its user data now expires.", Fails: conflict},
+			Doc: engine.Doc{Tag: "Center", Summary: "Use a code from the main cluster to keep this remote site's user data valid for longer", ID: "extendFeed", Success: "The remote site's status, which shows when its user data now expires.", Fails: conflict},
 		},
 		{
 			Method: "POST", Path: "/center/emergency-extension", Handle: engine.Handle(a.extendFeedInEmergency), Permission: iam.ScopeAdminCluster, Revokes: true, AfterDeadline: true,

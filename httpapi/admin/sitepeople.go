@@ -51,7 +51,7 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/site-review/lift", Handle: engine.Handle(a.endSiteReview), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "Lift the blocks that remote sites set after a backup was restored", ID: "endSiteReview", Success: "The list of blocked people. The field `lifted` is true for those you have unblocked. " +
+				Tag: sitesTag, Summary: "Unblock the people whom remote sites have blocked because of a restore", ID: "endSiteReview", Success: "The list of blocked people. The field `lifted` is true for those you have unblocked. " +
 					"Each remote site unblocks them when it gets its next data update from this cluster.", Fails: conflict,
 				Text: "Restoring this cluster from a backup can give people back access that you had removed. " +
 					"Remote sites therefore block those people until you have reviewed them. " +

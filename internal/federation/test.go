@@ -134,7 +134,7 @@ func (s *Service) visitSignIn(ctx context.Context, p iam.Provider, callback stri
 	}
 	request, err := http.NewRequestWithContext(ctx, method, to.Address, strings.NewReader(form.Encode()))
 	if err != nil {
-		return 0, errors.New("the address for logins is not valid")
+		return 0, errors.New("the URL of the provider's sign-in page is not valid")
 	}
 	if to.Form != nil {
 		request.Header.Set("Content-Type", "application/x-www-form-urlencoded")

@@ -117,8 +117,8 @@ func checkCorrectedRequest(r *store.Reader, s iam.Site, ref string) error {
 	if ref != "" || !exists || old.Retired() || old.URL == s.URL {
 		return nil
 	}
-	return iam.Errorf(iam.Conflict, "The site %s was already added with the URL %s, and this request from it has the URL %s. "+
-		"To change the URL, run: keystone site update %[1]s --site-url URL", old.Name, old.URL, s.URL)
+	return iam.Errorf(iam.Conflict, "The site %s was already added, with the URL %s. To change that URL, run \"keystone site update %[1]s --site-url URL\". "+
+		"To create another feed, run: keystone site feed %[1]s", old.Name, old.URL)
 }
 
 func siteToChange(r *store.Reader, ref, text string) (iam.Site, error) {

@@ -31,8 +31,9 @@ can still be a main cluster with its own sites.
 
 If the request has the wrong URL, run "keystone settings set KEYSTONE_PUBLIC_URL=URL JWT_ISSUER=URL" here. If
 keystone.yaml contains the URL, correct it there too. If the center has not added the site yet, write the request again.
-If the center has already added the site, run "keystone site update NAME --site-url URL" at the center instead. Don't
-retire the site to correct a mistake: the center never accepts the keys of a retired site again.`,
+If the center has already added the site, run "keystone site update NAME --site-url URL" at the center instead. A site
+without a link to the center then needs a new feed file. Don't retire the site to correct a mistake: the center never
+accepts the keys of a retired site again.`,
 		Example: "  keystone site request -o ship7.request",
 	}, anyRole&^roleCenter, requestEnrollment), requestFile)
 }

@@ -33,13 +33,13 @@ func userFactorsCommand() *cobra.Command {
 
 func userResetFactorsCommand() *cobra.Command {
 	cmd := aboutUser("reset-factors", "Remove all second factors of a user and end all of their sessions", "  keystone user reset-factors ada", func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
-		before := readBefore(ctx, cmd, iam.ScopeReadUsers, c.User, ref)
+		before := readBefore(ctx, cmd, iam.ScopeReadUsers, c.UserFactors, ref)
 		done, err := c.ResetUserFactors(ctx, ref)
 		if err != nil {
 			return err
 		}
 		summary := "Removed all second factors of %s, and ended their sessions."
-		if before != nil && !before.HasSecondFactor {
+		if before != nil && len(before.Factors) == 0 {
 			summary = "The user %s had no second factor to remove. Ended their sessions."
 		}
 		if cli.Summarize(cmd, summary, ref) {

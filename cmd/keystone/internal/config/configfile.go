@@ -43,7 +43,7 @@ func readConfigFile(named, path string) (configFile, []error) {
 	}
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return refuse(fmt.Errorf("%w. Check the path, or leave out %s", err, named))
+		return refuse(fmt.Errorf("%w. Check the path", err))
 	}
 	if err != nil {
 		return refuse(fmt.Errorf("%w. Choose a file that this user may read", err))
