@@ -101,6 +101,13 @@ func TestTerminalGetsSentences(t *testing.T) {
 	person("group add Finance ada --for soon", `keystone: --for "soon" must be a length of time such as 30m, 4h, 1d12h or 2w`)
 	person("provider create apple --client-id shop --apple-team-id A1B2C3D4E5",
 		"keystone: the provider was not added: --apple-team-id and --apple-key-id must both be set. You can find both IDs on Apple's developer site")
+	script("client create ledger --allowed-group Tills --redirect-uri https://ledger.example.test/callback", "ledger")
+	script("client create nas --ldap --allowed-group Tills", "nas")
+	const lacksGroup = "keystone: the %s was not created: ada has none of the roles or groups that the application %q requires. " +
+		"To let the person in, add them to the group Tills."
+	person("api-key create Laptop --user ada --application ledger", fmt.Sprintf(lacksGroup, "key", "ledger"))
+	person("device-password create Phone --user ada --client nas", fmt.Sprintf(lacksGroup, "device password", "nas"))
+	script("api-key create Laptop --user ada --application ledger", `application does not allow this user.*\(validation_error\)\n$`)
 	person("user show nobody", `keystone: there is no user "nobody"`)
 	person("group add Finance nobody", `keystone: there is no user "nobody"`)
 	person("client show till", `keystone: there is no client "till"`)

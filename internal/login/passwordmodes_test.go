@@ -277,3 +277,23 @@ func TestHistoryOfAnAccountPasswordDespiteASecondFactor(t *testing.T) {
 		}
 	}
 }
+
+func TestHistoryNamesAMissingGroupBeforeAMissingCredential(t *testing.T) {
+	for _, hasFactor := range []bool{false, true} {
+		for _, client := range []string{"default", "device", "with-code", "alone"} {
+			w := withDevices(t)
+			if hasFactor {
+				w.enrol()
+			}
+			group := iam.Group{ID: iam.NewID(), Name: "Staff"}
+			w.state.Must(t, &fsm.PutGroup{Group: group})
+			w.changeClient(client, func(c *iam.Client) { c.AllowedGroups = []iam.ID{group.ID} })
+			var causes []iam.Cause
+			w.Refused = func(e iam.AuditEntry) { causes = append(causes, e.Notes.Cause) }
+			err := w.atDevice(login.Attempt{Client: client, Password: alice.Password})
+			if err == nil || len(causes) != 1 || causes[0] != iam.CauseNotAssigned {
+				t.Errorf("%s, second factor %t: %v, recorded as %v", client, hasFactor, err, causes)
+			}
+		}
+	}
+}

@@ -40,7 +40,8 @@ func (s *Service) authenticateWithoutSession(ctx context.Context, a Attempt) (ac
 		subject, err = s.authenticateThrottled(ctx, a)
 	}
 	if err != nil && !d.Recorded && (!a.CanAskForCode || ChallengeOf(err, client) == "") { // see demandCode
-		s.refused(a.Origin, cmp.Or(d.User, s.Whose(s.MeantName(a.Name))), iam.CodeOf(err), causeWithoutSession(err, client))
+		user := cmp.Or(d.User, s.Whose(s.MeantName(a.Name)))
+		s.refused(a.Origin, user, iam.CodeOf(err), s.preferMissingAssignment(causeWithoutSession(err, client), user, client))
 	}
 	return subject, err
 }
@@ -54,6 +55,23 @@ func causeWithoutSession(err error, client *iam.Client) iam.Cause {
 		return iam.CauseDevicePasswordRequired
 	}
 	return cmp.Or(iam.CauseOf(err), causesOfAdmission[code], iam.Cause(code))
+}
+
+// preferMissingAssignment replaces a cause that asks for another credential if the application would refuse the user with any credential.
+// Otherwise an administrator would set up a second factor or a device password in vain.
+func (s *Service) preferMissingAssignment(cause iam.Cause, user iam.ID, client *iam.Client) iam.Cause {
+	switch cause {
+	case iam.CauseSecondFactorRequired, iam.CauseSecondFactorUnset, iam.CauseDevicePasswordRequired, iam.CauseCodeRequired:
+	default:
+		return cause
+	}
+	_ = s.State.Read(func(r *store.Reader) error { // fails only when the node stops
+		if u, exists := r.User(user); exists && access.AdmitToClient(r, u, client, access.Strength{}) == access.NotAssigned {
+			cause = iam.CauseNotAssigned
+		}
+		return nil
+	})
+	return cause
 }
 
 // checkApplication refuses an application that does not exist, or an address that it does not allow, before a password is hashed.

@@ -18,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/iam"
 )
 
 func accessCommand() *cobra.Command {
@@ -40,6 +41,20 @@ func explainCommand() *cobra.Command {
 		})
 	}
 	return cmd
+}
+
+// nameMissingAccess tells a person at a terminal which roles or groups a user lacks, if that is why a credential for an application was
+// refused. The node's refusal leaves the names out, because ordinary users get it too. Any other error is returned as it is.
+func nameMissingAccess(ctx context.Context, cmd *cobra.Command, c *client.Client, refusal error, user, clientID string) error {
+	mayLackAccess := user != "" && clientID != "" && client.CodeOf(refusal) == string(iam.ValidationError)
+	if !mayLackAccess || !cli.AtTerminal(cmd) || cli.LacksScope(ctx, iam.ScopeReadUsers) {
+		return refusal
+	}
+	e, err := c.ExplainAccess(ctx, user, clientID, "")
+	if err != nil || e.Decision != string(iam.CauseNotAssigned) {
+		return refusal
+	}
+	return fmt.Errorf("%s has none of the roles or groups that the application %q requires. %s", e.Username, e.ClientID, e.Remedy)
 }
 
 func explanationRows(out io.Writer, e api.AccessExplanation) []table.Row {

@@ -55,7 +55,7 @@ func apiKeyCreateCommand() *cobra.Command {
 		}
 		k, err := c.CreateAPIKey(ctx, owner, r)
 		if err != nil {
-			return fmt.Errorf("the key was not created: %w", err)
+			return fmt.Errorf("the key was not created: %w", nameMissingAccess(ctx, cmd, c, err, owner.User, r.Application))
 		}
 		cli.Announce(cmd, "Created the API key %q for %s.", k.Name, owner.User+owner.Client)
 		return cli.Present(cmd, k, table.Row{"API key", k.Name}, []table.Row{

@@ -63,7 +63,7 @@ func devicePasswordCreateCommand() *cobra.Command {
 			}
 			made, err := c.CreateDevicePassword(ctx, user, api.DevicePasswordRequest{Name: name, ClientID: clientID, ExpiresInDays: int64(n)})
 			if err != nil {
-				return fmt.Errorf("the device password was not created: %w", err)
+				return fmt.Errorf("the device password was not created: %w", nameMissingAccess(ctx, cmd, c, err, user, clientID))
 			}
 			cli.Announce(cmd, "Created the device password %q for %s.", made.Name, user)
 			fmt.Fprintln(cmd.ErrOrStderr(), "The password is shown only once.")
