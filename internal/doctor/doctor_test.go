@@ -192,6 +192,16 @@ func TestEachFinding(t *testing.T) {
 	}
 }
 
+func TestIgnoredSettingsAreNamed(t *testing.T) {
+	found := examine(t, teststate.New(t).Store, func(p *patient) {
+		p.cluster.Nodes[0].OtherSettings = []string{"KEYSTONE_PUBLIC_URL", "JWT_ISSUER"}
+		p.cluster.Nodes[2].OtherSettings = []string{"JWT_ISSUER"}
+	})
+	if len(found) != 1 || !strings.HasSuffix(found[0].Summary, ": 2. They differ in JWT_ISSUER, KEYSTONE_PUBLIC_URL.") {
+		t.Errorf("the findings are %+v", found)
+	}
+}
+
 func TestSecondFactorAdviceSkipsWhatIsDone(t *testing.T) {
 	s := teststate.New(t).Store
 	for want, change := range map[string]func(*patient){

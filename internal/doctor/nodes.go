@@ -1,6 +1,8 @@
 package doctor
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
@@ -53,6 +55,21 @@ func (e *examination) checkNodes(nodes []api.Node) {
 		}
 		e.reportEach(c, iam.ScopeReadCluster, names)
 	}
+	e.nameIgnoredSettings(nodes)
+}
+
+func (e *examination) nameIgnoredSettings(nodes []api.Node) {
+	f, found := e.found[settingsIgnored]
+	if !found || !e.by.Grants(iam.ScopeReadCluster) {
+		return
+	}
+	var names []string
+	for _, n := range nodes {
+		names = append(names, n.OtherSettings...)
+	}
+	slices.Sort(names)
+	f.Summary += " They differ in " + strings.Join(slices.Compact(names), ", ") + "."
+	e.found[settingsIgnored] = f
 }
 
 func (e *examination) checkTLS() {
