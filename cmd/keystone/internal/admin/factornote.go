@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -71,7 +72,10 @@ func groupFactorNote(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 	}
 	rule := fmt.Sprintf("Members of %s get the role %s, which requires a second factor. ", group, role)
 	aboutAll := rule + "Members who have no second factor yet must set one up at their next sign-in."
-	if len(people) == 0 || len(people) > maxFactorLookups || cli.LacksScope(ctx, iam.ScopeReadUsers) {
+	if len(people) == 0 {
+		return aboutAll + accountPasswordNote(ctx, c)
+	}
+	if len(people) > maxFactorLookups || cli.LacksScope(ctx, iam.ScopeReadUsers) {
 		return aboutAll
 	}
 	var lacking []api.User
@@ -91,11 +95,39 @@ func groupFactorNote(ctx context.Context, cmd *cobra.Command, c *client.Client, 
 }
 
 // newRequirementNote is the note for a role that has just begun to require a second factor.
-func newRequirementNote(before *api.Role, after api.Role) string {
+func newRequirementNote(ctx context.Context, c *client.Client, before *api.Role, after api.Role) string {
 	if before == nil || before.SecondFactor || !after.SecondFactor {
 		return ""
 	}
-	return fmt.Sprintf("People who have the role %s and no second factor yet must set one up at their next sign-in.", after.Name)
+	ctx, cancel := context.WithTimeout(ctx, factorNotePatience)
+	defer cancel()
+	return fmt.Sprintf("People who have the role %s and no second factor yet must set one up at their next sign-in.", after.Name) + accountPasswordNote(ctx, c)
+}
+
+// accountPasswordNote is a further line of a note about a changed role or group. It names the LDAP and RADIUS applications that accept an
+// account password only from people who need no second factor.
+func accountPasswordNote(ctx context.Context, c *client.Client) string {
+	if cli.LacksScope(ctx, iam.ScopeReadClients) {
+		return ""
+	}
+	var names []string
+	err := walk(client.ListQuery{PerPage: 100}, func(q client.ListQuery) (*string, error) {
+		part, err := c.Clients(ctx, q)
+		for _, app := range part.Clients {
+			if app.IsActive && app.Protocol.Value != "" && cmp.Or(app.Passwords.Value, iam.PasswordsDefault) == iam.PasswordsDefault {
+				names = append(names, app.ClientID)
+			}
+		}
+		return part.NextCursor, err
+	})
+	slices.Sort(names)
+	switch {
+	case err != nil || len(names) == 0:
+		return ""
+	case len(names) == 1:
+		return "\nThey can no longer use their account password with the application " + names[0] + ", and need a device password there."
+	}
+	return "\nThey can no longer use their account password with these applications, and need a device password for each: " + strings.Join(names, ", ") + "."
 }
 
 // requestFactorNote is the note for the user who made an access request that is about to be approved.

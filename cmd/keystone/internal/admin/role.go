@@ -143,7 +143,7 @@ func roleUpdateCommand() *cobra.Command {
 			return err
 		}
 		announceRenamedBuiltInRole(ctx, cmd, c, builtIn)
-		return presentChangeWithNote(cmd, "the role "+name, before, r, printRole, newRequirementNote(before, r))
+		return presentChangeWithNote(cmd, "the role "+name, before, r, printRole, newRequirementNote(ctx, c, before, r))
 	})
 	roleFlags(cmd.Flags())
 	cmd.Flags().String("name", "", "new name")
