@@ -52,6 +52,8 @@ type SiteEnrollment struct {
 	Request string `json:"request"`
 	// The fingerprint of the request. The center shows the same fingerprint, so that you can compare the two.
 	Fingerprint string `json:"fingerprint"`
+	// The URL at which people will sign in at this site. It is this cluster's public URL, and is part of the request.
+	URL string `json:"url"`
 }
 
 // SiteLinkRequest sets how a site gets its feeds (its copies of the center's data): over the network or as files.

@@ -137,9 +137,9 @@ type Site struct {
 	Added *SiteSelection `json:"added,omitzero"`
 
 	// The reasons why the site needs attention, with the most urgent reason first. The possible values are "paused", "expired",
-	// "unconfirmed", "audit_fork", "ending", "no_feed", "disabled_applications", "missing_secrets", "audit_gap" and "older_release". The
-	// value "ending" means that the site's feed is at least halfway to its expiry. "unconfirmed" means that the last feed that the site
-	// confirmed has expired, and the site has not confirmed a newer one.
+	// "unconfirmed", "audit_fork", "ending", "no_feed", "disabled_applications", "missing_secrets", "url_differs", "audit_gap" and
+	// "older_release". The value "ending" means that the site's feed is at least halfway to its expiry. "unconfirmed" means that the last
+	// feed that the site confirmed has expired, and the site has not confirmed a newer one.
 	Attention []string `json:"attention"`
 	// One warning for each setting from the center that does not work at this site.
 	Warnings []string `json:"warnings"`

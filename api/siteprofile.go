@@ -84,6 +84,7 @@ const (
 	AttentionNoFeed               = "no_feed"               // no feed was made for it yet
 	AttentionDisabledApplications = "disabled_applications" // it lacks a variable, or cannot enforce a restriction
 	AttentionMissingSecrets       = "missing_secrets"       // applications wait for a secret there
+	AttentionURLDiffers           = "url_differs"           // it reports another public URL than the center has for it
 	AttentionAuditGap             = "audit_gap"             // entries of its audit log are missing
 	AttentionOlderRelease         = "older_release"         // it ignores the center's security settings
 )

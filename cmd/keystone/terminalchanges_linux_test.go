@@ -59,7 +59,8 @@ var changesAtTerminal = []terminalChange{
 	{"group create Watch --role officer", ""},
 	{"user update otto --group Watch", `  groups: added Watch\nThe role officer requires a second factor\. The user otto has no second factor yet, `},
 	{"group create Deck", ""},
-	{"group update Deck --parent Watch", `  parents: added Watch\nMembers of Deck get the role officer, which requires a second factor\. Members who have no `},
+	{"group update Deck --parent Watch", `  parents: added Watch\nMembers of Deck get the role officer, which requires a second factor\. Members who have no ` +
+		`[^\n]*\nThey can no longer use their account password with the application nas, and need a device password there\.`},
 	{"group update Deck --description Deck", `  description: none → "Deck"\nAll nodes`},
 	{"group update Deck --parent= --role officer", `Members of Deck get the role officer, `},
 	{"group delete Deck", ""},
@@ -114,7 +115,8 @@ var changesAtTerminal = []terminalChange{
 	{"device-password create Phone --user guest --client wifi", ""},
 	{"role create visitor", ""},
 	{"user roles guest --add visitor", ""},
-	{"role update visitor --second-factor", `This change revokes 1 device password\. It stays revoked .*Changed the role visitor`},
+	{"role update visitor --second-factor", `This change revokes 1 device password\. It stays revoked .*Changed the role visitor.*\nThey can no longer use their account password with these applications, ` +
+		`and need a device password for each: nas, servers, wifi\.`},
 	{"user set-posix mira --uid-number 5001", `Changed the user mira:\n.*  uid_number: \S+ → 5001`},
 	{"ssh key add id.pub $ADA", `Added the SSH key "laptop" to your account\.`},
 	{"ssh key remove laptop --user ada", `Removed the SSH key "laptop" \(SHA256:`},
@@ -148,7 +150,7 @@ var changesAtTerminal = []terminalChange{
 	{"site profile create ships --group Crew", `Created the profile ships\.`},
 	{"site profile update ships --add-client wiki", `Changed the profile ships:\n  clients: added wiki`},
 	{"site profile delete ships", `Deleted the profile ships\.`},
-	{"site request -o ship7.request $SITE", `Wrote this cluster's enrollment request to ship7\.request\.\nkeystone-site-request\..*by mistake, delete the file\. There is nothing to withdraw: `},
+	{"site request -o ship7.request $SITE", `Wrote this cluster's enrollment request to ship7\.request\.\n[^\n]* sign in here at https://\S+\nkeystone-site-request\..*by mistake, delete the file\. There is nothing to withdraw: `},
 	{"site status $SITE", `│ state +│ requested .*ignore its request\..*There is nothing to withdraw: `},
 	{"site add ship7 ship7.request --group Crew --client wiki -o ship7.feed --yes", `Added the site ship7, and wrote its users and applications to the feed file ship7\.feed\.\n.*--fingerprint (?P<ID>\S+)`},
 	{"site join ship7.feed --offline --fingerprint $ID $SITE", `This cluster is now the site "ship7"\.`},

@@ -160,6 +160,7 @@ type SiteReport struct {
 
 	Stricter       SecuritySettings `cbor:"440,keyasint,omitempty"` // than its feed requires
 	MissingSecrets int              `cbor:"441,keyasint,omitempty"` // how many fed clients wait for a secret
+	URL            string           `cbor:"442,keyasint,omitempty"` // its own public URL
 
 	Accounts ReportedAccounts `cbor:"450,keyasint,omitzero"`
 }

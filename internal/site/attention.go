@@ -14,7 +14,7 @@ import (
 // AttentionReasons are all values of api.Site.Attention, the most urgent first.
 var AttentionReasons = []string{
 	api.AttentionPaused, api.AttentionExpired, api.AttentionUnconfirmed, api.AttentionAuditFork, api.AttentionEnding, api.AttentionNoFeed,
-	api.AttentionDisabledApplications, api.AttentionMissingSecrets, api.AttentionAuditGap, api.AttentionOlderRelease,
+	api.AttentionDisabledApplications, api.AttentionMissingSecrets, api.AttentionURLDiffers, api.AttentionAuditGap, api.AttentionOlderRelease,
 }
 
 // brokenLogNotice is how long a gap or fork of an audit log needs attention. Nobody can repair or dismiss one.
@@ -52,7 +52,7 @@ func (f *Fleet) Attention(s iam.Site) []string {
 		api.AttentionEnding: term.AsOf != 0 && !expired && !unconfirmed && term.HalfOver(f.now), api.AttentionNoFeed: term.AsOf == 0,
 		api.AttentionAuditFork: brokeLately && status.Log.Forks > 0, api.AttentionAuditGap: brokeLately && status.Log.Gaps > 0,
 		api.AttentionDisabledApplications: len(f.disabledClients(s)) > 0, api.AttentionMissingSecrets: report.MissingSecrets > 0,
-		api.AttentionOlderRelease: f.isOlder(s),
+		api.AttentionURLDiffers: reportsOtherURL(s, report), api.AttentionOlderRelease: f.isOlder(s),
 	}
 	return slices.DeleteFunc(slices.Clone(AttentionReasons), func(reason string) bool { return !applies[reason] })
 }
@@ -121,6 +121,11 @@ func (f *Fleet) warnings(s iam.Site) []string {
 			"Until the site reports its new release, you can't appoint its administrators or extend its offline time from here. "+
 			"The site also ignores your security settings, except for the password rules. "+
 			"And it ignores any group membership or role that ends before the person's account does.")
+	}
+	if report := f.r.SiteStatus(s.ID).Report; reportsOtherURL(s, report) {
+		all = append(all, fmt.Sprintf("The site reports that its URL is %q, but the center has the URL %q for it. "+
+			"Ask the site's administrator which URL is right. Then either run \"keystone site update %s --site-url URL\" at the center, "+
+			"or correct KEYSTONE_PUBLIC_URL at the site.", report.URL, s.URL, s.Name))
 	}
 	disabled := f.disabledClients(s)
 	for _, name := range slices.Sorted(maps.Keys(disabled)) {

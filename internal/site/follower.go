@@ -83,7 +83,7 @@ func (f *Follower) Request(ctx context.Context, o fsm.Origin) (api.SiteEnrollmen
 	}
 	format := state.SinceVersion[uint64](f.State, 5, iam.FleetFormat)
 	text := makeRequest(settings.Provider(), keys, format, f.Keys.Sealer.Marks(keys.public())...)
-	return api.SiteEnrollment{Request: text, Fingerprint: siteFingerprint(keys.public(), keys.recipient())}, nil
+	return api.SiteEnrollment{Request: text, Fingerprint: siteFingerprint(keys.public(), keys.recipient()), URL: settings.Provider()}, nil
 }
 
 func (f *Follower) makeKeys(ctx context.Context, o fsm.Origin, was []byte) (keyPair, error) {

@@ -249,6 +249,24 @@ func TestTheListSaysWhichSitesNeedAttention(t *testing.T) {
 	}
 }
 
+func TestTheCenterNoticesThatASiteHasAnotherURL(t *testing.T) {
+	t.Parallel()
+	f := startFleet(t, "mira")
+	ship := f.startSite("ship7", 1)
+	expect := func(s api.Site, want bool) {
+		t.Helper()
+		warned := strings.Contains(fmt.Sprint(s.Warnings), `is "https://bridge.auth.example.com", but the center has the URL "https://ship7.auth.example.com"`)
+		if slices.Contains(s.Attention, api.AttentionURLDiffers) != want || warned != want {
+			t.Errorf("the site needs attention for %q, with the warnings %q", s.Attention, s.Warnings)
+		}
+	}
+	expect(f.carryBack(ship), false)
+	must(0, ship.set("KEYSTONE_PUBLIC_URL", "https://bridge.auth.example.com"))(t)
+	expect(f.carryBack(ship), true)
+	must(f.admin().UpdateSite(t.Context(), "ship7", api.SiteSpec{URL: api.To("https://BRIDGE.auth.example.com:443/")}))(t)
+	expect(f.site(ship), false)
+}
+
 func TestASiteFollowsTheCentersAddress(t *testing.T) {
 	t.Parallel()
 	f := startFleet(t, "mira")

@@ -53,6 +53,9 @@ func requestEnrollment(ctx context.Context, s siteCall) error {
 		return err
 	}
 	s.announce("Wrote this cluster's enrollment request to %s.", path)
+	if request.URL != "" { // release 0.3.0 does not send it
+		s.announce("The request tells the center that people sign in here at %s", request.URL)
+	}
 	if asJSON, _ := s.cmd.Flags().GetBool("json"); !asJSON && out.pipe == nil {
 		fmt.Fprintln(s.cmd.OutOrStdout(), request.Request) // for whoever would rather paste it
 	}

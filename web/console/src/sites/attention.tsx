@@ -21,6 +21,7 @@ export const reasons: Record<string, Concern> = {
 	no_feed: { label: "No feed yet", tone: "warn", advice: "Download the file with users and applications for the site (its first feed), and send it to the site." },
 	disabled_applications: { label: "Applications disabled", tone: "warn", advice: "An application is disabled at the site if its URLs contain a variable, such as {site.domain}, for which the site has no value. It is also disabled if the site's version of Keystone can't enforce the application's security settings. To see the applications and the cause, run: keystone site show NAME" },
 	missing_secrets: { label: "Secrets missing", tone: "warn", advice: "Some applications have no client secret at the site yet, so they don't work there. To create the secrets and save them in a folder of your choice, run this at the site: keystone site secrets FOLDER" },
+	url_differs: { label: "URL differs", tone: "warn", advice: "The site reports a different URL than the one that is stored here. Ask the site's administrator which URL is right, and correct the other one." },
 	audit_gap: { label: "Audit gap", tone: "warn", advice: "Some entries of the site's audit log are missing." },
 	older_release: { label: "Older release", tone: "warn", advice: "Upgrade the site." },
 };
