@@ -130,7 +130,7 @@ func loggedOut(v view) templ.Component {
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
-		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 8, "<p>This application never sees your password. Keystone asks for it, and then tells the application who you are.</p><a id=\"login\" href=\"/login\">Sign in with Keystone</a><p class=\"quiet\">Username and password are in the terminal in which you started Keystone.</p></main>")
+		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 8, "<p>This application never sees your password. Keystone asks for it, and then tells the application who you are.</p><a id=\"login\" href=\"/login\">Sign in with Keystone</a><p class=\"quiet\">You can find the username and password in the terminal where you started Keystone.</p></main>")
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
@@ -258,7 +258,7 @@ func loggedIn(v view) templ.Component {
 				return templ_7745c5c3_Err
 			}
 		}
-		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 18, "<p class=\"quiet\">Stop a node with the command in the terminal, then use the buttons again: you stay signed in.</p></section><section><h2>ID token</h2><p class=\"quiet\">With this, Keystone told the application who you are.</p><dl class=\"claims\">")
+		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 18, "<p class=\"quiet\">To test a failure, stop a node with one of the “kill -9” commands that “keystone dev” printed in your terminal. Then use the buttons again. As long as most nodes are running, you stay signed in.</p></section><section><h2>ID token</h2><p class=\"quiet\">Keystone sent this token to tell the application who you are.</p><dl class=\"claims\">")
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
@@ -307,7 +307,7 @@ func loggedIn(v view) templ.Component {
 				return templ_7745c5c3_Err
 			}
 		}
-		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 23, "</dl></section><section><h2>Tokens</h2><p class=\"quiet\">They stay on the server of the application. This page shows them only because it is a demo.</p>")
+		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 23, "</dl></section><section><h2>Tokens</h2><p class=\"quiet\">An application normally keeps these tokens on its server. This page shows them only because it is a demo.</p>")
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
@@ -369,7 +369,7 @@ func loggedIn(v view) templ.Component {
 				return templ_7745c5c3_Err
 			}
 		}
-		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 29, "</section><section><h2>Do the same in your application</h2><p class=\"quiet\">In Go it takes these lines. There is an OpenID Connect library for every language.</p><pre tabindex=\"0\">")
+		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 29, "</section><section><h2>Do the same in your application</h2><p class=\"quiet\">These lines add sign-in to a Go application. Other languages have OpenID Connect libraries too.</p><pre tabindex=\"0\">")
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
@@ -382,7 +382,7 @@ func loggedIn(v view) templ.Component {
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
-		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 30, "</pre><details><summary><strong>login.go</strong> <span class=\"quiet\">The file that logged you in, with cookies and errors.</span></summary><pre tabindex=\"0\">")
+		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 30, "</pre><details><summary><strong>login.go</strong> <span class=\"quiet\">This demo's complete sign-in code, including cookie and error handling.</span></summary><pre tabindex=\"0\">")
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

@@ -225,7 +225,7 @@ const tasks = {
 		await page.getByRole("button", { name: "Open Monitoring" }).click();
 		await page.getByRole("button", { name: "Send a test" }).click();
 		await page.getByText("did not accept the test event").waitFor();
-		await page.getByText("has answered with status 500").waitFor();
+		await page.getByText("has responded with status 500").waitFor();
 		status = 204;
 		await page.getByRole("button", { name: "Send a test" }).click();
 		await page.getByText("accepted the test event").waitFor();
@@ -432,7 +432,7 @@ const tasks = {
 		for (const { pid } of cluster.nodes.slice(1)) {
 			process.kill(pid, "SIGKILL");
 		}
-		await page.getByText("Nothing can be changed, because a majority of the nodes can't be reached").waitFor();
+		await page.getByText("Keystone can't save changes, because a majority of the nodes can't be reached").waitFor();
 		expect("what was known before is kept", await page.getByText("Token revocations").isVisible(), true);
 		cluster.revive();
 		await page.getByText("All 3 nodes are running").waitFor();

@@ -243,7 +243,7 @@ const steps = {
 		expect("the state afterwards", await state(), before);
 
 		const page = await consoleOf("astrid", "/audit?search=access_request");
-		await page.getByText(/tariq approved the access request of colleague1 ?: group Wiki users for wiki until Ju\w \d+, 2099/).waitFor();
+		await page.getByText(/tariq approved an access request from colleague1 ?: group Wiki users for wiki until Ju\w \d+, 2099/).waitFor();
 		await page.goto(`${cluster.url}/console/audit?search=dana`);
 		await page.getByText(/tariq changed the end date of a group membership or role of dana ?: group Wiki users until \w{3} \d/).waitFor();
 		await look(page, "audit of temporary access");

@@ -78,7 +78,7 @@ const steps = {
 		await page.getByRole("cell", { name: "Jürgen Okafor" }).waitFor();
 		await look("import preview");
 		await page.getByRole("button", { name: "Import", exact: true }).click();
-		await page.getByText("The file is imported").waitFor();
+		await page.getByText("The file was imported").waitFor();
 		await go("Users");
 		await page.getByRole("heading", { name: "Users 31" }).waitFor();
 	},

@@ -82,7 +82,7 @@ const steps = {
 		for (const name of ["Crew", "Bridge", "Logbook"]) {
 			await atCenter.getByRole("checkbox", { name, exact: true }).check();
 		}
-		await atCenter.getByLabel("Maximum feed age").fill("7");
+		await atCenter.getByLabel("Maximum time without an update").fill("7");
 		await button(atCenter, "Preview").click();
 		await card(atCenter, "Preview").getByText("ada, bruno, clara, david").waitFor();
 		expect("the site's fingerprint", await fingerprintOf(atCenter, "site"), siteFingerprint);
@@ -106,7 +106,7 @@ const steps = {
 		await fingerprint.fill(centerFingerprint);
 		await button(atSite, "Join").click();
 		await atSite.getByRole("link", { name: "See what is left to do" }).click();
-		await atSite.getByText("4 from the center, 1 local").waitFor();
+		await atSite.getByText("4 from the main cluster, 1 local").waitFor();
 		await look("status", atSite);
 		expect("Ada and Elif sign in", `${await signsIn(site, "ada")} ${await signsIn(site, "elif")}`, "true false");
 	},
@@ -162,7 +162,7 @@ const steps = {
 		await go(atSite, "Sites");
 		await card(atSite, "Blocks").getByText("Left at Rotterdam").waitFor();
 		await upload(atCenter, "Import a report", await saved(atSite, "Download a report"));
-		await atCenter.getByText("is imported. The site has blocked 1 person").waitFor();
+		await atCenter.getByText("was imported. The site has blocked 1 person").waitFor();
 		await openTab(atCenter, "Site's audit log");
 		await atCenter.getByText("blocked bruno").waitFor();
 		await look("its audit log", atCenter);
@@ -194,9 +194,9 @@ const steps = {
 
 	async "a feed under a new key brings it there, and an older one is refused"() {
 		await confirm(atCenter, "Replace the key");
-		await atCenter.getByText("The key is replaced").waitFor();
+		await atCenter.getByText("The key was replaced").waitFor();
 		await open(atCenter, "Sites", "ship7");
-		await upload(atSite, "Import a feed", await saved(atCenter, "Download a feed"));
+		await upload(atSite, "Import a feed", await saved(atCenter, "Download an update (feed) for the site"));
 		await atSite.getByText("added 0, changed 1 and removed 0 records").waitFor();
 		await refused(atSite, "is outdated or comes from another cluster", () => upload(atSite, "Import a feed", feed));
 		await button(atSite, "Cancel").click();
@@ -216,7 +216,7 @@ const steps = {
 		await atCenter.getByText("The site gets the change with its next update (feed)").waitFor();
 		await atSite.getByText("answered with status 404").waitFor();
 		await confirm(atSite, "Change the URL for syncing", (question) => question.getByLabel("URL of the main cluster").fill(center.url));
-		await atSite.getByText("1 from the center, 1 local").waitFor();
+		await atSite.getByText("1 from the main cluster, 1 local").waitFor();
 	},
 
 	async "a profile takes over, and the list says which sites need attention"() {

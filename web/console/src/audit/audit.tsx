@@ -179,7 +179,7 @@ function Details({ event, others }: { event: AuditEvent; others: AuditEvent[] })
 			/>
 			{others.length > 0 && (
 				<section aria-labelledby="others">
-					<h3 id="others">Other events of the same request</h3>
+					<h3 id="others">Other events from the same request</h3>
 					<ul className="lines">
 						{others.map((other) => (
 							<li key={other.sequence}>

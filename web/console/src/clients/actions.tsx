@@ -44,7 +44,7 @@ const lockDown = (client: Client): Action => ({
 	label: "Lock down",
 	icon: ShieldAlert,
 	danger: true,
-	question: `${client.fed ? `Block the client “${client.name}” at this site` : `Disable the client “${client.name}”`} and revoke all ${credentialsOf(client)}? Use this if the client's secret was leaked.`,
+	question: `Lock down the client “${client.name}”? Keystone ${client.fed ? "blocks the client at this site" : "disables the client"} and revokes all ${credentialsOf(client)}. Use this if the client's secret was leaked.`,
 	loss: client.fed ? undefined : { kind: "client", name: client.client_id, change: { is_active: false } },
 	run: async () => {
 		const ended = await must(call.POST("/api/v1/admin/clients/{id}/lock-down", pathOf(client)));

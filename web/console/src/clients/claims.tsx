@@ -136,14 +136,14 @@ function ClaimFields({ row, number, change }: { row: Row; number: number; change
 
 function CaseFields({ one, number, change }: { one: Case; number: number; change: (changed?: Partial<Case>) => void }) {
 	return (
-		<div className="case" role="group" aria-label={`Case ${number}`}>
+		<div className="case" role="group" aria-label={`Row ${number}`}>
 			<select aria-label="Condition" value={one.kind} onChange={({ target }) => change({ kind: target.value as Case["kind"], holder: "" })}>
 				<option value="group">In the group</option>
 				<option value="role">With the role</option>
 			</select>
 			<Suggest label={one.kind === "role" ? "Role" : "Group"} source={one.kind === "role" ? roleSource : groupSource} value={one.holder} change={(holder) => change({ holder })} />
 			<input aria-label="Value" placeholder="Value" required value={one.value} onChange={({ target }) => change({ value: target.value })} />
-			<button type="button" className="icon" aria-label="Remove this case" onClick={() => change()}>
+			<button type="button" className="icon" aria-label="Remove this row" onClick={() => change()}>
 				<X aria-hidden />
 			</button>
 		</div>

@@ -43,7 +43,7 @@ function Explanation({ user, client }: { user: string; client: string }) {
 							["Groups", <Badges key="groups" names={access.groups} empty="none" />],
 							["Roles", <Badges key="roles" names={access.roles} empty="none" />],
 							["Second factor", `${access.second_factor_required ? "Required" : "Not required"}, ${access.has_second_factor ? "set up" : "not set up"}`],
-							["Scopes used for the claims", access.scopes.join(" ")],
+							["Scopes that the application would get", access.scopes.join(" ")],
 						]}
 					/>
 					{Object.entries(access.claims)

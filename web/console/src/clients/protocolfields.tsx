@@ -12,7 +12,7 @@ export function passwordModes(protocol?: string): [value: string, label: string]
 	const others: [string, string][] = [
 		["device", "Device passwords only"],
 		["with-code", "The account password, followed by an authenticator code"],
-		["alone", "Everybody's account password, without a second factor (unsafe)"],
+		["alone", "The account password alone, even if the person has a second factor (unsafe)"],
 	];
 	// Without a choice, a sign-in by EAP accepts only device passwords.
 	return protocol === "radius" ? [["", `${usual} (on Wi-Fi, device passwords only)`], ["default", usual], ...others] : [["", usual], ...others];
@@ -95,7 +95,7 @@ function Attributes({ start, put }: { start: Attribute[]; put: (radius: RADIUS) 
 	const [rows, setRows] = useState(start.map((row, key) => ({ key, row })));
 	const add = () => setRows([...rows, { key: (rows.at(-1)?.key ?? 0) + 1, row: {} }]);
 	return (
-		<FieldGroup<RADIUS> legend="VLANs and attributes" name="radius" put={put} hint="If several VLANs apply to a person, Keystone uses the first of those VLANs in this list. If several of the person's groups set the same attribute, Keystone uses the values of the first of those groups.">
+		<FieldGroup<RADIUS> legend="VLANs and attributes" name="radius" put={put} hint="The order of the rows matters. If several VLANs apply to a person, the VLAN that is listed first wins. If several of the person's groups set the same attribute, the group that is listed first for that attribute wins.">
 			{rows.map(({ key, row }, i) => (
 				<AttributeRow key={key} row={row} number={i + 1} remove={() => setRows(rows.filter((other) => other.key !== key))} />
 			))}

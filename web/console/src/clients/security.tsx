@@ -65,7 +65,7 @@ function SecurityFields({ client }: { client: Client }) {
 				label="Authorization requests must be pushed (PAR)"
 				name="require_pushed_authorization_requests"
 				defaultChecked={client.require_pushed_authorization_requests}
-				hint="Nobody can read or change the request's parameters in the browser."
+				hint="The client sends the request's parameters directly to Keystone. This protects them from being read or changed in the browser."
 			/>
 			<Check label="Bind tokens to a key (DPoP)" name="dpop_bound_access_tokens" defaultChecked={client.dpop_bound_access_tokens} hint="A stolen token is useless without the key." />
 			<Check

@@ -71,7 +71,7 @@ function NodeCard({ node, cluster }: { node: Node; cluster: Cluster }) {
 						["Stored data", cluster.nodes.length > 1 && node.agrees !== null && (node.agrees ? "the same as on the other nodes" : "differs from the other nodes")],
 						["Ignored node settings", node.other_settings?.join(", ")],
 						["Services that cache token checks", !!node.callers && count.format(node.callers)],
-						["Services that delayed revocations", node.slow_callers?.map((slow) => `${slow.caller} (${slow.client_id})`).join(", ")],
+						["Caching services that were slow to confirm a revocation", node.slow_callers?.map((slow) => `${slow.caller} (${slow.client_id})`).join(", ")],
 					]}
 				/>
 				{may("admin:cluster") && !cluster.stale && node.role !== "leader" && <Actions actions={actionsOf(node)} />}
@@ -163,7 +163,7 @@ function RevokeAll({ cluster }: { cluster: Cluster }) {
 				</p>
 				{cluster.epoch && (
 					<p className="quiet">
-						Everything was last revoked on {exactly(cluster.epoch.raised_at)}. Reason: {cluster.epoch.reason}
+						This action was last used on {exactly(cluster.epoch.raised_at)}. Reason: {cluster.epoch.reason}
 					</p>
 				)}
 				<Actions
@@ -176,7 +176,7 @@ function RevokeAll({ cluster }: { cluster: Cluster }) {
 							fields: <Field label="Reason" name="reason" required defaultValue="Revoked in the console" autoFocus />,
 							run: async (entered) => {
 								const { effective } = await must(call.POST("/api/v1/admin/cluster/epoch", { body: { reason: entered.text("reason") } }));
-								return <Receipt effective={effective}>Everything is revoked.</Receipt>;
+								return <Receipt effective={effective}>Keystone has ended all sessions and revoked all tokens.</Receipt>;
 							},
 						},
 					]}

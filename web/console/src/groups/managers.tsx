@@ -76,7 +76,7 @@ function answers(request: Schemas["AccessRequest"], say: Say): (Action | false |
 			question: `Decline the request? ${request.username} can ask again in three days.`,
 			run: async () => {
 				await must(call.POST("/api/v1/admin/access-requests/{id}/decline", { params }));
-				return say(<Receipt>The request of {request.username} was declined.</Receipt>);
+				return say(<Receipt>You declined {request.username}'s request.</Receipt>);
 			},
 		},
 	];

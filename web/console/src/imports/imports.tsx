@@ -61,7 +61,7 @@ export function Imports() {
 						))
 					) : (
 						<div className="card">
-							<Empty title="Nothing was imported yet">
+							<Empty title="Nothing has been imported yet">
 								<p>On the command line, you can import larger files. You can also import users, roles and clients from PostgreSQL there.</p>
 								<Snippet label="On the command line" text="keystone import --help" />
 							</Empty>

@@ -66,9 +66,9 @@ export function UploadCard() {
 			{sending.isError && <Trouble error={sending.error} again={() => preview(file, options)} />}
 			{file && !imported && (unknownStatus || options.ignore_unknown_status) && (
 				<Check
-					label="Import anyway, ignoring columns that may say which users are disabled"
+					label="Import anyway, and ignore columns that look like an account status"
 					name="ignore_unknown_status"
-					hint="The file has a column that may say who is disabled, but Keystone can't interpret it. If you ignore the column, those people are imported as enabled. To keep them disabled, choose the column's meaning in the preview instead."
+					hint="A column in the file looks like an account status, but Keystone doesn't recognize the column. If you ignore it, accounts that it marks as disabled are imported as enabled. To keep them disabled, select a field for the column under “What the columns mean” instead."
 					checked={options.ignore_unknown_status ?? false}
 					disabled={importing}
 					onChange={({ target }) => preview(file, { ...options, ignore_unknown_status: target.checked })}
@@ -107,11 +107,11 @@ export function UploadCard() {
 
 function Outcome({ report }: { report: Schemas["ImportFileReport"] }) {
 	if (report.dry_run) {
-		return <Note>This is a preview. Nothing is imported yet.</Note>;
+		return <Note>This is a preview. Nothing has been imported yet.</Note>;
 	}
 	return report.finished ? (
 		<Note tone="good">
-			The file is imported. {report.without_password > 0 ? <Link href="/users?state=no-password">Select and invite the people who have no password</Link> : <Link href="/users">Show the users</Link>}
+			The file was imported. {report.without_password > 0 ? <Link href="/users?state=no-password">Select and invite the people who have no password</Link> : <Link href="/users">Show the users</Link>}
 		</Note>
 	) : (
 		<Note tone="warn">The import stopped before the end of the file. Choose “Continue” to import the rest.</Note>

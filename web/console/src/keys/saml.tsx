@@ -18,7 +18,7 @@ export function SAMLCertificates() {
 						{certificates.map(({ fingerprint, status, sign_from: from, expires_at: until }) => (
 							<li key={fingerprint}>
 								<span>
-									{status === "signing" ? "Signs since" : "Signs from"} {exactly(from)}, expires {exactly(until)}
+									{status === "signing" ? "In use since" : "Will be used from"} {exactly(from)}, expires {exactly(until)}
 									<br />
 									<span className="quiet">{fingerprint}</span>
 								</span>
@@ -33,7 +33,7 @@ export function SAMLCertificates() {
 						label: "Publish a new certificate",
 						icon: RefreshCw,
 						question: "Keystone creates the next certificate and publishes it in the SAML metadata. Make sure that every SAML application has the next certificate before Keystone starts signing with that certificate.",
-						fields: <Field label="Start signing on" name="sign_from" type="datetime-local" hint="Leave this empty to start in 30 days." autoFocus />,
+						fields: <Field label="When to start signing with the new certificate" name="sign_from" type="datetime-local" hint="Leave this empty to start in 30 days." autoFocus />,
 						run: async (entered) => {
 							await must(call.POST("/api/v1/admin/saml/rotate", { body: { sign_from: entered.time("sign_from") } }));
 							return <Note tone="good">Keystone's SAML metadata now includes the next certificate.</Note>;

@@ -18,12 +18,12 @@ export function verdict(cluster: Cluster): { good: boolean; text: string } {
 	const spare = Math.floor((all.length - 1) / 2) - gone.length;
 	const troubled = cluster.nodes.find((node) => node.trouble);
 	const names = new Intl.ListFormat("en").format(gone);
-	const answer = gone.length === 1 ? `The node ${names} does not answer` : `The nodes ${names} do not answer`;
+	const answer = gone.length === 1 ? `The node ${names} is not responding` : `The nodes ${names} are not responding`;
 	if (cluster.stale || spare < 0) {
-		return { good: false, text: `Nothing can be changed, because a majority of the nodes can't be reached${gone.length > 0 ? `. ${answer}` : ""}` };
+		return { good: false, text: `Keystone can't save changes, because a majority of the nodes can't be reached${gone.length > 0 ? `. ${answer}` : ""}` };
 	}
 	if (cluster.read_only) {
-		return { good: false, text: "The disks are full. Nothing can be changed" };
+		return { good: false, text: "Keystone can't save changes, because the disks are full" };
 	}
 	if (gone.length > 0) {
 		return { good: false, text: spare > 0 ? `${answer}. The cluster keeps working even if ${spare} more ${spare === 1 ? "node fails" : "nodes fail"}` : `${answer}. If one more node fails, the cluster stops` };
@@ -38,7 +38,7 @@ const roles: Record<string, string> = { leader: "Leader", follower: "Follower", 
 
 export function Role({ node }: { node: Node }) {
 	if (node.state !== "alive") {
-		return <Badge tone="bad">{node.state === "dead" ? "Does not answer" : "Unknown"}</Badge>;
+		return <Badge tone="bad">{node.state === "dead" ? "Not responding" : "Unknown"}</Badge>;
 	}
 	return <Badge tone={node.role === "leader" ? "accent" : "plain"}>{roles[node.role]}</Badge>;
 }

@@ -38,7 +38,7 @@ export function Sessions() {
 			<div className="filters" role="search">
 				<SearchField label="Username, IP address or browser" />
 			</div>
-			{ends && <div className="stack">{<Actions actions={marked.length > 0 ? [{ label, icon: LogOut, danger: true, question: `Sign out ${people(marked)} in ${marked.length === 1 ? "this session" : "these sessions"}?`, run: end }] : []} />}</div>}
+			{ends && <div className="stack">{<Actions actions={marked.length > 0 ? [{ label, icon: LogOut, danger: true, question: `Sign ${people(marked)} out of ${marked.length === 1 ? "this session" : "these sessions"}?`, run: end }] : []} />}</div>}
 			<Loaded query={query} size="30rem">
 				{({ sessions, next }) => (
 					<div className="card">

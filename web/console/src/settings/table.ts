@@ -5,8 +5,8 @@ export const groups: [title: string, settings: Record<string, string>][] = [
 		{
 			KEYSTONE_PUBLIC_URL: "Public URL",
 			KEYSTONE_INTERNAL_URLS: "Internal URLs for servers",
-			KEYSTONE_MTLS_URL: "URL for client certificates",
-			KEYSTONE_PASSKEY_DOMAIN: "Domain of passkeys",
+			KEYSTONE_MTLS_URL: "Keystone's URL for clients that use mutual TLS",
+			KEYSTONE_PASSKEY_DOMAIN: "Passkey domain",
 		},
 	],
 	[
@@ -47,7 +47,7 @@ export const groups: [title: string, settings: Record<string, string>][] = [
 			PASSWORD_REQUIRE_LOWERCASE: "Require a lower-case letter",
 			PASSWORD_REQUIRE_DIGITS: "Require a digit",
 			PASSWORD_REQUIRE_SPECIAL: "Require a special character",
-			PASSWORD_PASSPHRASE_LENGTH: "Passphrase length (no character rules)",
+			PASSWORD_PASSPHRASE_LENGTH: "Length at which the character rules no longer apply",
 			PASSWORD_PREVENT_REUSE_COUNT: "Previous passwords that can't be reused",
 			PASSWORD_MAX_AGE_DAYS: "Maximum age (days)",
 		},
@@ -60,7 +60,7 @@ export const groups: [title: string, settings: Record<string, string>][] = [
 			SERVICE_TOKEN_EXPIRE_MINUTES: "Service token lifetime (minutes)",
 			KEYSTONE_REFRESH_RETRY_MINUTES: "How long clients can retry a token refresh (minutes)",
 			JWT_ISSUER: "Issuer",
-			KEYSTONE_OAUTH_ISSUER: "Issuer at /oauth2/token",
+			KEYSTONE_OAUTH_ISSUER: "Issuer of OAuth tokens (without OpenID Connect)",
 			JWT_ALGORITHM: "Algorithm",
 			KEYSTONE_TOKEN_FORMAT: "Format",
 			KEYSTONE_KEY_ROTATION_DAYS: "Key rotation (days)",

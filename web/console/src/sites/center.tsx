@@ -33,7 +33,7 @@ const columns: Column<Site>[] = [
 	},
 	{ name: "Profile", wide: true, cell: (site) => site.profile || <span className="quiet">none</span> },
 	{ name: "Last contact", sort: "last_contact", wide: true, cell: (site) => <Time at={site.last_contact} /> },
-	{ name: "Confirmed feed", wide: true, cell: (site) => <Time at={site.feed_as_of} empty="none" /> },
+	{ name: "Site's data as of", wide: true, cell: (site) => <Time at={site.feed_as_of} empty="none" /> },
 	{ name: "Revocation deadline", sort: "deadline", wide: true, cell: (site) => <Time at={site.deadline} empty="none" /> },
 	{ name: "Pending revocations", wide: true, cell: (site) => amount(site.pending_revocations) },
 	{ name: "Blocks", wide: true, cell: (site) => amount(site.block_count) },
@@ -49,7 +49,8 @@ export const importReport: Action = {
 		const site = await must(call.POST("/api/v1/admin/site-reports", { body: { content: await contentOf(entered) } }));
 		return (
 			<Note tone="good">
-				The report of <Link href={`/sites?open=${site.id}`}>{site.name}</Link> is imported. The site has blocked {people(site.block_count)}, and has {counted(site.pending_revocations, "revocation")} left to confirm.
+				The report from <Link href={`/sites?open=${site.id}`}>{site.name}</Link> was imported. The site has blocked {people(site.block_count)}.{" "}
+				{site.pending_revocations > 0 ? `This cluster is still waiting for the site to confirm ${counted(site.pending_revocations, "revocation")}.` : "The site has confirmed all revocations."}
 			</Note>
 		);
 	},
@@ -61,7 +62,7 @@ const rotateKey: Action = {
 	question: "Replace the key that signs the updates (feeds) for your sites? Keystone signs the new key with the old key. Each site therefore trusts the new key automatically when it imports its next feed.",
 	run: async () => {
 		const { fingerprint } = await must(call.POST("/api/v1/admin/site-key/rotate"));
-		return <Note tone="good">The key is replaced. The fingerprint of the new key is {fingerprint}.</Note>;
+		return <Note tone="good">The key was replaced. The fingerprint of the new key is {fingerprint}.</Note>;
 	},
 };
 
@@ -110,7 +111,7 @@ export function Center({ requested }: { requested: boolean }) {
 							<ProfileList manages={manages} />
 							{manages && (
 								<Card title="Reports">
-									<p>A site that is connected to this center sends its reports automatically. For other sites, import their report files here.</p>
+									<p>A site that is connected to this cluster sends its reports automatically. For other sites, import their report files here.</p>
 									<Actions actions={[importReport]} />
 								</Card>
 							)}

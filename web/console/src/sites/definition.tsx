@@ -59,7 +59,7 @@ export function LimitFields({ limits }: { limits?: Limits }) {
 	return (
 		<>
 			<div className="pair">
-				<Field label="Maximum feed age" name="max_age" type="number" min={0} step="any" required defaultValue={age / unit} hint="The site keeps working for this long without an update (feed) from this cluster. A revocation can therefore take this long to reach the site." />
+				<Field label="Maximum time without an update" name="max_age" type="number" min={0} step="any" required defaultValue={age / unit} hint="The site keeps working for this long without an update (feed) from this cluster. A revocation can therefore take this long to reach the site." />
 				<Select
 					label="Unit"
 					name="unit"
@@ -71,8 +71,8 @@ export function LimitFields({ limits }: { limits?: Limits }) {
 				/>
 			</div>
 			<div className="pair">
-				<Field label="Extra days the site may work offline with a code" name="max_extension" {...days} defaultValue={(limits?.max_extension ?? 14 * day) / day} hint="If the site can't get an update (feed), you can give the site a code that keeps it working for longer. Enter the maximum number of extra days, or 0 to turn extension codes off." />
-				<Field label="Extra days the site may work offline in an emergency" name="emergency_extension" {...days} defaultValue={(limits?.emergency_extension ?? 0) / day} hint="For emergencies in which the site can't reach you at all. If two of the site's administrators agree, the site keeps using its expired copy of users and applications. Enter the maximum number of extra days, or 0 to turn emergency extensions off." />
+				<Field label="Extra days offline with an extension code" name="max_extension" {...days} defaultValue={(limits?.max_extension ?? 14 * day) / day} hint="If the site can't get an update (feed), you can give the site's administrator an extension code, which keeps the site working for longer. Enter the maximum number of extra days, or 0 to turn extension codes off." />
+				<Field label="Extra days offline in an emergency" name="emergency_extension" {...days} defaultValue={(limits?.emergency_extension ?? 0) / day} hint="For emergencies in which the site can get neither an update nor an extension code. If two of the site's administrators agree, the site keeps using its expired copy of users and applications. Enter the maximum number of extra days, or 0 to turn emergency extensions off." />
 			</div>
 			<Check label="Don't send password hashes to the site" name="no_passwords" defaultChecked={limits?.no_passwords} hint="If you turn this on, people need a passkey or a separate site password to sign in at the site." />
 			<Check label="Send all of each user's roles and groups to the site" name="all_roles" defaultChecked={limits?.all_roles} hint="If this option is off, the site gets only some roles and groups: the ones selected here, and the ones that the site's applications need." />

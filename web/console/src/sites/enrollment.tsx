@@ -23,7 +23,7 @@ export function Enrollment() {
 	const [joined, setJoined] = useState<Feed>();
 	const again = !joined && query.data && hasJoined(query.data);
 	return (
-		<Page list="Sites" title={again ? "Join a center again" : "Make this cluster a remote site"} about="A site keeps its own accounts, keys and sessions, and gets additional users and applications from the center (your main cluster).">
+		<Page list="Sites" title={again ? "Join a main cluster again" : "Make this cluster a remote site"} about="A site keeps its own accounts, keys and sessions, and gets additional users and applications from the center (your main cluster).">
 			{joined ? (
 				<Outcome>
 					<Note tone="good">
@@ -66,7 +66,7 @@ function Request({ made }: { made: boolean }) {
 								</button>
 							</div>
 							<Fingerprint of="site" text={fingerprint} />
-							<p className="hint">Compare this fingerprint with the fingerprint that the center's administrator sees. Use a different channel than you used for the request, such as a phone call.</p>
+							<p className="hint">Compare this fingerprint with the fingerprint that the main cluster's administrator sees. Use a different channel than you used for the request, such as a phone call.</p>
 						</Outcome>
 					)}
 				</Loaded>
@@ -94,10 +94,10 @@ function Join({ done }: { done: (feed: Feed) => void }) {
 				<Outcome>
 					<Facts
 						facts={[
-							["Center", checked.feed.center_url],
+							["Main cluster", checked.feed.center_url],
 							["Name of this site", checked.feed.name],
 							["People", count.format(checked.feed.people)],
-							["Made", dated(checked.feed.as_of)],
+							["Created", dated(checked.feed.as_of)],
 							["Valid until", dated(checked.feed.valid_until)],
 							["Signed by", checked.feed.fingerprint],
 						]}

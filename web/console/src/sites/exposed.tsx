@@ -97,7 +97,7 @@ function ResetLinks({ site, touched }: { site: Site; touched: Person[] }) {
 					<ul>
 						{failed.map(({ id, username, problem, needs_reset: stillWorks }) => (
 							<li key={id}>
-								{username}: {problem} {stillWorks ? "The password was not reset, so anybody who cracks it can still use it." : "The old password is already revoked. This person still needs a way to choose a new password."}
+								{username}: {problem} {stillWorks ? "The old password still works. Anybody who cracks the password hash stored at the site can use that password." : "The old password is already revoked. This person still needs a way to choose a new password."}
 							</li>
 						))}
 					</ul>

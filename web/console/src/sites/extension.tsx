@@ -34,7 +34,7 @@ export const extensionCode = (site: Schemas["Site"]): Action => ({
 	},
 });
 
-const changes: Record<string, string> = { disabled: "disabled", removed: "lost access to the site, but the site may not know yet", deleted: "deleted", reduced: "lost a credential or permission, but the site may not know yet" };
+const changes: Record<string, string> = { disabled: "disabled", removed: "removed from the site here, but may still have access there", deleted: "deleted", reduced: "lost a credential or permission here, but may still have it at the site" };
 
 function Revocations({ made: { revocations, revocation_count: total } }: { made: Schemas["ExtensionCode"] }) {
 	if (total === 0) {
@@ -61,13 +61,13 @@ function Revocations({ made: { revocations, revocation_count: total } }: { made:
 
 function extended(status: Status) {
 	forget(); // a token from after the deadline opens almost nothing
-	return <Note tone="good">This site's copy of users and applications (the feed) is now valid until {exactly(status.valid_until ?? "")}. Ask your main cluster's administrator who has lost access since that copy was made, and block those people at this site.</Note>;
+	return <Note tone="good">This site's copy of users and applications (the feed) is now valid until {exactly(status.valid_until ?? "")}. People may have lost their access since that copy was made. Get their names from your main cluster's administrator, and block them at this site.</Note>;
 }
 
 const enterCode: Action = {
 	label: "Enter an extension code",
 	icon: CalendarPlus,
-	question: "Ask an administrator of the center (your main cluster) for an extension code. Also ask who has lost access since this site's last update (feed).",
+	question: "Ask your main cluster's administrator for an extension code. Also ask for a list of the people whose access was revoked after this site's last update. Those people can still sign in here unless you block them.",
 	fields: <Field label="Extension code" name="code" required autoComplete="off" spellCheck={false} placeholder="XXXX-XXXX-XXXX-XXXX-XXXX-XXXX" autoFocus />,
 	run: async (entered) => extended(await must(call.POST("/api/v1/admin/center/extension", { body: { code: entered.text("code") } }))),
 };
@@ -76,7 +76,7 @@ const emergency = ({ emergency_extension: seconds, emergency_requested_by: first
 	label: first ? "Confirm the emergency extension" : "Request an emergency extension",
 	icon: Siren,
 	danger: true,
-	question: `Extend this site's expired feed (its copy of users and applications) by ${duration(seconds)}? Users from your main cluster can then sign in here again, even if they were disabled there after the feed was created. You need no extension code, but two administrators must confirm. Each feed can get only one emergency extension.`,
+	question: `Keep using this site's expired copy of users and applications for another ${duration(seconds)}? Users from your main cluster can then sign in here again, even if they were disabled there after the copy was made. Two administrators of this site must confirm. You can use an emergency extension only once for each copy.`,
 	run: async () => {
 		const status = await must(call.POST("/api/v1/admin/center/emergency-extension"));
 		return status.extensions.emergency_used ? extended(status) : <Note>You have asked to keep using this site's expired copy of users and applications. Within one hour, a second administrator must sign in and confirm the extension on this page.</Note>;
@@ -95,7 +95,7 @@ export function Extensions({ status, manages }: { status: Status; manages: boole
 			<Facts
 				facts={[
 					["Extension code", takesCode ? `Up to ${duration(left.max_extension)}` : without(left.code_used)],
-					["Emergency extension", takesEmergency ? `${duration(left.emergency_extension)}. Available only after the copy has expired` : without(left.emergency_used)],
+					["Emergency extension", takesEmergency ? `${duration(left.emergency_extension)}. Available only after this site's copy of users and applications has expired` : without(left.emergency_used)],
 					["Requested by", left.emergency_requested_by],
 				]}
 			/>
@@ -113,7 +113,7 @@ export const blockByName: Action = {
 	fields: (
 		<>
 			<Field label="Username, email address or ID" name="user" required autoFocus />
-			<Field label="Reason" name="reason" maxLength={200} hint="Optional. The reason is reported to the center." />
+			<Field label="Reason" name="reason" maxLength={200} hint="Optional. This site reports the reason to your main cluster." />
 		</>
 	),
 	run: async (entered) => {

@@ -34,6 +34,6 @@ export const downloadLastFeed = (site: Site): Action => ({
 	run: async () => {
 		const file = await must(call.POST("/api/v1/admin/sites/{id}/last-feed", { params: { path: { id: site.id } } }));
 		saveSiteFile(file);
-		return <Note tone="good">Your browser saves {file.file_name}. This file tells {site.name} that it is retired. Import the file there. The site then deletes all data that it received from this cluster.</Note>;
+		return <Note tone="good">Your browser is downloading {file.file_name}. This file tells {site.name} that it is retired. Import the file there. The site then deletes all data that it received from this cluster.</Note>;
 	},
 });

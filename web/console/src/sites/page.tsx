@@ -85,7 +85,7 @@ function Concerns({ site }: { site: Site }) {
 }
 
 const downloadFeed = (site: Site): Action => ({
-	label: site.deadline ? "Download a feed" : "Download users to send to the site",
+	label: site.deadline ? "Download an update (feed) for the site" : "Download users to send to the site",
 	icon: Download,
 	run: async () => {
 		const file = await must(call.POST("/api/v1/admin/sites/{id}/feed", pathOf(site.id)));
@@ -93,7 +93,7 @@ const downloadFeed = (site: Site): Action => ({
 		return (
 			<Note tone="good">
 				<p>
-					Your browser saves {file.file_name}. This file is an update (feed) for the site. It contains {people(file.people ?? 0)} and is valid until {exactly(file.valid_until ?? "")}. Only {site.name} can read the file.
+					Your browser is downloading {file.file_name}. This file is an update (feed) for the site. It contains {people(file.people ?? 0)} and is valid until {exactly(file.valid_until ?? "")}. Only {site.name} can read the file.
 				</p>
 				{site.last_contact ? (
 					<p>At the site, import the file on the Sites page, or run: keystone site import {file.file_name}</p>
@@ -148,15 +148,15 @@ function Overview({ site }: { site: Site }) {
 				<Facts
 					facts={[
 						["Last contact", dated(site.last_contact) ?? "No report has arrived"],
-						["Confirmed feed", dated(site.feed_as_of)],
-						["Confirmed feed expires", dated(site.feed_valid_until)],
+						["Site's data as of", dated(site.feed_as_of)],
+						["Site's data expires", dated(site.feed_valid_until)],
 						["Revocation deadline", dated(site.deadline)],
 						["Pending revocations", site.pending_revocations > 0 ? count.format(site.pending_revocations) : "None"],
 						["People", site.deadline && count.format(site.people)],
 						["Version", site.version],
 					]}
 				/>
-				<p className="hint">The feed is the site's copy of users and applications. It expires unless the site gets an update. If you revoke access, the site still allows that access until the next update or the expiry. The revocation is pending until the site confirms it.</p>
+				<p className="hint">The feed is the site's copy of users and applications. The dates of the site's data come from the last feed that the site confirmed. If you revoke a person's access here, the person can still sign in at the site until the site gets a new feed or its current feed expires. The revocation counts as pending until the site confirms it.</p>
 			</Card>
 			<Card title="What the site gets">
 				<Facts
@@ -167,10 +167,10 @@ function Overview({ site }: { site: Site }) {
 						["Other roles", site.all_roles && "The site gets all roles and groups of its users"],
 						["Applications", <Badges key="clients" names={site.clients} empty="none" />],
 						["Password hashes", site.no_passwords ? "No" : "Yes"],
-						["Maximum feed age", duration(site.max_age)],
+						["Maximum time without an update", duration(site.max_age)],
 						["Admin groups", site.admin_groups.length > 0 && <Badges key="admins" names={site.admin_groups} empty="none" />],
-						["Longest extension with a code", site.max_extension > 0 && duration(site.max_extension)],
-						["Emergency extension", site.emergency_extension > 0 && duration(site.emergency_extension)],
+						["Extra time offline with an extension code", site.max_extension > 0 && duration(site.max_extension)],
+						["Extra time offline in an emergency", site.emergency_extension > 0 && duration(site.emergency_extension)],
 						["Variables", pairLines(site.variables).join(", ")],
 						["Security settings", pairLines(site.settings).join(", ")],
 						["Settings that the site made stricter", site.stricter_settings.map((setting) => `${setting.name}=${setting.at_site} (instead of ${setting.required})`).join(", ")],

@@ -172,9 +172,9 @@ function ProfileFacts({ profile }: { profile: Profile }) {
 					["Applications", <Badges key="clients" names={profile.clients} empty="none" />],
 					["Admin groups", <Badges key="admins" names={profile.admin_groups} empty="none" />],
 					["Password hashes", profile.no_passwords ? "No" : "Yes"],
-					["Maximum feed age", duration(profile.max_age)],
-					["Longest extension with a code", profile.max_extension > 0 ? duration(profile.max_extension) : "None"],
-					["Emergency extension", profile.emergency_extension > 0 ? duration(profile.emergency_extension) : "None"],
+					["Maximum time without an update", duration(profile.max_age)],
+					["Extra time offline with an extension code", profile.max_extension > 0 ? duration(profile.max_extension) : "None"],
+					["Extra time offline in an emergency", profile.emergency_extension > 0 ? duration(profile.emergency_extension) : "None"],
 					["Security settings", pairLines(profile.settings).join(", ")],
 				]}
 			/>

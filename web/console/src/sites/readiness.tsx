@@ -26,7 +26,7 @@ export function Readiness({ id }: { id: string }) {
 				{() => (
 					<>
 						<p>
-							{count.format(ready)} of {people(ready + notReady)} {ready === 1 || ready + notReady === 1 ? "is" : "are"} ready to sign in at this site. {notReady > 0 && "The people below are not ready. Fix their accounts before the site goes offline. Most fixes take effect only after the site gets its next update (feed)."}
+							{count.format(ready)} of {people(ready + notReady)} {ready === 1 || ready + notReady === 1 ? "is" : "are"} ready to sign in at this site. {notReady > 0 && "The people below are not ready. Fix their accounts while the site can still get updates from this cluster, because most fixes take effect only with the site's next update."}
 						</p>
 						<ul className="lines roomy">
 							{listed.map((person) => (

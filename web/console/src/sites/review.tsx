@@ -13,7 +13,7 @@ const lift = (label: string, question: string, body: { users?: string[]; everybo
 	question,
 	run: async () => {
 		await must(call.POST("/api/v1/admin/site-review/lift", { body }));
-		return <Note tone="good">Saved. The unblocking takes effect at each remote site when that site gets its next update from this cluster.</Note>;
+		return <Note tone="good">Saved. Each remote site lifts the block when it gets its next update from this cluster.</Note>;
 	},
 });
 
@@ -26,14 +26,14 @@ export function Review({ manages }: { manages: boolean }) {
 	return (
 		<Card title="Review after a restore">
 			<p>This cluster was restored from a backup, which may have brought back access that you had revoked. As a precaution, remote sites have blocked the people below. Remove any access that a person should not have, then unblock that person.</p>
-			{data.unreported_sites && <p>The list may be incomplete. These sites have not reported on a feed that was made after the restore: {data.unreported_sites.join(", ")}.</p>}
+			{data.unreported_sites && <p>The list may be incomplete, because some sites have not yet confirmed any update that was created after the restore. Keystone is waiting for these sites: {data.unreported_sites.join(", ")}.</p>}
 			<ul className="lines roomy">
 				{data.people.map(({ id, username, sites, lifted }) => (
 					<li key={id}>
 						<span>
 							{username ? <Link href={`/users?open=${id}`}>{username}</Link> : `${id} (no account here)`} <span className="quiet">{sites.join(", ")}</span>
 						</span>
-						{lifted ? <Badge tone="good">Block ends with each site's next update</Badge> : manages && username && <Actions actions={[lift("Unblock", `Unblock ${username} at every remote site? This cluster was restored from a backup, so this person may have regained old credentials or permissions. Before you unblock them, remove any access that they should not have.`, { users: [id] })]} />}
+						{lifted ? <Badge tone="good">Will be unblocked when the sites get their next update</Badge> : manages && username && <Actions actions={[lift("Unblock", `Unblock ${username} at every remote site? This cluster was restored from a backup, so this person may have regained old credentials or permissions. Before you unblock them, remove any access that they should not have.`, { users: [id] })]} />}
 					</li>
 				))}
 			</ul>

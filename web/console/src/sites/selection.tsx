@@ -152,7 +152,7 @@ function SelectionFields({ site }: { site?: Site }) {
 	return (
 		<>
 			<Field label="Name" name="name" defaultValue={site?.name} required maxLength={50} placeholder="ship7" hint="Lower-case letters, digits, dots, hyphens and underscores." />
-			<Field label="Address" name="url" type="url" defaultValue={site?.url} required={Boolean(site)} hint={`The address at which people sign in at the site.${site ? "" : " Leave this empty to use the address from the site's request above."}`} />
+			<Field label="Address" name="url" type="url" defaultValue={site?.url} required={Boolean(site)} hint={`The URL of the site's Keystone server, where people sign in.${site ? "" : " Leave this empty to use the address from the site's request above."}`} />
 			{names.length > 0 && (
 				<Select
 					label="Profile"

@@ -19,7 +19,7 @@ import { BlockList, ShowMore, byCursor, dated, people } from "./parts";
 const verdicts: Record<string, [tone: Tone, title: string, meaning: string]> = {
 	applying: ["plain", "The first feed is being applied.", "This site gets its users and applications from your main cluster, in a copy called the feed. Users from the main cluster can sign in here after the feed has been applied."],
 	valid: ["good", "The feed is valid.", "This site gets its users and applications from your main cluster, in a copy called the feed. Users from the main cluster can sign in here until the feed expires."],
-	ending: ["warn", "Import a new feed before the current feed expires.", "This site gets its users and applications from your main cluster, in a copy called the feed. The current feed has less than half of its time left. When the feed expires, users from the main cluster can't sign in here."],
+	ending: ["warn", "This site needs an update from your main cluster.", "This site gets its users and applications from your main cluster, in a copy called the feed. The current feed is more than halfway to its expiry date. Import a new feed before that date, or users from the main cluster won't be able to sign in here."],
 	expired: ["bad", "The feed has expired.", "Users from your main cluster can't sign in here. Import a new feed (a copy of users and applications), or extend the expired feed. Local accounts keep working."],
 	clock_behind: ["bad", "This site's clock is behind.", "Users from your main cluster can't sign in here until you correct the clock. The clock shows a time before the site's feed (its copy of users and applications) was created."],
 	retired: ["bad", "The main cluster has retired this site.", "The users and applications that came from the main cluster have been deleted here. Accounts that were created at this site keep working."],
@@ -48,9 +48,9 @@ export function ThisSite({ status }: { status: Status }) {
 				<Card title="Feed">
 					<Facts
 						facts={[
-							["Made", dated(status.as_of)],
+							["Created", dated(status.as_of)],
 							["Valid until", status.state !== "retired" && dated(status.valid_until)],
-							["People", `${count.format(status.people)} from the center, ${count.format(status.local_people)} local`],
+							["People", `${count.format(status.people)} from the main cluster, ${count.format(status.local_people)} local`],
 							["Passkeys", status.shares_passkeys ? "Passkeys from the center (your main cluster) work at this site" : "Passkeys from the center (your main cluster) don't work at this site"],
 						]}
 					/>
@@ -80,7 +80,7 @@ export function FeedOutcome({ feed }: { feed: Schemas["FeedImport"] }) {
 const importFeed: Action = {
 	label: "Import a feed",
 	icon: Upload,
-	question: "Get the feed file from an administrator of the center (your main cluster). In the center's console, the administrator can download the file from this site's page. The administrator can also run: keystone site feed",
+	question: "Get the feed file from an administrator of the center (your main cluster). In the main cluster's console, the administrator can download the file from this site's page. The administrator can also run: keystone site feed",
 	fields: <FileField label="Feed file" hint="The file from your main cluster with this site's users and applications. Keystone refuses a file that is damaged, outdated or meant for another site." />,
 	run: async (entered) => {
 		const feed = await must(call.POST("/api/v1/admin/center/feed", { body: { content: await contentOf(entered) } }));
@@ -98,7 +98,7 @@ const downloadReport: Action = {
 		return (
 			<Note tone="good">
 				<p>
-					Your browser saves {file.file_name}. Take this report to your main cluster, which alone can read it. The report says how recent this site's copy of users is, and which users are blocked here. It also contains {counted(file.audit_events ?? 0, "audit entry", "audit entries")}.
+					Your browser is downloading the report {file.file_name}. Only your main cluster can read this file. The report says how recent this site's copy of users is, and which users are blocked here. It also contains {counted(file.audit_events ?? 0, "audit entry", "audit entries")}.
 				</p>
 				<p>At your main cluster, import the file on the Sites page, or run: keystone site import {file.file_name}</p>
 			</Note>
@@ -144,7 +144,7 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 				<>
 					<Actions actions={[change, status.link !== "" && turnOff]} />
 					<p className="hint">
-						If the center (your main cluster) was reinstalled, <Link href="/sites?open=join">join the center again</Link>.
+						If the center (your main cluster) was reinstalled, <Link href="/sites?open=join">join it again</Link>.
 					</p>
 				</>
 			)}
@@ -185,7 +185,7 @@ function Blocks() {
 	};
 	return (
 		<Card title="Blocks">
-			<p>A block immediately stops a person from signing in at this site. Updates from the center (your main cluster) do not lift a block. This site's next report tells the center about the block.</p>
+			<p>A block immediately stops a person from signing in at this site. Updates from the center (your main cluster) do not lift a block. This site's next report tells the main cluster about the block.</p>
 			<Loaded query={query} size="2.5rem">
 				{() => <BlockList blocks={blocks} />}
 			</Loaded>

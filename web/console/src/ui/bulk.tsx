@@ -30,7 +30,7 @@ export async function eachRow<T>(rows: T[], name: (row: T) => string, done: stri
 			changed.push(name(row));
 		} catch (error) {
 			const problem = refusal(error);
-			const cause = problem?.details?.[0]?.message ?? problem?.error_description ?? "The server did not answer.";
+			const cause = problem?.details?.[0]?.message ?? problem?.error_description ?? "The server did not respond.";
 			failed.set(cause, [...(failed.get(cause) ?? []), name(row)]);
 		}
 	}

@@ -38,7 +38,7 @@ export function Trouble({ error, again }: { error: unknown; again?: () => void }
 	const problem = refusal(error);
 	return (
 		<Note tone="bad">
-			<p>{problem?.error_description ?? "The server does not answer. Check your connection."}</p>
+			<p>{problem?.error_description ?? "The server is not responding. Check your connection."}</p>
 			{problem?.details && (
 				<ul>
 					{problem.details.map((detail) => (

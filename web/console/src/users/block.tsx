@@ -25,7 +25,7 @@ export const blockAction = (user: User): Action => ({
 	danger: true,
 	question: `Sign ${nameOf(user)} out, and block them from signing in at this site? Updates from your main cluster do not lift the block.`,
 	loss: { kind: "user", name: user.id, action: "block" },
-	fields: <Field label="Reason" name="reason" maxLength={200} hint="Optional. The reason is reported to the center." autoFocus />,
+	fields: <Field label="Reason" name="reason" maxLength={200} hint="Optional. This site reports the reason to your main cluster." autoFocus />,
 	run: async (entered) => {
 		const { effective, unconfirmed_devices } = await must(call.POST("/api/v1/admin/users/{id}/block", { params: { path: { id: user.id } }, body: { reason: entered.text("reason") } }));
 		return (

@@ -48,7 +48,7 @@ export function SSHCredentials({ user }: { user: Schemas["User"] }) {
 										<span>
 											<bdi>{key.name}</bdi>{" "}
 											<span className="quiet" style={{ overflowWrap: "anywhere" }}>
-												{[key.suspended && "suspended (the account needs a second factor, but this key was added without one)", key.fed && "from the center", key.fingerprint].filter(Boolean).join(" · ")}
+												{[key.suspended && "suspended (the account needs a second factor, but this key was added without one)", key.fed && "from the main cluster", key.fingerprint].filter(Boolean).join(" · ")}
 											</span>
 										</span>
 										<Time at={key.created_at} empty="" />

@@ -29,7 +29,7 @@ export function Receivers() {
 						</ul>
 					) : (
 						<Empty title="No service is connected">
-							<p>Services that support Shared Signals end their own sessions when somebody is signed out or disabled here.</p>
+							<p>When a person is signed out or disabled in Keystone, services that support Shared Signals sign that person out too.</p>
 						</Empty>
 					)
 				}

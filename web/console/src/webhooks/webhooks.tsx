@@ -170,7 +170,7 @@ function Details({ hook }: { hook: Webhook }) {
 			)}
 			{hook.state === "active" && hook.failing_since && (
 				<Note tone="warn">
-					{hook.failing_status ? `The receiver has answered with status ${hook.failing_status}` : "The receiver has not answered"} since {exactly(hook.failing_since)}.
+					{hook.failing_status ? `The receiver has responded with status ${hook.failing_status}` : "The receiver has not responded"} since {exactly(hook.failing_since)}.
 					Keystone keeps trying for a week. No events are lost during that week.
 				</Note>
 			)}
