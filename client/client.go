@@ -228,5 +228,5 @@ func unreached(err error) error {
 	if errors.Is(err, errTokenFile) || errors.As(err, &refusal) { // a client with a token file got no service token
 		return err
 	}
-	return fmt.Errorf("the node was not reached: %w", err)
+	return fmt.Errorf("the node could not be reached: %w", err)
 }

@@ -208,7 +208,7 @@ func TestOddAnswers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := gone.Health(t.Context()); err == nil || !strings.HasPrefix(err.Error(), "the node was not reached: ") {
+	if _, err := gone.Health(t.Context()); err == nil || !strings.HasPrefix(err.Error(), "the node could not be reached: ") {
 		t.Errorf("a node that does not run: %v", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())

@@ -166,7 +166,7 @@ func (w *workloadTransport) exchange(ctx context.Context, r api.ServiceTokenRequ
 	case resp.StatusCode != http.StatusOK:
 		return out, errorOf(resp, text)
 	case json.Unmarshal(text, &out) != nil || out.AccessToken == "":
-		return api.TokenResponse{}, errors.New("the answer of the token endpoint has no access token")
+		return api.TokenResponse{}, errors.New("the token endpoint did not return an access token")
 	}
 	return out, nil
 }

@@ -85,7 +85,7 @@ func TestWhoElse(t *testing.T) {
 	}
 	away := o
 	away.Nodes, away.Patience = []*client.Client{nobody}, 100*time.Millisecond
-	if _, err := open(t, database).Import(t.Context(), away); err == nil || !strings.Contains(err.Error(), "the cluster does not answer") {
+	if _, err := open(t, database).Import(t.Context(), away); err == nil || !strings.Contains(err.Error(), "the cluster is not responding") {
 		t.Errorf("%v", err)
 	}
 }

@@ -254,7 +254,7 @@ func (e *exporter) known(ctx context.Context) (index uint64, err error) {
 	case err == nil && owner != cluster:
 		return 0, &refusal{"this database holds a copy of another cluster, so nothing was changed. Use another database, or replace that copy with --overwrite"}
 	case err == nil && uint64(at) > now.index:
-		return 0, &refusal{fmt.Sprintf("this database already has a newer export, so nothing was changed. It has the changes up to number %d, and this export ends at number %d. "+
+		return 0, &refusal{fmt.Sprintf("this database already has a newer export, so nothing was changed. The database has Keystone's data as of log index %d, but this export only reaches log index %d. "+
 			"To replace the newer data anyway, add --overwrite", at, now.index)}
 	case err != nil:
 		for _, t := range documented {

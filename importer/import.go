@@ -257,10 +257,10 @@ func (s *sender) steadily(ctx context.Context, use func(context.Context, *client
 		}
 		if since.IsZero() {
 			since = time.Now()
-			s.o.Say("The cluster does not answer. Retrying.")
+			s.o.Say("The cluster is not responding. Retrying.")
 		}
 		if time.Since(since) > s.waits {
-			return fmt.Errorf("the cluster does not answer (%w). Run the command again when the cluster is available", err)
+			return fmt.Errorf("the cluster is not responding (%w). Run the command again when the cluster is available", err)
 		}
 		s.node = (s.node + 1) % len(s.o.Nodes)
 		select {

@@ -124,7 +124,7 @@ func (r *reader) table(ctx context.Context, t *table, after string, out chan<- *
 			first := &batch{kind: t.tableSpec.kind, rows: nameless, refused: nameless}
 			first.notes = append(first.notes, api.ImportNote{
 				Kind: t.tableSpec.kind, Outcome: api.ImportRefused, Field: "id", Reason: fmt.Sprintf("is null in %d rows, so those rows were not imported. "+
-					"The totals count them as a single row", nameless),
+					"This note covers all of those rows", nameless),
 			})
 			if err := hand(ctx, out, first); err != nil {
 				return err
@@ -449,7 +449,7 @@ func (r *reader) steadily(ctx context.Context, use func(*pgx.Conn) error) error 
 		if since.IsZero() {
 			since = time.Now()
 			if lost(err) {
-				r.say("The source does not answer. Retrying.")
+				r.say("The source database is not responding. Retrying.")
 			}
 		}
 		if !lost(err) || time.Since(since) > r.patience {

@@ -357,7 +357,7 @@ func (r *row) logins(u *api.ImportUser) {
 func (r *row) unshadow(u *api.ImportUser, id iam.ID) {
 	key, _ := r.value("id")
 	for _, name := range r.table.shadowed[key] {
-		const reason = "belongs to both an active and a disabled user. Keystone keeps it for the active user. For the disabled user, Keystone adds the last 8 characters of the user's ID to it"
+		const reason = "belongs to both an active and a disabled user. The active user keeps this value. The disabled user gets a changed value that includes the last 8 characters of their ID"
 		if name == "username" {
 			u.Username = iam.OtherUsername(u.Username, id)
 			r.keep(name, reason)

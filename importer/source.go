@@ -178,7 +178,7 @@ func (s *Source) refusal(e *pgconn.PgError) error {
 	case "57014":
 		return errors.New("ended a query that took too long: raise statement_timeout for the user, or add options=-cstatement_timeout=0 to the URL")
 	}
-	return fmt.Errorf("answers with the error %s (%s)", e.Code, e.Message)
+	return fmt.Errorf("returned the error %s (%s)", e.Code, e.Message)
 }
 
 // lost tells whether the source may answer again after a while: it was stopped, or the network to it broke.

@@ -341,7 +341,7 @@ func TestOddValues(t *testing.T) {
 	reasons, nameless := map[string]string{}, false
 	for _, b := range readAll(t, s, position{}) {
 		for _, n := range b.notes {
-			if n.Reason == "is null in 2 rows, so those rows were not imported. The totals count them as a single row" {
+			if n.Reason == "is null in 2 rows, so those rows were not imported. This note covers all of those rows" {
 				nameless = true
 				continue
 			}

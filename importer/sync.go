@@ -230,8 +230,8 @@ func (y *syncer) run(ctx context.Context) error {
 		why = cannot.why
 	}
 	y.withdraw(ctx, y.o.Method != SyncPolling)
-	y.o.Say("Following the source by polling: Keystone checks the column updated_at for changes every " + y.o.Every.String() + ". " +
-		"To find deleted rows and changed assignments, Keystone compares all data every " + y.o.FullEvery.String() + ". " +
+	y.o.Say("The sync uses polling. Keystone checks the column updated_at for changes every " + y.o.Every.String() + ". " +
+		"To find deleted rows and changed assignments (such as a user's roles), Keystone compares all data every " + y.o.FullEvery.String() + ". " +
 		"Logical replication is not used, because " + why + ".")
 	return y.poll(ctx)
 }
@@ -340,7 +340,7 @@ func (y *syncer) giveUp(ctx context.Context, full *slotError) error {
 
 // logical follows the slot, and guards the disk of the source meanwhile.
 func (y *syncer) logical(ctx context.Context, fresh string) error {
-	y.o.Say(fmt.Sprintf("Following the source by logical replication, with the slot %s and the publication %s.", y.o.Slot, y.o.Publication))
+	y.o.Say(fmt.Sprintf("The sync uses logical replication, with the slot %s and the publication %s.", y.o.Slot, y.o.Publication))
 	y.status.set(func(s *SyncStatus) { s.Method, s.Phase, s.LSN = SyncLogical, following, y.kept.lsn.String() })
 	err := y.guarded(ctx, func(ctx context.Context) error {
 		if fresh != "" {
@@ -456,7 +456,7 @@ func (y *syncer) steadily(ctx context.Context, use func() error) error {
 		}
 		if since.IsZero() || y.worked.After(since) { // it was there in between
 			since = time.Now()
-			y.o.Say("The source does not answer. Retrying.")
+			y.o.Say("The source database is not responding. Retrying.")
 		}
 		if time.Since(since) > y.o.Patience {
 			return y.source.explain(ctx, err)

@@ -376,7 +376,7 @@ func TestSyncPolls(t *testing.T) {
 	poor := strings.Replace(database, "user=keystone", "user=poor", 1)
 	caughtUp(t, poor, o)
 	same(t, database, c)
-	if text := strings.Join(said, " "); !strings.Contains(text, "Following the source by polling") || !strings.Contains(text, "ALTER ROLE \"poor\" REPLICATION") {
+	if text := strings.Join(said, " "); !strings.Contains(text, "The sync uses polling") || !strings.Contains(text, "ALTER ROLE \"poor\" REPLICATION") {
 		t.Errorf("it says %s", text)
 	}
 	o.Method = importer.SyncLogical

@@ -102,9 +102,9 @@ func refusalOf(e *pgconn.PgError, user string) error {
 		return fmt.Errorf("rejected the export, because a row violates the constraint %q on the table %q. Nothing was written. "+
 			"Change the data in Keystone, or drop the constraint", e.ConstraintName, e.TableName)
 	case "22001":
-		return errors.New("has a column that is too short for one of the exported values, so nothing was written. Use an empty database, or a database with the documented schema")
+		return errors.New("has a column that is too short for one of the exported values, so nothing was written. Widen the column, or export to an empty database, where Keystone creates the tables itself")
 	}
-	return fmt.Errorf("answers with the error %s (%s), and nothing was written", e.Code, e.Message)
+	return fmt.Errorf("returned the error %s (%s), and nothing was written", e.Code, e.Message)
 }
 
 // oldest is the first version of PostgreSQL that the export is tested with, in its own numbers.

@@ -64,7 +64,7 @@ func (a *API) confirmEmail(ctx context.Context, x *engine.Exchange, r api.Confir
 	x.Reflects(done.Index)
 	switch {
 	case done.Unverified:
-		return api.Message{Message: "The new e-mail address is saved, but not verified. To verify it, request a new link. Then send the link's token together with your access token or the field current_password"}, err
+		return api.Message{Message: "The new e-mail address is saved, but not verified. To verify it, request a new link and call this endpoint with that link's token. In the same call, prove that the account is yours: either send your access token or fill in the field current_password"}, err
 	case done.PasswordRemoved:
 		return api.Message{Message: "E-mail address verified successfully. A link to choose a password is on its way"}, err
 	}

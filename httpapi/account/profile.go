@@ -19,7 +19,7 @@ func (a *API) profileRoutes() []engine.Route {
 		},
 		{
 			Method: "GET", Path: "/users/me", Handle: engine.Handle(a.profile), Permission: iam.ScopeReadProfile, AfterDeadline: true,
-			Doc: engine.Doc{Tag: "Account", Summary: "Get your profile (alias)", ID: "me", Success: "Your account.", Versioned: true, Fails: []iam.Code{iam.NotFound}},
+			Doc: engine.Doc{Tag: "Account", Summary: "Get your profile (same as GET /users/profile)", ID: "me", Success: "Your account.", Versioned: true, Fails: []iam.Code{iam.NotFound}},
 		},
 		{
 			Method: "PUT", Path: "/users/profile", Handle: engine.Handle(a.updateProfile), Permission: iam.ScopeWriteProfile, Body: engine.BodyJSON,
@@ -34,11 +34,11 @@ func (a *API) profileRoutes() []engine.Route {
 		},
 		{
 			Method: "PUT", Path: "/users/me", Handle: engine.Handle(a.updateProfile), Permission: iam.ScopeWriteProfile, Body: engine.BodyJSON,
-			Doc: engine.Doc{Tag: "Account", Summary: "Update your profile (alias, PUT)", ID: "updateMe", Success: "The updated account.", Versioned: true, Fails: []iam.Code{iam.NotFound, iam.Conflict, iam.InsufficientLogin}},
+			Doc: engine.Doc{Tag: "Account", Summary: "Update your profile (same as PUT /users/profile)", ID: "updateMe", Success: "The updated account.", Versioned: true, Fails: []iam.Code{iam.NotFound, iam.Conflict, iam.InsufficientLogin}},
 		},
 		{
 			Method: "PATCH", Path: "/users/me", Handle: engine.Handle(a.updateProfile), Permission: iam.ScopeWriteProfile, Body: engine.BodyJSON,
-			Doc: engine.Doc{Tag: "Account", Summary: "Update your profile (alias)", ID: "patchMe", Success: "The updated account.", Versioned: true, Fails: []iam.Code{iam.NotFound, iam.Conflict, iam.InsufficientLogin}},
+			Doc: engine.Doc{Tag: "Account", Summary: "Update your profile (same as PATCH /users/profile)", ID: "patchMe", Success: "The updated account.", Versioned: true, Fails: []iam.Code{iam.NotFound, iam.Conflict, iam.InsufficientLogin}},
 		},
 		{
 			Method: "POST", Path: "/users/change-password", Handle: engine.Handle(a.changePassword), Timeout: engine.HashTimeout, Permission: iam.ScopeWriteProfile, Limit: engine.LimitPassword, Body: engine.BodyJSON, Revokes: true,

@@ -19,8 +19,8 @@ const suspendedKeysWarning = "These keys were suspended when the cluster was res
 	"Recent revocations may have been lost then, so the list may include keys that somebody had revoked. Resuming such a key makes it work again. Resume only keys that you know are still needed."
 
 func (a *API) credentialRoutes() []engine.Route {
-	const listed, fullAdmin = "The account's own credentials, such as API keys. " +
-		"A second list shows the credentials that the account created for other users or clients. No secret is shown.", "You need all administrative scopes, not only the one named below."
+	const listed, fullAdmin = "Two lists: `credentials` has the account's own credentials, such as API keys. " +
+		"The list `made_for_others` has the credentials that the account created for other users or clients. No secret is shown.", "You need all administrative scopes, not only this endpoint's own scope."
 	forbidden := []iam.Code{iam.Forbidden}
 	return []engine.Route{
 		{

@@ -41,7 +41,7 @@ func (a *API) explainRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/clients/{id}/access/explain", Handle: engine.Handle(a.explainAccess), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
-				Tag: "Clients", Summary: "Explain the access of a user to a client", ID: "explainAccess", Success: "The decision, its reason and the claims.", InPath: inPathClient,
+				Tag: "Clients", Summary: "Explain why a user can or can't use a client", ID: "explainAccess", Success: "The decision, its reason and the claims.", InPath: inPathClient,
 				Fails: []iam.Code{iam.ValidationError}, Query: []engine.Parameter{
 					{Name: "user", Text: "The user's id, username or email address.", Schema: isText},
 					{Name: "scope", Text: "The scopes that the client requests. Default: `" + explainedScope + "`.", Schema: isText},

@@ -25,7 +25,7 @@ func (a *API) importRoutes() []engine.Route {
 					"Keystone overwrites a field only if the field has changed in the source since the last import. " +
 					"A dry run checks this batch only, so it does not see rows that other batches would import.\n\n" +
 					"A superuser is a user who has every scope. To import one, you must be a superuser yourself, or call through a node's Unix socket.\n\n" +
-					"You need all administrative scopes, not only the one named below.",
+					"You need all administrative scopes, not only this endpoint's own scope.",
 				Fails: []iam.Code{iam.Conflict, iam.Forbidden},
 			},
 		},
@@ -35,7 +35,7 @@ func (a *API) importRoutes() []engine.Route {
 				Tag: "Import", Summary: "Preview or import a file", ID: "importFile", Success: "A report on the file's contents and on the imported rows. In a dry run, nothing is imported.",
 				Text: "Accepts CSV, LDIF, htpasswd, a Keycloak realm export or an Auth0 export, of at most 16 MiB and 100,000 rows. A file that cannot be read is refused before anything changes. " +
 					"Invalid rows are reported with their line numbers, and valid rows are imported. After a timeout, send the same request again. The " +
-					"import then continues where it stopped. You need all administrative scopes, not only the one named below.",
+					"import then continues where it stopped. You need all administrative scopes, not only this endpoint's own scope.",
 				Fails: []iam.Code{iam.Conflict, iam.Forbidden},
 				Bodies: []engine.Sample{{Name: "preview", Summary: "Preview a CSV file", Value: api.ImportFileRequest{
 					FileName: "people.csv", Content: []byte("username,email\nada,ada@example.com\n"), DryRun: true,
@@ -49,7 +49,7 @@ func (a *API) importRoutes() []engine.Route {
 					"once.", InPath: "The name of the import.",
 				Text: "Invites each active person who has never signed in. People are skipped if they already have a password, a passkey, an account at an identity provider, or an invitation link that still works. " +
 					"If the response has the field `next`, repeat the request with that value in the field `after`. " +
-					"You need all administrative scopes, not only the one named below.",
+					"You need all administrative scopes, not only this endpoint's own scope.",
 				Fails: []iam.Code{iam.NotFound, iam.Conflict, iam.Forbidden},
 			},
 		},

@@ -33,7 +33,7 @@ func (a *API) infrastructureRoutes() []engine.Route {
 			Method: "PATCH", Path: path, Handle: engine.Handle(a.changeInfrastructure), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 			Doc: engine.Doc{
 				Tag: tag, Summary: "Set the mail server, the backup schedule or the trusted certificate authorities", ID: "changeInfrastructure", Success: "The cluster's new values.",
-				Text:   "Each of these settings could be misused to gain access to accounts. So you need all administrative scopes, not only the one named below. No node has to restart. If a node's own configuration sets a mail server or a backup schedule, that node keeps using its own setting.",
+				Text:   "Each of these settings could be misused to gain access to accounts. So you need all administrative scopes, not only this endpoint's own scope. No node has to restart. If a node's own configuration sets a mail server or a backup schedule, that node keeps using its own setting.",
 				Fails:  []iam.Code{iam.Forbidden, iam.Conflict},
 				Bodies: []engine.Sample{{Name: "mail", Summary: "A mail server", Value: engine.Object{{"mail", engine.Object{{"host", "smtp.example.com"}, {"from", "auth@example.com"}}}}}},
 			},

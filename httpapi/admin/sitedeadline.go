@@ -22,12 +22,12 @@ func (a *API) extensionRoutes() []engine.Route {
 					"The response also lists revoked access that may still work at the site, so that the site's administrators can block those users by hand.",
 				Text: "A remote site works with a copy of this cluster's users and applications, and that copy expires. " +
 					"If the site can't get a new copy in time, its administrator can enter this code to delay the expiry. The code works only once. " +
-					"You need the scope `read:users` in addition to the one named below.",
+					"You need both `admin:cluster` and `read:users`.",
 			},
 		},
 		{
 			Method: "POST", Path: "/center/extension", Handle: engine.Handle(a.extendFeed), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true, AfterDeadline: true,
-			Doc: engine.Doc{Tag: "Center", Summary: "Use a code from the main cluster to keep this remote site's user data valid for longer", ID: "extendFeed", Success: "The remote site's status, which shows when its user data now expires.", Fails: conflict},
+			Doc: engine.Doc{Tag: "Center", Summary: "Enter an extension code, so that this site can work offline for longer", ID: "extendFeed", Success: "The remote site's status, which shows when its user data now expires.", Fails: conflict},
 		},
 		{
 			Method: "POST", Path: "/center/emergency-extension", Handle: engine.Handle(a.extendFeedInEmergency), Permission: iam.ScopeAdminCluster, Revokes: true, AfterDeadline: true,
@@ -54,15 +54,15 @@ func (a *API) siteAccountRoutes() []engine.Route {
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Disable a local account of a site", ID: "disableSiteAccount", Success: "The site's local accounts.", InPath: siteRef, Fails: fails,
 				Text: "A local account is one that was created at the remote site. The site disables the account when it gets its next data update from this cluster. " +
-					"The site never disables its last local administrator. You need all administrative scopes, not only the one named below.",
+					"The site never disables its last local administrator. You need all administrative scopes, not only this endpoint's own scope.",
 			},
 		},
 		{
 			Method: "POST", Path: "/sites/{id}/accounts/release", Handle: engine.Handle(a.releaseSiteAccount), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON, Revokes: true,
 			Doc: engine.Doc{
 				Tag: sitesTag, Summary: "Allow a remote site to re-enable an account that the main cluster disabled", ID: "releaseSiteAccount", Success: "The site's local accounts.", InPath: siteRef, Fails: fails,
-				Text: "When the main cluster disables a user account that was created at a remote site, the site's administrators can't enable it again. This call allows them to. " +
-					"The account stays disabled until they do. You need all administrative scopes, not only the one named below.",
+				Text: "When the main cluster disables a user account that was created at a remote site, the site's administrators can't enable it again. This call lifts that restriction. " +
+					"The account stays disabled until an administrator of the site enables it. You need all administrative scopes, not only this endpoint's own scope.",
 			},
 		},
 	}

@@ -41,7 +41,7 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		{
 			Method: "GET", Path: "/site-review", Handle: engine.Handle(a.siteReview), Permission: iam.ScopeReadUsers,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "List users blocked by remote sites because a restored backup gave them old access back", ID: "siteReview",
+				Tag: sitesTag, Summary: "List the users who are blocked at remote sites until you review their access", ID: "siteReview",
 				Success: "The blocked people, according to each remote site's last report. " +
 					"A restored backup may have given these people their old access back, so the sites blocked them as a precaution.",
 				Text: "Restoring this cluster from a backup can give people back access that you had removed. " +
@@ -51,8 +51,8 @@ func (a *API) sitePeopleRoutes() []engine.Route {
 		{
 			Method: "POST", Path: "/site-review/lift", Handle: engine.Handle(a.endSiteReview), Permission: iam.ScopeAdminCluster, Body: engine.BodyJSON,
 			Doc: engine.Doc{
-				Tag: sitesTag, Summary: "Unblock the people whom remote sites have blocked because of a restore", ID: "endSiteReview", Success: "The list of blocked people. The field `lifted` is true for those you have unblocked. " +
-					"Each remote site unblocks them when it gets its next data update from this cluster.", Fails: conflict,
+				Tag: sitesTag, Summary: "Unblock users at remote sites after you have reviewed their access", ID: "endSiteReview", Success: "The people whom remote sites last reported as blocked. The field `lifted` is true if you have lifted the person's block. " +
+					"That change takes effect at each site with its next data update from this cluster.", Fails: conflict,
 				Text: "Restoring this cluster from a backup can give people back access that you had removed. " +
 					"Remote sites therefore block those people until you have reviewed them. " +
 					"This call lifts those blocks, but not blocks that a site's own administrators have set. " + allRights,

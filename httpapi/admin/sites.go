@@ -21,7 +21,7 @@ const (
 	feedTimeout = 10 * time.Minute
 	// sitePage is how many people or events one answer has.
 	sitePage  = 100
-	allRights = "You need all administrative scopes, not only the one named below."
+	allRights = "You need all administrative scopes, not only this endpoint's own scope."
 	siteRef   = "The name or the id of the site."
 )
 

@@ -246,7 +246,7 @@ func (x *Exchange) Encode(v any) { x.Send(marshal(v)) }
 func marshal(v any) []byte {
 	body, err := json.Marshal(v)
 	if err != nil {
-		panic("BUG: an answer has no JSON form: " + err.Error())
+		panic("BUG: a response can't be encoded as JSON: " + err.Error())
 	}
 	return body
 }

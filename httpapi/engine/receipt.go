@@ -18,7 +18,7 @@ func withReceipt(answer []byte, r *api.Effective) []byte {
 	}
 	rest, isObject := bytes.CutSuffix(answer, []byte("}"))
 	if !isObject {
-		panic("BUG: an answer has no place for its receipt")
+		panic("BUG: the revocation receipt can't be added, because the response is not a JSON object")
 	}
 	if !bytes.HasSuffix(rest, []byte("{")) {
 		rest = append(rest, ',')

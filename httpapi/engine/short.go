@@ -55,7 +55,7 @@ func (s *Server) shortRoutes(table []Route) (routes []shortRoute) {
 		}
 		if rt.Auth != Bearer && rt.Auth != ClientOrBearer || rt.Permission != "" || !rt.AnyAudience || !rt.LogDebug ||
 			rt.Limit != LimitByClient && rt.Limit != LimitRefused {
-			panic("BUG: the short path does not enforce what " + rt.Path + " asks for")
+			panic("BUG: the route " + rt.Path + " must not set Route.Short, because that fast path skips checks that the route requires")
 		}
 		head := []byte("HTTP/1.1 200 OK\r\nContent-Type: " + ContentJSON + "\r\n")
 		for name, value := range commonHead(&rt).All() {

@@ -138,7 +138,7 @@ var samples = map[string]any{ //nolint:gosec // they are made up
 	"post_logout_redirect_uris": []string{"https://billing.example"}, "backchannel_logout_uri": "https://billing.example/logout",
 
 	"Scope.name": "read:reports", "CreateScopeRequest.name": "read:reports", "resource": "reports", "action": "read",
-	"description": "A description for people.", "Role.name": "editor", "user_count": 3, "RoleRequest.name": "editor", "PatchRoleRequest.name": "editor", "PatchScopeRequest.name": "read:reports",
+	"description": "A human-readable description.", "Role.name": "editor", "user_count": 3, "RoleRequest.name": "editor", "PatchRoleRequest.name": "editor", "PatchScopeRequest.name": "read:reports",
 	"ReplaceClientRequest.name": "Billing", "PatchClientRequest.name": "Billing",
 	"allowed": true, "sequence": 1042,
 
@@ -264,7 +264,7 @@ var commonDoc = map[string]string{ //nolint:gosec // words about secrets
 	"locale": "The language of the person as a BCP 47 tag.", "attributes": "Custom attributes: up to 50 names with their values, 4096 bytes in total.", "is_active": "Whether the account or client is enabled, so that it can sign in or get tokens.", "is_verified": "Whether the email address is verified.",
 	"is_superuser": "Whether the person is a superuser, who has every scope.", "created_at": "When it was created.", "updated_at": "When the resource was last changed.",
 	"last_activity": "The time of the last use.", "expires_at": "When it expires.", "ip_address": "The IP address of the sign-in.", "user_agent": "The browser or program that was used to sign in.",
-	"name": "The name.", "description": "A description for people.", "is_trusted": "Whether the client is trusted. A trusted client may check the permissions of other users and clients, and introspect every " +
+	"name": "The name.", "description": "A human-readable description.", "is_trusted": "Whether the client is trusted. A trusted client may check the permissions of other users and clients, and introspect every " +
 		"token. If an administrator signs in through a trusted client, the token can carry the administrator's " +
 		"permissions.", "client_id": "The ID of the client (application or service).",
 	"client_secret": "The client's secret.", "scope": "Scopes, separated by spaces.", "scopes": "Names of scopes.", "roles": "Names of roles.",
@@ -337,7 +337,7 @@ var refusalSamples = map[iam.Code]string{
 	iam.InvalidClient: "The client's credentials are not valid.", iam.Unauthorized: "An access token is needed: log in and send it as a bearer token in the Authorization header.",
 	iam.InvalidToken: "The access token is invalid, expired or revoked.", iam.InsufficientScope: "The token does not have the scope that this call needs.",
 	iam.InvalidProof:       "The DPoP proof is not valid: its htm or htu does not match this request.",
-	iam.InvalidRedirectURI: "The redirect_uris must begin with https://.", iam.InvalidClientMetadata: "The grant_types must have authorization_code.",
+	iam.InvalidRedirectURI: "Each URI in redirect_uris must begin with https://.", iam.InvalidClientMetadata: "The field grant_types must include authorization_code.",
 	iam.Forbidden: "You don't have permission to do this.", iam.AccountDisabled: "The account is disabled.", iam.PasswordExpired: "The password is temporary or has expired: choose a new one on the sign-in page.", iam.ClientDisabled: "The client is disabled.",
 	iam.NotFound: "The resource does not exist.", iam.Conflict: "That name is already in use.", iam.PreconditionFailed: "The resource was changed in the meantime: read it again.",
 	iam.PayloadTooLarge: "The body is larger than the 1 MiB that is allowed.", iam.UnsupportedMediaType: "The body must be application/json.",

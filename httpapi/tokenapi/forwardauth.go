@@ -38,10 +38,10 @@ func (a *API) verifyRoutes() []engine.Route {
 						"Keystone applies this application's access rules, second-factor requirement and claims. " +
 						"You can also send the value in the header `X-Required-Application`.\n\n" +
 						"By default, Keystone uses the application named in the parameter `audience`, or else the one that the token was issued to.", Schema: engine.Object{{"type", "string"}}},
-					{Name: "mode", Text: "Turns on public paths (`open_paths`) and shared sign-in across hosts. Choose the value that describes your proxy:\n\n" +
+					{Name: "mode", Text: "Turns on public paths (`open_paths`) and shared sign-in across hosts. The value tells Keystone how the proxy will use the response:\n\n" +
 						"- `forward`: when Keystone denies a request, the proxy passes Keystone's response on to the browser.\n" +
-						"- `check`: the proxy understands only \"allow\" and \"deny\".\n" +
-						"- `explain`: after a denial, the proxy sends this second request to get a response for the browser.\n\n" +
+						"- `check`: the proxy uses the response only to allow or deny the request.\n" +
+						"- `explain`: a request with `check` was denied, and the proxy now asks for a response to show in the browser.\n\n" +
 						"The parameter is safe only if the proxy overwrites the headers `X-Forwarded-Host` and `X-Forwarded-Uri`. " +
 						"Configurations from `keystone proxy config` already include it.", Schema: engine.Object{{"type", "string"}}},
 				},

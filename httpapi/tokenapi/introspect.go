@@ -35,7 +35,7 @@ func (a *API) introspectionRoutes() []engine.Route {
 					"The description of `/api/v1/auth/cache-lease` explains how, and what to send here in the header `Keystone-Cache-Stream`.",
 				Request: reflect.TypeFor[api.IntrospectBatchRequest](), Response: reflect.TypeFor[api.IntrospectBatchResponse](),
 				Bodies:  []engine.Sample{{Name: "tokens", Summary: "Two tokens", Value: engine.Object{{"tokens", []string{"eyJhbGciOiJFUzI1NiJ9.e30.c2ln", "eyJhbGciOiJFUzI1NiJ9.e30.b2xk"}}}}},
-				Answers: []engine.Sample{{Name: "answer", Summary: "One is active", Value: engine.Object{{"results", []engine.Object{{{"active", true}, {"sub", "billing"}}, {{"active", false}}}}}}},
+				Answers: []engine.Sample{{Name: "answer", Summary: "Only the first token is active", Value: engine.Object{{"results", []engine.Object{{{"active", true}, {"sub", "billing"}}, {{"active", false}}}}}}},
 				Fails:   []iam.Code{iam.RateLimitExceeded},
 			},
 		},

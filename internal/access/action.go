@@ -114,7 +114,7 @@ func init() {
 		{ChangeSuperuser, aUser, users, "change whether %s is a superuser", []check{isSuperuser}},
 		{EnableUser, aUser, users, "enable the account of %s", givesAccess},
 		{DisableUser, aUser, users, "disable the account of %s", takesAway},
-		{ExtendUser, aUser, users, "extend %s's account or memberships", []check{notOwnTerms, holdsAllOfUser}},
+		{ExtendUser, aUser, users, "postpone the expiry of %s's account or memberships", []check{notOwnTerms, holdsAllOfUser}},
 		{DeleteUser, aUser, users, "delete %s", givesAccess},
 		{UnlockUser, aUser, users, "unlock the account of %s", takesAway},
 		{LockDownUser, aUser, users, "lock down the account of %s", takesAway},
@@ -164,7 +164,7 @@ func init() {
 
 // mayChoosePosixIdentity is holdsEverything with the reason that applies to Linux hosts.
 func mayChoosePosixIdentity(a *Actor, _ Target) *obstacle {
-	return a.lacksAny("you do not have all administrative scopes. On Linux hosts, a name or ID number can give somebody administrator rights")
+	return a.lacksAny("you do not have all administrative scopes. You need them all, because a name or ID number can make somebody an administrator on Linux hosts")
 }
 
 func (a Action) rule() (actionRule, bool) {

@@ -109,7 +109,7 @@ func AdmitAPIKey(m Moment, k iam.APIKey) error {
 	case Admitted:
 		return nil
 	case NotAssigned:
-		return iam.Invalid("application", "does not allow this user, who has none of the required roles or groups")
+		return iam.Invalid("application", "is limited to certain roles or groups, and this user has none of them")
 	case SecondFactorRequired, SecondFactorUnset:
 		return iam.Errorf(iam.Forbidden, "Creating this API key needs a second factor. The user must sign in with their second factor, and create the key on their account page.")
 	}

@@ -88,10 +88,10 @@ var credentialKinds = []CredentialKind{
 		Type: iam.TypeRecoveryCodes, Title: "Set of recovery codes", Plural: "sets of recovery codes", Strength: ProvesSecondFactor, Exported: true,
 	}),
 	factorKind(iam.FactorEmail, CredentialKind{
-		Type: iam.TypeEmailCodes, Title: "Mailbox for codes", Plural: "mailboxes for codes", Strength: ProvesSecondFactor, Exported: true,
+		Type: iam.TypeEmailCodes, Title: "Email address for sign-in codes", Plural: "email addresses for sign-in codes", Strength: ProvesSecondFactor, Exported: true,
 	}),
 	factorKind(iam.FactorSMS, CredentialKind{
-		Type: iam.TypeSMSCodes, Title: "Phone for codes", Plural: "phones for codes", Strength: ProvesSecondFactor, Exported: true,
+		Type: iam.TypeSMSCodes, Title: "Phone number for sign-in codes", Plural: "phone numbers for sign-in codes", Strength: ProvesSecondFactor, Exported: true,
 	}),
 	{
 		Type: iam.TypeConnectedAccount, Title: "Connected account", Plural: "connected accounts", Strength: ProvesBothFactors, MakerLockDown: ListedForReview,

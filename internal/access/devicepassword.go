@@ -38,7 +38,7 @@ func admitNewDevicePassword(m Moment, k iam.APIKey) error {
 	case Admitted:
 		return nil
 	case NotAssigned:
-		return iam.Invalid("client_id", "does not allow this user, who has none of the required roles or groups")
+		return iam.Invalid("client_id", "names a client that is limited to certain roles or groups, and this user has none of them")
 	case SecondFactorRequired, SecondFactorUnset:
 		return iam.Errorf(iam.Forbidden, "Only the user can create this device password, because their account requires a second factor. They must sign in with that factor, and use their account page.")
 	}

@@ -35,7 +35,7 @@ func RightsAfterDeadline(r Rights) Rights {
 
 // OnlyDeadlineTasks is the refusal of everything else that a fed administrator tries after the deadline.
 func OnlyDeadlineTasks() *iam.Error {
-	return iam.Errorf(iam.InsufficientScope, "This site's copy of the users had expired when you signed in, so you can only renew that copy and block users. "+
+	return iam.Errorf(iam.InsufficientScope, "This site's feed (its copy of the main cluster's users) had expired when you signed in. So you can only renew the feed and block users. "+
 		"Open Sites in the console, and import a new feed or extend the current one. Then sign in again.").
 		Because(iam.CauseFeedExpired)
 }

@@ -66,7 +66,7 @@ func GrantExchange(m Moment, s *Subject, client *iam.Client, source Rights, poss
 	}
 	if len(allowed) == 0 {
 		return Rights{}, iam.Errorf(iam.InvalidTarget, "This client can get tokens only for Keystone's own API, but the subject token is not valid for that API. "+
-			"The token has another audience, or is bound to a key that you did not use. To get tokens for another service, add it to the client's audiences.")
+			"Either the token is for another audience, or it is bound to a key that your request did not use. If you want a token for another service, add that service to the client's audiences.")
 	}
 	audience, err := narrowAudience(settings, allowed, ask.Audience)
 	return Rights{Scope: scope, Audience: audience, Seconds: min(source.Seconds, tokenSeconds(client, settings.AccessSeconds))}, err

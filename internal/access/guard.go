@@ -255,5 +255,5 @@ func (o *obstacle) refusal(target string) error {
 }
 
 func holdsEverything(a *Actor, _ Target) *obstacle {
-	return a.lacksAny("you do not have all administrative scopes. This action is restricted because it could give you any user's access")
+	return a.lacksAny("you do not have all administrative scopes. This action is restricted because it could let you act as any user")
 }

@@ -90,7 +90,7 @@ var clientEffects = []struct {
 		mine, theirs := samlAttributesOf(old), samlAttributesOf(next)
 		return len(iam.Without(mine, theirs))+len(iam.Without(theirs, mine)) > 0
 	}},
-	{"change the field \"saml.name_id\". That field decides whose account each person gets in the application", func(old, next *iam.Client) bool {
+	{"change the field \"saml.name_id\". The application identifies users by that field, so a change could sign people in to the wrong account", func(old, next *iam.Client) bool {
 		return !old.ID.IsZero() && nameIDOf(old) != nameIDOf(next)
 	}},
 }
@@ -148,8 +148,8 @@ func givenToClient(a *Actor, t Target) *obstacle {
 	}
 	o := cmp.Or(a.cannotGive(how, gets), a.cannotOpenFirstParty(before, next), a.cannotAssociate(before, next), a.cannotLeaseCache(old, next))
 	if next.WaivesSecondFactor() && (reopened || !old.WaivesSecondFactor()) {
-		o = cmp.Or(o, a.lacksAny(missingScope+"Your change would let everybody sign in to this application with only a password, even administrators "+
-			"(the value \"alone\" in the field \"passwords\")"))
+		o = cmp.Or(o, a.lacksAny(missingScope+"With the field \"passwords\" set to \"alone\", everybody, including administrators, "+
+			"could sign in to this application with only a password"))
 	}
 	if reopened || changesKeys(old, next) {
 		o = cmp.Or(o, a.cannotGetServiceRoles(next))
@@ -194,7 +194,7 @@ func (a *Actor) cannotOpenFirstParty(old, next iam.Client) *obstacle {
 		return nil
 	}
 	opened := old.ThirdParty || gainsTokenSource(old, next)
-	if o := a.lacksClientsOrUsers("set up sign-in for a first-party client. Such a client gets tokens with all of its users' scopes"); opened && o != nil {
+	if o := a.lacksClientsOrUsers("set up sign-in for a first-party client. When a user signs in to such a client, the token can carry every scope that the user has"); opened && o != nil {
 		o.remedy += " For a third-party application, set first_party to false."
 		return o
 	}
@@ -210,7 +210,7 @@ func (a *Actor) cannotAssociate(old, next iam.Client) *obstacle {
 	if !next.Exceeds(old.Associations) {
 		return nil
 	}
-	return a.lacksAny(missingScope + "Your change would let an app or website use everybody's passkeys, through the field \"android_apps\", \"apple_apps\" or \"passkey_origins\"")
+	return a.lacksAny(missingScope + "An app or website that you add to \"android_apps\", \"apple_apps\" or \"passkey_origins\" can ask anybody for their passkey and then sign in as that person")
 }
 
 // cannotLeaseCache guards the option by which a client's callers can delay every revocation.
@@ -246,7 +246,7 @@ func (a *Actor) cannotReach(old, next iam.Client) *obstacle {
 	}
 	if len(services) > 0 && len(next.Audiences) > 0 && !a.holds.Grants(iam.ScopeAdminClients) {
 		o := forbidden(iam.ScopeAdminClients, "you need the scope %s to add services to the field \"audiences\". "+
-			"The client could get and introspect tokens for those services", iam.ScopeAdminClients)
+			"Adding them would let the client get and introspect tokens for those services", iam.ScopeAdminClients)
 		o.code = iam.InsufficientScope
 		return o
 	}

@@ -10,8 +10,8 @@ import (
 
 // These sentences end a reason, and say which rule the actor has met.
 const (
-	onlyLastingRole  = "You would need to have it permanently"
-	onlyLastingGroup = "You would need to be a permanent member"
+	onlyLastingRole  = "This action requires you to have the role permanently"
+	onlyLastingGroup = "This action requires you to be a permanent member of that group"
 )
 
 // cannotGiveRoles refuses an actor who could gain something by giving one of the roles. how completes "because … the role". Roles
@@ -117,7 +117,7 @@ func (a *Actor) holdsOnlyForNow(id iam.ID) bool {
 }
 
 func holdsAllOfGroup(a *Actor, t Target) *obstacle {
-	return cmp.Or(a.cannotGiveGroup(alreadyNamed, t.group), a.cannotGiveGroups("they would also get the access of its parent groups. These include", t.group.Parents))
+	return cmp.Or(a.cannotGiveGroup(alreadyNamed, t.group), a.cannotGiveGroups("they would also get the access of its parent groups. Its parent groups include", t.group.Parents))
 }
 
 // memberNotAbove passes for a target without a member.
@@ -133,7 +133,7 @@ func groupNotAbove(a *Actor, t Target) *obstacle {
 }
 
 func decidesForMembers(a *Actor, _ Target) *obstacle {
-	return a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, missingScope+"More are needed because the change would affect every member of the group")
+	return a.lacksEither(iam.ScopeAdminRoles, iam.ScopeAdminUsers, missingScope+"Your change would affect every member of the group")
 }
 
 func couldRemoveMembers(a *Actor, t Target) *obstacle {

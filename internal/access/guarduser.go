@@ -238,7 +238,7 @@ func (a *Actor) lacksAttributesOf(u iam.User) *obstacle {
 	}
 	for _, m := range a.mappedAttributes() {
 		if value := u.Attributes[m.name]; value != "" && value != a.self.Attributes[m.name] {
-			return forbidden(setsAttributes, "this person may have more rights than you in the application %q. That application grants access by the attribute %q, and this person has a different value for it than you", m.client, m.name)
+			return forbidden(setsAttributes, "this person may have more rights than you in the application %q. The attribute %q controls access in that application, and this person's value differs from yours", m.client, m.name)
 		}
 	}
 	return nil

@@ -69,11 +69,11 @@ func managerDoesNotOutstay(a *Actor, t Target) *obstacle {
 	}
 	const remedy = "Ask another manager or an administrator."
 	if a.is(t.user) {
-		return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time, and temporary managers may not add themselves", remedy: remedy}
+		return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time, and a temporary manager may not make themselves a member", remedy: remedy}
 	}
 	for _, m := range a.reachableGroups(t.group.ID) {
 		if slices.Contains(managers, m.ID) {
-			return &obstacle{code: iam.Forbidden, because: "you manage the group only for a limited time, and a new member could become a manager too", remedy: remedy}
+			return &obstacle{code: iam.Forbidden, because: "members of this group can also manage it. You are only a temporary manager, so you may not appoint other managers", remedy: remedy}
 		}
 	}
 	return nil

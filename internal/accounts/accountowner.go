@@ -37,7 +37,7 @@ func (s *Service) planTransfer(ctx context.Context, u iam.User, named *string, b
 	if name == "" && was.IsDirectory() { // which has given the username
 		name = u.Username
 	} else if !u.Verified {
-		return nil, iam.Invalid("owner", "can't be an LDAP directory until the user's email address is verified")
+		return nil, iam.Invalid("owner", "can't be changed to an LDAP directory yet. Keystone finds the user in the directory by email address, so verify that address first")
 	}
 	entry, found, err := s.Login.Federation.FindPerson(ctx, p, name)
 	switch {

@@ -95,7 +95,7 @@ func (s *Service) ImportState(ctx context.Context, source string) (state iam.Imp
 	err = s.State.ReadLatest(ctx, func(r *store.Reader) error {
 		known := false
 		if state, known = r.Import(source); !known {
-			return iam.Errorf(iam.NotFound, "There is no import of this name.")
+			return iam.Errorf(iam.NotFound, "There is no import with this name.")
 		}
 		return nil
 	})

@@ -72,7 +72,7 @@ func (s *Service) MaySearch(user iam.ID) error {
 	if a.Allowed {
 		return nil
 	}
-	refusal := iam.Errorf(iam.RateLimitExceeded, "Your account's activity was requested too often. Try again in a minute.")
+	refusal := iam.Errorf(iam.RateLimitExceeded, "You have loaded your account's activity log too often. Try again in a minute.")
 	refusal.RetryAfter = a.RetryAfter
 	return refusal
 }

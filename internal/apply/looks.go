@@ -123,9 +123,9 @@ func (looksSection) prune(ctx context.Context, x *run) error {
 		return err
 	}
 	for _, one := range doomed {
-		about := "could not be pruned. Removing your organization's logo and color failed"
+		about := "could not be pruned, because Keystone can't remove your organization's logo and color"
 		if id := one.client.ClientID; id != "" {
-			about = "could not be pruned. Removing the logo and color of the client \"" + id + "\" failed"
+			about = "could not be pruned, because Keystone can't remove the logo and color of the client \"" + id + "\""
 		}
 		if stop := x.refused("looks", about, changeLook(ctx, x, one, iam.Look{})); stop != nil {
 			return stop
@@ -142,5 +142,5 @@ func (looksSection) dump(r *store.Reader, by iam.Permissions, into *api.Configur
 			into.Looks = append(into.Looks, api.LookSpec{ClientID: one.client.ClientID, LookRequest: look})
 		}
 	}
-	return needs(by, iam.ScopeReadClients, "Reading the looks")
+	return needs(by, iam.ScopeReadClients, "Reading logos and colors")
 }

@@ -66,7 +66,7 @@ func sites(s *resource.Service) section {
 			return remarkOnNewSite(s, spec)
 		},
 		spared: func(*store.Reader, Caller, iam.Site) string {
-			return "you must remove with \"keystone site retire\" instead"
+			return "can only be removed with \"keystone site retire\""
 		},
 	}}
 }

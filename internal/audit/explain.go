@@ -69,7 +69,7 @@ var explanations = map[iam.Cause]string{
 
 	iam.CauseUserBlocked:     "The person is blocked at this site.",
 	iam.CauseFeedExpired:     "This remote site's copy of the user accounts (its feed) has expired.",
-	iam.CauseClockBehindFeed: "This site's clock is behind the main cluster's. Sign-in will work again when the wrong clock is corrected.",
+	iam.CauseClockBehindFeed: "This site's clock is behind the main cluster's. Check both clocks. Sign-in will work again when both show the right time.",
 
 	iam.Cause(access.UserExpired):         "The account has expired.",
 	iam.Cause(access.AddressUnconfirmed):  "The email address is not confirmed.",

@@ -37,7 +37,7 @@ var criticalAtCenter = []text{
 
 var warningsAtCenter = []text{
 	{
-		sitesEnding, warning, "At %d remote {site|sites}, the copy of your users is more than halfway to its expiry.",
+		sitesEnding, warning, "%d remote {site has|sites have} used up more than half of the time that {it|they} may work without an update (feed) from this cluster.",
 		"Send these sites a new feed, or repair their network link to this cluster.",
 		"keystone site feed NAME", pageSiteFeeds + "#as-files",
 	},
@@ -47,28 +47,28 @@ var warningsAtCenter = []text{
 	},
 	{
 		siteLogsBroken, warning, "In the last 30 days, %d {site|sites} sent an audit log with missing entries (a gap) or contradicting entries (a fork).",
-		"Ask each site's administrators what happened. Restoring a site from a backup causes a fork. Entries that expire before the site sends them cause a gap.", "keystone site audit NAME", "operator/site-watch.html",
+		"Ask each site's administrators what happened. Entries can contradict each other if the site was restored from a backup. Entries are missing if they expired before the site could send them.", "keystone site audit NAME", "operator/site-watch.html",
 	},
 	{
-		clientKeysEnding, warning, "%d {client|clients} will soon be unable to authenticate at this cluster, because {its|their} credentials are about to be copied to a remote site.",
-		"Once a client's keys are copied to a remote site, this cluster refuses them for good, because they could be stolen there. " +
-			"If the application also uses this cluster, give it a second client with other keys. Do that before the site's next update, or during an upgrade, before you run keystone upgrade finish.",
+		clientKeysEnding, warning, "The credentials of %d {client|clients} are about to be copied to a remote site, where they could be stolen. As a precaution, this cluster will then refuse them.",
+		"This cluster will never accept those credentials again. " +
+			"If an application also needs this cluster, create a second client with different keys before the site's next update. If you are in the middle of an upgrade, create that client before you run keystone upgrade finish.",
 		"keystone client create CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
 		clientKeysRefused, warning, "%d {client|clients} can't authenticate at this cluster. The cluster refuses {its|their} credentials, because they were once copied to a remote site.",
-		"This cluster refuses keys, certificates and workload identities that were sent to a site, because they could be stolen there. Give each client new credentials, or disable it.",
+		"Give each of these clients a new key, certificate or workload identity, or disable the client. This cluster will never accept the old credentials again, because somebody could have stolen them at the site.",
 		"keystone client update CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
-		inactiveAtCenter, warning, "People who sign in only at remote sites may be disabled as inactive, because the Keystone upgrade is not finished.",
+		inactiveAtCenter, warning, "Until you finish the Keystone upgrade, sign-ins at remote sites don't count as activity. People who sign in only there may be disabled as inactive.",
 		"If you have such users, turn off the setting KEYSTONE_INACTIVE_DAYS. Turn it on again after the upgrade.",
 		"keystone settings unset KEYSTONE_INACTIVE_DAYS", "operator/site-passwords.html",
 	},
 }
 
 var nextAtCenter = []text{{
-	sitesWithoutFactor, next, "%d remote {site receives|sites receive} the password hashes of users who need no second factor.",
+	sitesWithoutFactor, next, "%d remote {site receives|sites receive} the password hashes of users who are not required to use a second factor.",
 	"Somebody who steals a site's password hashes could crack them and sign in at this cluster too. Require a second factor for these users' roles. " +
 		"Or stop sending the hashes, with keystone site update NAME --no-passwords.",
 	"keystone role update ROLE --second-factor", pageSiteRetiring,

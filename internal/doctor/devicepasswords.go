@@ -11,7 +11,7 @@ const passwordAlone code = "password_alone"
 
 var passwordAloneText = text{
 	passwordAlone, warning, "%d LDAP or RADIUS {application lets|applications let} everybody sign in with only their account password.",
-	"A stolen password is enough to sign in to these applications. Ask users with a second factor to create device passwords. Then set --passwords default on each application, so that these users must use them.",
+	"A stolen password is enough to sign in to these applications. Ask users who have a second factor to create device passwords. Then run the command below for each application. After that, the application refuses the account passwords of these users.",
 	"keystone client update CLIENT_ID --passwords default", "guides/device-passwords.html",
 }
 

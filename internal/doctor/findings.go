@@ -143,7 +143,7 @@ var warningTexts = []text{
 	},
 	{
 		issuerNoURL, warning, "JWT_ISSUER is not a URL. Services that expect Keystone's public URL as the issuer will refuse some tokens, such as those from /api/v1/auth.",
-		"Unset JWT_ISSUER, so that these tokens get the public URL as their issuer. This invalidates all access tokens. Keep the setting if your services expect the current issuer.",
+		"If your services expect the current issuer, change nothing. Otherwise, unset JWT_ISSUER, so that all tokens have the public URL as their issuer. Unsetting it invalidates all existing access tokens.",
 		"keystone settings unset JWT_ISSUER", "guides/check-tokens-offline.html",
 	},
 	{
@@ -159,7 +159,7 @@ var warningTexts = []text{
 	{mixedVersions, warning, "The nodes run different versions.", "Finish the upgrade. New features work only after all nodes run the new version.", showStatus, "operator/upgrade.html"},
 	{
 		upgradeHeld, warning, "The upgrade is waiting for you to finish it, because KEYSTONE_HOLD_COMMAND_VERSION is set on %d {node|nodes}.",
-		"To activate the new release's features, finish the upgrade and then remove the setting. Until you finish, you can go back to the previous release.",
+		"To activate the new release's features, run keystone upgrade finish. After that command, you can't go back to the previous release. Then remove the setting.",
 		"keystone upgrade finish", "operator/upgrade.html",
 	},
 	{

@@ -10,7 +10,7 @@ const openedByHelpDesk code = "protected_opened_by_help_desk"
 
 var openedByHelpDeskText = text{
 	openedByHelpDesk, warning, "Help desk staff may still be able to sign in to %d protected {account|accounts}.",
-	"A help desk employee created the link with which each account was set up, and could have used that link. Send each user a new link yourself. Remove any passkeys that the user doesn't recognize.",
+	"A help desk employee created the setup link for each of these accounts. The employee could have opened the link and set up their own way to sign in. Send each user a new link yourself. Remove any passkeys that the user doesn't recognize.",
 	"keystone user invite NAME", "guides/help-desk.html",
 }
 

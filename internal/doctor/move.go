@@ -118,18 +118,18 @@ func (m *move) checkApplications(r *store.Reader) {
 	m.addEach("proxied_websites", scope, proxied, "%d {website is|websites are} behind a proxy that is configured for Keystone's old URL.",
 		"After you change the URL, run keystone proxy config again for these websites. Install the configuration that it prints, and reload the proxy.")
 	m.addEach("services", scope, services, "%d other {client, such as a service,|clients, such as services,} may use the old URL.",
-		"Give them the new URL, unless they use one of KEYSTONE_INTERNAL_URLS.")
+		"Configure the new URL in these clients. Clients that use a URL listed in KEYSTONE_INTERNAL_URLS need no change.")
 	m.addEach("linux_hosts", scope, hosts, "%d {group of Linux hosts uses|groups of Linux hosts use} Keystone.",
 		"After you change the URL, run keystone client linux CLIENT_ID --output FOLDER, and then run install.sh on each host. "+
 			"Keep the old URL working until all hosts are updated, because they download the list of revoked SSH certificates from it.")
 	if old := hostOf(m.now.Provider()); old != hostOf(m.next.Provider()) {
-		keepName := "To keep the name, add " + old + " to KEYSTONE_LISTENER_HOSTS before you change the URL. " +
-			"If you supply your own certificate, include the name in it."
+		keepName := "To keep the old name in the certificate, add " + old + " to KEYSTONE_LISTENER_HOSTS before you change the URL. " +
+			"If you supply your own certificate, make sure that it includes the old name."
 		m.addEach("ldap_applications", scope, slices.Concat(ldap, hosts),
-			"%d {LDAP application or Linux host group|LDAP applications or Linux host groups} may be connecting to the old host name "+old+".",
-			"These connections will fail if the nodes' TLS certificate loses that name. "+keepName)
+			"%d LDAP {client|clients} (applications or Linux hosts) may be connecting to the old host name "+old+".",
+			"These connections will fail if the nodes get a TLS certificate without the old host name. "+keepName)
 		m.addEach("radius_devices", scope, radius, "%d RADIUS {client|clients} may be connecting to the old host name "+old+".",
-			"If the nodes' TLS certificate loses that name, RadSec connections will fail, and users will have to set up Wi-Fi on their phones again. "+keepName)
+			"If the nodes get a TLS certificate without the old host name, RadSec connections will fail, and users will have to set up Wi-Fi on their phones again. "+keepName)
 	}
 }
 

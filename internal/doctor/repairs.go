@@ -10,17 +10,17 @@ const (
 
 var warningsOfRepairs = []text{
 	{
-		backupsForeign, warning, "%d {file|files} in the backup folder {comes|come} from another cluster, or from before a restore or recovery.",
+		backupsForeign, warning, "%d {file|files} in the backup folder {is|are} not among this cluster's current backups. {It was|They were} written by another cluster, or before this cluster was restored or recovered.",
 		"This cluster ignores these files and never deletes them. Give each cluster its own backup folder. Move or delete the files that you no longer need.",
 		"keystone backup list FOLDER", pageBackups,
 	},
 	{
 		backupsFuture, warning, "%d {backup is|backups are} dated in the future.",
-		"Check the clock. If it is right, these dates are wrong. To find the newest backup, look for the highest log index instead.", "keystone backup list FOLDER", pageBackups,
+		"Check this node's clock. If the clock is correct, don't rely on the dates of the backups. The newest backup is the one with the highest log index.", "keystone backup list FOLDER", pageBackups,
 	},
 	{
 		clockSetBack, warning, "This node's system clock was set back. Keystone's own clock never goes backward, so it is still %s ahead.",
-		"Wait until the system clock catches up. Keystone's clock now runs at half speed, so a difference of one minute disappears in two minutes. Until then, Keystone may refuse codes from authenticator apps.",
+		"Wait until the two clocks agree again. Keystone's clock is ahead, so it runs at half speed: a lead of one minute is gone after two minutes. Until then, Keystone may refuse codes from authenticator apps.",
 		"", "operator/recovery.html#a-clock-was-ahead",
 	},
 }

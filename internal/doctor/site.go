@@ -34,7 +34,7 @@ const (
 var criticalAtSite = []text{
 	{
 		feedExpired, critical, "This site's copy of the main cluster's users (the feed) expired on %s. These users can't sign in.",
-		"Import a new feed, repair the network link to the main cluster, or ask its administrators for a code that extends the current feed.", importFeed, "operator/site-deadline.html",
+		"Import a new copy (a feed file), or repair the network link to the main cluster. Or ask the main cluster's administrators for an extension code, which postpones the expiry.", importFeed, "operator/site-deadline.html",
 	},
 	{
 		clockBehindFeed, critical, "Users from the main cluster can't sign in, because this site's clock is behind that cluster's. The last data update (feed) is dated %s, which is in the future here.",
@@ -67,7 +67,7 @@ var warningsAtSite = []text{
 		importFeed, pageSiteRecovery + "#after-a-restore-of-a-site",
 	},
 	{
-		blocksToReview, warning, "This site blocked %d {person|people} as a precaution, because a restore at the main cluster brought back their revoked access.",
+		blocksToReview, warning, "The main cluster was restored from a backup, and %d {person|people} regained access that had been revoked. This site has blocked them as a precaution.",
 		"Ask the main cluster's administrators about each person. To let a person in, run keystone site unblock. To keep a person blocked, whatever the main cluster decides, run keystone site block.",
 		"keystone site blocks", pageSiteRecovery + "#after-a-restore-of-the-center",
 	},
@@ -77,12 +77,12 @@ var warningsAtSite = []text{
 		"keystone site secrets FOLDER", pageSiteEnroll + "#client-secrets",
 	},
 	{
-		passkeysNotShared, warning, "Passkeys created at the main cluster (domain %s) do not work at this site. The site already has passkeys for its own domain, and can't use both kinds.",
+		passkeysNotShared, warning, "Passkeys created at the main cluster (domain %s) do not work at this site. A site can use passkeys for only one domain, and this site already has passkeys for its own domain.",
 		"To use the main cluster's passkeys instead, remove all of this site's passkeys in the console. Wait for the next data update from the main cluster, then check the site's status.",
 		showSite, pageSiteEnroll + "#passkeys",
 	},
 	{
-		certificateBeforeEnd, warning, "The TLS certificate expires on %s. This site's copy of the main cluster's users (the feed) is valid for longer than that.",
+		certificateBeforeEnd, warning, "The TLS certificate expires on %s. This site is allowed to work offline beyond that date, but would then have no valid certificate.",
 		"Install a certificate that stays valid for as long as the site can work offline. The site may be unable to renew it without a network.", "", pageSiteEnroll + "#passkeys",
 	},
 }
@@ -92,8 +92,8 @@ var remediesAtSite = map[code]string{
 	noApplication: "At the main cluster, choose which applications are copied to this site: keystone site update NAME --add-client ID. Or register a local application here.",
 	noPeople:      "At the main cluster, choose whose accounts are copied to this site: keystone site update NAME --add-group GROUP. Or create local accounts here.",
 	peerCertificateEnding: "Get new metadata from these applications or providers. Enter it in Keystone before they start using their new keys. " +
-		"If an application or provider comes from the main cluster, enter its metadata there.",
-	settingsIgnored: "These nodes ignore their own values, so remove those values from their configuration. If the main cluster sets a value, such as a password rule, you can change that value only there.",
+		"If an application or provider is managed at the main cluster, enter its metadata there.",
+	settingsIgnored: "The cluster's settings override each node's own configuration, so remove the differing settings from these nodes. Some settings, such as the password rules, can be changed only at the main cluster.",
 }
 
 // checkSite comes after the other checks, some of whose findings it puts differently.

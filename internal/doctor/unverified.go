@@ -13,7 +13,7 @@ const maxAddressesChecked = 10_000
 
 var addressesUnverifiedText = text{
 	addressesUnverified, next, "%d {user has|users have} an unverified email address.",
-	"Websites behind a proxy get no email address for these users, and many applications refuse them. If your organization assigned these addresses, mark them as verified.",
+	"Keystone does not pass unverified addresses to websites behind a proxy. Many applications also refuse users whose address is unverified. If your organization assigned these addresses, mark them as verified.",
 	"keystone user verify-addresses example.com", "operator/user-lists.html",
 }
 

@@ -69,7 +69,7 @@ func (s *Service) endpoints(ctx context.Context, p iam.Provider) (*endpoints, er
 			return nil, err
 		}
 		s.Log.Warn("the last good discovery document of an identity provider stays in use", "provider", p.Name, "error", err,
-			"detail", "Keystone can't refresh the identity provider's discovery document.")
+			"detail", "Keystone can't refresh the identity provider's discovery document, so it keeps using the previous version.")
 		e = new(*last)
 		e.until = s.Now().Add(retryStale)
 	}
@@ -155,7 +155,7 @@ func (s *Service) get(ctx context.Context, address, bearer string, into any) err
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s answers with the status %d", r.URL.Host, answer.StatusCode)
+		return fmt.Errorf("%s returned status %d", r.URL.Host, answer.StatusCode)
 	}
 	if err := json.NewDecoder(answer.Body).Decode(into); err != nil {
 		if explained := outbound.Explain(err); explained.Error() != err.Error() {

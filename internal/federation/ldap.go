@@ -223,11 +223,11 @@ func explainLDAP(err error) error {
 	}
 	switch refused.ResultCode {
 	case ldap.LDAPResultNoSuchObject:
-		return errors.New("the directory has no entry with the base DN")
+		return errors.New("the configured base DN does not exist in the directory")
 	case ldap.ErrorNetwork:
-		return fmt.Errorf("the connection to the directory has ended: %w", outbound.Explain(refused.Err))
+		return fmt.Errorf("the connection to the directory was lost: %w", outbound.Explain(refused.Err))
 	case ldap.ErrorFilterCompile:
 		return errors.New("the filter for people is not a valid LDAP filter (RFC 4515)")
 	}
-	return fmt.Errorf("the directory answers with the result %d (%s)", refused.ResultCode, ldap.LDAPResultCodeMap[refused.ResultCode])
+	return fmt.Errorf("the directory returned the LDAP result code %d (%s)", refused.ResultCode, ldap.LDAPResultCodeMap[refused.ResultCode])
 }

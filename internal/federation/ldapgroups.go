@@ -135,7 +135,7 @@ func (d *directory) searchGroups(terms string) ([]*ldap.Entry, error) {
 	return result.Entries, nil
 }
 
-var errNoGroupBase = errors.New("the directory has no entry with the base DN of groups")
+var errNoGroupBase = errors.New("the base DN that is configured for groups does not exist in the directory")
 
 // read returns the entry with that DN, and nil if the search account sees none.
 func (d *directory) read(dn string) (*ldap.Entry, error) {

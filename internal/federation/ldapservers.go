@@ -140,7 +140,7 @@ func (s *Service) dialDirectory(ctx context.Context, address string) (*ldap.Conn
 	}
 	if err := conn.StartTLS(s.Web.TLS(u.Hostname())); err != nil {
 		_ = conn.Close() // the error that counts is that of TLS
-		return nil, fmt.Errorf("the directory does not start TLS: %w", explainLDAP(err))
+		return nil, fmt.Errorf("the StartTLS request to the directory failed: %w", explainLDAP(err))
 	}
 	return conn, nil
 }

@@ -95,7 +95,7 @@ func (s *Service) samlProvider(ctx context.Context, p iam.Provider, age time.Dur
 		return read, err
 	case err != nil:
 		s.Log.Warn("the last good metadata of an identity provider stay in use", "provider", p.Name, "error", err,
-			"detail", "Keystone can't refresh the identity provider's metadata.")
+			"detail", "Keystone can't refresh the identity provider's metadata, so it keeps using the previous version.")
 		known.failed = s.Now()
 	case read.EntityID != p.Issuer:
 		return read, errors.New("the metadata belongs to a different provider: its entity ID does not match the configured one")
@@ -145,7 +145,7 @@ func (s *Service) readSAML(ctx context.Context, p iam.Provider, callback, text s
 	case l.Status == saml.StatusInvalidNameIDPolicy:
 		err = errors.New("the identity provider sends no persistent name ID to Keystone: configure one at the provider, or map the \"sub\" claim to an attribute that identifies each person")
 	case l.Status != "":
-		err = errors.New("the provider has refused the login with the SAML status code \"" + statusWord(l.Status) + "\". The provider's own log may say why")
+		err = errors.New("the provider refused the login with the SAML status code \"" + statusWord(l.Status) + "\". The provider's own log may say why")
 	}
 	if err == nil {
 		a.Identity, err = samlIdentity(p, l)
@@ -181,7 +181,7 @@ func statusWord(code string) string { return word(code[strings.LastIndexByte(cod
 func (a *Assertion) identify(t Trip) (Identity, error) {
 	switch {
 	case a == nil:
-		return Identity{}, errors.New("the provider has sent no assertion")
+		return Identity{}, errors.New("the provider did not send an assertion")
 	case a.Problem != "":
 		return Identity{}, errors.New(a.Problem)
 	case a.Request != t.requestID():

@@ -29,7 +29,8 @@ func (s *Service) ReadLogout(ctx context.Context, p iam.Provider, logout string,
 func (s *Service) LogoutService(ctx context.Context, p iam.Provider) (saml.Logout, bool) {
 	provider, err := s.samlProvider(ctx, p, keep)
 	if err != nil {
-		s.Log.Warn("cannot tell an identity provider of a logout", "provider", p.Name, "error", err)
+		s.Log.Warn("cannot tell an identity provider of a logout", "provider", p.Name, "error", err,
+			"detail", "Keystone can't notify the identity provider that a user has signed out, because the provider's metadata is unavailable.")
 	}
 	return saml.Logout{Issuer: p.ClientID, Destination: provider.Logout, Post: provider.LogoutByForm, Responses: provider.LogoutResponse}, err == nil && provider.Logout != ""
 }

@@ -147,10 +147,10 @@ func (s *Service) Identify(ctx context.Context, p iam.Provider, t Trip, callback
 		return Identity{}, err
 	}
 	if !e.sent(a.Issuer) {
-		return Identity{}, errors.New("the answer does not come from this provider: its iss does not match (RFC 9207)")
+		return Identity{}, errors.New("the response did not come from this provider: its iss does not match (RFC 9207)")
 	}
 	if a.Error != "" || a.Code == "" {
-		return Identity{}, errors.New("the provider has refused the login: " + word(a.Error))
+		return Identity{}, errors.New("the provider refused the login: " + word(a.Error))
 	}
 	password, err := s.clientSecret(ctx, p)
 	if err != nil {

@@ -81,7 +81,7 @@ func (s *Service) testOAuth(ctx context.Context, r *Report, p iam.Provider, call
 	case err != nil:
 		r.Add("sign-in page", "not checked: "+err.Error(), nil)
 	case status == http.StatusNotFound || status == http.StatusBadRequest:
-		r.Add("sign-in page", "", fmt.Errorf("the authorization endpoint answers with the status %d: check the client ID, and register the redirect URI %s", status, callback))
+		r.Add("sign-in page", "", fmt.Errorf("the authorization endpoint returned status %d: check the client ID, and register the redirect URI %s", status, callback))
 	default:
 		r.Add("sign-in page", fmt.Sprintf("answers with the status %d", status), nil)
 	}
@@ -98,7 +98,7 @@ func (s *Service) testTokenEndpoint(ctx context.Context, e *endpoints, p iam.Pro
 	if errors.As(err, &refused) && refused.ErrorCode != "" && !rejectsClient(refused) {
 		switch status := refused.Response.StatusCode; {
 		case status == http.StatusNotFound || status == http.StatusMethodNotAllowed:
-			return fmt.Errorf("the token endpoint answers with the status %d", status)
+			return fmt.Errorf("the token endpoint returned status %d", status)
 		case status < http.StatusInternalServerError && refused.ErrorCode != "unsupported_grant_type":
 			return nil
 		}
@@ -113,11 +113,11 @@ func (s *Service) testSAML(ctx context.Context, r *Report, p iam.Provider, callb
 		return
 	}
 	if saml.CheckValidUntil(provider.ValidUntil, s.Now()) != nil {
-		r.Add("validUntil", "is in the past, so the metadata has expired. Keystone keeps using the metadata as long as the provider still publishes it", nil)
+		r.Add("validUntil", "is in the past. This does not stop sign-ins, because Keystone accepts expired metadata for as long as the provider publishes it", nil)
 	}
 	status, err := s.visitSignIn(ctx, p, callback)
 	if status >= http.StatusBadRequest {
-		err = fmt.Errorf("the provider answers a login request with the status %d: give it Keystone's metadata", status)
+		err = fmt.Errorf("the provider returned status %d for a login request. The provider may not know Keystone yet: register Keystone's metadata there", status)
 	}
 	r.Add("sign-in page", fmt.Sprintf("answers with the status %d", status), err)
 }

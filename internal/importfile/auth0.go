@@ -22,7 +22,7 @@ var auth0Fields = strings.Fields(`userid altid emailverified passwordhash custom
 // openJSONList looks at the first object of a JSON file that is not a realm. It is from Auth0, or else a plain list of people.
 func (f *File) openJSONList() error {
 	f.format, f.parse = api.FormatJSON, f.parseJSONList
-	seen := errors.New("the first object was seen")
+	seen := errors.New("stop reading: only the first JSON object is needed")
 	j := newJSONReader(f.text())
 	err := j.documents(func() error {
 		v, line, err := j.value()

@@ -63,7 +63,7 @@ func readYAML(text io.Reader) (*yaml.Node, error) {
 		}
 	}
 	if len(all) > maxYAMLBytes || values > maxYAMLValues {
-		return nil, &Error{Reason: fmt.Sprintf("the YAML file has more than %d MiB or %d values: split it", maxYAMLBytes>>20, maxYAMLValues)}
+		return nil, &Error{Reason: fmt.Sprintf("the YAML file is larger than %d MiB, or has more than %d values: split it", maxYAMLBytes>>20, maxYAMLValues)}
 	}
 	var document yaml.Node
 	if err := yaml.Unmarshal(all, &document); err != nil || len(document.Content) == 0 {

@@ -109,7 +109,7 @@ func workbookWith(t *testing.T, extra string) string {
 }
 
 func TestWorkbookXMLIsBounded(t *testing.T) {
-	const unreadable, tooLarge = "error: the file cannot be read as a workbook", "error: the workbook has more than"
+	const unreadable, tooLarge = "error: the file cannot be read as a workbook", "error: the workbook is larger than"
 	for name, c := range map[string]struct{ extra, want string }{
 		"nothing":            {"<!-- " + strings.Repeat("<a>", 5000) + " -->", enabled},
 		"depth":              {strings.Repeat("<a>", 5000) + strings.Repeat("</a>", 5000), unreadable},

@@ -92,7 +92,7 @@ func checkValueSize(v jsontext.Value, line int) error {
 			return errTooDeep(line)
 		}
 		if parts > maxValueParts {
-			return &Error{Line: line, Reason: fmt.Sprintf("a JSON object or list has more than %d keys, values and brackets", maxValueParts)}
+			return &Error{Line: line, Reason: fmt.Sprintf("a JSON object or list is too large. The limit is %d parts in total, where each key, value and bracket is one part", maxValueParts)}
 		}
 	}
 }

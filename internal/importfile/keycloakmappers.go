@@ -109,7 +109,7 @@ func (k *realm) readMappers(r *row, from keycloakClient, scopes []string) (roles
 		}
 	}
 	if len(mappers) > maxMappers {
-		r.refuse("protocolMappers", "are too many")
+		r.refuse("protocolMappers", "has too many entries")
 		return roles
 	}
 	for _, m := range mappers {

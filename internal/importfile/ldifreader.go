@@ -97,7 +97,7 @@ func readEntries(text io.Reader, use func(*entry) error) error {
 			return err
 		}
 		if size += len(line); size > maxEntry || e.count > maxEntryValues || len(e.values) > maxColumns {
-			reason := fmt.Sprintf("the entry has more than %d MiB, %d attributes or %d values", maxEntry>>20, maxColumns, maxEntryValues)
+			reason := fmt.Sprintf("the entry is larger than %d MiB, or has more than %d attributes or %d values", maxEntry>>20, maxColumns, maxEntryValues)
 			return &Error{Line: lines.number, Reason: reason}
 		}
 		blank := strings.TrimSpace(line) == ""

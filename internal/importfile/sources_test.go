@@ -113,16 +113,16 @@ func TestLimitsOfSizeAndDepth(t *testing.T) {
 		sharedText[i] = []string{strings.Repeat("x", 32_000)}
 	}
 	for want, text := range map[string]string{
-		"line 1: a value is nested more than 64 levels":        nested(4000, "g"),
-		"line 2: a value is nested more than 64 levels":        "{\"email\":\"ada@example.com\"}\n" + strings.Repeat(`{"a":`, 20_000),
-		"line 1: the path of a group is longer":                nested(3, strings.Repeat("g", 1000)),
-		"line 1: a JSON object or list has more than 500000":   `{"realm":"a","groups":[{"subGroups":[{}` + strings.Repeat(",{}", 300_000) + "]}]}",
-		"the compressed file expands to more than 200 times":   packed("username\nada\n" + strings.Repeat("\n", 17<<20)),
-		"line 2: the file has more than a million empty lines": "username\n" + strings.Repeat("\n", 1_200_000),
-		"line 2: the row is longer":                            "username\n" + strings.Repeat(`"`+strings.Repeat("x", 999)+"\n\",", 1100),
-		"line 500003: the entry has more than":                 "dn: a\n" + strings.Repeat("a:\n", 600_000),
-		"the YAML file has more than":                          "users:\n  a: [" + strings.Repeat("a,", 700_000) + "]",
-		"the workbook has more than":                           workbook(t, sharedText...),
+		"line 1: a value is nested more than 64 levels":                   nested(4000, "g"),
+		"line 2: a value is nested more than 64 levels":                   "{\"email\":\"ada@example.com\"}\n" + strings.Repeat(`{"a":`, 20_000),
+		"line 1: the path of a group is longer":                           nested(3, strings.Repeat("g", 1000)),
+		"line 1: a JSON object or list is too large. The limit is 500000": `{"realm":"a","groups":[{"subGroups":[{}` + strings.Repeat(",{}", 300_000) + "]}]}",
+		"the compressed file expands to more than 200 times":              packed("username\nada\n" + strings.Repeat("\n", 17<<20)),
+		"line 2: the file has more than a million empty lines":            "username\n" + strings.Repeat("\n", 1_200_000),
+		"line 2: the row is longer":                                       "username\n" + strings.Repeat(`"`+strings.Repeat("x", 999)+"\n\",", 1100),
+		"line 500003: the entry is larger than":                           "dn: a\n" + strings.Repeat("a:\n", 600_000),
+		"the YAML file is larger than":                                    "users:\n  a: [" + strings.Repeat("a,", 700_000) + "]",
+		"the workbook is larger than":                                     workbook(t, sharedText...),
 	} {
 		if got := read(text, Options{}); !strings.HasPrefix(got, "error: "+want) {
 			t.Errorf("%.200s, want the error %s", got, want)

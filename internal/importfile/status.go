@@ -198,7 +198,7 @@ var statusFields = []string{fieldActive, fieldDisabled, fieldLocked, fieldExpire
 
 func errUnknownStatus(r *row) error {
 	return &Error{Line: r.line, Option: OptionIgnoreUnknownStatus, Reason: fmt.Sprintf(
-		"Keystone does not recognize %q, which may mark accounts as disabled, locked or expired. Map it to one of %s, or choose to ignore it",
+		"Keystone does not recognize the column or attribute %q. It might say whether an account is disabled, locked or expired. Map it to one of %s, or choose to ignore it",
 		printable(r.unknownStatus), strings.Join(statusFields[:len(statusFields)-1], ", "))}
 }
 

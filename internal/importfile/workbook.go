@@ -20,7 +20,7 @@ const (
 	maxSheets        = 50
 )
 
-var errWorkbookSize = &Error{Reason: fmt.Sprintf("the workbook has more than %d MiB when unpacked, or more than %d cells: save the sheet as CSV",
+var errWorkbookSize = &Error{Reason: fmt.Sprintf("the workbook is larger than %d MiB when unpacked, or has more than %d cells: save the sheet as CSV",
 	maxWorkbookBytes>>20, maxWorkbookCells)}
 
 var errNotWorkbook = &Error{Reason: "the file cannot be read as a workbook. If it is a workbook, save the sheet as .xlsx or CSV. If it is a ZIP archive, unpack it"}

@@ -38,7 +38,7 @@ func (s Service) settlePartial(ctx context.Context, r *api.ImportRequest) (settl
 		return settledRows{}, nil
 	}
 	if r.Partial.Refused < 0 || r.Partial.Refused > iam.MaxImportRows {
-		return settledRows{}, iam.Invalid("partial", "must have a count from 0 to %d in \"refused\"", iam.MaxImportRows)
+		return settledRows{}, iam.Invalid("partial", "has an invalid field \"refused\": the number of refused rows must be between 0 and %d", iam.MaxImportRows)
 	}
 	p := &partialBatch{source: r.Source, told: map[string]bool{}, settledRows: settledRows{refused: r.Partial.Refused}}
 	for _, field := range r.Partial.Fields {

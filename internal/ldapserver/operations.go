@@ -15,7 +15,7 @@ const passwordTimeout = 30 * time.Second
 var (
 	errUnbound   = errors.New("the client has unbound")
 	errAbandoned = errors.New("the client has abandoned the search")
-	errBroken    = errors.New("the client does not read the response")
+	errBroken    = errors.New("the client is not reading the response")
 )
 
 var (

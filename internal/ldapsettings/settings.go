@@ -90,7 +90,7 @@ func (v values) jellyfin() api.LDAPApplication {
 func (v values) nextcloud() api.LDAPApplication {
 	return application("nextcloud", "On the Nextcloud server, add Keystone's CA certificate to the system's trust store, and run \"occ app:enable user_ldap\". "+
 		"Run \"occ ldap:create-empty-config\" to get an ID such as s01. Then set each value below with \"occ ldap:set-config s01 NAME 'VALUE'\". "+
-		"Nextcloud resends each user's password every few minutes, so one-time codes don't work. Don't require them for this client with \"--passwords with-code\".",
+		"Nextcloud resends each user's password every few minutes, so one-time codes don't work. For that reason, don't set \"--passwords with-code\" on this client.",
 		"ldapHost", v.scheme+"://"+net.JoinHostPort(v.host, v.port), "ldapPort", v.port, "ldapTLS", v.byScheme("0", "1"),
 		"ldapAgentName", v.BindDN, "ldapAgentPassword", api.LDAPSecretPlaceholder,
 		"ldapBase", v.BaseDN, "ldapBaseUsers", v.PeopleDN, "ldapBaseGroups", v.GroupsDN,
@@ -102,8 +102,8 @@ func (v values) nextcloud() api.LDAPApplication {
 }
 
 func (v values) proxmox() api.LDAPApplication {
-	return application("proxmox", "Run \"pveum realm add keystone --type ldap\", and add each setting below as --NAME VALUE. Then run \"pveum realm sync keystone\". "+
-		"Before you run these commands, save Keystone's CA certificate as /etc/pve/keystone-ca.pem. "+
+	return application("proxmox", "Save Keystone's CA certificate as /etc/pve/keystone-ca.pem. "+
+		"Run \"pveum realm add keystone --type ldap\", and add each setting below as --NAME VALUE. Then run \"pveum realm sync keystone\". "+
 		"Proxmox skips groups whose names have characters other than A to Z, digits, dots, hyphens and underscores.",
 		"server1", v.host, "port", v.port, "mode", v.byScheme("ldaps", "ldap+starttls"), "verify", "1", "capath", "/etc/pve/keystone-ca.pem",
 		"bind_dn", v.BindDN, "password", api.LDAPSecretPlaceholder,

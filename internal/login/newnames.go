@@ -80,7 +80,7 @@ func (s *Service) CheckTaken(u iam.User) error {
 			return iam.Errorf(iam.Conflict, "The username is already taken.")
 		}
 		if slices.ContainsFunc(addressesLike(u.Username), func(email string) bool { return isOther(r.UserByEmail, email, u) }) {
-			return iam.Errorf(iam.Conflict, "The username is too similar to another user's email address, as ada.example.com is to ada@example.com. Choose another username.")
+			return iam.Errorf(iam.Conflict, "The username is too similar to another user's email address. For example, ada.example.com could be mistaken for ada@example.com. Choose another username.")
 		}
 		return nil
 	})

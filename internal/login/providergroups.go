@@ -97,6 +97,7 @@ func (s *Service) createProviderGroup(ctx context.Context, o fsm.Origin, p iam.P
 			return same.ID, err
 		}
 	}
-	s.Federation.Log.Warn("a group of an identity provider cannot be created", "provider", p.Name, "error", refusal)
+	s.Federation.Log.Warn("a group of an identity provider cannot be created", "provider", p.Name, "error", refusal,
+		"detail", "The identity provider says that a user is in a group, but Keystone can't create its own copy of that group.")
 	return iam.ID{}, nil
 }

@@ -19,7 +19,7 @@ var readsDirectory = iam.Need{Scope: iam.ScopeAdminUsers, Why: "shows personal d
 func (s *Service) TestProvider(ctx context.Context, by iam.Permissions, p iam.Provider, callback, name string) (*federation.Report, error) {
 	if name = strings.TrimSpace(name); name != "" {
 		if p.Kind != iam.ProviderLDAP {
-			return nil, iam.Invalid("user", "can be tested only if the provider is an LDAP directory")
+			return nil, iam.Invalid("user", "can be specified only for an LDAP directory, because Keystone can't look up users at other providers")
 		}
 		if err := cmp.Or(readsDirectory.Check(by, "Looking up a user in the LDAP directory"), iam.CheckText("user", name, 255)); err != nil {
 			return nil, err
@@ -66,7 +66,7 @@ func (s *Service) testAccount(r *store.Reader, p iam.Provider, person federation
 		return "", fmt.Errorf("the Keystone account %q has this person's name or email address, but is not linked to the directory. If the account belongs to somebody else, rename it. "+
 			"Otherwise, link it with \"keystone user update %s --owner ldap:%s\". The person then signs in with the directory's password", local.Username, local.Username, p.Name)
 	case !linked && !p.SignUp:
-		return "", errors.New("the person has no account and gets none, because sign-up is off")
+		return "", errors.New("the person has no Keystone account. Keystone won't create one, because sign-up is off")
 	case !linked:
 		return "is created at the first sign-in", nil
 	}

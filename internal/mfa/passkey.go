@@ -41,7 +41,7 @@ var (
 // UnknownPasskey is the refusal of a passkey that nobody has, such as one that was removed. It is the credential id in base64url.
 type UnknownPasskey string
 
-func (UnknownPasskey) Error() string { return "nobody has this passkey" }
+func (UnknownPasskey) Error() string { return "this passkey is not registered for any account" }
 
 func refused(cause, detail error) error {
 	text := "The passkey was not accepted: use a passkey that is registered on this server, or log in with the password."
@@ -71,7 +71,7 @@ func (p *Passkeys) newChallenge(purpose string, user iam.ID, bound string) proto
 	sealed := p.Web.Seal(purpose, store.Encode(challenge{At: now, User: user}), []byte(bound), now)
 	raw, err := base64.RawURLEncoding.DecodeString(sealed)
 	if err != nil {
-		panic("BUG: a sealed text is not base64url: " + err.Error())
+		panic("BUG: the encrypted passkey challenge is not valid base64url: " + err.Error())
 	}
 	return raw
 }

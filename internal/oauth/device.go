@@ -126,7 +126,7 @@ func newUserCode() string {
 	for i := range code {
 		n, err := rand.Int(rand.Reader, letters)
 		if err != nil {
-			panic("BUG: crypto/rand does not fail: " + err.Error())
+			panic("BUG: crypto/rand returned an error, which should be impossible: " + err.Error())
 		}
 		code[i] = iam.UserCodeLetters[n.Int64()]
 	}

@@ -228,13 +228,13 @@ func verdictOnRules(m access.Moment, c *token.Claims, reader *iam.Client) tokenV
 		return tokenVerdict{
 			"service_not_allowed", "This is a service token, which has no user. " +
 				"The client that checks the token, \"" + reader.ClientID + "\", accepts only users with a certain role, group or second factor.",
-			"Send a user's token instead. If your service must accept service tokens, check them with a client that doesn't have this requirement.",
+			"Send a user's token instead. If your service must accept service tokens, have it check them under another client ID. That client must not require a role, group or second factor.",
 		}
 	case c.APIKey && c.ClientID != "":
 		return tokenVerdict{
 			"other_application", "This API key was created for the client \"" + c.ClientID + "\", not for \"" + reader.ClientID + "\". " +
-				"The client \"" + reader.ClientID + "\" refuses the API keys of all other clients, " +
-				"because it requires a certain role, group or second factor.",
+				"The client \"" + reader.ClientID + "\" requires a certain role, group or second factor. " +
+				"A client with such a requirement never accepts API keys that were created for other clients.",
 			"Create an API key for " + reader.ClientID + ".",
 		}
 	}

@@ -60,7 +60,7 @@ func (s *Service) RequestObject(ctx context.Context, c *iam.Client, text string)
 	case a.NotBefore < now-maxObject.Seconds() || a.ExpiresAt > a.NotBefore+maxObject.Seconds():
 		return nil, wrong("it must have nbf and exp claims that are at most an hour apart")
 	case claims["request"] != nil || claims["request_uri"] != nil:
-		return nil, wrong("it must not contain another request")
+		return nil, wrong("it must not contain a request or request_uri claim")
 	}
 	return claims, nil
 }

@@ -213,7 +213,7 @@ func Explain(err error) error {
 	case errors.As(err, &refused):
 		return refused
 	case errors.As(err, &long):
-		return fmt.Errorf("the answer is longer than %d KiB", maxAnswer>>10)
+		return fmt.Errorf("the response is larger than %d KiB", maxAnswer>>10)
 	case !errors.As(err, &outer):
 		return err
 	}

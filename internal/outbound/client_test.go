@@ -168,7 +168,7 @@ func TestAnswersAreBounded(t *testing.T) {
 		_, _ = w.Write(make([]byte, n))
 	})
 	c := New(Config{Allow: rules(t, "127.0.0.1")}).HTTP()
-	for bytes, want := range map[int]string{256 << 10: "", 256<<10 + 1: "longer than 256 KiB"} {
+	for bytes, want := range map[int]string{256 << 10: "", 256<<10 + 1: "larger than 256 KiB"} {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, address+"?bytes="+strconv.Itoa(bytes), http.NoBody)
 		if err != nil {
 			t.Fatal(err)

@@ -35,7 +35,7 @@ func (c *Client) Exchange(ctx context.Context, uri string, body []byte, most int
 	case err != nil:
 		return 0, nil, Explain(&url.Error{URL: uri, Err: err})
 	case int64(len(answer)) > most:
-		return 0, nil, fmt.Errorf("the answer of %s is longer than %d KiB", r.URL.Host, most>>10)
+		return 0, nil, fmt.Errorf("the response from %s is larger than %d KiB", r.URL.Host, most>>10)
 	}
 	return status, answer, nil
 }

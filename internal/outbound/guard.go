@@ -56,7 +56,7 @@ const (
 	unspecified = "not the address of a machine"
 	linkLocal   = "link-local"
 	multicast   = "a multicast address"
-	tunnel      = "a tunnel to IPv4"
+	tunnel      = "an IPv6 address that is forwarded to an IPv4 address"
 	metadata    = "a service of the cloud provider"
 )
 

@@ -93,7 +93,7 @@ func newPlan(o api.ProxyOptions, publicURL string, clients []iam.Client) (*plan,
 	case p.Serves:
 		p.hostOf(p.Keystone, o.HTTPPort).Keystone = true
 	case len(clients) == 0:
-		return nil, iam.Invalid("client", "is needed with websites_only")
+		return nil, iam.Invalid("client", "is required when websites_only is set")
 	default:
 		p.Name += "-" + slug(clients[0].ClientID)
 	}
@@ -148,7 +148,7 @@ func (p *plan) readNodes(nodes []string) error {
 		}
 	}
 	if len(p.Nodes) == 0 {
-		return iam.Invalid("node", "addresses are needed, because Keystone does not know where the proxy can reach the nodes. On the command line, add --node HOST:PORT for each node")
+		return iam.Invalid("node", "is required, because Keystone does not know at which addresses the proxy can reach the nodes. On the command line, add --node HOST:PORT for each node")
 	}
 	return nil
 }
@@ -221,7 +221,7 @@ func (p *plan) readUpstreams(entries []string) error {
 			return iam.Invalid("upstream", "must be an address without a path, such as %s or app.example.com=%s", defaultUpstream, defaultUpstream)
 		}
 		if len(p.Sites) == 0 {
-			return iam.Invalid("upstream", "needs the client of the website that you want to protect. On the command line, add --client ID")
+			return iam.Invalid("upstream", "is the address of a website to protect, so you must also give that website's client ID. On the command line, add --client ID")
 		}
 		if !slices.ContainsFunc(p.Sites, func(s *site) bool { return slices.Contains(s.names(), name) }) {
 			return iam.Invalid("upstream", "does not match any client's website. Identify the website by client_id, by host, or by host and path")

@@ -63,7 +63,7 @@ func (v Service) ReadLogin(text string, p Provider, now iam.Time) (l Login, err 
 	}
 	response, err := parse(raw, maxResponse)
 	if errors.Is(err, errCrowded) {
-		return l, refusal("The answer of the identity provider has more than %d elements, or too many attributes or levels: configure the provider to send fewer groups.", maxElements)
+		return l, refusal("The identity provider's response has more than %d XML elements, has too many attributes, or is nested too deeply. Configure the provider to send fewer groups.", maxElements)
 	}
 	if err != nil {
 		return l, err

@@ -16,7 +16,7 @@ func ReadProvider(text []byte) (p Provider, err error) {
 		return p, err
 	}
 	if role == nil {
-		return p, refusal("This is not the metadata of one identity provider: it has no EntityDescriptor with an IDPSSODescriptor for SAML 2.0.")
+		return p, refusal("This metadata does not describe an identity provider: it has no EntityDescriptor with an IDPSSODescriptor for SAML 2.0.")
 	}
 	p.ValidUntil = validUntil(role)
 	p.SignOn, _, p.SignOnByForm = service(role, "SingleSignOnService")

@@ -81,7 +81,7 @@ func checkSignature(e, signature *etree.Element) error {
 	method, digest := child(info, nsSignature, "SignatureMethod"), child(references[0], nsSignature, "DigestMethod")
 	if method == nil || digest == nil || algorithms[method.SelectAttrValue("Algorithm", "")] == x509.UnknownSignatureAlgorithm ||
 		!slices.Contains(digests, digest.SelectAttrValue("Algorithm", "")) {
-		return errors.New("the signature has algorithms that are not supported")
+		return errors.New("the signature uses an unsupported algorithm")
 	}
 	return nil
 }

@@ -71,9 +71,9 @@ func (l lossFinder) of(old, s iam.Site) (texts []string) {
 	say(old.AllRoles && !s.AllRoles, "The site gets only the roles and groups that you selected, or that its applications use")
 	say(s.NoPasswords && !old.NoPasswords, "People can no longer sign in at the site with their password from the main cluster, because password hashes are no longer sent to the site")
 	say(s.MaxAgeSeconds < old.MaxAgeSeconds, "The site's copy of users and applications expires sooner")
-	say(s.MaxExtensionSeconds < old.MaxExtensionSeconds, "You can't keep the site working offline for as long as before with an extension code")
+	say(s.MaxExtensionSeconds < old.MaxExtensionSeconds, "Extension codes give the site less extra time to work offline")
 	lessInEmergency := s.EmergencyExtensionSeconds < old.EmergencyExtensionSeconds
-	say(lessInEmergency && s.EmergencyExtensionSeconds > 0, "In an emergency, the site's administrators can't keep the site working offline for as long as before")
+	say(lessInEmergency && s.EmergencyExtensionSeconds > 0, "An emergency extension gives the site less extra time to work offline")
 	say(lessInEmergency && s.EmergencyExtensionSeconds <= 0, "In an emergency, the site's administrators can no longer extend how long the site works offline")
 	stricter := requiredSecurity(l.after.r, s.Definition()).StricterThan(requiredSecurity(l.before.r, old.Definition()))
 	for _, name := range stricter.Names() {
@@ -103,7 +103,7 @@ func (l lossFinder) keysEndingAtCenter(old, s iam.Site) (texts []string) {
 		digests := token.CredentialDigests(&is)
 		sameKeys := wasSelected && slices.EqualFunc(digests, token.CredentialDigests(&was), bytes.Equal)
 		if len(digests) > 0 && !sameKeys && !slices.ContainsFunc(digests, l.after.r.IsLeakedSecret) {
-			texts = append(texts, fmt.Sprintf("The main cluster will permanently refuse the current credentials of the client %q, because they are sent to the site", is.ClientID))
+			texts = append(texts, fmt.Sprintf("The credentials of the client %q will be used at the site, where they could be stolen. As a precaution, the main cluster will never accept them again", is.ClientID))
 		}
 	}
 	return texts

@@ -98,7 +98,7 @@ func allowanceOf(s iam.Site, center keyPair) (a iam.FeedAllowance, err error) {
 // NewExtensionCode makes a code that moves a site's deadline by so many seconds, or with 0 by its maximum.
 func (c *Center) NewExtensionCode(ctx context.Context, by iam.Permissions, o fsm.Origin, ref string, seconds int64) (out api.ExtensionCode, err error) {
 	if !by.Grants(iam.ScopeReadUsers) {
-		return out, iam.Errorf(iam.InsufficientScope, "To create an extension code, you also need the scope %s, because the code comes with a list of users.", iam.ScopeReadUsers)
+		return out, iam.Errorf(iam.InsufficientScope, "To extend a site's offline time, you also need the scope %s. Along with the extension code, Keystone lists the users whom the site should block.", iam.ScopeReadUsers)
 	}
 	var site iam.Site
 	var source iam.FeedSource
@@ -136,8 +136,8 @@ func checkExtension(r *store.Reader, s iam.Site, seconds int64) error {
 		return iam.Errorf(iam.Conflict, "The site %q was last known to run Keystone 0.3.0, which does not accept extension codes. Send it new data with \"keystone site feed\" instead. "+
 			"If the site was upgraded, run \"keystone site report\" there, and import that report here.", s.Name)
 	case s.MaxExtensionSeconds == 0:
-		return iam.Errorf(iam.Conflict, "Extension codes are turned off for the site %q. To turn them on, run \"keystone site update %[1]s --max-extension 14d\". "+
-			"The site must then get a new feed before it accepts a code.", s.Name)
+		return iam.Errorf(iam.Conflict, "You can't extend the offline time of the site %q, because its extension codes are turned off. To turn them on, run \"keystone site update %[1]s --max-extension 14d\". "+
+			"The site accepts codes only after its next data update (feed).", s.Name)
 	case r.SiteStatus(s.ID).Deadline == 0:
 		return iam.Errorf(iam.Conflict, "There is nothing to extend, because the site %q has never been sent any data.", s.Name)
 	case seconds < 3600 || seconds > s.MaxExtensionSeconds:

@@ -101,8 +101,8 @@ var advice = map[string]string{
 	api.NotReadyNoPassword:          "This person has no password or passkey that works at the site. Create a reset link at the site.",
 	api.NotReadyNeedsSetupCode:      "This person must set up a second factor at the site, and needs a code to do so. To create the code, run \"keystone site setup-code\" at the site.",
 	api.NotReadyNeedsFeed: "The site does not have this account or its current password yet. " +
-		"If the site is offline, export its data with \"keystone site feed\", and import the file at the site.",
-	api.NotReadyFeedExpired: "The site's copy of users and applications (its feed) has expired. Export a new copy with \"keystone site feed\", and import the file at the site.",
+		"If the site is offline, run \"keystone site feed\" at the main cluster, and import the resulting file at the site.",
+	api.NotReadyFeedExpired: "The site's copy of users and applications has expired. Run \"keystone site feed\" at the main cluster, and import the resulting file at the site.",
 }
 
 // Readiness counts the people of a site who could sign in there now, and lists up to most of the others after the given one.

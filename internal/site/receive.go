@@ -68,7 +68,7 @@ func mayTake(by iam.Permissions, feed openedFeed, center iam.Center, named strin
 	case feed.isFrom(center):
 		return nil
 	case named != "":
-		return iam.OpensAccounts.Check(by, "Joining a center")
+		return iam.OpensAccounts.Check(by, "Connecting this site to a main cluster")
 	case !center.Joined():
 		return refuseFile("This site has not joined a center (its main cluster) yet: run keystone site join with this file.")
 	}
@@ -76,8 +76,8 @@ func mayTake(by iam.Permissions, feed openedFeed, center iam.Center, named strin
 }
 
 func errForeignKey() error {
-	return refuseFile("This feed file is outdated or comes from another cluster, because its signature does not match. Get a new file from the main cluster. " +
-		"If that cluster was set up again, import the file with \"keystone site join\".")
+	return refuseFile("This feed file was not signed with the key that this site trusts. The file is outdated or comes from another cluster. Get a new file from the main cluster. " +
+		"If the main cluster was reinstalled, import the file with \"keystone site join\".")
 }
 
 // missingError says which chunks a feed still needs.

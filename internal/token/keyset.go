@@ -163,7 +163,7 @@ func (s *KeySet) JWKS(now iam.Time) []byte {
 func render(v any) []byte {
 	text, err := json.Marshal(v)
 	if err != nil {
-		panic("BUG: JSON of a key: " + err.Error())
+		panic("BUG: a key can't be encoded as JSON: " + err.Error())
 	}
 	return text
 }
