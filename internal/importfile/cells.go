@@ -200,5 +200,5 @@ func (r *row) setExpiry(text string) {
 			return
 		}
 	}
-	r.refuse(fieldExpires, "must be a date in the format YYYY-MM-DD, such as 2030-12-31. Keystone does not guess the order of day and month")
+	r.refuse(fieldExpires, "is not a date in the format YYYY-MM-DD, such as 2030-12-31. Use that format, because Keystone does not guess the order of day and month")
 }
