@@ -41,7 +41,7 @@ type clockCheck struct {
 func (c *clockCheck) run(ctx context.Context) {
 	for waitNews(ctx, c.jumped, clockPause) {
 		if err := c.check(ctx); err != nil {
-			c.logger.Error("giving up the leadership", "error", err)
+			c.logger.Error("giving up the leadership", "error", err, "detail", "This node is asking another node to take over as leader.")
 			c.yield(ctx)
 		}
 	}
@@ -96,7 +96,7 @@ func (c *clockCheck) behind() error {
 }
 
 func errBehindState(by time.Duration) error {
-	return fmt.Errorf("the clock of this machine is %s behind the cluster's last change. Correct the clock, preferably with NTP. If the clock is right, wait that long, or stop the node and run keystone cluster recover", by.Round(time.Second))
+	return fmt.Errorf("the clock of this machine is %s earlier than the timestamp of the cluster's last change. Correct the clock, preferably with NTP. If the clock is right, wait until it passes that timestamp, or stop the node and run keystone cluster recover", by.Round(time.Second))
 }
 
 // checkJump returns an error if the machine's clock, which shows day, has jumped too far ahead to be believed. Agreement

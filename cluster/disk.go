@@ -142,7 +142,7 @@ func (l carefulLog) persist(write func() error) error {
 		case err == nil:
 			return nil
 		case !store.IsFull(err):
-			l.fatal(fmt.Errorf("this node stops, because the log in %s cannot be written (%w). Check the disk. If the disk is healthy, start the node again", l.disk.folder, err))
+			l.fatal(fmt.Errorf("this node is stopping, because it cannot write to the Raft log in %s (%w). Check the disk. If the disk is healthy, start the node again", l.disk.folder, err))
 			return err
 		case l.disk.reserve.release():
 		case !l.disk.wait(err):
@@ -166,7 +166,8 @@ func (c *spaceCheck) run(ctx context.Context) {
 			continue
 		}
 		if s, found := c.roomierVoter(ctx); found {
-			c.logger.Error("giving up the leadership", "error", fmt.Errorf("little disk space is left for %s, and the node %q has more space: free some space", c.disk.folder, nameOf(string(s.ID))))
+			c.logger.Error("giving up the leadership", "error", fmt.Errorf("the disk that holds %s is nearly full: free some space on this node", c.disk.folder),
+				"detail", fmt.Sprintf("This node is asking node %q to take over as leader, because that node has more free disk space.", nameOf(string(s.ID))))
 			// Left to itself, raft would choose by the log alone. A failure is tried again in the next round.
 			_ = await(ctx, c.disk.closed, c.members.raft.Load().LeadershipTransferToServer(s.ID, s.Address))
 		}

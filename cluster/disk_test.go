@@ -20,7 +20,7 @@ func TestBrokenDisk(t *testing.T) {
 		t.Fatalf("the operator is told %d times: %q", len(said), said)
 	}
 	for _, sentence := range said {
-		if !strings.Contains(sentence, "cannot be written") || strings.Contains(sentence, "\n") {
+		if !strings.Contains(sentence, "cannot write to the Raft log") || strings.Contains(sentence, "\n") {
 			t.Errorf("the operator is told %q", sentence)
 		}
 	}

@@ -265,7 +265,7 @@ func (s *self) compareLists(name string, list []Peer) error {
 	if bytes.Equal(own, other) {
 		return nil
 	}
-	return fmt.Errorf("the nodes were started with different lists in --initial. This node has the list %s (hash %.4x). Node %q has the list %s (hash %.4x). Give all nodes the same list in --initial",
+	return fmt.Errorf("the nodes disagree about the cluster's initial members. Start every node with the same value for --initial. This node has %s (hash %.4x). Node %q has %s (hash %.4x)",
 		listText(s.config.Initial), own, name, listText(list), other)
 }
 

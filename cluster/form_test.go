@@ -76,7 +76,7 @@ func TestInitialListsThatDiffer(t *testing.T) {
 	a := start(t, member(initial[0], initial))
 	b := start(t, member(initial[1], other))
 	for _, n := range []*node{a, b} {
-		if got := faultOf(t, n); !strings.Contains(got, "were started with different lists in --initial") || !strings.Contains(got, "d="+initial[2].Address) {
+		if got := faultOf(t, n); !strings.Contains(got, "disagree about the cluster's initial members") || !strings.Contains(got, "d="+initial[2].Address) {
 			t.Errorf("%s says %q", n.conf.Name, got)
 		}
 	}

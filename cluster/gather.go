@@ -110,7 +110,7 @@ func (g *Gathered) checkOneHistory(s Sources) error {
 	ends := g.ends()
 	for _, end := range ends {
 		if end.index > g.LastIndex+restoreJump {
-			return fmt.Errorf("%s is too old: it was saved before the cluster was last restored. Nothing was changed, because %s has newer data. Use the backup from that restore, or a later backup", chosen, end.name)
+			return fmt.Errorf("%s is too old: it was saved before the cluster's last restore, and %s has data from after that restore. Nothing was changed. Use the backup that the cluster was restored from, or a newer backup", chosen, end.name)
 		}
 	}
 	var ownEnd uint64
@@ -120,8 +120,9 @@ func (g *Gathered) checkOneHistory(s Sources) error {
 		}
 	}
 	if jump, restored := g.Meta.LastJump(); restored && ownEnd > jump.KeptIndex && ownEnd < jump.NextIndex {
-		return fmt.Errorf("%s is newer than this node's data: the cluster was restored in between, and this node missed that restore. Nothing was changed. To keep this node's data, run the recovery without that file. "+
-			"To keep the file's data, run the recovery on a restored node", g.Used[0])
+		return fmt.Errorf("the cluster was restored from a backup, but this node missed the restore. %s was saved after the restore, so it can't be combined with this node's data. Nothing was changed. "+
+			"To keep this node's data, run this command again without that file. "+
+			"To keep the file's data, run this command on a node that has the restored data", g.Used[0])
 	}
 	return nil
 }

@@ -102,7 +102,7 @@ func newAuthority(key ed25519.PrivateKey) (authority, error) {
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
-		return authority{}, fmt.Errorf("the cluster's certificate authority cannot be made: %w", err)
+		return authority{}, fmt.Errorf("cannot create the cluster's certificate authority: %w", err)
 	}
 	certificate, err := x509.ParseCertificate(der)
 	return authority{certificate, key}, err
@@ -162,7 +162,7 @@ func (id *identity) signLocked(now time.Time) (*tls.Certificate, error) {
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, id.authority.certificate, public, id.authority.key)
 	if err != nil {
-		return nil, fmt.Errorf("this node's certificate cannot be made: %w", err)
+		return nil, fmt.Errorf("cannot create this node's certificate: %w", err)
 	}
 	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: private}, nil
 }

@@ -148,7 +148,7 @@ func (l *leases) watch() {
 	if err := l.checkJump(now, day); err != nil {
 		if !l.said.before("jump") {
 			l.logger.Error("this node does not follow its clock", "error", err,
-				"detail", "This node ignores a jump of its system clock.")
+				"detail", "The system clock has jumped far ahead, so this node does not trust the new time.")
 		}
 		return
 	}

@@ -183,7 +183,8 @@ func (n *Node) leftOut(ctx context.Context) (out bool, err error) {
 			return false, strange
 		}
 		if strange != nil && !n.bootstrapper.said.before("stranger") {
-			n.config.Logger.Warn("a node of another cluster answers at the address of a member", "error", strange)
+			n.config.Logger.Warn("a node of another cluster answers at the address of a member", "error", strange,
+				"detail", "This node tried to reach another node of its own cluster, but the node at that address seems to belong to a different cluster.")
 		}
 		if err == nil && intro.ClusterID != "" && intro.Leader != "" {
 			if intro.Member {
@@ -219,7 +220,8 @@ func (n *Node) WaitReady(ctx context.Context) error {
 func (n *Node) caughtUp(ctx context.Context) bool {
 	if err := n.clock.behind(); err != nil {
 		if !n.bootstrapper.said.before("clock") {
-			n.config.Logger.Error("this node does not serve", "error", err)
+			n.config.Logger.Error("this node does not serve", "error", err,
+				"detail", "This node is not serving requests yet, because its clock is behind.")
 		}
 		return false
 	}

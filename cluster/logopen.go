@@ -36,7 +36,7 @@ func openLogFile(path string, readOnly bool) (*raftLog, error) {
 	case errors.Is(err, store.ErrDamaged):
 		return nil, rejoinError{fmt.Errorf("the log %w", err)}
 	case err != nil:
-		return nil, fmt.Errorf("the log %s cannot be opened (%w): %s", path, err, store.Advice(err))
+		return nil, fmt.Errorf("cannot open the Raft log %s (%w): %s", path, err, store.Advice(err))
 	}
 	return l, nil
 }

@@ -81,7 +81,7 @@ func HasData(folder string) bool {
 // an error the folder is as it was.
 func (s Seed) Plant(folder string, term uint64, state func() error) error {
 	if term <= firstTerm {
-		return fmt.Errorf("BUG: term %d is that of a log that nobody has used", term)
+		return fmt.Errorf("BUG: the Raft term of a restored log must be greater than %d, but is %d", firstTerm, term)
 	}
 	return s.settle(folder, func(log *raftLog) error {
 		if err := log.SetUint64(currentTerm, term); err != nil {

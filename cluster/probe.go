@@ -10,7 +10,7 @@ import (
 )
 
 // ErrNoAnswer says that nobody answers at an address.
-var ErrNoAnswer = errors.New("nobody answers there")
+var ErrNoAnswer = errors.New("no node answered at this address")
 
 // Probe asks the node at the address for the members of its cluster, as somebody who has the cluster secret and
 // is no node. There are none before it has a cluster. The error is [ErrNoAnswer], or why that node is not one of

@@ -86,10 +86,10 @@ func (d *disk) keepReserve(ctx context.Context) {
 		switch {
 		case inUse && !wasInUse:
 			d.logger.Error("the disk is full, and the log is using its reserve: free some space", "folder", d.folder,
-				"detail", "The node is now using the small amount of disk space that it had set aside for emergencies.")
+				"detail", "The node keeps a small amount of disk space in reserve for its Raft log, and has now started to use that space.")
 		case wasInUse && !inUse:
 			d.logger.Info("the disk has free space again, and the reserve of the log is refilled", "folder", d.folder,
-				"detail", "The node has again set aside a small amount of disk space for emergencies.")
+				"detail", "The node has again reserved a small amount of disk space for its Raft log, in case the disk fills up.")
 		}
 		wasInUse = inUse
 	}

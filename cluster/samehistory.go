@@ -72,6 +72,6 @@ func (n *Node) compareHistory(ctx context.Context) {
 
 // markForgotten makes this node give up its log, because the cluster has continued without an entry that it has applied.
 func (l *raftLog) markForgotten(index uint64) error {
-	return l.file.MarkDamaged(fmt.Errorf("it has entry %d, which the other nodes have lost. "+
-		"In this case, the fault is probably in the disks of the other nodes", index))
+	return l.file.MarkDamaged(fmt.Errorf("it no longer matches the cluster's log, because the other nodes have lost entry %d. "+
+		"The likely cause is a disk fault on those nodes, not on this node", index))
 }

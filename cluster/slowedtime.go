@@ -57,8 +57,8 @@ func (l *leases) slowDown(now lease.Stamp, day time.Duration) {
 			l.logger.Info("the system clock was set back earlier, and has now caught up. Keystone uses the system time again")
 		}
 	case slowed == nil:
-		l.logger.Warn("the system clock was set back. Keystone's own clock never goes backward, so that expired tokens stay expired. "+
-			"Keystone's clock now runs at half speed until the system clock catches up. The node keeps serving requests",
+		l.logger.Warn("the system clock was set back. Going back in time would make expired tokens valid again. "+
+			"Instead, Keystone lets its own time advance at half speed until the system clock catches up. The node keeps serving requests",
 			"ahead", ahead.Round(time.Second))
 		fallthrough
 	case shown > slowed.at(now):

@@ -86,7 +86,7 @@ func (a *admission) promote(ctx context.Context, s raft.Server) error {
 	if err := a.tell(ctx, s, true); err != nil {
 		return err
 	}
-	return changed("the node votes", a.vote.promote(ctx, s))
+	return changed("the node was promoted to voter", a.vote.promote(ctx, s))
 }
 
 // demote tells the node first: with a vote that it does not want it would only be one that votes for now.
@@ -111,7 +111,7 @@ func (a *admission) demote(ctx context.Context, s raft.Server) error {
 	if err == nil {
 		a.logger.Info("demoted a node to non-voter", "member", nameOf(string(s.ID)))
 	}
-	return changed("the node votes", err)
+	return changed("the node was demoted to non-voter", err)
 }
 
 func (a *admission) voters() (n int) {

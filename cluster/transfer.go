@@ -25,7 +25,7 @@ func (n *Node) Transfer(ctx context.Context) error {
 		return errNotLeader
 	}
 	if err := await(ctx, n.closed, r.LeadershipTransfer()); err != nil {
-		return fmt.Errorf("the leadership was not transferred: %w", err)
+		return fmt.Errorf("leadership was not transferred: %w", err)
 	}
 	return nil
 }
@@ -106,5 +106,5 @@ func handedOn(err error) error {
 	if err == nil || provesNothing(err) {
 		return err
 	}
-	return iam.Errorf(iam.Conflict, "No other voting node has taken over the leadership: check keystone cluster status.")
+	return iam.Errorf(iam.Conflict, "No other voting node has taken over as leader: check keystone cluster status.")
 }

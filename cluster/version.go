@@ -120,7 +120,8 @@ func (g *versionGate) pass(ctx context.Context, e entry) error {
 			"At the moment, %s. Upgrade and start each node named here, or remove it if it is gone for good.",
 			strings.Join(behind, ", "))
 	case len(holding) > 0:
-		return iam.Errorf(iam.Conflict, "This change is not possible until you finish the Keystone upgrade, which KEYSTONE_HOLD_COMMAND_VERSION is delaying on %s. Run keystone upgrade finish. "+
+		return iam.Errorf(iam.Conflict, "This change is not possible until you finish the Keystone upgrade. "+
+			"The upgrade is on hold, because KEYSTONE_HOLD_COMMAND_VERSION is set on %s. Run keystone upgrade finish. "+
 			"After that, you can't go back to the previous release.", strings.Join(holding, ", "))
 	}
 	g.opened.Store(&opening{e.needs, term})

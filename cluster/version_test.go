@@ -88,7 +88,7 @@ func TestMixedVersions(t *testing.T) {
 		t.Errorf("a node that cannot apply the log gave up with %q", got)
 	}
 	nodes[2].stop()
-	if _, err := tryStartOf(t, nodes[2].conf, 1); err == nil || !strings.Contains(err.Error(), "needs command version 2, but this release supports only version 1") {
+	if _, err := tryStartOf(t, nodes[2].conf, 1); err == nil || !strings.Contains(err.Error(), "needs version 2 of Keystone's internal command set, but this release supports only version 1") {
 		t.Errorf("an older program went on with the state: %v", err)
 	}
 	nodes[2] = startOf(t, nodes[2].conf, 2)
@@ -145,7 +145,7 @@ func TestHeldVersion(t *testing.T) {
 		_, err := nodes[1].Propose(t.Context(), fsm.Origin{Actor: actor}, &fsm.Activate{Version: 2})
 		return err
 	}
-	const held = `until you finish the Keystone upgrade, which KEYSTONE_HOLD_COMMAND_VERSION is delaying on node "c".`
+	const held = `until you finish the Keystone upgrade. The upgrade is on hold, because KEYSTONE_HOLD_COMMAND_VERSION is set on node "c".`
 	eventually(t, "the leader has heard of the hold", func() bool {
 		err := activate(iam.ActorSystem)
 		return err != nil && strings.Contains(err.Error(), held)

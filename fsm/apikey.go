@@ -32,7 +32,7 @@ func (c *CreateAPIKey) needsVersion() uint64 { return withField(c.Key.Device, 5)
 // Validate implements Command.
 func (c *CreateAPIKey) Validate() error {
 	if c.Key.ID.IsZero() || len(c.Key.Digest) != sha256.Size || c.Key.SSH != nil {
-		return iam.Errorf(iam.InternalError, "An API key needs an id and a digest.")
+		return iam.Errorf(iam.InternalError, "An API key needs an id and the hash of its secret.")
 	}
 	if _, err := c.Key.Lifetime(c.Days); err != nil {
 		return err

@@ -35,7 +35,7 @@ func (c *TrimAudit) event() Event {
 // Validate implements Command.
 func (c *TrimAudit) Validate() error {
 	if !c.Checkpoint.Removed {
-		return iam.Errorf(iam.InternalError, "The audit entries can't be removed, because the checkpoint in the request does not record a removal.")
+		return iam.Errorf(iam.InternalError, "To remove old audit entries, the command needs a signed checkpoint with the flag Removed set.")
 	}
 	return checkCheckpoint(c.Checkpoint)
 }
@@ -119,7 +119,7 @@ func fitsAudit(tx *store.Tx, c iam.AuditCheckpoint) error {
 // checkCheckpoint looks at the form alone. Whether the signature is good is for those who hold the key.
 func checkCheckpoint(c iam.AuditCheckpoint) error {
 	if c.Sequence == 0 || c.Hash.IsZero() || c.At <= 0 || len(c.Key) != ed25519.PublicKeySize || len(c.Signature) != ed25519.SignatureSize {
-		return iam.Errorf(iam.InternalError, "The checkpoint of the audit log is not complete.")
+		return iam.Errorf(iam.InternalError, "A signed checkpoint of the audit log needs an entry number, a hash, a time, a public key and a signature.")
 	}
 	return nil
 }

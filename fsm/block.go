@@ -92,7 +92,7 @@ func (c *IssueFactorCode) event() Event { return Event{"factor.setup_code_create
 // Validate implements Command.
 func (c *IssueFactorCode) Validate() error {
 	if len(c.Digest) != sha256.Size {
-		return iam.Errorf(iam.InternalError, "A code needs a digest.")
+		return iam.Errorf(iam.InternalError, "The command to issue a setup code for a second factor needs the code's SHA-256 hash.")
 	}
 	return nil
 }
@@ -111,7 +111,7 @@ func (c *IssueFactorCode) apply(tx *store.Tx, m Meta) (any, error) {
 	case !access.NeedsFactorCode(&tx.Reader, u):
 		return nil, iam.Errorf(iam.Conflict, "This person needs no setup code, because they already have a second factor at this site. If they have lost it, reset their second factors first.")
 	case tx.HasTicket(c.Digest):
-		return nil, iam.Errorf(iam.Conflict, "This ticket exists.")
+		return nil, iam.Errorf(iam.Conflict, "An identical link or code already exists. Try again.")
 	}
 	code := iam.EmailToken{Purpose: iam.FactorCode, User: u.ID, Digest: c.Digest, ExpiresAt: m.At.Add(iam.FactorCodeLifetime), Index: m.Index}
 	tx.PutEmailToken(code)

@@ -33,7 +33,7 @@ func (c *StartBrowser) event() Event { return Event{"browser.started", c.Browser
 func (c *StartBrowser) Validate() error {
 	b := c.Browser
 	if b.ID.IsZero() || len(b.Secret) != sha256.Size || b.IdleSeconds <= 0 || b.EndsAt <= 0 {
-		return iam.Errorf(iam.InternalError, "A browser session needs an id, a digest and an expiry time.")
+		return iam.Errorf(iam.InternalError, "A browser session needs an id, the hash of its cookie and an expiry time.")
 	}
 	if len(b.AMR) > 0 || b.ACR != "" {
 		return iam.Errorf(iam.InternalError, "A new browser session must not set amr or acr. Keystone derives both from the credentials that it has verified.")
@@ -117,7 +117,7 @@ func (c *ProveBrowser) event() Event { return Event{"browser.proved", c.ID.Strin
 // Validate implements Command.
 func (c *ProveBrowser) Validate() error {
 	if c.ID.IsZero() || len(c.Secret) != sha256.Size || len(c.Next) != sha256.Size {
-		return iam.Errorf(iam.InternalError, "A browser session needs an id and two digests.")
+		return iam.Errorf(iam.InternalError, "The command to update a browser session needs the session's id and the hashes of its old and new cookies.")
 	}
 	return validateProofs(c.Proofs)
 }
@@ -199,7 +199,7 @@ func (c *EndBrowsers) event() Event {
 // Validate implements Command.
 func (c *EndBrowsers) Validate() error {
 	if (c.User.IsZero() || c.Browser.IsZero()) == (c.Expired == 0) || c.Expired < 0 {
-		return iam.Errorf(iam.InternalError, "A request to end browser sessions must specify either one session or the number of expired sessions to end.")
+		return iam.Errorf(iam.InternalError, "The command must either end one specific browser session or clean up a given number of expired ones, but not both.")
 	}
 	return nil
 }

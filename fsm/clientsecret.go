@@ -95,7 +95,7 @@ func (*RecordUse) event() Event { return Event{} }
 // Validate implements Command.
 func (c *RecordUse) Validate() error {
 	if len(c.Uses) > MaxUses {
-		return iam.Errorf(iam.InternalError, "One change can record the usage of at most %d clients.", MaxUses)
+		return iam.Errorf(iam.InternalError, "Keystone can save usage statistics for at most %d clients at a time.", MaxUses)
 	}
 	for _, u := range c.Uses {
 		if u.Requests < 0 || u.Last < 0 {

@@ -152,7 +152,7 @@ func (*Expire) event() Event { return Event{} }
 // Validate implements Command.
 func (c *Expire) Validate() error {
 	if c.Most < 1 || c.Most > 10_000 {
-		return iam.Errorf(iam.InternalError, "Between 1 and 10,000 rows can expire at a time.")
+		return iam.Errorf(iam.InternalError, "The batch size for deleting expired records must be between 1 and 10,000.")
 	}
 	return nil
 }

@@ -223,8 +223,8 @@ func decode(entry []byte, known uint64) (envelope, Command, error) {
 	}
 	if e.Format != envelopeFormat || e.MinVersion > known {
 		return e, nil, fmt.Errorf("this node found a change from a newer release of Keystone. Upgrade this node. "+
-			"The change has format %d and version %d, but this release can read only format %d up to version %d",
-			e.Format, e.MinVersion, envelopeFormat, known)
+			"The change uses log format %d (supported: %d) and version %d of Keystone's internal command set (supported: up to %d)",
+			e.Format, envelopeFormat, e.MinVersion, known)
 	}
 	build, exists := registry[e.Kind]
 	if !exists {

@@ -33,7 +33,7 @@ func (c *OpenConsole) event() Event {
 // Validate implements Command.
 func (c *OpenConsole) Validate() error {
 	if len(c.Secret) != sha256.Size || c.Session.Browser.IsZero() || c.Session.ClientID != "" || c.Session.Offline {
-		return iam.Errorf(iam.InternalError, "The console needs a browser session and the digest of its cookie.")
+		return iam.Errorf(iam.InternalError, "The command to start a console session needs a browser session and the hash of that browser's cookie. It must not name a client or ask for offline access.")
 	}
 	return validateSession(c.Session)
 }

@@ -26,7 +26,7 @@ func (c *StartDevice) event() Event { return Event{} }
 func (c *StartDevice) Validate() error {
 	r := c.Request
 	if r.ID.IsZero() || len(r.UserCode) != sha256.Size || r.ClientID == "" || r.Answered() {
-		return iam.Errorf(iam.InternalError, "A new device sign-in needs an id, a user code and a client. The sign-in must still be waiting for approval.")
+		return iam.Errorf(iam.InternalError, "The command to start a device sign-in needs an id, a user code and a client. It must not contain an approval or a denial.")
 	}
 	if len(iam.JoinScopes(r.Scope))+len(strings.Join(r.Audience, " ")) > maxAsked {
 		return iam.Errorf(iam.InvalidRequest, "The request is too long: scope and resource together must be at most %d bytes.", maxAsked)
@@ -78,7 +78,7 @@ func (c *AnswerDevice) event() Event {
 // Validate implements Command.
 func (c *AnswerDevice) Validate() error {
 	if c.ID.IsZero() || c.User.IsZero() || c.Browser.IsZero() {
-		return iam.Errorf(iam.InternalError, "Approving or denying a device sign-in needs the device's request, a user and a browser session.")
+		return iam.Errorf(iam.InternalError, "The command to approve or deny a device sign-in needs the ids of the sign-in, the user and the user's browser session.")
 	}
 	return iam.CheckText("scope", iam.JoinScopes(c.Scope), 20_000)
 }

@@ -26,7 +26,7 @@ func (c *RequestEmail) event() Event { return Event{"email.change_requested", c.
 // Validate implements Command.
 func (c *RequestEmail) Validate() error {
 	if c.User.IsZero() || len(c.Digest) != sha256.Size {
-		return iam.Errorf(iam.InternalError, "An email link needs a user and a digest.")
+		return iam.Errorf(iam.InternalError, "An email link needs a user and the hash of its token.")
 	}
 	return iam.CheckEmail(c.Email)
 }

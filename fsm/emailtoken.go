@@ -41,7 +41,7 @@ func (c *IssueEmailToken) needsVersion() uint64 { return withField(c.Client != "
 // Validate implements Command.
 func (c *IssueEmailToken) Validate() error {
 	if c.Purpose != iam.ResetPassword && c.Purpose != iam.VerifyEmail || c.User.IsZero() || len(c.Digest) != sha256.Size {
-		return iam.Errorf(iam.InternalError, "An email link needs a purpose, a user and a digest.")
+		return iam.Errorf(iam.InternalError, "An email link needs a purpose, a user and the hash of its token.")
 	}
 	return iam.CheckEmail(c.Email)
 }
@@ -67,7 +67,7 @@ func (c *IssueEmailToken) apply(tx *store.Tx, m Meta) (any, error) {
 // putEmailToken makes the ticket good, unless its user got too many.
 func putEmailToken(tx *store.Tx, m Meta, t iam.EmailToken) error {
 	if tx.HasTicket(t.Digest) {
-		return iam.Errorf(iam.Conflict, "This ticket exists.")
+		return iam.Errorf(iam.Conflict, "An identical link or code already exists. Try again.")
 	}
 	issued := []iam.Time{m.At}
 	if old, ok := tx.EmailToken(t.Purpose, t.User); ok {

@@ -30,7 +30,7 @@ func (*ExtendFeed) event() Event { return Event{} }
 // Validate implements Command.
 func (c *ExtendFeed) Validate() error {
 	if hasCode := c.CodeIssuedAt > 0 && c.CodeSeconds > 0; hasCode != c.Administrator.IsZero() {
-		return iam.Errorf(iam.InternalError, "Extending a site's offline time needs either an extension code or an administrator's approval.")
+		return iam.Errorf(iam.InternalError, "The command to postpone the expiry of a site's data needs either an extension code or an administrator's approval.")
 	}
 	return nil
 }
@@ -43,7 +43,7 @@ func (c *ExtendFeed) apply(tx *store.Tx, m Meta) (any, error) {
 	case !center.Joined():
 		err = NotJoined()
 	case center.Intake.Applying:
-		err = iam.Errorf(iam.Conflict, "You can't extend the site's offline time now, because the site is importing new data. To check the import, run \"keystone site status\".")
+		err = iam.Errorf(iam.Conflict, "You can't postpone the expiry of the site's data now, because the site is importing new data. To check the import, run \"keystone site status\".")
 	case center.Applied.Retired:
 		err = iam.Errorf(iam.Conflict, "The main cluster has retired this site, which takes the site out of service for good. You can't postpone the expiry of the site's data.")
 	case c.Administrator.IsZero():
@@ -65,7 +65,7 @@ func (c *ExtendFeed) extendByCode(tx *store.Tx, m Meta, head iam.FeedHead, term 
 	case most == 0:
 		return NoExtensionAllowed()
 	case c.CodeIssuedAt == term.LastCode:
-		return iam.Errorf(iam.Conflict, "This code has been used already.")
+		return iam.Errorf(iam.Conflict, "This code has already been used.")
 	case term.Extensions.ByCode:
 		return iam.Errorf(iam.Conflict, "The site has already used an extension code, and can't use another one until it gets new data. Import a new feed from the main cluster.")
 	case c.CodeIssuedAt < head.Mark.AsOf:
@@ -85,8 +85,8 @@ func NoExtensionAllowed() *iam.Error {
 }
 
 func errExtensionTooShort(until, now iam.Time) error {
-	return iam.Errorf(iam.Conflict, "This extension is too short: it would end on %s, and the site's clock already shows %s. Nothing was changed. "+
-		"Import a new feed from the main cluster, or correct the clock if it is wrong.", feedDate(until), feedDate(now))
+	return iam.Errorf(iam.Conflict, "Even with this extension, the site's data would expire on %s, and the site's clock already shows %s. Nothing was changed. "+
+		"Import a new data update (feed) from the main cluster, or correct the clock if it is wrong.", feedDate(until), feedDate(now))
 }
 
 func (c *ExtendFeed) extendInEmergency(tx *store.Tx, m Meta, head iam.FeedHead, term *iam.FeedTerm) error {
@@ -107,7 +107,7 @@ func (c *ExtendFeed) extendInEmergency(tx *store.Tx, m Meta, head iam.FeedHead, 
 	waiting := request.AwaitsConfirmation(m.At) && countsInEmergency(tx, m, request.RequestedBy, *term)
 	switch {
 	case waiting && request.RequestedBy == c.Administrator:
-		return iam.Errorf(iam.Conflict, "You have asked for the emergency extension already. A second administrator must confirm it with their own account.")
+		return iam.Errorf(iam.Conflict, "You have already asked for the emergency extension. A second administrator must confirm it with their own account.")
 	case waiting:
 		term.ValidUntil, term.Extensions = until, iam.FeedExtensions{ByCode: request.ByCode, Emergency: true}
 		granted(tx, m, "site.emergency_extended", head.Name, []string{"until", expiryText(until), "requested_by", request.RequestedBy.String()})

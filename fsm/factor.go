@@ -90,7 +90,7 @@ func (c *AddFactor) apply(tx *store.Tx, m Meta) (any, error) {
 	case c.Proven != nil && HasSecondFactor(&tx.Reader, f.User):
 		return nil, iam.Errorf(iam.SecondFactorRequired, "The account already has a second factor. To add another one, first log in with the existing second factor.")
 	case exists || taken:
-		return nil, iam.Errorf(iam.Conflict, "This passkey is set up already.")
+		return nil, iam.Errorf(iam.Conflict, "This passkey is already set up.")
 	case f.Kind == iam.FactorRecovery && !HasSecondFactor(&tx.Reader, f.User):
 		return nil, iam.Errorf(iam.Conflict, "Recovery codes are a backup for a second factor, but this account has no second factor. Set up a second factor first.")
 	case !c.codeHolds(tx, m, u):

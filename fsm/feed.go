@@ -42,7 +42,7 @@ func (c *PutCenter) event() Event {
 // Validate implements Command.
 func (c *PutCenter) Validate() error {
 	if k := c.Keys; k != nil && (len(k.ReportKey) != ed25519.PublicKeySize || k.Recipient == "" || len(k.Sealed) == 0) {
-		return iam.Errorf(iam.InternalError, "A site needs keys for feeds and for reports.")
+		return iam.Errorf(iam.InternalError, "The site's keys are incomplete. A site needs one key to decrypt data from the main cluster, and another to sign its own reports.")
 	}
 	if c.Problem != nil {
 		return iam.CheckText("problem", *c.Problem, iam.MaxLinkProblem)
@@ -115,7 +115,7 @@ func (c *StageFeed) Validate() error {
 	p := c.Part
 	if c.Upload.IsZero() || p.Number < 0 || p.Number >= MaxFeedParts || len(p.Changes) > MaxFeedPartChanges ||
 		slices.ContainsFunc(p.Changes, func(change iam.FeedChange) bool { return !change.Storable() }) {
-		return iam.Errorf(iam.InternalError, "Each part of a feed must have an upload id and no more than %d changes. Every change must be valid.", MaxFeedPartChanges)
+		return iam.Errorf(iam.InternalError, "One part of a data update from the main cluster is malformed. It has no upload id, an invalid part number, an invalid change, or more than %d changes.", MaxFeedPartChanges)
 	}
 	return nil
 }

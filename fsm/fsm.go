@@ -291,7 +291,7 @@ func record(tx *store.Tx, m Meta, e subject, refusal *iam.Error) {
 // die ends this node's part in the cluster: after an error of the disk, or a command that it does
 // not know, whatever it would apply next could differ from what the others apply.
 func (f *FSM) die(err error) {
-	f.Fatal(fmt.Errorf("this node stops, because it cannot apply the cluster's changes. Cause: %w", err))
+	f.Fatal(fmt.Errorf("this node is stopping, because it cannot apply the cluster's changes. Cause: %w", err))
 	runtime.Goexit() // Fatal does not return in production; a test's may, and nothing may be applied after it
 }
 

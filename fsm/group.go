@@ -253,7 +253,7 @@ func (c *ChangeMembers) event() Event { return Event{"group.members_changed", c.
 // Validate implements Command.
 func (c *ChangeMembers) Validate() error {
 	if len(c.Add)+len(c.Remove) > MaxMemberChanges {
-		return iam.Errorf(iam.InternalError, "One change can add or remove at most %d members.", MaxMemberChanges)
+		return iam.Errorf(iam.InternalError, "Keystone can add or remove at most %d group members at a time.", MaxMemberChanges)
 	}
 	return checkMoments(moment{"until", c.Until})
 }

@@ -390,18 +390,18 @@ func TestImportKeepsAnAdministrator(t *testing.T) {
 	s.want("+0 ~0 =0 -0 !1"+last, people(with(boss, func(u *iam.User) { u.Active = false })))
 	fired := theirs(1, "boss", "h")
 	s.want("+0 ~0 =0 -0 !1"+last, people(fired))
-	s.want("+0 ~0 =0 -0 !1; user refused id: this user was deleted in the source, but Keystone keeps the user, who is its last active administrator: create another administrator first",
+	s.want("+0 ~0 =0 -0 !1; user refused id: this user was deleted in the source, but is the last active administrator in Keystone and can't be deleted here: create another administrator first",
 		ImportBatch{Deleted: []ImportedKey{{iam.ImportUser, id('u', 1)}}})
 
 	super := with(theirs(2, "super", "h"), func(u *iam.User) { u.Superuser = true })
 	s.limited = true
-	const not = "; user refused is_superuser: only a superuser or the operator may import superusers"
+	const not = "; user refused is_superuser: to import a superuser, run the import as a superuser, or from the command line on one of the cluster's nodes"
 	s.want("+0 ~0 =0 -0 !1"+not, people(super))
 	s.limited = false
 	s.want("+1 ~0 =0 -0 !0", people(super))
 	s.limited = true
 	s.want("+0 ~0 =0 -0 !1"+not, people(with(theirs(2, "super", "evil"), func(*iam.User) {})))
-	s.want("+0 ~0 =0 -0 !1; user refused id: only a superuser or the operator may delete superusers", ImportBatch{Deleted: []ImportedKey{{iam.ImportUser, id('u', 2)}}})
+	s.want("+0 ~0 =0 -0 !1; user refused id: to delete a superuser, run the import as a superuser, or from the command line on one of the cluster's nodes", ImportBatch{Deleted: []ImportedKey{{iam.ImportUser, id('u', 2)}}})
 	s.want("+0 ~1 =0 -0 !0", people(fired))
 }
 
@@ -412,7 +412,7 @@ func TestImportDeletes(t *testing.T) {
 	gone := func(kind iam.ImportKind, of iam.ID) ImportBatch {
 		return ImportBatch{Deleted: []ImportedKey{{kind, of}}}
 	}
-	const foreign = "; %s refused id: this row was deleted in the source, but Keystone keeps it, because this import did not create it"
+	const foreign = "; %s refused id: this row was deleted in the source, but Keystone keeps its own record, because that record did not come from this import"
 	for kind, native := range map[iam.ImportKind]iam.ID{
 		iam.ImportUser: bob, iam.ImportClient: id('c', 1), iam.ImportRole: roleUser, iam.ImportScope: scopeRead,
 	} {

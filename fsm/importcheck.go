@@ -39,7 +39,7 @@ func (c *ImportBatch) Validate() error {
 	case c.OnConflict != iam.ConflictSkip && c.OnConflict != iam.ConflictRename && c.OnConflict != iam.ConflictFail:
 		return iam.Invalid("on_conflict", "must be skip, rename or fail")
 	case c.Refused < 0 || c.Refused+c.rows() > iam.MaxImportRows:
-		return iam.Errorf(iam.PayloadTooLarge, "A batch has at most %d rows: split it.", iam.MaxImportRows)
+		return iam.Errorf(iam.PayloadTooLarge, "The batch has more than %d rows: split it into smaller batches.", iam.MaxImportRows)
 	}
 	sifted := *c
 	if wrong := sifted.DropInvalid(); len(wrong) > 0 {
@@ -180,7 +180,7 @@ func checkLegacySession(s iam.LegacySession) error {
 	case s.TokenHash == "" || len(s.TokenHash) > iam.MaxHashLength:
 		return iam.Invalid("token_hash", "must be 1 to %d bytes", iam.MaxHashLength)
 	case s.ExpiresAt == 0:
-		return iam.Invalid("expires_at", "must be there")
+		return iam.Invalid("expires_at", "is required")
 	}
 	for _, err := range []error{
 		iam.CheckText("client_ip", s.IP, 64),

@@ -38,7 +38,7 @@ func (b *importing) makeRoomForScope(s iam.Scope) bool {
 		clear(b.roles)
 		delete(b.scopes, s.Name)
 		b.note("name", "this scope replaces Keystone's built-in scope \"support:users\". "+
-			"The built-in help desk role depends on the replaced scope, so that role is removed. Nobody was using it")
+			"Keystone also removes the built-in help desk role, which needed the built-in scope. Nobody was using that role")
 	}
 	if _, inUse := b.tx.Scope(iam.HelpDeskScopeID); inUse && b.m.Version >= iam.DelegationSince && isNamesakeOfHelpDeskScope(s) {
 		b.refuse(iam.ImportScope, s.ID, "name", "this name belongs to Keystone's built-in help desk scope, which is in use. Rename your scope in the source system")

@@ -16,7 +16,7 @@ func (b *importing) delete(key ImportedKey) {
 	if !known || rec.Source != b.batch.Source {
 		if b.exists(key) {
 			b.refuse(key.Kind, key.ID, "id", b.m.wording("this import has not brought it",
-				"this row was deleted in the source, but Keystone keeps it, because this import did not create it"))
+				"this row was deleted in the source, but Keystone keeps its own record, because that record did not come from this import"))
 		} else {
 			b.done(key.Kind, key.ID, iam.ImportUnchanged)
 		}
@@ -75,14 +75,15 @@ func (b *importing) remove(key ImportedKey) (reason string) {
 	case iam.ImportUser:
 		u, _ := b.tx.User(key.ID)
 		if u.Superuser && !b.batch.Superusers {
-			return "only a superuser or the operator may delete superusers"
+			return b.m.wording("only a superuser or the operator may delete superusers",
+				"to delete a superuser, run the import as a superuser, or from the command line on one of the cluster's nodes")
 		}
 		if !u.Hold.SourceMayDelete() {
 			return lockedDownHere
 		}
 		if removeUser(b.tx, b.m, u) != nil {
 			return b.m.wording("this is the last active administrator here: appoint another one first",
-				"this user was deleted in the source, but Keystone keeps the user, who is its last active administrator: create another administrator first")
+				"this user was deleted in the source, but is the last active administrator in Keystone and can't be deleted here: create another administrator first")
 		}
 	case iam.ImportClient:
 		c, _ := b.tx.Client(key.ID)

@@ -191,7 +191,7 @@ func (b *importing) bindAccessRules(row *ImportedClient) (missing string) {
 		b.note("allowed_groups", missing)
 		return ""
 	case missing == "" && row.Client.HasAccessRules() && checkAccessRules(b.tx, old, row.Client) != nil:
-		return "too many clients already limit access with the fields allowed_roles or allowed_groups. Delete one of those clients first"
+		return "Keystone already has the maximum number of clients with allowed_roles or allowed_groups. Delete one of those clients first"
 	}
 	return missing
 }

@@ -15,8 +15,8 @@ func checkImportedLinks(r ImportedUser) error {
 	}
 	for _, l := range r.Links {
 		if l.User != r.User.ID || l.Check() != nil || !r.TellsLinks {
-			return iam.Invalid(fieldLinks, "must each have the fields \"provider\" and \"subject\". The subject is the user's ID at the provider, of at most 255 bytes. "+
-				"The optional field \"account\" can have at most 255 characters")
+			return iam.Invalid(fieldLinks, "must each have the fields \"provider\" and \"subject\". The subject is the user's ID at the provider, and must be at most 255 bytes long. "+
+				"The optional field \"account\" must be at most 255 characters long")
 		}
 	}
 	return nil

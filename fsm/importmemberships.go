@@ -72,7 +72,7 @@ func (b *importing) takeMemberships(u *iam.User, old iam.User, row ImportedUser,
 			continue
 		}
 		if _, exists := b.tx.Provider(t.Provider); !t.Provider.IsZero() && !exists {
-			b.note("memberships", "the user got a role or group from an identity provider that does not exist in Keystone, so that membership grants no access")
+			b.note("memberships", "the user got a role or group from an identity provider that does not exist in Keystone. As a result, the membership grants no access")
 		}
 		*u = u.WithTerms(t)
 	}

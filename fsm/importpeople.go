@@ -66,7 +66,8 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	case known && !exists:
 		return refuse("id", goneHere(b.m))
 	case (row.User.Superuser || old.Superuser) && !b.batch.Superusers:
-		return refuse("is_superuser", "only a superuser or the operator may import superusers")
+		return refuse("is_superuser", b.m.wording("only a superuser or the operator may import superusers",
+			"to import a superuser, run the import as a superuser, or from the command line on one of the cluster's nodes"))
 	case b.takesCredential(row):
 		return refuse(fieldFactors, "one of the passkeys belongs to another user in Keystone")
 	}
@@ -368,7 +369,7 @@ func (b *importing) session(s iam.LegacySession) {
 		return
 	case outlived(b.tx, s):
 		b.refuse(iam.ImportSession, s.ID, "issued_at", b.m.wording("everything that its user held at that time was taken back here",
-			"all tokens of this user were revoked in Keystone after this session's token was issued"))
+			"this session is no longer valid, because all of the user's tokens have since been revoked in Keystone"))
 		return
 	}
 	if _, err := usableUser(b.tx, b.m, s.UserID); err != nil {

@@ -111,7 +111,7 @@ func TestImportSessions(t *testing.T) {
 		t.Error("a token that was used is good again")
 	}
 	m.do(&EndSessions{User: bob})
-	s.want("+0 ~0 =0 -0 !1; session refused issued_at: all tokens of this user were revoked in Keystone after this session's token was issued", ImportBatch{Sessions: []iam.LegacySession{m.old(4, bob)}})
+	s.want("+0 ~0 =0 -0 !1; session refused issued_at: this session is no longer valid, because all of the user's tokens have since been revoked in Keystone", ImportBatch{Sessions: []iam.LegacySession{m.old(4, bob)}})
 	fresh := m.old(5, bob)
 	fresh.IssuedAt = m.now + 1
 	s.want("+1 ~0 =0 -0 !0", ImportBatch{Sessions: []iam.LegacySession{fresh}})

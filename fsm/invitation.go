@@ -32,7 +32,7 @@ func (c *CreateInvitation) event() Event {
 func (c *CreateInvitation) Validate() error {
 	i := c.Invitation
 	if i.ID.IsZero() || len(i.Digest) != sha256.Size || len(i.CodeDigest) != sha256.Size || equal(i.Digest, i.CodeDigest) {
-		return iam.Errorf(iam.InternalError, "An invitation needs an id and two digests.")
+		return iam.Errorf(iam.InternalError, "An invitation needs an id, the hash of its link and the hash of its code. The two hashes must differ.")
 	}
 	if err := checkLinkLifetime(c.Seconds); err != nil {
 		return err
@@ -56,7 +56,7 @@ func (c *CreateInvitation) apply(tx *store.Tx, m Meta) (any, error) {
 	_, codeTaken := tx.InvitationByDigest(i.CodeDigest)
 	switch {
 	case idTaken || linkTaken || codeTaken:
-		return nil, iam.Errorf(iam.Conflict, "This invitation exists.")
+		return nil, iam.Errorf(iam.Conflict, "An invitation with the same id, link or code already exists.")
 	case i.ExpiresAt <= m.At:
 		return nil, iam.Invalid("until", "must be in the future")
 	case tx.InvitationCount() >= iam.MaxInvitations:

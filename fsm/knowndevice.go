@@ -27,7 +27,7 @@ func (c *RememberDevice) event() Event { return Event{"device.remembered", c.Dev
 // Validate implements Command.
 func (c *RememberDevice) Validate() error {
 	if c.Device.ID.IsZero() || len(c.Device.Secret) != sha256.Size || c.Browser.IsZero() {
-		return iam.Errorf(iam.InternalError, "Remembering a browser needs an id, a digest and a browser session.")
+		return iam.Errorf(iam.InternalError, "The command to remember a device needs the device's id, the hash of its secret and a browser session.")
 	}
 	return nil
 }

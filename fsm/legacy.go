@@ -56,7 +56,7 @@ func (c *RedeemLegacy) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, badRefresh()
 	}
 	if _, exists := tx.Session(c.Session.ID); exists {
-		return nil, iam.Errorf(iam.Conflict, "A session with this id exists.")
+		return nil, iam.Errorf(iam.Conflict, "A session with this id already exists.")
 	}
 	tx.DeleteLegacySession(old.ID)
 	if m.Version >= 5 {

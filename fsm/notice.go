@@ -71,7 +71,7 @@ func (*SettleNotices) event() Event { return Event{} }
 // Validate implements Command.
 func (c *SettleNotices) Validate() error {
 	if len(c.Done)+len(c.Later) > MaxNotices {
-		return iam.Errorf(iam.InternalError, "One change can update at most %d notices.", MaxNotices)
+		return iam.Errorf(iam.InternalError, "Keystone can save the delivery results of at most %d logout tokens at a time.", MaxNotices)
 	}
 	return nil
 }

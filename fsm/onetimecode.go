@@ -31,7 +31,7 @@ func (c *IssueOneTimeCode) event() Event { return Event{"one_time_code.created",
 // Validate implements Command.
 func (c *IssueOneTimeCode) Validate() error {
 	if c.User.IsZero() || len(c.Digest) != sha256.Size {
-		return iam.Errorf(iam.InternalError, "A code needs a user and a digest.")
+		return iam.Errorf(iam.InternalError, "The command to issue a one-time code needs a user and the code's SHA-256 hash.")
 	}
 	if c.Seconds < int64(iam.MinSetupLifetime/time.Second) || c.Seconds > int64(iam.MaxOneTimeCodeLifetime/time.Second) {
 		return iam.Invalid("expires_in", "must be between one minute and 24 hours")
@@ -49,13 +49,13 @@ func (c *IssueOneTimeCode) apply(tx *store.Tx, m Meta) (any, error) {
 	}
 	switch usable := access.Usable(momentOf(tx, m), u); {
 	case usable != access.Admitted:
-		return nil, iam.Errorf(iam.Conflict, "%s Keystone creates no code for a person who can't sign in.", usable.Reason(nil))
+		return nil, iam.Errorf(iam.Conflict, "%s You can't create a one-time code for a person who can't sign in.", usable.Reason(nil))
 	case !access.HasSecondFactor(&tx.Reader, u.ID):
 		return nil, iam.Errorf(iam.Conflict, "This person has no second factor in this cluster. A one-time code can only be used in place of an existing second factor.")
 	case iam.Unusable(u.PasswordHash) && len(tx.LinksOf(u.ID)) == 0:
 		return nil, iam.Errorf(iam.Conflict, "This person has no password, and a one-time code works only together with one. Create a reset link first.")
 	case tx.HasTicket(c.Digest):
-		return nil, iam.Errorf(iam.Conflict, "This ticket exists.")
+		return nil, iam.Errorf(iam.Conflict, "An identical link or code already exists. Try again.")
 	}
 	code := iam.EmailToken{
 		Purpose: iam.OneTimeCode, User: u.ID, Digest: c.Digest, Maker: c.Maker, ExpiresAt: m.At.Add(time.Duration(c.Seconds) * time.Second), Index: m.Index,

@@ -185,7 +185,7 @@ func checkPosixChoice(tx *store.Tx, owner posixOwner, choice iam.PosixChoice) er
 	old, usable := owner.row(tx)
 	if !usable {
 		other := posixOwner{isGroup: !owner.isGroup}
-		return iam.Errorf(iam.Conflict, "This %s can't get a Linux name or number, because a %s has already used the same Keystone ID (UUID).", owner.kind(), other.kind())
+		return iam.Errorf(iam.Conflict, "This %s can't get a Linux name, UID or GID. Keystone stores those by UUID, and has already stored them for a %s with the same UUID.", owner.kind(), other.kind())
 	}
 	p, field := withPosixChoice(old, choice), iam.PosixNumberField(owner.isGroup)
 	taken := func(field, what string, isCurrent bool) error {

@@ -47,7 +47,7 @@ func (c *PutSAMLKey) apply(tx *store.Tx, m Meta) (any, error) {
 		tx.PutSAMLKey(last)
 		return last, nil
 	case k.ID == last.ID:
-		return nil, iam.Errorf(iam.Conflict, "An earlier SAML key rotation has just finished, so it can no longer be rescheduled. To start a new rotation, run \"keystone saml rotate\" again.")
+		return nil, iam.Errorf(iam.Conflict, "Keystone has just started signing with the next SAML key, so you can no longer change that key's start date. To start a new rotation, run \"keystone saml rotate\" again.")
 	}
 	if len(keys) == iam.MaxSAMLKeys {
 		tx.DeleteSAMLKey(keys[0].ID)

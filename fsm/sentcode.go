@@ -27,7 +27,7 @@ func (c *IssueCode) event() Event { return Event{"factor.code_sent", c.User.Stri
 // Validate implements Command.
 func (c *IssueCode) Validate() error {
 	if c.User.IsZero() || len(c.Digest) != sha256.Size {
-		return iam.Errorf(iam.InternalError, "A code needs a user and a digest.")
+		return iam.Errorf(iam.InternalError, "The command to issue an email or SMS code needs a user and the code's hash.")
 	}
 	switch c.Purpose {
 	case iam.EmailCode:

@@ -58,7 +58,7 @@ func (c *StartSession) event() Event { return Event{"session.started", c.Session
 // Validate implements Command.
 func (c *StartSession) Validate() error {
 	if (c.VerifiedHash == "") == (len(c.Proofs) == 0) || len(c.Proofs) > 0 && c.Rehashed != "" {
-		return iam.Errorf(iam.InternalError, "A new session needs either verified credentials or a verified password hash.")
+		return iam.Errorf(iam.InternalError, "The command to start a session must set either Proofs or VerifiedHash, but not both. Rehashed is allowed only with VerifiedHash.")
 	}
 	for _, p := range c.Proofs {
 		if err := p.validate(); err != nil {
@@ -72,7 +72,7 @@ func (c *StartSession) Validate() error {
 // the proofs.
 func validateSession(s iam.Session) error {
 	if s.ID.IsZero() || len(s.Family) != sha256.Size || len(s.Refresh) != sha256.Size || s.TokenID == "" || s.ExpiresAt <= 0 {
-		return iam.Errorf(iam.InternalError, "A session needs an id, a token, two digests and an expiry time.")
+		return iam.Errorf(iam.InternalError, "A session needs an id, a token id, the hashes of its refresh token and token family, and an expiry time.")
 	}
 	if len(s.AMR) > 0 || s.ACR != "" {
 		return iam.Errorf(iam.InternalError, "A new browser session must not set amr or acr. Keystone derives both from the credentials that it has verified.")
@@ -97,7 +97,7 @@ func (c *StartSession) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, err
 	}
 	if _, exists := tx.Session(c.Session.ID); exists {
-		return nil, iam.Errorf(iam.Conflict, "A session with this id exists.")
+		return nil, iam.Errorf(iam.Conflict, "A session with this id already exists.")
 	}
 	if passwordStep(tx, m, u, c.proofs()) != 0 {
 		return nil, iam.ErrPasswordMustChange()
@@ -174,7 +174,7 @@ func (c *RotateSession) event() Event { return Event{"session.refreshed", c.ID.S
 // Validate implements Command.
 func (c *RotateSession) Validate() error {
 	if c.ID.IsZero() || len(c.Family) != sha256.Size || len(c.Presented) != sha256.Size || len(c.Next) != sha256.Size || c.TokenID == "" || c.ExpiresAt <= 0 {
-		return iam.Errorf(iam.InternalError, "Rotating a refresh token needs a session, a token, three digests and an expiry time.")
+		return iam.Errorf(iam.InternalError, "The command to rotate a refresh token needs a session, a token id and an expiry time. It also needs the hashes of the old token, the new token and their token family.")
 	}
 	if equal(c.Presented, c.Next) {
 		return iam.Errorf(iam.InternalError, "The new refresh token must differ from the token that it replaces.")
@@ -288,7 +288,7 @@ func (c *EndSessions) Validate() error {
 		return iam.Errorf(iam.InternalError, "The request to end a user's sessions does not specify the user.")
 	}
 	if len(c.Family) != 0 && len(c.Family) != sha256.Size {
-		return iam.Errorf(iam.InternalError, "The digest of a refresh token chain must be 32 bytes long.")
+		return iam.Errorf(iam.InternalError, "In the command to end a session, the hash that identifies the session's refresh tokens must be 32 bytes long.")
 	}
 	if len(c.Jti) > 255 {
 		return iam.Errorf(iam.InvalidToken, "The token's id (jti) is missing or too long.")

@@ -35,13 +35,13 @@ func (c *IssueSetupLink) event() Event { return Event{"setup_link.created", c.Us
 // Validate implements Command.
 func (c *IssueSetupLink) Validate() error {
 	if c.User.IsZero() || len(c.Digest) != sha256.Size {
-		return iam.Errorf(iam.InternalError, "A link needs a user and a digest.")
+		return iam.Errorf(iam.InternalError, "The command to issue a setup link needs a user and the hash of the link's token.")
 	}
 	if len(c.CodeDigest) > 0 && c.Mailed {
 		return iam.Errorf(iam.InternalError, "A setup link that is sent by email can't have a short code.")
 	}
 	if len(c.CodeDigest) > 0 && (len(c.CodeDigest) != sha256.Size || equal(c.CodeDigest, c.Digest)) {
-		return iam.Errorf(iam.InternalError, "The short code of a setup link needs a SHA-256 digest that differs from the link's digest.")
+		return iam.Errorf(iam.InternalError, "The hash of a setup link's short code must be 32 bytes long, and must differ from the hash of the link's token.")
 	}
 	return checkLinkLifetime(c.Seconds)
 }
@@ -65,7 +65,7 @@ func (c *IssueSetupLink) apply(tx *store.Tx, m Meta) (any, error) {
 		return nil, err
 	}
 	if tx.HasTicket(c.Digest) || (len(c.CodeDigest) > 0 && tx.HasTicket(c.CodeDigest)) {
-		return nil, iam.Errorf(iam.Conflict, "This ticket exists.")
+		return nil, iam.Errorf(iam.Conflict, "An identical link or code already exists. Try again.")
 	}
 	link := iam.EmailToken{
 		Purpose: iam.SetupLink, User: u.ID, Digest: c.Digest, CodeDigest: c.CodeDigest, Maker: c.Maker,
@@ -166,10 +166,10 @@ func (c *RedeemSetupLink) fits(tx *store.Tx, m Meta, u iam.User) error {
 		return c.Password.fits(u)
 	}
 	if !access.SetupLinkAddsPasskey(momentOf(tx, m), u) {
-		return iam.Errorf(iam.Forbidden, "You can't add a passkey with this link. Choose a password instead. Then sign in, and see your account page for passkeys.")
+		return iam.Errorf(iam.Forbidden, "You can't add a passkey with this link. Choose a password instead. After you sign in, check on your account page whether you can add a passkey.")
 	}
 	if _, taken := tx.FactorByCredential(c.Passkey.Credential); taken {
-		return iam.Errorf(iam.Conflict, "This passkey is set up already.")
+		return iam.Errorf(iam.Conflict, "This passkey is already set up.")
 	}
 	return nil
 }

@@ -141,7 +141,7 @@ func (c *PutFeedSource) Validate() error {
 	}
 	if len(s.Keys) == 0 || s.Recipient == "" || len(s.Sealed) == 0 ||
 		slices.ContainsFunc(s.Keys, func(k iam.FeedKey) bool { return len(k.Public) != ed25519.PublicKeySize }) {
-		return iam.Errorf(iam.InternalError, "A center needs keys for feeds and for reports.")
+		return iam.Errorf(iam.InternalError, "The main cluster's keys are incomplete. It needs one key to sign data for remote sites, and another to decrypt their reports.")
 	}
 	return nil
 }
@@ -149,7 +149,7 @@ func (c *PutFeedSource) Validate() error {
 func (c *PutFeedSource) apply(tx *store.Tx, m Meta) (any, error) {
 	old, _ := tx.FeedSource()
 	if old.Version != c.Source.Version {
-		return nil, iam.Errorf(iam.PreconditionFailed, "Somebody else changed the key that signs feeds in the meantime. Try again.")
+		return nil, iam.Errorf(iam.PreconditionFailed, "Somebody else has just changed the key that signs data updates (feeds) for remote sites. Try again.")
 	}
 	s := c.Source
 	s.Restores, s.Version = old.Restores, m.Index

@@ -65,13 +65,13 @@ func (c *DisableSiteAccount) checkAccount(s iam.Site, status iam.SiteStatus) err
 	case i < 0:
 		return NoSiteAccount()
 	case reported.First[i].Fed:
-		return iam.Errorf(iam.Conflict, "This account was not created at the site. It is a copy of an account in this cluster, so disable it here with \"keystone user disable\".")
+		return iam.Errorf(iam.Conflict, "The site has only a copy of this account. Disable the original account here at the main cluster, with \"keystone user disable\".")
 	case reported.IsLastFullAdministrator(c.Account, status.DisabledAccounts):
 		return iam.Errorf(iam.Conflict, "You can't disable the last local administrator of the site %s. "+
 			"Ask the site's staff to create another administrator, and to send you a new report with \"keystone site report\".", s.Name)
 	case len(status.DisabledAccounts) >= iam.MaxDisabledLocalAccounts:
-		return iam.Errorf(iam.Conflict, "You have already disabled %d local accounts of the site %s, which is the limit. The limit includes accounts that the site has since deleted. "+
-			"To make room, run \"keystone site release-account\" for an account that no longer needs to be disabled.", iam.MaxDisabledLocalAccounts, s.Name)
+		return iam.Errorf(iam.Conflict, "The main cluster can keep at most %d local accounts disabled at the site %s, and that limit is reached. Accounts that the site has since deleted still count. "+
+			"If an account no longer needs to stay disabled, take it off the list with \"keystone site release-account\".", iam.MaxDisabledLocalAccounts, s.Name)
 	}
 	return nil
 }
@@ -169,8 +169,8 @@ func checkFedUser(before *store.Reader, m Meta, old, u iam.User) error {
 			return iam.Errorf(iam.Conflict, "This account comes from the main cluster, so only the main cluster can make it an administrator here. "+
 				"Add the account to a group there, and run: keystone site update SITE --admin-group GROUP")
 		case t.Until == 0 && len(g.ManagedBy) == 0:
-			return iam.Errorf(iam.Conflict, "This membership needs an end time, because the account comes from the center (the main cluster). "+
-				"Set an end time, or add the membership at the main cluster.")
+			return iam.Errorf(iam.Conflict, "This account comes from the center, so this site can give it this role or group only for a limited time. "+
+				"Set an end time, or add the membership at the center.")
 		}
 	}
 	return nil

@@ -162,7 +162,7 @@ func CheckPasswordForSites(r *store.Reader, u iam.User) error {
 	case !access.SendsPasswordToSites(r, u):
 		return iam.Errorf(iam.Conflict, "You don't need a password for remote sites, because none of your sites lets you sign in with one.")
 	case !access.ChoosesPasswordForSites(r, u):
-		return iam.Errorf(iam.Conflict, "You can't choose a separate password for remote sites. If you have a password, use it there too. Separate passwords are only for people who sign in with an OpenID Connect or SAML provider.")
+		return iam.Errorf(iam.Conflict, "You can choose a password for remote sites only if you sign in with an OpenID Connect or SAML provider and have no password here. If you already have a password, use it at remote sites too.")
 	}
 	return nil
 }

@@ -42,7 +42,7 @@ func (c *RecordFeed) event() Event {
 // Validate implements Command.
 func (c *RecordFeed) Validate() error {
 	if c.Rows.Len()+c.Hashes.Len() > MaxSentIDs {
-		return iam.Errorf(iam.InternalError, "One change can record at most %d rows of a feed.", MaxSentIDs)
+		return iam.Errorf(iam.InternalError, "Keystone tracks which records it sends to a site, but can save at most %d of their ids at a time.", MaxSentIDs)
 	}
 	return nil
 }
@@ -130,12 +130,12 @@ func (c *RecordSiteReport) needsVersion() uint64 {
 // Validate implements Command.
 func (c *RecordSiteReport) Validate() error {
 	if len(c.Entries) > MaxReportedEntries {
-		return iam.Errorf(iam.InternalError, "One change can record at most %d audit entries of a site.", MaxReportedEntries)
+		return iam.Errorf(iam.InternalError, "Keystone can save at most %d audit entries from a site at a time.", MaxReportedEntries)
 	}
 	long := func(b iam.Block) bool { return len(b.Reason) > iam.MaxBlockReason }
 	if r := c.Report; r != nil && (len(r.Version) > 100 || len(r.Blocks) > iam.MaxReportedBlocks || slices.ContainsFunc(r.Blocks, long)) {
-		return iam.Errorf(iam.InvalidRequest, "The site's report is too large. It can list %d blocked users, with a reason of up to %d bytes each, and a version of up to 100 bytes. "+
-			"Ask the site's staff for a new report.", iam.MaxReportedBlocks, iam.MaxBlockReason)
+		return iam.Errorf(iam.InvalidRequest, "The site's report is too large. It can list at most %d blocked users, each with a reason of up to %d bytes. "+
+			"The site's Keystone version must be at most 100 bytes long. Ask the site's staff for a new report.", iam.MaxReportedBlocks, iam.MaxBlockReason)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func (*AddSSHKey) event() Event { return Event{} }
 // Validate implements Command.
 func (c *AddSSHKey) Validate() error {
 	if !c.Key.Storable() || c.Key.Fed || c.Caller.IsZero() {
-		return iam.Errorf(iam.InternalError, "An SSH key needs an id, a public key and the session that adds it.")
+		return iam.Errorf(iam.InternalError, "The command to add an SSH key needs an id, a public key and the caller's session.")
 	}
 	return iam.CheckSSHKeyName(c.Key.Name)
 }

@@ -117,10 +117,10 @@ func (*MoveStream) event() Event { return Event{} }
 // Validate implements Command.
 func (c *MoveStream) Validate() error {
 	if c.Verify != nil && len(c.Verify.State) > 1000 {
-		return iam.Invalid("state", "must have at most 1000 bytes")
+		return iam.Invalid("state", "must be at most 1000 bytes long")
 	}
 	if c.Sites != nil && len(*c.Sites) > MaxSiteCursors {
-		return iam.Errorf(iam.InternalError, "One change can update a stream's delivery position for at most %d sites.", MaxSiteCursors)
+		return iam.Errorf(iam.InternalError, "Keystone tracks which events from each site it has sent to a receiver, but can update at most %d sites at a time.", MaxSiteCursors)
 	}
 	return nil
 }
@@ -131,7 +131,7 @@ func (c *MoveStream) apply(tx *store.Tx, _ Meta) (any, error) {
 		return nil, noStream()
 	}
 	if s.Replayed != c.Replayed {
-		return nil, iam.Errorf(iam.PreconditionFailed, "The stream's progress was not saved, because a replay of its events was requested in the meantime.")
+		return nil, iam.Errorf(iam.PreconditionFailed, "Keystone did not mark these events as delivered, because somebody has just asked it to send earlier events to this receiver again.")
 	}
 	_, last := tx.AuditRange()
 	s.Cursor, s.Failing, s.Status = min(max(s.Cursor, c.Cursor), last), c.Failing, c.Status

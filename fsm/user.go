@@ -98,7 +98,7 @@ func checkUser(u iam.User) error {
 func (c *CreateUser) apply(tx *store.Tx, m Meta) (any, error) {
 	u := c.User
 	if _, exists := tx.User(u.ID); exists {
-		return nil, iam.Errorf(iam.Conflict, "A user with this id exists.")
+		return nil, iam.Errorf(iam.Conflict, "A user with this id already exists.")
 	}
 	if err := checkNames(tx, u); err != nil {
 		return nil, err

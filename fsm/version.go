@@ -170,7 +170,7 @@ func (c *Activate) needsVersion() uint64 { return max(2, c.Version) }
 // Validate implements Command.
 func (c *Activate) Validate() error {
 	if c.Version < 2 || c.Version > Version() {
-		return iam.Errorf(iam.InternalError, "The cluster can't be upgraded to command version %d. This node supports upgrades only to versions 2 to %d.", c.Version, Version())
+		return iam.Errorf(iam.InternalError, "The cluster can't be upgraded to version %d of Keystone's internal command set. This node supports upgrades only to versions 2 to %d.", c.Version, Version())
 	}
 	return nil
 }
@@ -192,6 +192,6 @@ func (f *FSM) understands(meta store.Meta) error {
 		return nil
 	}
 	return fmt.Errorf("the data in %s was written by a newer Keystone release: start the newer version. "+
-		"The data needs command version %d, but this release supports only version %d",
+		"The data needs version %d of Keystone's internal command set, but this release supports only version %d",
 		f.Store.Path(), meta.Needs, f.Version)
 }

@@ -12,6 +12,9 @@ var firstWordings = []struct{ today, first string }{
 	{"A role with this name already exists.", "A role of this name exists."},
 	{"A scope can't be renamed: create a new scope instead.", "A scope keeps its name: make a new one instead."},
 	{"A scope with this name already exists.", "A scope of this name exists."},
+	{"A session with this id already exists.", "A session with this id exists."},
+	{"A user with this id already exists.", "A user with this id exists."},
+	{"An identical link or code already exists. Try again.", "This ticket exists."},
 	{
 		"Another node changed the stored certificate data in the meantime: read the data again.",
 		"It was changed by somebody else meanwhile: read it again.",

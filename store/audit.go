@@ -127,7 +127,7 @@ func (r *Reader) followAudit(chain *iam.AuditChain, meta Meta) error {
 		case e.NotesSum != sumOfNotes(e.Notes):
 			return &iam.AuditBreak{Sequence: sequenceOf(k), What: "the entry's additional details, such as the client or the cause of a refusal, were changed"}
 		case !bytes.Equal(sequenceKey(e.Sequence), k):
-			return &iam.AuditBreak{Sequence: sequenceOf(k), What: fmt.Sprintf("this entry was overwritten by an entry with the number %d", e.Sequence)}
+			return &iam.AuditBreak{Sequence: sequenceOf(k), What: fmt.Sprintf("its content was replaced with the content of entry %d", e.Sequence)}
 		}
 		return chain.Follow(e)
 	})

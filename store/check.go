@@ -57,7 +57,7 @@ func checkUnsealed(file *boltfile.Tx) error {
 	}
 	_, sequence := r.AuditRange()
 	if last, ok := r.AuditEntry(sequence); ok && (sequence != meta.AuditSequence || last.Hash != meta.AuditHash) {
-		return errors.New("the header does not match the last audit entry")
+		return errors.New("the database header does not match the last audit entry")
 	}
 	return r.err
 }

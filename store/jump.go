@@ -23,7 +23,7 @@ func (s *Store) SkipNumbers(nextIndex, nextAudit uint64, now iam.Time) error {
 	_, err := s.Update(func(tx *Tx) error {
 		jump := Jump{KeptIndex: tx.Meta.Index, NextIndex: nextIndex, KeptAudit: tx.Meta.AuditSequence, NextAudit: nextAudit}
 		if nextIndex <= jump.KeptIndex || nextAudit <= jump.KeptAudit {
-			return fmt.Errorf("BUG: the numbers would go back: %+v", jump)
+			return fmt.Errorf("BUG: the log index and the audit entry number must both increase after a restore: %+v", jump)
 		}
 		first, _ := tx.AuditRange()
 		trimmed := func(j Jump) bool { return j.NextAudit < first }

@@ -145,12 +145,12 @@ func parseRun(bucket string, records []byte) (*run, error) {
 	for at := 0; at < len(records); {
 		rest := records[at:]
 		if len(rest) < recordHead {
-			return nil, errors.New("an entry is cut short")
+			return nil, errors.New("a database record is truncated")
 		}
 		starts = append(starts, uint32(at))
 		keyLength := int(binary.BigEndian.Uint16(rest))
 		if at += recordHead + keyLength + int(binary.BigEndian.Uint16(rest[2:])); at > len(records) || keyLength == 0 {
-			return nil, errors.New("an entry has a wrong length")
+			return nil, errors.New("a database record has an invalid length")
 		}
 	}
 	keyAt := func(start uint32) []byte { key, _ := recordAt(records[start:]); return key }

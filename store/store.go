@@ -244,7 +244,7 @@ func decodeMeta(data []byte) (meta Meta, err error) {
 		return meta, nil
 	}
 	if err := Decode(data, &meta); err != nil {
-		return meta, fmt.Errorf("the state's header cannot be read: %w", err)
+		return meta, fmt.Errorf("the database header cannot be read: %w", err)
 	}
 	return meta, nil
 }

@@ -76,7 +76,7 @@ const (
 // externalID are the bytes with which that field begins. Other fields may contain them too.
 var externalID = []byte{cborByte, keyExternalID}
 
-var errRow = errors.New("a row of users cannot be read")
+var errRow = errors.New("a row in the users table cannot be read")
 
 // read takes the facts out of a row of iam.User without decoding the rest. A search looks at all rows, and decoding one takes
 // thirty times as long. Without places it leaves out what only PlaceIn needs.

@@ -57,7 +57,7 @@ func (at UserAt) PlaceIn(order UserOrder) []byte {
 			return ix.entry(users.indexed(i, &u)[0], at.key)
 		}
 	}
-	panic("BUG: there is no order of users " + string(order))
+	panic("BUG: unknown sort order for users: " + string(order))
 }
 
 func (at UserAt) row() []byte {

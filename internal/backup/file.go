@@ -33,7 +33,7 @@ func Keep(path string, l Lock, replace bool, fetch func(io.Writer) error) (meta 
 }
 
 func errExists(path string) error {
-	return fmt.Errorf("%s exists already: choose another name, or replace it with --force", path)
+	return fmt.Errorf("%s already exists: choose another name, or replace it with --force", path)
 }
 
 // fill writes the archive into the file and looks at it while it passes. Then it reads the file back.

@@ -47,11 +47,11 @@ var (
 	restoreWording = lossWording{
 		source: " in the backup", when: "after the backup",
 		gone:      "Users and groups created after the backup are gone.",
-		authority: "The authority uses the key from the backup again. If you replaced that key after the backup, the restore has undone the replacement.",
+		authority: "This certificate authority now uses the key that is in the backup. If you replaced that key after the backup, the restore has undone the replacement.",
 	}
 	recoveryWording = lossWording{
 		when:      "in a change that was lost",
-		gone:      "If recent changes were lost, the users and groups that they created are gone.",
+		gone:      "Recently created users and groups may be gone, if the latest changes were lost.",
 		authority: "If you replaced the authority's key recently, that change may have been lost, and the old key may be in use again.",
 	}
 )
@@ -110,7 +110,7 @@ func issuedLosses(c store.Census) []Loss {
 		{"session", "application sessions", c.Sessions, Ended, signIn},
 		{"browser_session", "browser sessions", c.Browsers, Ended, signIn},
 		{"imported_session", "imported sessions", c.LegacySessions, Ended, signIn},
-		{"known_device", "remembered devices", c.KnownDevices, Ended, "No action is needed. Users could skip the second factor on these devices, and will now be asked for it again."},
+		{"known_device", "remembered devices", c.KnownDevices, Ended, "No action is needed. Users will be asked for their second factor again on these devices."},
 		{"device_request", "device sign-ins in progress", c.DeviceRequests, Ended, "Users must start the sign-in on the device again."},
 		{"password_reset_link", "emailed password reset links", c.Tickets[iam.ResetPassword], Ended, `Users must choose "Forgot password" again.`},
 		{"email_confirmation_link", "email confirmation links", c.Tickets[iam.VerifyEmail], Ended, "Users must ask for a new link."},
@@ -175,8 +175,8 @@ func sealedLosses(r *store.Reader, c store.Census) []Loss {
 		{"signal_authorization", "credentials for sending security events to applications", receivers, Lost, "Keystone sends these events with OpenID Shared Signals. " +
 			"Each receiving application must update its event stream to give Keystone the authorization header again."},
 		{"saml_key", "SAML signing keys", len(r.SAMLKeys()), Lost, "Run keystone saml rotate, and give each SAML application the new certificate."},
-		{"authority_key", "certificate authority for LDAP and RADIUS", oneIf(hasAuthority), Lost, "The cluster creates a new authority. Run keystone authority export, and give the output to each application and device."},
-		{"ssh_authority_key", "SSH authority", oneIf(hasSSHAuthority), Lost, "The cluster creates a new authority. If a host doesn't fetch the new key itself, give it the output of keystone ssh authority export."},
+		{"authority_key", "certificate authority for LDAP and RADIUS", oneIf(hasAuthority), Lost, "The cluster creates a new certificate authority. Run keystone authority export, and give the output to each application and device."},
+		{"ssh_authority_key", "SSH authority", oneIf(hasSSHAuthority), Lost, "The cluster creates a new key for signing SSH certificates. If a host doesn't download the public key automatically, give that host the output of keystone ssh authority export."},
 		{"acme_account", "ACME account and certificates", len(r.ACMEItems("", 1)), Lost, "No action is needed: the nodes order new certificates."},
 		{"feed_key", "signing key for updates to remote sites", oneIf(len(source.Sealed) > 0), Lost, "Run keystone site rotate-key. Then connect each remote site again with keystone site join."},
 		{"site_key", "private key of this remote site", oneIf(len(center.Keys.Sealed) > 0), Lost, "Run keystone site request here. Use the request that it creates to add this site to the main cluster again."},

@@ -108,7 +108,7 @@ func (s *Source) fill(file *os.File, prove bool) (*Archive, error) {
 func inspect(path string, prove bool) (e iam.Epoch, err error) {
 	s, err := store.OpenReadOnly(path)
 	if err != nil {
-		return e, fmt.Errorf("the copy of the stored data cannot be opened: %w", err)
+		return e, fmt.Errorf("cannot open the temporary copy of the database: %w", err)
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
 	if prove {

@@ -59,9 +59,9 @@ func (s Standing) MissingText() string {
 func (s Standing) checkComplete(skipMissing bool) error {
 	switch {
 	case s.LastIndex == 0:
-		return fmt.Errorf("the data of this node is %w or empty, and no intact copy was found. Nothing was changed. Recover from another node, or restore a backup", store.ErrDamaged)
+		return fmt.Errorf("this node's data is %w or empty, and no intact copy was found. Nothing was changed. Recover from another node, or restore a backup", store.ErrDamaged)
 	case len(s.Missing) > 0 && !skipMissing:
-		return fmt.Errorf("the data of this node is %w, and the Raft log entries %s are lost. Nothing was changed. To look for them in a backup or in another node's data folder, add --with PATH. "+
+		return fmt.Errorf("this node's data is %w: the Raft log entries %s are missing. Nothing was changed. If a backup or another node's data folder may have these entries, add --with PATH. "+
 			"To recover without them, add --skip-missing", store.ErrDamaged, s.MissingText())
 	}
 	return nil
@@ -74,7 +74,7 @@ func (s Standing) checkSetUp(state *store.Store) error {
 		if _, found := reader.Settings(); found || len(s.Missing) == 0 {
 			return nil
 		}
-		return fmt.Errorf("the recovery needs a backup, because all database files are %w and the Raft log entries %s are missing. Nothing was changed. Run the command again with --with BACKUP. "+
+		return fmt.Errorf("the recovery needs a backup. All database files are %w, and the Raft log entries %s are missing. Nothing was changed. Add --with BACKUP and run the command again. "+
 			"An old backup works too, but some later changes may then be lost", store.ErrDamaged, s.MissingText())
 	})
 }

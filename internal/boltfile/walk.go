@@ -47,7 +47,7 @@ func (w *walker) inFile(id uint64) bool { return id >= metaPages && id < w.pages
 // readPage returns a page that is valid until the next one is read at that depth.
 func (w *walker) readPage(id uint64, depth int) (page, error) {
 	if !w.inFile(id) || depth >= maxDepth {
-		return nil, badPage{id, "is outside the tree"}
+		return nil, badPage{id, "has an invalid page number, or is nested too deeply"}
 	}
 	p, size := page(w.buffers[depth][:0]), int(w.pageSize)
 	for at, count := id, uint64(1); count > 0; count = min(id+p.span()-at, pagesAtOnce) {
@@ -57,7 +57,7 @@ func (w *walker) readPage(id uint64, depth int) (page, error) {
 			return nil, unreadable(at, err)
 		}
 		if p.id() != id || p.span() > w.pages-id {
-			return nil, badPage{id, "has a wrong header"}
+			return nil, badPage{id, "has an invalid header"}
 		}
 		for part := range slices.Chunk(p[from:], size) {
 			if err := w.visit(at, checksum(part)); err != nil {
@@ -156,7 +156,7 @@ func (w *walker) checkFreelist(states []pageState) error {
 	for i := range count {
 		id := native.Uint64(ids[8*i:])
 		if id <= previous || !w.inFile(id) || states[id] != unused {
-			return badPage{w.freelist, "holds the list of free pages, and that list has a wrong entry"}
+			return badPage{w.freelist, "holds the list of free pages, and that list has an invalid entry"}
 		}
 		previous = id
 	}

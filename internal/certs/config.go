@@ -56,7 +56,7 @@ func AddRoots(roots *x509.CertPool, setting, file string) error {
 	}
 	found, err := certfile.Parse(data)
 	if len(found) == 0 { // the bundle of a system may have a few that cannot be read
-		return fmt.Errorf("%s names %s, which holds %w", setting, file, err)
+		return fmt.Errorf("%s is set to %s, but that file contains %w", setting, file, err)
 	}
 	for _, c := range found {
 		roots.AddCert(c)

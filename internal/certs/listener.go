@@ -104,7 +104,7 @@ func (c *conn) Handshake() error {
 		err = c.Conn.Handshake()
 	}
 	if err == nil && c.ConnectionState().NegotiatedProtocol == protocolACME {
-		err = errors.New("the certificate authority has fetched its ACME challenge")
+		err = errors.New("this connection can't carry requests, because it was opened only to check an ACME challenge")
 	}
 	var plain tls.RecordHeaderError
 	if errors.As(err, &plain) && plain.Conn != nil && looksLikeHTTP(plain.RecordHeader) {

@@ -150,7 +150,7 @@ func (m *Manager) Run(ctx context.Context) {
 			"detail", "Some certificate data is not yet encrypted with the new cluster secret, so the old cluster secret must stay configured.")
 	}
 	if err := m.magic.ManageAsync(ctx, m.domains); err != nil && ctx.Err() == nil {
-		m.log.Error("cannot get a certificate by ACME", "error", err)
+		m.log.Error("cannot get a certificate by ACME", "error", err, "detail", "This node cannot obtain a TLS certificate through ACME.")
 	}
 	tick := time.NewTicker(time.Minute)
 	defer tick.Stop()

@@ -30,10 +30,12 @@ func (r *reminder) look(log *slog.Logger, leaf *x509.Certificate, now time.Time)
 	r.last = now
 	left := leaf.NotAfter.Sub(now).Round(time.Minute)
 	if left <= 0 {
-		log.Error("the certificate of the API has expired, and clients reject it: replace it", "expired", leaf.NotAfter)
+		log.Error("the certificate of the API has expired, and clients reject it: replace it", "expired", leaf.NotAfter,
+			"detail", "Replace the TLS certificate that this node uses for HTTPS.")
 		return
 	}
-	log.Warn("the certificate of the API expires soon: replace it", "expires", leaf.NotAfter, "left", left.String())
+	log.Warn("the certificate of the API expires soon: replace it", "expires", leaf.NotAfter, "left", left.String(),
+		"detail", "Replace the TLS certificate that this node uses for HTTPS.")
 }
 
 func endsSoon(leaf *x509.Certificate, now time.Time) bool {

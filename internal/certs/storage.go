@@ -259,7 +259,7 @@ func (s *storage) renew(ctx context.Context, name string, by iam.ID) {
 		}
 		if err := s.take(ctx, name, by); err != nil && ctx.Err() == nil {
 			s.log.Warn("cannot renew the lock for a certificate", "lock", name, "error", err,
-				"detail", "The lock stops other nodes from ordering the same TLS certificate, so the certificate may be ordered twice.")
+				"detail", "This node holds a lock while it orders a TLS certificate. If the lock expires, another node may order the same certificate a second time.")
 		}
 	}
 }

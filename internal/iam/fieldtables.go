@@ -110,7 +110,8 @@ var (
 	movesCluster    = Need{Scope: allRights, Why: "changes the address of the cluster, which links, secrets and tokens depend on"}
 	erasesAudit     = Need{Scope: allRights, Why: "can erase the audit log"}
 	affectsTokens   = Need{Scope: ScopeAdminTokens, Why: "affects everybody's tokens"}
-	affectsAccounts = Need{Scope: ScopeAdminUsers, Why: "(a text shown at sign-in) affects how people sign in"}
+	affectsAccounts = Need{Scope: ScopeAdminUsers, Why: "affects how people sign in. The notice is a message that people see at sign-in"}
+	affectsSessions = Need{Scope: AffectsSignIn.Scope, Why: "affects how long people stay signed in"}
 	affectsKeys     = Need{Scope: ScopeAdminKeys, Why: "affects the signing keys"}
 	affectsClients  = Need{Scope: ScopeAdminClients, Why: "is only for administrators who manage clients"}
 )
@@ -142,7 +143,7 @@ var SettingsFields = Fields[Settings]{
 	{Go: "Accounts", Name: "the inactivity limit, session limit or notice", Needs: affectsAccounts},
 	{Go: "InactiveFrom"},
 	{Go: "Lockout", Name: "the lockout", Needs: AffectsSignIn},
-	{Go: "SignIn", Name: "the sign-in times", Needs: AffectsSignIn},
+	{Go: "SignIn", Name: "the sign-in times", Needs: affectsSessions},
 	{Go: "Rates", Name: "the rate limits", Needs: AffectsSignIn}, // each of them can keep people out
 	{Go: "AccessSeconds", Name: "ACCESS_TOKEN_EXPIRE_MINUTES", Needs: affectsTokens},
 	{Go: "RefreshSeconds", Name: "REFRESH_TOKEN_EXPIRE_DAYS", Needs: affectsTokens},

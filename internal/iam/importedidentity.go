@@ -69,7 +69,7 @@ func (p Provider) ImportedSubject(theirs string) (subject, problem string) {
 			tenant, shared = p.Organizations[0], false
 		}
 		if shared {
-			return "", "has no Microsoft tenant ID: write the tenant ID, a space and the object ID"
+			return "", "has no Microsoft tenant ID: use the format \"TENANT_ID OBJECT_ID\", with a space between the two IDs"
 		}
 	}
 	// A client's own ID of a person (sub) is of no use to other clients.

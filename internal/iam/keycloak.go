@@ -126,7 +126,8 @@ func (c Client) checkKeycloakOptions() error {
 	isWrongOrigin := func(origin string) bool { return !IsWebOrigin(origin) }
 	return cmp.Or(
 		when(c.WildcardRedirects && !c.mayHaveWildcards(), "allow_wildcard_redirects",
-			"must be false for this client. Redirect URIs must be exact if a client registered itself, uses SAML, or requires PAR, DPoP or certificate-bound tokens"),
+			"must be false for this client. Wildcards are not allowed for self-registered clients or SAML clients. "+
+				"They are also not allowed for clients that require PAR, DPoP or certificate-bound tokens"),
 		when(len(c.WebOrigins) > maxURIs || slices.ContainsFunc(c.WebOrigins, isWrongOrigin), "web_origins",
 			"must be at most %d origins such as https://shop.example, in lower case and without a path, a wildcard or the default port", maxURIs),
 		when(len(Without(c.DefaultScopes, DefaultableScopes)) > 0, "default_scopes", "may contain only these values: %s", strings.Join(DefaultableScopes, ", ")),

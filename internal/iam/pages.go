@@ -94,7 +94,7 @@ func (l Look) Check() error {
 		return Invalid("logo", "must be a PNG or SVG image of at most 64 KiB")
 	}
 	if l.Client.IsZero() && l.Colour != "" {
-		return Invalid("color", "needs the client_id of an application. To change the color for everybody, use the setting KEYSTONE_BRAND_COLOR")
+		return Invalid("color", "can be set here only for a single application, so the request must include a client_id. To change the color for everybody, use the setting KEYSTONE_BRAND_COLOR")
 	}
 	return CheckColour(l.Colour)
 }

@@ -70,7 +70,7 @@ func (p Permissions) MayGiveRole(name string, scopes []string) error {
 		return err
 	}
 	if need := p.MissingForRoleName(name); need != "" {
-		return Errorf(Forbidden, "You can't give the role %q, because you do not have it. Ask an administrator who has %s.", name, need)
+		return Errorf(Forbidden, "You can't assign the role %q, because you do not have that role yourself. An administrator with %s can assign it.", name, need)
 	}
 	return nil
 }

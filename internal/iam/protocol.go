@@ -82,7 +82,7 @@ func (c Client) checkProtocol() error {
 		when(c.SAML != nil, "saml", unlessOAuth),
 		when(c.Trusted, "is_trusted", "must be false for a client that uses LDAP or RADIUS"),
 		when(c.CacheLease, "cache_lease", "must be false for a client that uses LDAP or RADIUS"),
-		when(c.AuthMethod() != AuthBasic, "protocol", "LDAP or RADIUS works only with a client secret. "+
-			"Don't give this client keys, a certificate or a workload identity"),
+		when(c.AuthMethod() != AuthBasic, "protocol", "can be LDAP or RADIUS only if the client authenticates with a client secret. "+
+			"Don't give this client public keys (jwks or jwks_uri), a certificate or a workload identity"),
 	)
 }

@@ -155,9 +155,9 @@ func (m ClientMetadata) Client(clientID string, by Registrant, rules Registratio
 	c.Grants = slices.DeleteFunc(slices.Clone(m.GrantTypes), func(grant string) bool { return !slices.Contains(registrable, grant) })
 	switch byCode := slices.Contains(c.Grants, GrantAuthorizationCode); {
 	case !byCode && !slices.Contains(c.Grants, GrantDeviceCode):
-		return Client{}, Invalid("grant_types", "must have authorization_code or %s", GrantDeviceCode)
+		return Client{}, Invalid("grant_types", "must include \"authorization_code\" or %q", GrantDeviceCode)
 	case byCode && m.ResponseTypes != nil && !slices.Contains(m.ResponseTypes, "code"):
-		return Client{}, Invalid("response_types", "must have code")
+		return Client{}, Invalid("response_types", "must include \"code\"")
 	}
 	c = c.Normal()
 	return c, cmp.Or(CheckName("client_name", c.Name, 100), m.checkSize(), c.Check())

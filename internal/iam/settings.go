@@ -250,9 +250,9 @@ func (s Settings) CheckAll() error {
 		return Invalid("second_factor_from", "must be a date after 1970. It is the date from which a second factor is enforced (the setting KEYSTONE_SECOND_FACTOR_FROM)")
 	case p.PassphraseLength != 0 && (p.PassphraseLength < MinPassphraseLength || p.PassphraseLength > 1024):
 		return Invalid("passphrase_length", "must be 0, or from %d to 1024. "+
-			"Passwords of at least this length don't need digits or special characters. With 0, the rules apply to every password", MinPassphraseLength)
+			"Passwords of at least this length don't need digits or special characters. Use 0 to turn this exemption off", MinPassphraseLength)
 	case s.DeviceDays < 0 || s.DeviceDays > MaxDeviceDays:
-		return Invalid("known_devices", "has a time limit that is out of range. The setting KEYSTONE_KNOWN_DEVICE_DAYS must be 0 to %d", MaxDeviceDays)
+		return Invalid("known_devices", "can be remembered for 0 to %d days. Set KEYSTONE_KNOWN_DEVICE_DAYS to a number in that range", MaxDeviceDays)
 	case l.Attempts < 0 || l.Attempts > 1000 || l.Minutes < 1 || l.Minutes > 525_600:
 		return Invalid("lockout", "settings are out of range. MAX_LOGIN_ATTEMPTS would be %d, and must be 0 to 1000. "+
 			"ACCOUNT_LOCKOUT_MINUTES would be %d, and must be 1 to 525600 (one year)", l.Attempts, l.Minutes)

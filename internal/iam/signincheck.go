@@ -116,7 +116,7 @@ func (c Client) checkKeys() error {
 	case len(c.Keys) > 0 && c.KeysURI != "":
 		return Invalid("jwks_uri", "must be empty if jwks is set (RFC 7591 §2)")
 	case len(c.Keys) > maxKeys:
-		return Invalid("jwks", "must have at most %d bytes", maxKeys)
+		return Invalid("jwks", "must be at most %d bytes long", maxKeys)
 	case c.KeysURI == "":
 		return nil
 	}
@@ -185,7 +185,7 @@ func parseURI(text string) (u *url.URL, problem string) {
 	absolute := err == nil && u.Scheme != "" && u.Host+u.Path+u.Opaque != "" && (u.Hostname() != "" || u.Scheme != "https" && u.Scheme != "http")
 	switch {
 	case len(text) > maxURIBytes:
-		return nil, fmt.Sprintf("must have at most %d bytes", maxURIBytes)
+		return nil, fmt.Sprintf("must be at most %d bytes long", maxURIBytes)
 	case strings.Contains(text, "*"):
 		return nil, "must not have a wildcard: register each URI in full"
 	case strings.Contains(text, "#"):

@@ -84,7 +84,7 @@ func (c Client) AtSite(s Site) (expanded Client, problem string) {
 			name := variable[len(siteVariableStart) : len(variable)-1]
 			value, defined := s.Variable(name)
 			if !defined {
-				problem = "its URLs contain {site." + name + "}, and this site has no value for that. At the main cluster, add " + name + "=VALUE to the site's variables"
+				problem = "its URLs use the variable {site." + name + "}, which is not set for this site. At the main cluster, add " + name + "=VALUE to the site's variables"
 				return "undefined.invalid"
 			}
 			return value
@@ -93,7 +93,7 @@ func (c Client) AtSite(s Site) (expanded Client, problem string) {
 	expanded.RedirectURIs, expanded.LogoutURIs = withoutRepeats(expanded.RedirectURIs), withoutRepeats(expanded.LogoutURIs)
 	expanded.WebOrigins = sorted(expanded.WebOrigins)
 	if problem == "" && expanded.Check() != nil {
-		problem = "one of its URLs is not valid there. Check this site's values for the URL's placeholders, such as {site.domain}"
+		problem = "one of its URLs becomes invalid when variables such as {site.domain} are filled in. Check the site's variables"
 	}
 	if problem != "" {
 		expanded.Active = false

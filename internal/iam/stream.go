@@ -106,7 +106,7 @@ func (s Stream) Check() error {
 		when(s.Kind != StreamWebhook && !signals, "kind", "must be \"webhook\", \"push\" or \"poll\""),
 		CheckText("title", s.Title, 100),
 		when(problem != "", "url", "%s", problem),
-		when(len(s.URL) > 2000, "url", "must have at most 2000 characters"),
+		when(len(s.URL) > 2000, "url", "must be at most 2000 characters long"),
 		when(len(s.Events) > maxStreamEvents, "events", "must list at most %d event types", maxStreamEvents),
 		when(slices.ContainsFunc(s.Events, func(e string) bool { return !known(e) }), "events", "must be event types such as user.created, or prefixes that end with *, such as user.*"),
 		when(!slices.Contains([]StreamState{StreamOn, StreamPaused, StreamOff, StreamBehind}, s.State), "state", "is not known"),

@@ -48,7 +48,7 @@ func syslogProblem(address string) string {
 	port, err := strconv.ParseUint(u.Port(), 10, 16)
 	switch {
 	case u.Scheme != SyslogTCP && u.Scheme != SyslogTLS:
-		return "must begin with syslog+tls:// or syslog+tcp:// for a syslog server; UDP is not supported, because it loses events unnoticed"
+		return "must begin with syslog+tls:// or syslog+tcp:// for a syslog server; UDP is not supported, because it can silently lose events"
 	case u.Hostname() == "" || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Port() != "" && (err != nil || port == 0):
 		return "must have only a host and a port for a syslog server, such as syslog+tls://logs.example.com:6514"
 	}

@@ -29,7 +29,7 @@ func TidyText(s string, most int) (tidy, reason string) {
 		reason = "contains control characters, which were removed"
 	}
 	if len(clean) > most && utf8.RuneCountInString(clean) > most {
-		return string([]rune(clean)[:most]), fmt.Sprintf("is longer than %d characters, and was cut", most)
+		return string([]rune(clean)[:most]), fmt.Sprintf("is longer than %d characters, and was truncated", most)
 	}
 	return clean, reason
 }
@@ -198,7 +198,7 @@ func TidyClient(c *Client, now Time) (notes []FieldError) {
 	for field, value := range map[string]*string{"website_url": &c.WebsiteURL, "webhook_url": &c.WebhookURL} {
 		if *value = strings.TrimSpace(*value); CheckURL(field, *value) != nil {
 			*value = ""
-			note(field, "is not an http or https URL without credentials, and was left out")
+			note(field, "was left out, because it must be an http or https URL and must not contain a username or password")
 		}
 	}
 	tidyTimes(note, now, map[string]*Time{"created_at": &c.CreatedAt, "updated_at": &c.UpdatedAt, "last_used": &c.LastUsed})

@@ -122,7 +122,7 @@ func (c Client) checkWorkload() error {
 		CheckText("workload.subject", w.Subject, maxURIBytes),
 		w.checkConditions(),
 		w.checkKeySource(),
-		when(len(c.WorkloadBearer) > 2*MaxWorkloadBearer, "workload.bearer_token", "must have at most %d bytes", MaxWorkloadBearer),
+		when(len(c.WorkloadBearer) > 2*MaxWorkloadBearer, "workload.bearer_token", "must be at most %d bytes long", MaxWorkloadBearer),
 	)
 }
 
@@ -144,7 +144,7 @@ func (w *Workload) checkKeySource() error {
 		return cmp.Or(
 			when(w.KeysURI != "" || w.Authority != "", "workload.jwks", "can't be combined with the fields \"jwks_uri\" or \"ca\" (--workload-jwks-uri, --workload-ca). "+
 				"Either give the keys directly, or let Keystone fetch them"),
-			when(len(w.Keys) > maxKeys, "workload.jwks", "must have at most %d bytes", maxKeys),
+			when(len(w.Keys) > maxKeys, "workload.jwks", "must be at most %d bytes long", maxKeys),
 		)
 	}
 	field, address, otherwise := "workload.jwks_uri", w.KeysURI, ""
@@ -159,6 +159,6 @@ func (w *Workload) checkKeySource() error {
 	isAuthority := len(w.Authority) <= maxAuthority && !strings.Contains(w.Authority, "PRIVATE KEY") && x509.NewCertPool().AppendCertsFromPEM([]byte(w.Authority))
 	return cmp.Or(
 		when(problem != "", field, "%s%s", problem, otherwise),
-		when(w.Authority != "" && !isAuthority, "workload.ca", "must be certificates in PEM, without a private key, of at most %d bytes", maxAuthority),
+		when(w.Authority != "" && !isAuthority, "workload.ca", "must contain PEM certificates and no private key, and must be at most %d bytes long", maxAuthority),
 	)
 }

@@ -23,7 +23,7 @@ const (
 // The refusals of Callers.
 var (
 	ErrTooManyCallers = errors.New("too many services cache introspection answers from this node")
-	ErrUnknownStream  = errors.New("this node does not know that stream of revocation notices (cache lease stream)")
+	ErrUnknownStream  = errors.New("this node has no open stream of revocation notices with that id")
 	ErrUnsentNotice   = errors.New("the service acknowledged a revocation notice that this node never sent to it")
 )
 

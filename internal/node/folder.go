@@ -50,7 +50,7 @@ type folder struct {
 // --data / must not lock everybody out of the machine.
 func openFolder(path string) (*folder, error) {
 	if err := os.MkdirAll(path, 0o700); err != nil {
-		return nil, fmt.Errorf("the data folder cannot be made (%w). Choose another folder with --data", err)
+		return nil, fmt.Errorf("the data folder cannot be created (%w). Choose another folder with --data", err)
 	}
 	entries, err := os.ReadDir(path)
 	if err != nil {

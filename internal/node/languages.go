@@ -15,7 +15,8 @@ func (n *Node) languages() *pages.Languages {
 		return pages.Builtin()
 	}
 	if _, err := os.ReadDir(folder); err != nil {
-		log.Warn("the folder with languages cannot be read: check KEYSTONE_LANGUAGES", "error", err)
+		log.Warn("the folder with languages cannot be read: check KEYSTONE_LANGUAGES", "error", err,
+			"detail", "Keystone cannot read the folder that holds your translations, so it uses only the built-in languages.")
 		return pages.Builtin()
 	}
 	all, err := pages.Builtin().With(os.DirFS(folder))

@@ -53,7 +53,13 @@ func (n *Node) openListeners() (err error) {
 	}
 	socket, warning := n.folder.openSocket()
 	if warning != "" {
-		n.folder.warnings = append(n.folder.warnings, warning)
+		detail := "Keystone commands on this machine reach the node through a Unix socket. " +
+			"The node cannot create that socket in the data folder, so it uses a temporary folder instead."
+		if socket == nil {
+			detail = "Keystone commands on this machine normally reach the node through a Unix socket. " +
+				"The node cannot create that socket in the data folder or in a temporary folder. Run commands with --url and a token instead."
+		}
+		n.config.Logger.Warn(warning, "data", n.folder.path, "detail", detail)
 	}
 	if socket != nil {
 		n.listeners = append(n.listeners, listener{socket: socket, serve: func(l net.Listener) error { return n.server.ServeOperator(l) }})

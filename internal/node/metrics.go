@@ -54,7 +54,7 @@ var samples = []sample{
 	{"keystone_forwards_in_flight", "Unfinished changes that this node has forwarded to the leader.", func(f figures) float64 { return float64(f.cluster.Forwards) }},
 	{"keystone_applies_in_flight", "On the leader: changes that are in the log but not applied yet.", func(f figures) float64 { return float64(f.cluster.Applies) }},
 	{"keystone_disk_free_bytes", "Free space on the file system of the data folder, in bytes.", func(f figures) float64 { return float64(f.cluster.DiskFree) }},
-	{"keystone_disk_full", "1 if this node gave up the leadership because its disk is full.", func(f figures) float64 {
+	{"keystone_disk_full", "1 if this node stepped down as leader because its disk is full.", func(f figures) float64 {
 		if f.cluster.DiskFull {
 			return 1
 		}
@@ -71,7 +71,7 @@ var samples = []sample{
 	{"keystone_backup_last_success_seconds", "Time of the latest scheduled backup, in seconds since 1970. 0 if there is none.", func(f figures) float64 { return float64(f.backupMade) }},
 	{"keystone_backup_last_verified_seconds", "Time at which a scheduled backup was last verified, in seconds since 1970. 0 if there is none.", func(f figures) float64 { return float64(f.backupVerified) }},
 	{"keystone_tls_certificate_expiry_seconds", "Expiry of the API certificate, in seconds since 1970. 0 if there is none.", func(f figures) float64 { return float64(f.certificateExpires) }},
-	{"keystone_scrub_last_success_seconds", "Time at which the state and the log on disk were last verified, in seconds since 1970.", func(f figures) float64 { return float64(f.scrubbed) }},
+	{"keystone_scrub_last_success_seconds", "Time at which this node last finished checking its database file and Raft log for damage, in seconds since 1970.", func(f figures) float64 { return float64(f.scrubbed) }},
 	{"keystone_damaged_copies", "Folders in which this node has set damaged data aside. A folder is counted until it is deleted.", func(f figures) float64 { return float64(f.damagedCopies) }},
 	{"keystone_healing", "1 while this node replaces damaged data with a copy from the other nodes.", func(f figures) float64 {
 		if f.healing {
@@ -79,14 +79,14 @@ var samples = []sample{
 		}
 		return 0
 	}},
-	{"keystone_store_readers", "Open read transactions on the state file.", func(f figures) float64 { return float64(f.store.Readers) }},
+	{"keystone_store_readers", "Number of read transactions that are open on the state file.", func(f figures) float64 { return float64(f.store.Readers) }},
 }
 
 // counters are samples that only grow while the process lives.
 var counters = []sample{
 	{"keystone_lease_losses_total", "How often this node lost its lease (its permission to answer without asking the leader). Causes are network failures, pauses and elections.", func(f figures) float64 { return float64(f.cluster.LeasesLost) }},
 	{"keystone_clock_jumps_total", "Jumps of the system clock. Each jump ends the node's lease, which is its permission to answer without asking the leader.", func(f figures) float64 { return float64(f.cluster.ClockJumps) }},
-	{"keystone_reads_asked_total", "Requests for which this node first asked the leader whether the node's data was up to date. The node asks if the caller demands the latest data, or if the node has no recent confirmation from the leader.", func(f figures) float64 { return float64(f.cluster.ReadsAsked) }},
+	{"keystone_reads_asked_total", "Requests that had to wait for the leader to confirm that this node's data was up to date. This happens when the caller demands the latest data, or when the node has no recent confirmation.", func(f figures) float64 { return float64(f.cluster.ReadsAsked) }},
 	{"keystone_reads_refused_total", "Requests that were refused because this node could not reach the leader.", func(f figures) float64 { return float64(f.cluster.ReadsRefused) }},
 	{"keystone_reads_stale_total", "Requests that were answered from possibly outdated data, because the caller or the settings allowed that.", func(f figures) float64 { return float64(f.cluster.ReadsStale) }},
 	{"keystone_logout_tokens_delivered_total", "On the leader: logout tokens that applications accepted.", func(f figures) float64 { return float64(f.outbox.Delivered) }},

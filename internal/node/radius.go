@@ -104,7 +104,8 @@ func (n *Node) disconnectDevices(ctx context.Context, user iam.ID, clientID stri
 	defer cancel()
 	left, silent := askAllNodes(ctx, n, disconnectPath, disconnectRequest{user, clientID, index}, n.disconnectHere)
 	if silent > 0 {
-		left = append(left, api.UnconfirmedDevice{Reason: fmt.Sprintf("%d of Keystone's nodes did not answer, so any of your access points and switches may still have an open connection.", silent)})
+		left = append(left, api.UnconfirmedDevice{Reason: fmt.Sprintf("%d of Keystone's nodes did not answer. "+
+			"Network connections that those nodes approved may still be open, on any of your access points and switches.", silent)})
 	}
 	return left
 }
@@ -163,7 +164,7 @@ var (
 	radiusAnswersDesc       = prometheus.NewDesc("keystone_radius_sign_ins_total", "RADIUS sign-ins that this node accepted or rejected.", []string{"result"}, nil)
 	radiusDroppedDesc       = prometheus.NewDesc("keystone_radius_dropped_total", "RADIUS packets that got no answer, by reason.", []string{"reason"}, nil)
 	radiusDisconnectsDesc   = prometheus.NewDesc("keystone_radius_disconnects_total", "Disconnect-Requests, by whether the device confirmed them.", []string{"result"}, nil)
-	radiusConversationsDesc = prometheus.NewDesc("keystone_radius_conversations", "Sign-ins by EAP that are under way.", nil, nil)
+	radiusConversationsDesc = prometheus.NewDesc("keystone_radius_conversations", "Number of EAP sign-ins in progress.", nil, nil)
 	radiusSessionsDesc      = prometheus.NewDesc("keystone_radius_sessions", "RADIUS sessions that this node remembers and can end with a Disconnect-Request.", nil, nil)
 )
 

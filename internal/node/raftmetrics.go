@@ -32,7 +32,7 @@ var raftCollectors = sync.OnceValue(func() []prometheus.Collector {
 		h := prometheus.NewHistogram(prometheus.HistogramOpts{Name: t.name, Help: t.help, Buckets: prometheus.ExponentialBuckets(.0001, 2.5, 12)})
 		times[t.raft], all, names = h, append(all, h), append(names, t.raft)
 	}
-	transitions := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "keystone_raft_transitions_total", Help: "Changes of this node's Raft state, by new state."}, []string{"to"})
+	transitions := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "keystone_raft_transitions_total", Help: "How often this node's Raft state has changed. The label shows the new state."}, []string{"to"})
 	for _, state := range raftTransitions {
 		counts["state."+state] = transitions.WithLabelValues(state)
 	}
@@ -50,7 +50,7 @@ var raftCollectors = sync.OnceValue(func() []prometheus.Collector {
 		},
 	}, names...)
 	if err != nil {
-		panic("BUG: raft's figures: " + err.Error())
+		panic("BUG: cannot set up the Raft library's metrics: " + err.Error())
 	}
 	return all
 })

@@ -35,7 +35,8 @@ func (n *Node) keepScrubbing(ctx context.Context) {
 	for rest := minScrubRest; pause(ctx, cmp.Or(n.config.ScrubEvery, rest)); {
 		began := time.Now()
 		if err := errors.Join(n.store.Scrub(ctx), n.cluster.ScrubLog(ctx)); err != nil {
-			n.config.Logger.Debug("a scrub ended early", "error", err) // as when a snapshot replaces the state
+			n.config.Logger.Debug("a scrub ended early", "error", err, // as when a snapshot replaces the state
+				"detail", "The background check for damaged data on disk did not finish. The node will run the check again.")
 			continue
 		}
 		n.scrubbed.Store(time.Now().Unix())

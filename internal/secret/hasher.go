@@ -93,7 +93,7 @@ func NewHasher(c HasherConfig) *Hasher {
 		c.Params = DefaultParams()
 	}
 	if err := c.Params.Check(); err != nil {
-		panic("BUG: hasher without checked parameters: " + err.Error())
+		panic("BUG: NewHasher was called with invalid parameters: " + err.Error())
 	}
 	if c.Workers < 1 {
 		c.Workers = runtime.GOMAXPROCS(0)

@@ -20,7 +20,7 @@ const idleHelper = 30 * time.Second
 const helperTime = 10 * time.Second
 
 // errNoHelper means that no helper could be started.
-var errNoHelper = errors.New("no process could be started for password hashes")
+var errNoHelper = errors.New("cannot start a helper process to hash passwords")
 
 // hashJob is what a helper is asked for, and hashDone what it answers: one line of JSON each, over a pipe
 // that nobody else can read. Arguments and environment would be for everybody's eyes.
@@ -46,7 +46,7 @@ func ServeHashes(in io.Reader, out io.Writer) error {
 		}
 		hash, err := parseStored(job.Hash)
 		if err != nil {
-			return fmt.Errorf("the requested hash is not valid or exceeds the limits: %w", err)
+			return fmt.Errorf("the helper process received a password hash that is malformed or too expensive to compute: %w", err)
 		}
 		if err := answers.Encode(hashDone{hash.derive(job.Password)}); err != nil {
 			return fmt.Errorf("the computed hash cannot be returned: %w", err)
@@ -191,7 +191,7 @@ func (h *helper) derive(hash string, bytes int, password string) ([]byte, error)
 		return nil, err
 	}
 	if len(done.Sum) != bytes {
-		return nil, errors.New("the returned hash has the wrong length")
+		return nil, errors.New("the helper process returned a password hash of the wrong length")
 	}
 	return done.Sum, nil
 }

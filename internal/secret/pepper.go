@@ -23,7 +23,7 @@ type Peppers struct {
 // CheckFirebaseKey refuses what is no signer key.
 func CheckFirebaseKey(text string) error {
 	if key, ok := unbase64(text); !ok || len(key) < minHash || len(key) > maxHash {
-		return fmt.Errorf("the signer key must be Base64 of %d to %d bytes", minHash, maxHash)
+		return fmt.Errorf("the signer key must be Base64-encoded, and must be %d to %d bytes long after decoding", minHash, maxHash)
 	}
 	return nil
 }

@@ -53,7 +53,7 @@ func (p Params) Check() error {
 	case p.MemoryKiB < 8*uint32(p.Lanes) || p.MemoryKiB > maxMemoryKiB:
 		return fmt.Errorf("password hashing: memory must be at least 8 KiB per lane, and at most %d KiB in total", maxMemoryKiB)
 	case p.work() > maxWork:
-		return fmt.Errorf("password hashing: memory in KiB times passes must not be over %d", maxWork)
+		return fmt.Errorf("password hashing: the memory in KiB, multiplied by the number of passes, must be at most %d", maxWork)
 	}
 	return nil
 }

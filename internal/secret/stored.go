@@ -58,7 +58,7 @@ func malformed(form string) error {
 }
 
 func tooCostly(form, what string) error {
-	return unusable{reason: fmt.Sprintf("the hash of %s asks for more work than is allowed: %s", form, what)}
+	return unusable{reason: fmt.Sprintf("the %s hash is too expensive to verify: %s", form, what)}
 }
 
 // spelling is a form by what its hashes begin with.

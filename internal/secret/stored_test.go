@@ -199,7 +199,7 @@ func TestAbsurdCostIsNotRun(t *testing.T) {
 		runtime.ReadMemStats(&after)
 		if !errors.Is(err, ErrUnusableHash) || form != "" {
 			t.Errorf("Recognize(%s) = %q, %v", v.hash, form, err)
-		} else if text := err.Error(); !strings.Contains(text, "more work than is allowed") || !strings.Contains(text, v.form) {
+		} else if text := err.Error(); !strings.Contains(text, "too expensive to verify") || !strings.Contains(text, v.form) {
 			t.Errorf("%s is refused with %q", v.hash, text)
 		}
 		if n := after.TotalAlloc - before.TotalAlloc; n > 128<<10 {
