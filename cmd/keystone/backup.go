@@ -37,10 +37,11 @@ func backupCreateCommand() *cobra.Command {
 age file format. The node keeps working during the backup. The file gets its final name only when it is complete and
 verified.
 
-You can encrypt the backup for age recipients (public keys) or with a passphrase. Any one of the recipients can decrypt
-the backup. The passphrase comes from --passphrase-file or KEYSTONE_BACKUP_PASSPHRASE. If you give neither recipients
-nor a passphrase, the command asks for a passphrase. With --plain, the backup is not encrypted. Anybody who can read the
-file can then try to guess passwords from the hashes in it.
+You can encrypt the backup with a passphrase, or for recipients. A recipient is a public key for the encryption tool
+"age". To decrypt the backup, you need the private key of any one recipient. The passphrase comes from --passphrase-file
+or KEYSTONE_BACKUP_PASSPHRASE. If you give neither recipients nor a passphrase, the command asks for a passphrase. With
+--plain, the backup is not encrypted. Anybody who can read the file can then try to guess passwords from the hashes in
+it.
 
 The signing keys in a backup are encrypted with the cluster secret, which no backup contains. So keep a copy of the
 cluster secret too, in a different place. If you use --url, your token needs the scope admin:backup.`,
@@ -49,13 +50,13 @@ cluster secret too, in a different place. If you use --url, your token needs the
   keystone backup create monday.ksb --passphrase-file ./passphrase --url https://auth.example.org`,
 		Args: cobra.ExactArgs(1),
 	}))
-	cmd.Flags().StringArrayVar(&recipients, "recipient", nil, "encrypt for this age recipient (age1…), or for the recipients in this file; can be repeated")
+	cmd.Flags().StringArrayVar(&recipients, "recipient", nil, "public key (age1…) for the encryption tool \"age\", or a file of such keys. The backup is encrypted for each key; can be repeated")
 	cmd.Flags().StringVar(&passphraseFile, "passphrase-file", "", "encrypt with the passphrase in this file, or - for standard input")
 	cmd.Flags().BoolVar(&plain, "plain", false, "do not encrypt")
 	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if _, err := os.Lstat(args[0]); err == nil && !force {
-			return fmt.Errorf("%s exists already: choose another name, or replace it with --force", args[0])
+			return fmt.Errorf("%s already exists: choose another name, or replace it with --force", args[0])
 		}
 		lock, err := lockFor(cmd, recipients, passphraseFile, plain)
 		if err != nil {
@@ -65,7 +66,7 @@ cluster secret too, in a different place. If you use --url, your token needs the
 			// Without the deadline of other commands: there may be much to copy.
 			meta, err := backup.Keep(args[0], lock, force, func(w io.Writer) error { return c.Backup(cmd.Context(), w) })
 			if err != nil {
-				return fmt.Errorf("no backup was made: %w", err)
+				return fmt.Errorf("no backup was created: %w", err)
 			}
 			signature := backup.SignatureUnchecked
 			if cli.Announce(cmd, "Wrote the backup to %s.", args[0]) {
@@ -296,9 +297,10 @@ other nodes with empty data folders, and pass them either --join or the same --i
 
 Give this command the same node name, address and cluster secret that you give to keystone serve.
 
-All existing tokens, sessions and mailed links stop working, because the backup does not record which of them were
+All existing tokens, sessions and emailed links stop working, because the backup does not record which of them were
 revoked later. Everybody has to sign in again, with the password they had at the time of the backup. API keys are
-suspended until you resume them. The command lists everything that was revoked, suspended or lost, and what to do about it.
+suspended until you resume them. The command lists everything that was revoked, suspended or lost, and what to do about
+it.
 
 The signing keys are replaced, except for the shared HS256 key, if you use one. So services that verify HS256 tokens
 themselves still accept the old tokens until those tokens expire.

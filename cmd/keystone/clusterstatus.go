@@ -89,7 +89,9 @@ func printStatus(cmd *cobra.Command, status api.Cluster) error {
 		if leader == "" {
 			leader = "none"
 		}
-		fmt.Fprintf(out, "cluster %s   leader %s   term %d   command version %d\n", status.ClusterID, leader, status.Term, status.Commands)
+		fmt.Fprintf(out, cli.Wording(out,
+			"cluster %s   leader %s   term %d   command version %d\n",
+			"cluster %s   leader %s   term %d   data format: command version %d\n"), status.ClusterID, leader, status.Term, status.Commands)
 		if e := status.Epoch; e != nil {
 			fmt.Fprintf(out, cli.Wording(out,
 				"epoch %d since %s: %s\n",

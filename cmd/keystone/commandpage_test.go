@@ -24,8 +24,9 @@ flags of a node are settings, which you can also put into environment variables 
 
 A command that succeeds exits with 0. Otherwise it prints one sentence on standard error and exits with 1.
 
-At a terminal, commands say what they have changed, and errors name the wrong flag and its value. If the output
-goes to a pipe or a file, commands print tables and the API's error codes instead. For scripts, use --json.
+At a terminal, a command describes its changes in sentences. If a flag has an invalid value, the error names the flag and
+the value. If the output goes to a pipe or a file, a command prints its result as a table, and errors show the API's error
+code. For scripts, use --json.
 `
 
 const flagTableHead = "\n| flag | value | default | what it is |\n|---|---|---|---|\n"

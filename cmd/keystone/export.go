@@ -37,15 +37,16 @@ func exportCommand() *cobra.Command {
 users, roles, scopes, service_clients, user_sessions and refresh_tokens, and the join tables between them. The page
 "PostgreSQL schema" in the documentation describes these tables. Other data, such as the audit log, goes into tables
 whose names begin with "keystone_". The command "keystone import" can read the users, roles, scopes and clients back
-from an export. If you migrated to Keystone from another system, the table refresh_tokens contains the tokens from that
-system that are still valid. Otherwise, that table is empty.
+from an export.
 
 If the database already contains an export, only the differences are written. Rows that did not come from an export are
 replaced only with --overwrite. Everything happens in one transaction, so other programs that read the database see
 either the complete old copy or the complete new copy.
 
 The export does not contain signing keys, refresh tokens that Keystone issued, or links that Keystone sent by email,
-such as password reset links. To save these too, use "keystone backup".
+such as password reset links. To save these too, use "keystone backup". The exported table refresh_tokens is therefore
+empty, unless you imported refresh tokens from another system. In that case, the table contains the imported tokens that
+are still valid.
 
 Usernames are written in lower case. Passwords are written as hashes. Client secrets are written as SHA-256 hashes that
 are marked with {keystone-sha256}. Anybody who can read the database can try to guess passwords, so protect the database
@@ -54,12 +55,14 @@ as carefully as a backup.
 Use --authenticator-apps if people should keep using their authenticator apps after a move to another system. The table
 authenticator_apps then contains the apps' secrets in plain text. Anybody who reads that table can generate everybody's
 codes, so delete the table as soon as the other system has imported the secrets. The next export without the flag also
-deletes the table. You can use this flag only on the machine of a node, and the audit log records its use. The flag
---second-factors exports the same secrets, and also passkeys, hashed recovery codes, and email and SMS factors. The flag
---connected-accounts exports the links between users and their accounts at identity providers.
+deletes the table. You can use this flag only on the machine of a node, and the audit log records its use.
 
-With --follow the command keeps running and writes every later change. The folder TMPDIR needs about as much free space
-as the node's database (the state file). With --follow, it needs twice as much.`,
+The flag --second-factors exports the same secrets, and also passkeys, hashed recovery codes, and email and SMS factors.
+
+The flag --connected-accounts exports the links between users and their accounts at identity providers.
+
+With --follow the command keeps running and writes every later change. The temporary folder ($TMPDIR) needs about as
+much free space as the node's database (the state file). With --follow, it needs twice as much.`,
 		Example: `  keystone export --to postgres://keystone@db.example.org/reports
   DATABASE_URL_FILE=/run/secrets/database keystone export --follow --every 1m`,
 		Args: cobra.NoArgs,

@@ -77,7 +77,7 @@ If some rows cannot be imported, the command reports them and imports the rest.`
 	return cmd
 }
 
-const rateLimitsUsage = "also import the rate limits of clients. Keystone enforces these limits, so check them first if the source system only stored them"
+const rateLimitsUsage = "also import the rate limits of clients. If the source system never enforced these limits, check them first, because Keystone will enforce them"
 
 const databaseVariableAdvice = "If the URL has a password, use the variable, because other users of this machine can see flags"
 
@@ -259,7 +259,7 @@ imported hash with a hash in its own format.`,
 	}))
 	cmd.Flags().StringVar(&username, "username", "", "username")
 	cmd.Flags().StringVar(&passwordFile, "password-file", "", "file with the password, or - for standard input")
-	cmd.Flags().Lookup("url").Usage = "sign in through the node at this address, such as https://auth.example.org; no token is needed"
+	cmd.Flags().Lookup("url").Usage = "URL of the node at which to test the user's sign-in, such as https://auth.example.org. This test needs no administrator token"
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if username == "" || passwordFile == "" {
 			return errors.New("to test a login, give both --username and --password-file")

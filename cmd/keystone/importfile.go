@@ -43,7 +43,7 @@ func (i *fileImport) addFlags(f *pflag.FlagSet) {
 		databaseVariableAdvice
 	f.StringVar(&i.encoding, "encoding", "", "encoding of the file, such as windows-1251; not needed for Unicode or Windows-1252")
 	f.StringArrayVar(&i.columns, "column", nil, `map a column or attribute to a user field, such as "Staff number=username"; can be repeated. To ignore it, put nothing after "="`)
-	f.BoolVar(&i.ignoreUnknownStatus, "ignore-unknown-status", false, "ignore unknown columns that look like an account status. Accounts that are disabled in such a column may then be imported as enabled")
+	f.BoolVar(&i.ignoreUnknownStatus, "ignore-unknown-status", false, "ignore unknown columns that look like an account status. If such a column marks an account as disabled, the account may still be imported as enabled")
 	f.BoolVar(&i.verifyAddresses, "verify-addresses", false, "mark every email address in the file as verified; use this only for your organization's own addresses")
 	f.StringVar(&i.invite, "invite", "", "create invitation links for imported people who have no password, and append the links to this CSV file")
 }

@@ -91,7 +91,7 @@ func inviteImported(ctx context.Context, c *client.Client, source string, file *
 			return fmt.Errorf("the invitations cannot be written: %w", err)
 		}
 		if invited, request.After = invited+len(rows), page.Next; page.Next == "" {
-			fmt.Fprintf(tell, "Added %s to %s. Anybody who has a link can take over that account, so send each link privately.\n",
+			fmt.Fprintf(tell, "Added %s to %s. Send each link privately, because anybody who has a person's link can take over that person's account.\n",
 				plural.Count(invited, "invitation link", "invitation links"), file.Name())
 			return nil
 		}

@@ -124,6 +124,6 @@ func migrate(cmd *cobra.Command, run func(ctx context.Context, url string) ([]im
 
 // migrationNamesForPeople says what each migration creates. The names themselves are part of the output for scripts.
 var migrationNamesForPeople = map[string]string{
-	"documented schema": "tables of the documented schema",
+	"documented schema": "main tables (users, roles and so on)",
 	"beside it":         "additional tables (keystone_*)",
 }

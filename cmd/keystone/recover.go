@@ -34,14 +34,14 @@ pass each folder to the flag --with. If the node's database (the state file) is 
 --with. The command then starts from the backup, and applies the later changes from the log.
 
 If a change was stored only on the lost nodes, that change is gone. The lost changes may include revocations. For this
-reason, all tokens, sessions and mailed links stop working, and the signing keys are replaced. The shared key for HS256,
-if you use one, is not replaced. API keys are suspended until you resume them. The command lists everything that was
-revoked or suspended. The cluster gets a new ID. If a lost node starts again with its old data, the cluster refuses that
-node, and the node prints instructions.
+reason, all tokens, sessions and emailed links stop working, and the signing keys are replaced. The shared key for
+HS256, if you use one, is not replaced. API keys are suspended until you resume them. The command lists everything that
+was revoked or suspended. The cluster gets a new ID. If a lost node starts again with its old data, the cluster refuses
+that node, and the node prints instructions.
 
-The command also repairs the effects of a wrong clock. Changes that were made while the clock was ahead have timestamps
-in the future. Because of these timestamps, the cluster refuses requests after you correct the clock. The command resets
-the timestamps to this machine's current time, so check this machine's clock first.
+The command also repairs a cluster whose clock was set too far ahead. Changes that were made while the clock was ahead
+have timestamps in the future. Because of these timestamps, the cluster refuses requests after you correct the clock.
+The command resets the timestamps to this machine's current time, so check this machine's clock first.
 
 The old data is kept in a subfolder of the data folder. Protect that subfolder as carefully as the current data.`,
 		Example: `  keystone cluster recover --data /var/lib/keystone --inspect

@@ -254,7 +254,7 @@ func secretFileOf(cmd *cobra.Command) (string, error) {
 	}
 	if c.Env["KEYSTONE_SECRET"] != "" {
 		return "", errors.New("the cluster secret comes from KEYSTONE_SECRET, and this command can't change a variable. Put the secret into a file, and set KEYSTONE_SECRET_FILE instead.\n" +
-			"Or rotate by hand, with a new secret from \"keystone secret new\". Do each step on all nodes, and then restart them one at a time:\n" +
+			"Or rotate by hand, with a new secret from \"keystone secret new\". Do each step on all nodes. After each step, restart the nodes one at a time:\n" +
 			"  1. Set KEYSTONE_SECRET to \"OLD NEW\", with a space between the two secrets\n" +
 			"  2. Set it to \"NEW OLD\"\n" +
 			"  3. Set it to \"NEW\"")

@@ -112,7 +112,7 @@ func serve(ctx context.Context, c config.Config, logs io.Writer) error {
 }
 
 // errEmptied says that the node of a retired site has to be restarted, which recreates its data files.
-var errEmptied = errors.New("the site was emptied")
+var errEmptied = errors.New("this remote site was retired, and has deleted the main cluster's data")
 
 // superviseNode returns nil when the node is to stop, or the reason why it has failed.
 func superviseNode(ctx context.Context, n *node.Node, signals, hangups <-chan os.Signal, log *slog.Logger) error {
@@ -139,6 +139,6 @@ func superviseNode(ctx context.Context, n *node.Node, signals, hangups <-chan os
 
 func exitOn(signals <-chan os.Signal, log *slog.Logger) {
 	<-signals
-	log.Warn("stopped at once by a second signal")
+	log.Warn("stopped at once by a second signal", "detail", "the node received another stop signal while it was shutting down, so it exits immediately")
 	os.Exit(1)
 }

@@ -30,7 +30,8 @@ func syncCommand() *cobra.Command {
 		Short: "Keep importing changes from a PostgreSQL database",
 		Long: `Keeps copying changes from a PostgreSQL database to Keystone until you stop the command. Use it after "keystone import",
 until everybody has moved to Keystone. A change that you make in Keystone is kept, unless the same field also changes in
-the database. If the command is interrupted, run it again from any machine. It continues where it stopped.
+the PostgreSQL database. If the command is interrupted, run it again. It continues where it stopped, even if you run it
+on a different machine.
 
 If possible, the command uses logical replication. The database then needs wal_level = logical, a role with REPLICATION,
 and primary keys. The command creates a publication and a replication slot, reads all rows once, and then follows
@@ -47,8 +48,10 @@ changed roles.
 
 Because of the replication slot, the database keeps its write-ahead log until Keystone has read it. The log therefore
 grows while this command is not running. If the log gets larger than --max-slot-bytes, the command drops the slot and
-ends with an error, so that the disk does not fill up. A gigabyte holds a few million changed rows. When everybody has
-moved to Keystone, run keystone sync --drop.`,
+ends with an error, so that the disk does not fill up. When you choose that limit, expect one gigabyte of log for every
+few million changed rows.
+
+When everybody has moved to Keystone, run keystone sync --drop.`,
 		Example: `  DATABASE_URL=postgres://app@db.example.org/app keystone sync
   keystone sync --from postgres://app@db.example.org/app --until-idle && keystone verify --from postgres://app@db.example.org/app
   keystone sync --method polling --every 10s --full-every 30m
@@ -88,7 +91,7 @@ func (r *syncRun) flags(cmd *cobra.Command) {
 	f.StringVar(&r.every, "every", "5s", "with polling: time between requests for new rows")
 	f.StringVar(&r.full, "full-every", "10m", "with polling: time between full comparisons")
 	f.StringVar(&r.overlap, "overlap", "1m", "with polling: how far back each poll looks for rows that were committed late. Set it longer than your slowest transaction")
-	f.StringVar(&r.most, "most-deleted", "0", "stop the sync if it would delete more than this many rows of a table at once. With 0, the limit is 5% to 10% of the table, and at least 3 rows")
+	f.StringVar(&r.most, "most-deleted", "0", "stop the sync if it would delete more than this many rows of a table at once. With 0, the limit depends on the table's size. Up to 1,000 rows, the limit is 10% (at least 3 rows). Up to 2,000 rows, it is 100 rows. For larger tables, it is 5%")
 	f.BoolVar(&r.s.Sessions, "sessions", false, "also import the refresh tokens that are still valid, so that users stay signed in. "+
 		"For these tokens to work, create the cluster with JWT_ALGORITHM=HS256 and the source system's JWT_SECRET_KEY and JWT_ISSUER")
 	f.BoolVar(&r.s.RateLimits, "rate-limits", false, rateLimitsUsage)
@@ -181,8 +184,8 @@ func (r *syncRun) do(cmd *cobra.Command) (err error) {
 	err = r.syncAsking(ctx, cmd, source, live)
 	show.last(err == nil)
 	if (err == nil || errors.As(err, new(*importer.MassDeletionError))) && show.method() == importer.SyncLogical {
-		live.say("The source database keeps its write-ahead log for the replication slot " + r.s.Slot +
-			". The log therefore keeps growing. Run keystone sync again, or remove the slot with keystone sync --drop.")
+		live.say("The sync has stopped, but the source database still has the replication slot " + r.s.Slot +
+			". While nothing reads from the slot, the database's write-ahead log keeps growing. Run keystone sync again, or remove the slot with keystone sync --drop.")
 	}
 	return err
 }

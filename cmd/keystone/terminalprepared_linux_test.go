@@ -39,7 +39,7 @@ var credentialChanges = []terminalChange{
 
 // exportChanges write to an empty database and to a folder.
 var exportChanges = []terminalChange{
-	{"migrate up --to $DATABASE", `Applied these migrations to the database:\n.*│ tables of the documented schema +│ applied .*│ additional tables \(keystone_\*\) +│ applied `},
+	{"migrate up --to $DATABASE", `Applied these migrations to the database:\n.*│ main tables \(users, roles and so on\) +│ applied .*│ additional tables \(keystone_\*\) +│ applied `},
 	{"migrate up --to $DATABASE", `Keystone's tables in the PostgreSQL database are already up to date\. Nothing was changed\.`},
 	{"migrate down --to $DATABASE", `Undid this migration:\n.*│ additional tables \(keystone_\*\) +│ not applied `},
 	{"export --to $DATABASE", `(?:.*\x1b\[K)?Exported the data of the cluster to the database\.\n.*│ users +│ +2 │ +2 │`}, // a slow export first shows its progress
@@ -69,8 +69,8 @@ var reviewChanges = []terminalChange{
 	{"site import ship7.feed $SITE", ""},
 	{"site report -o ship7.report $SITE", ""},
 	{"site import ship7.report", ""},
-	{"site review --lift ada", `Ended the review of ada\. Each site will lift the blocks .*│ ada +│ \S+ │ ship7 +│ yes .*│ grace +│ \S+ │ ship7 +│ no `},
-	{"site review --lift-all --yes", `Ended the review of all users\. Each site will lift the blocks .*│ grace +│ \S+ │ ship7 +│ yes `},
+	{"site review --lift ada", `Ended the review of ada\. The blocks that the restore caused will be lifted at each site .*│ ada +│ \S+ │ ship7 +│ yes .*│ grace +│ \S+ │ ship7 +│ no `},
+	{"site review --lift-all --yes", `Ended the review of all users\. The blocks that the restore caused will be lifted at each site .*│ grace +│ \S+ │ ship7 +│ yes `},
 }
 
 // nodeChanges run on two nodes. A removal can't be repeated, so it comes when node-1 is the only voter and no election can interrupt it.
@@ -125,7 +125,7 @@ func TestPreparedChangesSaySo(t *testing.T) {
 
 	var out strings.Builder
 	runWith(t, &out, []string{"site", "review", "--lift", "ada"})
-	if !strings.HasPrefix(out.String(), "Each site will unblock these people when it gets its next data update from this cluster.") {
+	if !strings.HasPrefix(out.String(), "These people will be unblocked at each site when the site gets its next data update from this cluster.") {
 		t.Errorf("site review --lift in a script:\n%s", &out)
 	}
 }

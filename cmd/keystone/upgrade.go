@@ -80,7 +80,8 @@ The command never changes the node's data, so the node can keep running. The new
 and does not connect to the network. With --wait, the command also records the cluster's new changes for the given
 time. Both programs then apply these changes.
 
-The copies are created in TMPDIR, where only your user can read them, and are deleted afterwards.`,
+The copies are created in the temporary folder ($TMPDIR), where only your user can read them, and are deleted
+afterwards.`,
 		Example: `  keystone upgrade check ./keystone-new --data /var/lib/keystone
   keystone upgrade check ./keystone-new --data /var/lib/keystone --wait 1m`,
 		Args: cobra.ExactArgs(1),
@@ -216,13 +217,13 @@ func (c upgradeCheck) print(cmd *cobra.Command) error {
 	p, n, out := c.Present, c.New, cmd.OutOrStdout()
 	err := cli.Present(cmd, c, table.Row{"", cli.Wording(out, "present", "current program"), cli.Wording(out, "new", "new program")}, []table.Row{
 		row("version", p.Program, n.Program),
-		row(cli.Wording(out, "commands/format", "data format versions (may differ)"), fmt.Sprintf("%d/%d", p.Commands, p.Format), fmt.Sprintf("%d/%d", n.Commands, n.Format)),
+		row(cli.Wording(out, "commands/format", "data format versions (need not match)"), fmt.Sprintf("%d/%d", p.Commands, p.Format), fmt.Sprintf("%d/%d", n.Commands, n.Format)),
 		row(cli.Wording(out, "state at index", "last Raft log entry in the node's data"), p.Index, n.Index),
 		row(cli.Wording(out, "state hash", "hash of the node's data (must match)"), short(p.Hash), short(n.Hash)),
-		row(cli.Wording(out, "entries applied anew", "past writes replayed as a test"), p.Anew, n.Anew),
+		row(cli.Wording(out, "entries applied anew", "past writes replayed on a test copy"), p.Anew, n.Anew),
 		row(cli.Wording(out, "hash of that", "hash of the data after the replay (must match)"), short(p.AnewHash), short(n.AnewHash)),
-		row(cli.Wording(out, "entries behind the state", "new writes applied as a test"), p.Tail, n.Tail),
-		row(cli.Wording(out, "hash after them", "hash of the data after the new writes (must match)"), short(p.TailHash), short(n.TailHash)),
+		row(cli.Wording(out, "entries behind the state", "node's newest writes, applied to a test copy"), p.Tail, n.Tail),
+		row(cli.Wording(out, "hash after them", "hash of the data after the newest writes (must match)"), short(p.TailHash), short(n.TailHash)),
 	})
 	switch asJSON, _ := cmd.Flags().GetBool("json"); {
 	case err != nil:
@@ -230,7 +231,7 @@ func (c upgradeCheck) print(cmd *cobra.Command) error {
 	case !c.Same:
 		return errUpgradeDiffers
 	case cli.AtTerminal(cmd) && p.Anew+p.Tail == 0:
-		cli.Announce(cmd, "OK: the new version reads the same data. Writes were not tested, because the node has no recorded writes that this check can replay. "+
+		cli.Announce(cmd, "OK: both versions read the node's data in the same way. Writes were not tested, because this check could not replay any writes from the node's log. "+
 			"To test writes, run this command with --wait 1m while the node is in use. "+
 			"The command then records one minute of writes, and tests both versions with them.")
 	case cli.AtTerminal(cmd):

@@ -29,20 +29,20 @@ difference.
 
 These are never reported as differences:
   - roles and scopes with the same name but another ID
-  - usernames and email addresses that differ in upper and lower case
+  - usernames and email addresses that differ only in capitalization
   - a client that has no access_token_lifetime on one side, and the cluster's default lifetime on the other
   - address ranges in another order
   - a password hash in a format that Keystone cannot verify, so that the user needs a new password (column "must reset")
 
-Changes made in Keystone since the import are expected. To treat them as differences, add --strict. Without that flag,
-they appear in three columns of the results:
+Changes made in Keystone since the import are reported as differences only if you add --strict. Without that flag, the
+command just counts these changes, in three columns of the results:
   "own"           rows that were created in Keystone
   "moved on"      rows in which Keystone has a newer value than the database: a newer password, or a newer
                   last_login, locked_until, last_used, total_requests or updated_at
   "hashed anew"   passwords whose hash Keystone replaced at a login
 
-If you delete a row from the database after importing it, and Keystone still has the row, that is always a difference.
-Sessions, refresh tokens and mailed links are not compared.`,
+If Keystone still has an imported row that was later deleted from the database, the command always reports a difference.
+Sessions, refresh tokens and emailed links are not compared.`,
 		Example: `  keystone verify --from postgres://reader@db.example.org/auth
   keystone verify --from postgres://reader@db.example.org/reports --strict --json`,
 		Args: cobra.NoArgs,

@@ -10,7 +10,7 @@ import (
 func accountSettings() []Setting {
 	return []Setting{
 		number(Setting{
-			Name: "KEYSTONE_INACTIVE_DAYS", Default: "0", Doc: "number of days without use after which Keystone disables an account; 0 = never. Days before you turned this setting on are not counted",
+			Name: "KEYSTONE_INACTIVE_DAYS", Default: "0", Doc: "number of days without use after which Keystone disables an account; 0 = never. Keystone starts counting when you turn this setting on",
 			Want: "a whole number of days from 0 to 3650, such as 90",
 		}, func(s *iam.Settings) *int64 { return &s.Accounts.InactiveDays }, 0, iam.MaxInactiveDays, 1),
 		number(Setting{

@@ -20,7 +20,7 @@ const maxInternalURLs = 20
 func internalURLs() Setting {
 	return Setting{
 		Name: "KEYSTONE_INTERNAL_URLS", List: true,
-		Doc:  "additional URLs for servers that cannot reach the cluster at KEYSTONE_PUBLIC_URL (default: none). If a server fetches the discovery document from one of these URLs, the endpoints in that document use the same URL. Endpoints for browsers always use the public URL",
+		Doc:  "additional URLs of the cluster (default: none). Your servers can use these URLs if they cannot reach KEYSTONE_PUBLIC_URL. For example, if a server fetches the discovery document from http://keystone:8000, the endpoints in the document begin with http://keystone:8000. Endpoints for browsers always use the public URL",
 		Want: "at most 20 URLs such as http://keystone:8000, separated by commas or spaces",
 		set: func(s *iam.Settings, v string) error {
 			urls := strings.Fields(strings.ReplaceAll(v, ",", " "))

@@ -41,9 +41,9 @@ func clientSettings() []Setting {
 			"comma-separated scope names, such as notes:read,notes:write", func(r *iam.RegistrationRules) *string { return &r.Scopes }),
 		{
 			Name: "KEYSTONE_ASSERTION_AUDIENCE", Default: "issuer",
-			Doc: "audience (aud) that client assertions (private_key_jwt) must have. With \"issuer\", Keystone accepts only its issuer. " +
-				"With \"endpoint\", it also accepts the URL of the token endpoint, which older libraries send. " +
-				"Clients that are required to use PAR or DPoP must always send the issuer",
+			Doc: "audience (aud) that client assertions (private_key_jwt) must have. With \"issuer\", the audience must be Keystone's issuer identifier. " +
+				"With \"endpoint\", the audience may also be the URL of the token endpoint, which older libraries send. " +
+				"If a client is required to use PAR or DPoP, the audience must always be the issuer identifier",
 			Want: "issuer or endpoint",
 			set: func(s *iam.Settings, v string) error {
 				s.EndpointAssertions = v == "endpoint"
@@ -58,9 +58,9 @@ func clientSettings() []Setting {
 		},
 		{
 			Name: "KEYSTONE_OAUTH_ISSUER", Default: "public_url",
-			Doc: "where the issuer (iss) comes from for OAuth without OpenID Connect. \"public_url\" uses Keystone's public URL. " +
-				"\"jwt_issuer\" uses the setting JWT_ISSUER, as clusters upgraded from release 0.1.0 do. " +
-				"Applies to the OAuth metadata and to the client_credentials and password grants",
+			Doc: "issuer (iss) in the OAuth metadata, and in tokens from the client_credentials and password grants. With \"public_url\", the issuer is Keystone's public URL. " +
+				"With \"jwt_issuer\", the issuer is the value of JWT_ISSUER. If you upgraded your cluster from release 0.1.0, this setting starts as \"jwt_issuer\". " +
+				"This setting does not affect OpenID Connect",
 			Want: "public_url or jwt_issuer",
 			set: func(s *iam.Settings, v string) error {
 				s.KeepIssuer = v == "jwt_issuer"
@@ -75,7 +75,7 @@ func clientSettings() []Setting {
 		},
 		{
 			Name: "KEYSTONE_MTLS_URL",
-			Doc:  "URL at which applications with client certificates reach the nodes (default: client certificates are not offered). See also KEYSTONE_MTLS_HTTP. Keystone publishes this URL in the discovery document, in the field mtls_endpoint_aliases",
+			Doc:  "URL at which applications with client certificates reach the nodes (default: client certificates are not offered). Keystone publishes this URL in the discovery document, in the field mtls_endpoint_aliases. To make a node listen for these applications, set KEYSTONE_MTLS_HTTP",
 			Want: "an https URL without a path, such as https://auth.example.com:8443",
 			set: func(s *iam.Settings, v string) error {
 				s.MTLSURL = strings.TrimSuffix(v, "/")

@@ -24,8 +24,8 @@ var table = append([]Setting{
 	},
 	internalURLs(),
 	{
-		Name: issuerName, Doc: "issuer (iss) of the tokens, and also their audience if the client has no audiences (default: KEYSTONE_PUBLIC_URL, or " + PlainIssuer + ")",
-		Want: "1 to 255 characters without spaces and line breaks, such as https://auth.example.com or keystone-auth",
+		Name: issuerName, Doc: "issuer (iss) of the tokens (default: KEYSTONE_PUBLIC_URL if that is set, otherwise " + PlainIssuer + "). If a client has no audiences, the issuer is also the audience of its tokens",
+		Want: "1 to 255 characters without spaces or line breaks, such as https://auth.example.com or keystone-auth",
 		set:  issuer,
 		get:  func(s *iam.Settings) string { return s.Issuer },
 	},
@@ -94,7 +94,7 @@ var table = append([]Setting{
 		Want: "a whole number of days from 0 to 365",
 	}, func(s *iam.Settings) *int64 { return &s.DeviceDays }, 0, iam.MaxDeviceDays, 1),
 	number(Setting{
-		Name: "MAX_LOGIN_ATTEMPTS", Default: "5", Doc: "number of wrong passwords in a row that lock an account; 0 = never. Regardless of this setting, 20 wrong second-factor codes lock the account for at least 15 minutes",
+		Name: "MAX_LOGIN_ATTEMPTS", Default: "5", Doc: "lock an account after this many wrong passwords in a row; 0 = never. Regardless of this setting, 20 wrong second-factor codes lock the account for at least 15 minutes",
 		Want: "a whole number from 0 to 1000",
 	}, func(s *iam.Settings) *int64 { return &s.Lockout.Attempts }, 0, 1000, 1),
 	number(Setting{
@@ -164,7 +164,7 @@ var table = append([]Setting{
 		Want: "a whole number of days from 0 to 36500, such as 365",
 	}, func(s *iam.Settings) *int64 { return &s.AuditKeepDays }, 0, iam.MaxAuditDays, 1),
 	number(Setting{
-		Name: "KEYSTONE_AUDIT_KEEP_COUNT", Default: "10000000", Doc: "maximum number of audit log entries, at about 400 bytes each; 0 = no limit",
+		Name: "KEYSTONE_AUDIT_KEEP_COUNT", Default: "10000000", Doc: "maximum number of audit log entries; 0 = no limit. Each entry uses about 400 bytes",
 		Want: "a whole number of entries from 0 to 1000000000, such as 10000000",
 	}, func(s *iam.Settings) *int64 { return &s.AuditKeepCount }, 0, iam.MaxAuditCount, 1),
 }, slices.Concat(codeSettings(), clientSettings(), pageSettings(), accountSettings())...)
@@ -193,7 +193,7 @@ func IsURL(v string) bool {
 	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Hostname() != "" && v == u.Scheme+"://"+u.Host && len(v) <= 255
 }
 
-var errForm = errors.New("not of that form")
+var errForm = errors.New("the value is not valid for this setting")
 
 func refuse(bad bool) error {
 	if bad {

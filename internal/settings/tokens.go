@@ -14,7 +14,7 @@ import (
 func tokenFormat() Setting {
 	return Setting{
 		Name: "KEYSTONE_TOKEN_FORMAT", Default: iam.FormatAccessToken,
-		Doc:  "type in the header of access tokens: \"at+jwt\" (RFC 9068) or \"jwt\". Use \"jwt\" for libraries that reject \"at+jwt\", such as Spring Security. Each client can override this setting",
+		Doc:  "value of the typ header in access tokens: \"at+jwt\" (RFC 9068) or \"jwt\". Use \"jwt\" for libraries that reject \"at+jwt\", such as Spring Security. Each client can override this setting",
 		Want: "one of " + strings.Join(iam.TokenFormats, ", "),
 		set: func(s *iam.Settings, v string) error {
 			s.TokenFormat = v
@@ -32,8 +32,8 @@ func refreshRetry() Setting {
 	std, none := int64(iam.RefreshRetry.Seconds()), int64(iam.RefreshGrace.Seconds())
 	return Setting{
 		Name: "KEYSTONE_REFRESH_RETRY_MINUTES", Default: "1440",
-		Doc: "time limit in minutes for repeating a refresh request whose response was lost; 0 = 10 seconds. " +
-			"The client gets the same response again, as long as it has not used the new refresh token",
+		Doc: "number of minutes during which a client can repeat a refresh request, in case the response was lost. " +
+			"The repeated request gets the same response, unless the client has already used the new refresh token. If you set 0, Keystone still allows 10 seconds",
 		Want: "a whole number of minutes from 0 to 525600, such as 60",
 		set: func(s *iam.Settings, v string) error {
 			minutes, err := strconv.ParseInt(v, 10, 64)

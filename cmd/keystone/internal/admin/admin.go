@@ -38,7 +38,7 @@ Without --password-file, Keystone generates a password and prints it once.`,
 	cmd.Flags().StringVar(&passwordFile, "password-file", "", "file with the password, or - for standard input")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if username == "" {
-			return errors.New("an administrator needs --username")
+			return errors.New("give the new administrator's username with --username")
 		}
 		password, err := PasswordFrom(passwordFile, cmd.InOrStdin())
 		if err != nil {

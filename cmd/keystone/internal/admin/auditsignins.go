@@ -26,8 +26,8 @@ func auditSignInsCommand() *cobra.Command {
 		Short: "List sign-ins and why they failed, newest first",
 		Long: `Lists each sign-in with the person, the application and the result, newest first.
 
-Refused sign-ins are recorded in batches, so they appear in the list after about 2 seconds. If a node is refusing very
-many sign-ins, this delay can grow to 2 minutes. Identical refusals share one line.`,
+Refused sign-ins are recorded in batches, so they appear in the list after about 2 seconds. If a node is refusing a very
+large number of sign-ins, this delay can grow to 2 minutes. Identical refusals share one line.`,
 		Example: `  keystone audit sign-ins --search grace
   keystone audit sign-ins --client wiki --result refused --from 24h
   keystone audit sign-ins --request 0197a3c2-6d1e-7b60-9a7f-3f1c2b4d5e6f`,

@@ -52,8 +52,8 @@ or from the data folder. The command also prints a public key. Anybody can check
 without knowing the secret.
 
 The command prints a line "head" with the sequence number and hash of the last entry. Save that value outside the
-cluster, and pass it to --anchor the next time. The command can then detect that the whole log was replaced, which an
-attacker could do with the cluster secret and write access to all nodes.`,
+cluster, and pass it to --anchor the next time. An attacker who has the cluster secret and write access to all nodes
+could replace the whole log. With --anchor, the command detects such a replacement.`,
 		Example: `  keystone audit verify
   keystone audit verify --file /var/lib/keystone/state.db
   keystone audit verify --anchor 1200:5f0c…`,

@@ -46,7 +46,7 @@ func printListeners(cmd *cobra.Command, l api.Listeners) error {
 		table.Row{"LDAP", cmp.Or(l.LDAP, "off")}, table.Row{"LDAPS", cmp.Or(l.LDAPS, "off")},
 		table.Row{"RADIUS", cmp.Or(l.RADIUS, "off")}, table.Row{"RadSec", cmp.Or(l.RadSec, "off")},
 		table.Row{"server name", cmp.Or(l.ServerName, "none")}, table.Row{"cluster's own authority", yes(l.ClusterAuthority)},
-		table.Row{"SHA-256 of the authority", cmp.Or(l.CAFingerprint, "none")})
+		table.Row{"CA fingerprint (SHA-256)", cmp.Or(l.CAFingerprint, "none")})
 }
 
 func authorityExportCommand() *cobra.Command {

@@ -57,7 +57,7 @@ func describeChanges(what string, before, after any) string {
 	case err != nil:
 		return fmt.Sprintf("Saved %s.", what)
 	case len(lines) == 0: // a new secret does not show
-		return fmt.Sprintf("Saved %s. Its settings are the same as before. If you set a new secret, the secret was saved but is not shown.", what)
+		return fmt.Sprintf("Saved %s. No visible setting has changed. Secrets are not shown here, but if you set a new secret, it was saved.", what)
 	}
 	return fmt.Sprintf("Changed %s:\n  %s\n", what, strings.Join(lines, "\n  "))
 }

@@ -126,7 +126,7 @@ func showClient(cmd *cobra.Command, c api.Client) error {
 	if len(c.CertThumbprints) > 0 || c.CertName != "" {
 		rows = append(rows, table.Row{"certificates", strings.Join(append(c.CertThumbprints, c.CertName), "\n")})
 	}
-	rows = slices.Concat(rows, protocolRows(c.ClientOptions), radiusRows(c.ClientOptions), workloadRows(cmd, c.Workload.Value), signInRows(c), samlRows(c), accessRows(c.ClientOptions), associationRows(c.ClientOptions))
+	rows = slices.Concat(rows, protocolRows(c.ClientOptions), radiusRows(c.ClientOptions), workloadRows(cmd, c.Workload.Value), signInRows(c), samlRows(cmd.OutOrStdout(), c), accessRows(c.ClientOptions), associationRows(c.ClientOptions))
 	if c.CacheLeaseSuspendedUntil != nil {
 		rows = append(rows, table.Row{"token caching suspended until", moment(c.CacheLeaseSuspendedUntil)},
 			table.Row{"reason for the suspension", "the client was slow to drop revoked tokens from its cache"})
@@ -168,7 +168,7 @@ func clientFlags(f *pflag.FlagSet) {
 	f.String("refresh-token-lifetime", "", "lifetime of the client's refresh tokens in seconds")
 	f.String("token-format", "", "\"typ\" header of the client's tokens: \"at+jwt\", or \"jwt\" for libraries that reject \"at+jwt\"; an empty value selects the cluster's setting")
 	f.String("token-algorithm", "", "signature algorithm of the client's tokens: "+strings.Join(iam.ClientAlgorithms, ", ")+"; an empty value selects the cluster's setting")
-	f.String("rate-per-minute", "", "maximum number of requests a minute from this client; 0 means no separate limit for this client")
+	f.String("rate-per-minute", "", "maximum number of requests per minute from this client; 0 means no separate limit for this client")
 	f.String("rate-per-hour", "", "maximum number of requests an hour from this client; 0 means no separate limit for this client")
 	f.String("contact-email", "", "email address for questions about the client")
 	f.String("website-url", "", "URL of the client's home page")
@@ -179,11 +179,11 @@ func clientFlags(f *pflag.FlagSet) {
 	associationFlags(f)
 	workloadFlags(f)
 	radiusFlags(f)
-	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. Device passwords are extra passwords that Keystone generates for a user's devices. The values are:\n"+
-		"\"device\": only device passwords.\n"+
-		"\"alone\": device passwords or the account password. No second factor is checked.\n"+
-		"\"default\": like \"alone\", but users who have or need a second factor must use a device password.\n"+
-		"\"with-code\": only the account password plus a code from an authenticator app")
+	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. Device passwords are extra passwords that Keystone generates for a user's devices.\n"+
+		"The value \"device\" accepts only device passwords.\n"+
+		"The value \"default\" also accepts the account password, unless the user has a second factor or is required to have one.\n"+
+		"The value \"alone\" accepts device passwords, and also any user's account password alone, without a second factor.\n"+
+		"The value \"with-code\" accepts only the account password plus a code from an authenticator app")
 	f.String("sudo-group", "", `for Linux hosts: the group whose members may use sudo; pass "" to allow nobody`)
 }
 

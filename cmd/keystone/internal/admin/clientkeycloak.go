@@ -20,9 +20,9 @@ func keycloakFlags(f *pflag.FlagSet) {
 	f.Bool("limit-roles", false, "put no roles into the client's tokens and claims, except the roles that you list with --token-role")
 	f.StringSlice("token-role", nil, "role that may appear in the client's tokens and claims (default: all); can be repeated")
 	f.StringSlice("service-role", nil, "role for the client's own tokens (client credentials grant); needs --keycloak-tokens; can be repeated")
-	f.StringArray("role-name", nil, "rename a role in Keycloak-style claims such as realm_access; can be repeated. Examples:\n"+
-		"app-admin=admin shows the role \"app-admin\" as \"admin\".\n"+
-		`'refunds={"client":"shop","name":"refund"}' shows the role "refunds" as "refund", listed under the client "shop"`)
+	f.StringArray("role-name", nil, "rename a role in Keycloak-style claims such as realm_access; can be repeated.\n"+
+		"For example, app-admin=admin shows the role \"app-admin\" as \"admin\".\n"+
+		`To list a role under a client, use JSON: 'support={"client":"shop","name":"agent"}' shows the role "support" as the role "agent" of the client "shop"`)
 }
 
 func readKeycloakFlags(f *pflag.FlagSet, o *api.ClientOptions) error {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/internal/certfile"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/saml"
@@ -156,7 +158,7 @@ func nameByEntity(cmd *cobra.Command) {
 }
 
 // samlRows describe how a client uses SAML, if it does.
-func samlRows(c api.Client) []table.Row {
+func samlRows(out io.Writer, c api.Client) []table.Row {
 	if c.SAML == nil {
 		return nil
 	}
@@ -169,11 +171,11 @@ func samlRows(c api.Client) []table.Row {
 		signed = "must be signed"
 	}
 	return []table.Row{
-		{"SAML name ID", cmp.Or(c.SAML.NameID, "as it asks")},
+		{"SAML name ID", cmp.Or(c.SAML.NameID, cli.Wording(out, "as it asks", "the format that the application requests"))},
 		{"SAML attributes", cmp.Or(strings.Join(attributes, "\n"), "default")},
 		{"SAML attributes missing", strings.Join(missingAttributes(c), "\n")},
 		{"SAML requests", signed},
-		{"SAML sign-in from Keystone", yes(c.SAML.IDPInitiated)},
+		{cli.Wording(out, "SAML sign-in from Keystone", "SAML IdP-initiated sign-in"), yes(c.SAML.IDPInitiated)},
 		{"SAML certificates", len(c.SAML.Certificates)},
 		{"SAML logout URI", c.SAML.LogoutURI},
 		{"SAML logout response URI", c.SAML.LogoutResponseURI},

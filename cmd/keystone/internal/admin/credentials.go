@@ -25,7 +25,7 @@ func userCredentialsCommand() *cobra.Command {
 }
 
 func clientCredentialsCommand() *cobra.Command {
-	return named("credentials", "CLIENT_ID", "List a client's own credentials, and any that it created for users or other clients through the API, such as API keys", "  keystone client credentials billing",
+	return named("credentials", "CLIENT_ID", "List a client's own credentials, and the credentials (such as API keys) that the client has created for users or other clients", "  keystone client credentials billing",
 		presentCredentials((*client.Client).ClientCredentials))
 }
 
@@ -49,7 +49,7 @@ func presentCredentials(read func(*client.Client, context.Context, string) (api.
 		if err := cli.Present(cmd, all, table.Row{"credential", "name", "made by", "created", "expires"}, rows); err != nil {
 			return err
 		}
-		printMadeForOthers(cmd, ref, all.MadeForOthers, all.Truncated, "on a lock-down", "ends", "stays")
+		printMadeForOthers(cmd, ref, all.MadeForOthers, all.Truncated, "if you lock down the creator", "is revoked", "keeps working")
 		return nil
 	}
 }

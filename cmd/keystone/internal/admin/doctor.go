@@ -71,7 +71,7 @@ func printFindings(out io.Writer, findings []api.Finding) {
 			fmt.Fprintf(out, "    %s\n", printable(strings.Join(f.Subjects, ", ")))
 		}
 		if f.Code == "state_differs" { // release 0.3.0 printed its remedy
-			f.Remedy = cli.Wording(out, f.Remedy, "Make a backup. Then replace the node whose data differs from the majority. If all other nodes are listed here, that may be this node.")
+			f.Remedy = cli.Wording(out, f.Remedy, "Make a backup. Then replace the node whose data differs from the majority. If the list above names all the other nodes, the faulty node may be the one that ran this check.")
 		}
 		fmt.Fprintf(out, "    %s\n", f.Remedy)
 		if f.Command != "" {

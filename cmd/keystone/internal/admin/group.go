@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -76,9 +77,9 @@ func groupFlags(f *pflag.FlagSet) {
 	f.String("description", "", "description of the group")
 	f.StringSlice("role", nil, "role that the group's members get; can be repeated")
 	f.StringArray("parent", nil, "parent group that contains this group; can be repeated")
-	f.StringArray("managed-by", nil, "name of a group of managers. The managers may add people to this group and remove them; can be repeated")
+	f.StringArray("managed-by", nil, "name of a group of managers; can be repeated. The managers may add and remove this group's members")
 	f.Bool("allow-requests", false, "let people ask the group's managers for membership when an application refuses them access")
-	f.Bool("protected", false, "protect the group's members and managers: the help desk can't change their accounts")
+	f.Bool("protected", false, "prevent the help desk from changing the accounts of the group's members and managers")
 	f.String("posix-name", "", "name of the group on Linux hosts")
 	f.Int64("gid-number", 0, "numeric group ID (GID) on Linux hosts, 1000 or higher")
 	f.String("provider", "", "identity provider that manages the group's members")
@@ -199,7 +200,7 @@ func membersCommand(verb, short string, request func(people []string) api.Member
 				change.Until = until
 				done, err := c.ChangeMembers(ctx, args[0], change)
 				if err != nil && total != (api.MembersChanged{}) {
-					return fmt.Errorf("only part of the list was applied. The membership of %s was changed.\nCause: %w", plural.People(total.Added+total.Removed+total.Updated), err)
+					return fmt.Errorf("the command stopped partway through the list, after it had made the change for %s.\nCause: %w", plural.People(total.Added+total.Removed+total.Updated), err)
 				} else if err != nil {
 					return err
 				}
@@ -255,9 +256,10 @@ func describeMembersChanged(verb, group string, people []string, done api.Member
 }
 
 // userGroupRows are the lines about a user's groups, if there are any.
-func userGroupRows(u api.User) []table.Row {
+func userGroupRows(out io.Writer, u api.User) []table.Row {
 	if len(u.Groups) == 0 {
 		return membershipRows(u)
 	}
-	return append([]table.Row{{"groups", strings.Join(u.Groups, "\n")}, {"roles with groups", strings.Join(u.EffectiveRoles, " ")}}, membershipRows(u)...)
+	allRoles := cli.Wording(out, "roles with groups", "roles, including those from groups")
+	return append([]table.Row{{"groups", strings.Join(u.Groups, "\n")}, {allRoles, strings.Join(u.EffectiveRoles, " ")}}, membershipRows(u)...)
 }

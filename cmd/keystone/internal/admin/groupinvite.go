@@ -83,9 +83,9 @@ func printInvitation(cmd *cobra.Command, i api.GroupInvitation, sheetPath string
 	}); err != nil || sheetPath == "" {
 		return err
 	}
-	terms := fmt.Sprintf("This invitation works for %d people, until %s.", i.MaxUses, sheetTime(i.ExpiresAt))
+	terms := fmt.Sprintf("Up to %d people can use this invitation. It expires %s.", i.MaxUses, sheetTime(i.ExpiresAt))
 	if i.MaxUses == 1 {
-		terms = "This invitation works once, until " + sheetTime(i.ExpiresAt) + "."
+		terms = "This invitation can be used only once. It expires " + sheetTime(i.ExpiresAt) + "."
 	}
 	if i.Until != nil {
 		terms += " Your access ends " + sheetTime(*i.Until) + "."

@@ -22,8 +22,9 @@ func proxyConfigCommand() *cobra.Command {
 		Use:   "config nginx|caddy|traefik|envoy",
 		Short: "Print the configuration of a reverse proxy",
 		Long: `Prints the configuration that puts a reverse proxy in front of Keystone's nodes. With --client, the proxy also requires
-a sign-in for your own websites. Keystone finds these websites in the client's redirect URIs. For example, the URI
-https://wiki.example.com/.keystone/callback protects wiki.example.com. Only URIs that end with /.keystone/callback count.
+a sign-in for your own websites. Keystone takes the websites' host names from the client's redirect URIs. For example,
+the URI https://wiki.example.com/.keystone/callback protects wiki.example.com. Only URIs that end with
+/.keystone/callback count.
 
 Run the command again after you change the cluster's nodes, the host name of Keystone or of a website, or the claims
 of a website's client. The configuration for Envoy is untested.`,

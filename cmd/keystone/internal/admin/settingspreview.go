@@ -15,7 +15,7 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 )
 
-const dryRunOfSettings = "change nothing, and show what the new settings would affect and who would lose access"
+const dryRunOfSettings = "show the effects of the new settings, such as who could no longer sign in, but don't save the settings"
 
 // previewSettings is what --dry-run does. It fails if the change would be refused for one of its effects.
 func previewSettings(ctx context.Context, cmd *cobra.Command, c *client.Client, values map[string]*string) error {

@@ -38,8 +38,8 @@ func TestEachPart(t *testing.T) {
 
 func TestReviewGivesNoEarlyAllClear(t *testing.T) {
 	for want, review := range map[string]api.SiteReview{
-		"not listed: ship7": {UnreportedSites: []string{"ship7"}},
-		"--lift USER":       {People: []api.ReviewedPerson{{Username: "olga"}}},
+		"since the restore: ship7": {UnreportedSites: []string{"ship7"}},
+		"--lift USER":              {People: []api.ReviewedPerson{{Username: "olga"}}},
 	} {
 		var said strings.Builder
 		s := siteCall{cmd: new(cobra.Command)}

@@ -46,12 +46,15 @@ func listSites(_ context.Context, s siteCall) error {
 	} else {
 		defer s.say("This cluster signs the data that it sends to its remote sites. The fingerprint of the signing key is %s.", all.Fingerprint)
 	}
-	header := table.Row{"name", "state", "people", "last contact", "feed as of", deadlineLabel(s.cmd.OutOrStdout()), "pending", "blocks", "profile", "attention"}
+	out := s.cmd.OutOrStdout()
+	header := table.Row{"name", "state", "people", "last contact", cli.Wording(out, "feed as of", "users copied at"), deadlineLabel(out), "pending", "blocks", "profile", "attention"}
 	return cli.Present(s.cmd, all, header, rows)
 }
 
 // deadlineLabel names api.Site.Deadline, which is later than the expiry of the feed if the site may extend the feed.
-func deadlineLabel(out io.Writer) string { return cli.Wording(out, "deadline", "revocations apply by") }
+func deadlineLabel(out io.Writer) string {
+	return cli.Wording(out, "deadline", "revocations take effect by")
+}
 
 func shownAttention(site api.Site) string {
 	return strings.ReplaceAll(strings.Join(site.Attention, ", "), "_", " ")
@@ -70,7 +73,7 @@ func definitionRows(site api.Site) (rows []table.Row) {
 		{"max extension", shownFeedAge(site.MaxExtension)},
 		{"emergency extension", shownFeedAge(site.EmergencyExtension)},
 		{"settings", shownPairs(site.Settings)},
-		{"settings stricter at the site", strings.Join(stricter, "\n")},
+		{"settings that are stricter than required", strings.Join(stricter, "\n")},
 		{"needs attention", shownAttention(site)},
 	} {
 		if row[1] != "" {
@@ -113,7 +116,7 @@ func (s siteCall) printSite(site api.Site) error {
 		{deadlineLabel(out), shownTime(site.Deadline)},
 		{"pending revocations", site.PendingRevocations},
 		{"last contact", shownTime(site.LastContact)},
-		{cli.Wording(out, "its feed is as of", "site's copy of users was made"), shownTime(site.FeedAsOf)},
+		{cli.Wording(out, "its feed is as of", "date of the site's copy of users"), shownTime(site.FeedAsOf)},
 		{cli.Wording(out, "its feed is valid until", "site's copy of users expires"), shownTime(site.FeedValidUntil)},
 		{"version", Dash(printable(site.Version))},
 		{"blocks", reportedBlocks(out, site)},
@@ -195,8 +198,8 @@ func siteResumeCommand() *cobra.Command {
 		Long: `Resumes the data updates (feeds) that your main cluster sends to a remote site. Keystone pauses these updates when
 you restore the main cluster from a backup.
 
-A restore undoes all changes that were made after the backup. If you disabled people or retired sites in that time, do
-so again first. Then run this command for each of the remaining sites.`,
+A restore undoes all changes that were made after the backup. If you disabled people or retired sites after the backup,
+disable or retire them again. Only then run this command for each of the remaining sites.`,
 		Example: "  keystone site resume ship7\n  keystone site resume --all",
 	}, func(ctx context.Context, s siteCall) error {
 		site, err := s.ResumeSite(ctx, s.args[0])
@@ -212,8 +215,8 @@ so again first. Then run this command for each of the remaining sites.`,
 }
 
 func (s siteCall) suggestAfterResuming(site string) {
-	s.suggest("A connected site now fetches a feed and sends a report by itself. For an offline site, write a feed and import it there:", "keystone site feed "+site)
-	s.suggest("Then run \"keystone site report\" at the offline site, and import the report here. When the sites have reported, see whom they have blocked:", "keystone site review")
+	s.suggest("A connected site will fetch its data update and send a report automatically. An offline site must import the update from a file (a feed). To create that file, run:", "keystone site feed "+site)
+	s.suggest("Then run \"keystone site report\" at the offline site, and import the report at this cluster. After a site has reported, list the users that it has blocked:", "keystone site review")
 }
 
 func siteRotateKeyCommand() *cobra.Command {

@@ -21,8 +21,8 @@ func siteExtensionCodeCommand() *cobra.Command {
 		Use: "extension-code NAME", Short: "Create a code that delays the expiry of a site's feed (the site's copy of users and applications)",
 		Long: `A remote site has a copy of users and applications (its feed) from your main cluster. If the site gets no update in
 time, the copy expires, and those users can no longer sign in there. This command creates a one-time code that delays
-the expiry. You can read the code to the site's administrator over the phone. A site accepts only one code for each
-feed, so choose a longer time than you expect to need.
+the expiry. You can read the code to the site's administrator over the phone. The site can't use another code until it
+gets its next update, so set --for to a longer delay than you expect to need.
 
 The command also lists access that was revoked at the main cluster but may still work at the site. Give this list to
 the site's administrator, who can then block the listed people.`,
@@ -41,7 +41,7 @@ the site's administrator, who can then block the listed people.`,
 		s.announce("Created a code that lets the site %s use its copy of users and applications for longer.", code.Site)
 		defer s.sayHowToUseCode(code)
 		return describe(s.cmd, code, table.Row{"site", code.Site}, table.Row{"code", code.Code},
-			table.Row{"extra time that the site can work offline", shownFeedAge(code.Duration)}, table.Row{"revoked access that may still work at the site", revocationLines(code)})
+			table.Row{"extra time that the site can work offline", shownFeedAge(code.Duration)}, table.Row{"revocations that the site has not confirmed", revocationLines(code)})
 	})
 	cmd.Flags().StringVar(&length, "for", "", "how much longer the site may work offline, such as 36h or 5d (default: the site's maximum)")
 	return cmd
@@ -50,9 +50,10 @@ the site's administrator, who can then block the listed people.`,
 func (s siteCall) sayHowToUseCode(code api.ExtensionCode) {
 	s.say("\nGive the code to an administrator of the site. The administrator enters the code in the site's console under Sites, or runs: keystone site extend CODE")
 	if code.RevocationCount > 0 {
-		s.say("Read out the list of revoked access with the code. The administrator can block the listed users with \"keystone site block USER\".")
+		s.say("Also tell the site's administrator about the revocations listed above, because the revoked access may still work at the site. " +
+			"That administrator can block the listed users with \"keystone site block USER\".")
 	}
-	s.say("The site accepts only one code for each feed, so make sure that this code gives enough time.")
+	s.say("The site can't use another code until it gets its next data update. Make sure that the extra time shown above lasts until then.")
 }
 
 func revocationLines(code api.ExtensionCode) string {
@@ -74,11 +75,12 @@ func siteExtendCommand() *cobra.Command {
 	emergency := false
 	cmd := siteSubcommand(&cobra.Command{
 		Use: "extend [CODE]", Short: "Delay the expiry of this site's copy of users and applications (its feed)",
-		Long: `Delays the expiry of this site's copy of users and applications (its feed). You need a code, which an administrator
-of the main cluster creates with "keystone site extension-code". The code works only at this site, and only one time. To
-read the code from standard input, pass "-" instead of the code.
+		Long: `This site has a copy of users and applications (its feed) from the main cluster. This command delays the expiry of that
+copy. You need a code, which an administrator of the main cluster creates with "keystone site extension-code". The code
+works only at this site, and only one time. To read the code from standard input, pass "-" instead of the code.
 
-If the copy has already expired and you can't get a code, use --emergency, here or in the console. This requires that:
+If the copy has already expired and you can't get a code, use --emergency. The console offers the same emergency
+extension. An emergency extension requires that:
 
   - the main cluster has allowed it in advance, with "keystone site update --emergency-extension"
   - two administrators of this site each run the command within one hour, signed in with their own accounts`,
@@ -139,7 +141,7 @@ func extensionRows(e api.FeedExtensions) []table.Row {
 	emergency := shown(e.EmergencyExtension, e.EmergencyUsed, "")
 	if e.EmergencyRequestedBy != "" {
 		emergency += ", requested by the user \"" + printable(e.EmergencyRequestedBy) + "\".\n" +
-			"If a second administrator confirms within an hour,\nthis site can work offline that much longer"
+			"If a second administrator confirms within an hour,\nthis site can work offline for another " + shownFeedAge(e.EmergencyExtension)
 	}
 	return []table.Row{{"extension code", shown(e.MaxExtension, e.CodeUsed, "up to ")}, {"emergency extension", emergency}}
 }
@@ -210,7 +212,7 @@ func (s siteCall) printSiteAccounts(all api.SiteAccounts) error {
 		defer s.say("This cluster has not received the site's list of accounts yet. The list comes with the site's next report. " +
 			"Sites that run Keystone 0.3.0 never send the list. To check the site's version, run \"keystone site show\".")
 	} else if more := all.Total - len(all.Accounts); more > 0 {
-		defer s.say("The site has %d more accounts than it could report. To see them all, run \"keystone user list\" at the site.", more)
+		defer s.say("This list is incomplete, because %d more accounts did not fit into the site's report. To see all accounts, run \"keystone user list\" at the site.", more)
 	}
 	return cli.Present(s.cmd, all, table.Row{"username", "created by", "state", "administrator", "second factor", "site roles (also via groups)", "site roles and groups assigned directly"}, rows)
 }

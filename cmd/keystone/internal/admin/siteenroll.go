@@ -26,8 +26,8 @@ set KEYSTONE_PUBLIC_URL for this cluster. This cluster also needs its own admini
 
 If you wrote a request by mistake, delete the file. You don't need to withdraw the request, because the command sends
 nothing to the center, and this cluster becomes a site only when you run "keystone site join". The command only stores a
-key pair in this cluster. "keystone site status" then shows the state "requested", but the cluster works as before, and
-can still be a main cluster with its own sites.
+key pair in this cluster. "keystone site status" then shows the state "requested", but nothing else changes. For
+example, if you meant this cluster to be the main cluster, you can still add sites to it.
 
 If the request has the wrong URL, run "keystone settings set KEYSTONE_PUBLIC_URL=URL JWT_ISSUER=URL" here. If
 keystone.yaml contains the URL, correct it there too. If the center has not added the site yet, write the request again.
@@ -75,9 +75,9 @@ func siteAddCommand() *cobra.Command {
 	cmd := outputFlag(siteSubcommand(&cobra.Command{
 		Use: "add NAME REQUEST-FILE", Short: "Add a remote site, and write a feed file with its users and applications",
 		Long: `Shows which user accounts and applications will be copied to the site, and asks for confirmation. The command then adds
-the site and writes its first feed, which is the encrypted file with those copies. The site gets every user who is in
-one of the chosen groups or has one of the chosen roles. The accounts of Keystone's administrators are never copied to a
-site.`,
+the site and writes its first feed. A feed is an encrypted file that contains those accounts and applications. The site
+gets every user who is in one of the chosen groups or has one of the chosen roles. The accounts of Keystone's
+administrators are never copied to a site.`,
 		Example: `  keystone site add ship7 ship7.request --group Crew --client wiki --dry-run
   keystone site add ship7 ship7.request --group Crew --client wiki -o ship7.feed
   keystone site add ship8 ship8.request --profile ships --group "Crew of ship 8" --var domain=ship8.example.com

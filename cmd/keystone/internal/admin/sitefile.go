@@ -186,7 +186,7 @@ func siteFeedCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		s.announce("Wrote a feed for the site %s to %s.", s.args[0], written.File)
+		s.announce("Wrote the users and applications for the site %s to the feed file %s.", s.args[0], written.File)
 		defer s.say("\nNext, at the site:\n  keystone site import %s", wordAtOtherEnd(written.File))
 		return describe(s.cmd, written, written.feedRows()...)
 	}, writeManyFeeds), feedFile)
@@ -219,7 +219,7 @@ func siteReportCommand() *cobra.Command {
 
 func siteImportCommand() *cobra.Command {
 	return secretsFlag(siteSubcommand(&cobra.Command{
-		Use: "import FILE", Short: "Import users and applications at a remote site, or a site's status report at the main cluster",
+		Use: "import FILE", Short: "Import a file from the main cluster (users and applications) or from a remote site (a status report)",
 		Long: `At a site, this command imports a feed file, which contains users and applications from the main cluster. At the main
 cluster, it imports a report file from a site. Use - for standard input. Nothing changes if the file is damaged, outdated, expired
 or meant for another cluster.`,

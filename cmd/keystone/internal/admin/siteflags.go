@@ -24,7 +24,7 @@ func definitionFlags(f *pflag.FlagSet) {
 	f.String("max-extension", "", "longest time for which you can keep an offline site working after its data expires: 1h to 90d, or 0 for none (default: 14d). See \"keystone site extension-code\"")
 	f.String("emergency-extension", "", "how long an offline site may keep working after its data expires, if two of its administrators approve: 1h to 90d, or 0 for never (default: 0)")
 	f.Bool("no-passwords", false, "send no password hashes to the site. People then sign in there with a passkey, or with a separate password that works only at the site")
-	f.Bool("all-roles", false, "send all roles and groups of the site's users, and not only those that you chose or that the site's applications use")
+	f.Bool("all-roles", false, "send each user to the site with all of their roles and groups. By default, the site gets a role or group only if you chose it, or if one of the site's applications uses it")
 	f.StringArray("setting", nil, "override one of the main cluster's security settings at the site, in the form NAME=VALUE; can be repeated. To remove the override, pass \"NAME=\" without a value")
 }
 
@@ -122,7 +122,7 @@ func editList(f *pflag.FlagSet, list string, now []string, into *api.Patch[[]str
 	for _, name := range removed {
 		isIt := func(has string) bool { return has == name || (list == "group" && iam.Fold(has) == iam.Fold(name)) }
 		if all, _ := f.GetBool("all"); !all && !slices.ContainsFunc(kept, isIt) {
-			return fmt.Errorf("can't remove the %s %q, because it is not one of the selected %[1]ss. If a site gets the %[1]s from its profile, use \"keystone site profile update\"", list, name)
+			return fmt.Errorf("can't remove the %s %q, because it was not added to this site or profile. If a site gets the %[1]s from its profile, remove it from the profile with \"keystone site profile update\"", list, name)
 		}
 		kept = slices.DeleteFunc(kept, isIt)
 	}

@@ -19,7 +19,7 @@ import (
 
 func siteStatusCommand() *cobra.Command {
 	return siteSubcommand(&cobra.Command{
-		Use: "status", Short: "Show whether this site's copy of the users is current, and whether it reaches the main cluster", Example: "  keystone site status",
+		Use: "status", Short: "Show whether this site can reach the main cluster, and whether the site's copy of the users is current", Example: "  keystone site status",
 	}, anyRole, func(ctx context.Context, s siteCall) error {
 		status, err := s.SiteStatus(ctx)
 		if err != nil {
@@ -35,7 +35,7 @@ var feedAdvice = map[string]string{
 	api.FeedRequested: "This cluster is not a remote site yet. To finish the setup:\n" +
 		"  1. At the main cluster, run \"keystone site add\" with the file that \"keystone site request\" wrote here.\n" +
 		"  2. Step 1 writes a file with the site's users. Bring that file here, and pass it to \"keystone site join\".\n" +
-		"If this cluster is meant to be the main cluster, ignore its request. You can still add sites here.",
+		"If you ran \"keystone site request\" by mistake and this is your main cluster, skip these steps. You can still add sites here.",
 	api.FeedApplying: "This site is still importing its first copy of the users and applications from the main cluster.",
 	api.FeedEnding: "This site's copy of the users has used up more than half of its lifetime. When it expires, users from the main cluster can't sign in here. " +
 		"Reconnect the site, or import a new feed file with \"keystone site import\".",
@@ -58,7 +58,7 @@ func (s siteCall) printStatus(status api.SiteStatus) error {
 		rows = append(rows,
 			table.Row{"name", status.Name}, table.Row{"center", status.CenterURL}, table.Row{"center's fingerprint", status.CenterFingerprint},
 			table.Row{cli.Wording(s.cmd.OutOrStdout(), "link", "link to the main cluster"), shownLink(s.cmd.OutOrStdout(), status)},
-			table.Row{"feed as of", shownTime(status.AsOf)}, table.Row{"valid until", shownTime(status.ValidUntil)},
+			table.Row{cli.Wording(s.cmd.OutOrStdout(), "feed as of", "users copied at"), shownTime(status.AsOf)}, table.Row{"valid until", shownTime(status.ValidUntil)},
 			table.Row{cli.Wording(s.cmd.OutOrStdout(), "fed people", "people from the main cluster"), status.People},
 			table.Row{cli.Wording(s.cmd.OutOrStdout(), "local people", "people created at this site"), status.LocalPeople}, table.Row{"blocks", status.BlockCount},
 			table.Row{cli.Wording(s.cmd.OutOrStdout(), "passkeys of the center", "accepts passkeys from the main cluster"), yes(status.SharesPasskeys)})
@@ -73,7 +73,7 @@ func (s siteCall) printStatus(status api.SiteStatus) error {
 		s.say("%s", advice)
 	}
 	if s.role == roleRequested {
-		s.announce("There is nothing to withdraw: this cluster works as before until you run \"keystone site join\".")
+		s.announce("You don't need to undo \"keystone site request\". This cluster becomes a remote site only when you run \"keystone site join\".")
 	}
 	if status.Restored {
 		s.say("This site was restored from a backup, so its users and applications may be out of date. Write a new feed file at the main cluster with \"keystone site feed\", " +
@@ -119,14 +119,14 @@ func (s siteCall) sayFeedEffects(ctx context.Context, status api.SiteStatus, ren
 			s.say("The Linux name or ID number of %q conflicted with one from the main cluster, so Keystone changed it at this site. "+
 				"To see the new value, use \"keystone user show\" or \"keystone group show\".", printable(e.TargetName))
 		} else if was == is { // of a person, the audit log has only the name of the field
-			s.say("The local account %[1]q got a new %[2]s, because an account from the main cluster has the old one.",
+			s.say("The local account %[1]q had the same %[2]s as an account from the main cluster, so Keystone changed the %[2]s of the local account.",
 				printable(e.TargetName), printable(was))
 		} else {
 			s.say("The main cluster sent a role, group or client named %q, but this site already used that name. Keystone renamed this site's %[1]q to %[2]q.", printable(was), printable(is))
 		}
 	}
 	if more := status.BlockCount - s.status.BlockCount; more > 0 {
-		s.suggest("The main cluster was restored from a backup, which gave some people back access that they had lost. As a precaution, this site has blocked "+plural.People(more)+". "+
+		s.suggest("The main cluster was restored from a backup, so some people have regained access that had been revoked. As a precaution, this site has blocked "+plural.People(more)+". "+
 			"They can't sign in here until the main cluster's administrator reviews and unblocks them. To see who is blocked, run:", "keystone site blocks")
 	}
 }
@@ -215,7 +215,7 @@ func siteUnblockCommand() *cobra.Command {
 
 func siteBlocksCommand() *cobra.Command {
 	return siteSubcommand(&cobra.Command{
-		Use: "blocks", Short: "List the people whom this site has blocked, newest first", Example: "  keystone site blocks",
+		Use: "blocks", Short: "List the people that this site has blocked, newest first", Example: "  keystone site blocks",
 	}, roleSite, func(_ context.Context, s siteCall) error {
 		all := api.SiteBlocks{Blocks: []api.SiteBlock{}}
 		if err := s.eachPart(func(ctx context.Context, cursor string) (*string, error) {

@@ -131,8 +131,8 @@ func resumeManySites(_ context.Context, s siteCall) error {
 	sites = slices.DeleteFunc(sites, func(site api.Site) bool { return site.State != api.SitePaused })
 	if len(sites) > 0 {
 		s.say("You are about to resume data updates (feeds) for these paused sites: %s", wrapped(siteNames(sites)))
-		if err := cli.Confirm(s.cmd, "the list may include sites that you retired after the restored backup was made. "+
-			"Those sites would get your user accounts again, unless you first run \"keystone site retire\" for each"); err != nil {
+		if err := cli.Confirm(s.cmd, "if you retired any of these sites after the backup was made, the restore has undone the retirement. "+
+			"Before you resume updates, run \"keystone site retire\" again for each such site. Otherwise, it will get your user accounts again"); err != nil {
 			return err
 		}
 		defer s.suggestAfterResuming("NAME")
@@ -194,7 +194,8 @@ func (s siteCall) confirmRetiring(sites []api.Site) error {
 				"Can't list the affected applications: %v", site.Name, err)
 		}
 	}
-	return cli.Confirm(s.cmd, "these sites will get no more updates. Each stops signing in your users when it next connects, or when its data expires. To use such a site again, you must set it up from scratch")
+	return cli.Confirm(s.cmd, "these sites will get no more updates. Your users will lose access to each site when the site next connects to this cluster, or when the site's data expires. "+
+		"To use such a site again, you must set it up from scratch")
 }
 
 func siteNames(sites []api.Site) (names []string) {

@@ -119,7 +119,7 @@ The person can still sign in at the main cluster as before.`,
 
 func siteReviewCommand() *cobra.Command {
 	cmd := siteSubcommand(&cobra.Command{
-		Use: "review", Short: "Review the users whom remote sites blocked after a restore",
+		Use: "review", Short: "After you restore the main cluster, review the users that remote sites have blocked as a precaution",
 		Long: `When you restore the main cluster from a backup, people get back any access that was revoked after the backup was made.
 As a precaution, remote sites block these people until you review them. This command lists the blocked people that the
 sites have reported so far.
@@ -129,8 +129,8 @@ To unblock people at all sites, use --lift or --lift-all. Each site applies the 
 		Example: "  keystone site review\n  keystone site review --lift mira --lift noor\n  keystone site review --lift-all",
 	}, roleCenter, reviewSites)
 	f := cmd.Flags()
-	f.StringArray("lift", nil, "unblock this user at all sites that blocked them after the main cluster was restored from a backup; can be repeated")
-	f.Bool("lift-all", false, "unblock all users whom remote sites blocked after the restore, including those that are not listed yet")
+	f.StringArray("lift", nil, "user to unblock at all sites; can be repeated. Removes only the blocks that were caused by restoring the main cluster")
+	f.Bool("lift-all", false, "remove all blocks that were caused by restoring the main cluster, including blocks that the sites have not reported yet")
 	f.Bool("yes", false, "do not ask for confirmation before --lift-all unblocks everybody; required in scripts")
 	cmd.MarkFlagsMutuallyExclusive("lift", "lift-all")
 	return cmd
@@ -170,22 +170,23 @@ func (s siteCall) sayReviewSteps(review api.SiteReview) {
 		s.say("If a listed user should have no access, run \"keystone user disable USER\". To unblock a user, run \"keystone site review --lift USER\".")
 	}
 	if len(review.UnreportedSites) > 0 {
-		s.say("The review is not complete. These sites have not reported on a feed that was made after the restore, so they may have blocked users who are not listed: %s", wrapped(review.UnreportedSites))
-		s.say("Resume any paused site with \"keystone site resume\". For an offline site, import a new feed there, run \"keystone site report\" there, and import the report here.")
+		s.say("The review is not complete. More users may be blocked at the following sites, which have not yet confirmed a data update since the restore: %s", wrapped(review.UnreportedSites))
+		s.say("Resume any paused site with \"keystone site resume\". For an offline site, create an update file with \"keystone site feed\". " +
+			"At the site, import that file and run \"keystone site report\". Then import the report at this cluster.")
 	} else if len(review.People) == 0 {
-		s.say("There are no users to review. No site has reported blocking anybody after a restore.")
+		s.say("There are no users to review. If a restore of the main cluster undoes a revocation, remote sites block the affected user. No site has reported such a block.")
 	}
 }
 
 // sayLifted says who will be unblocked. A terminal gets the names, because the table that follows also lists users who stay blocked.
 func (s siteCall) sayLifted(request api.EndSiteReviewRequest) {
-	const when = "when it gets its next data update from this cluster. Connected sites get the update within seconds."
+	const when = "when the site gets its next data update from this cluster. Connected sites get the update within seconds."
 	who := strings.Join(request.Users, ", ")
 	if request.Everybody {
 		who = "all users"
 	}
-	if !cli.Announce(s.cmd, "Ended the review of %s. Each site will lift the blocks that it set after the restore %s", who, when) {
-		s.say("Each site will unblock these people %s", when)
+	if !cli.Announce(s.cmd, "Ended the review of %s. The blocks that the restore caused will be lifted at each site %s", who, when) {
+		s.say("These people will be unblocked at each site %s", when)
 	}
 }
 
@@ -210,9 +211,9 @@ func (s siteCall) sayHoldings(held api.SiteHoldings) {
 func (s siteCall) warnOfHoldings(left api.SiteHoldings) {
 	for _, c := range left.Clients {
 		if c.Keys || len(c.Addresses) > 0 {
-			s.say("The client %s still has keys that were sent to the retired site, or URLs that point to that site. "+
-				"Keystone could not remove them, because the upgrade of the cluster is not finished. "+
-				"Somebody at the site could misuse them, so remove them yourself with \"keystone client update\".", printable(c.ClientID))
+			s.say("The client %s still has keys or URLs that somebody at the retired site could misuse. "+
+				"Use \"keystone client update\" to remove any keys that were sent to the site, and any URLs that point to the site. "+
+				"Keystone could not remove them, because this cluster has not finished upgrading to the new release.", printable(c.ClientID))
 		}
 	}
 }

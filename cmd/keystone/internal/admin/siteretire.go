@@ -30,10 +30,10 @@ removed from all clients. The command then lists the people whose password hashe
 machines were stolen, add --stolen. The command then also revokes these people's passwords, and prints a reset link for
 each person.
 
-If the site is connected, it deletes all data that came from the main cluster. An offline site keeps that data, and
-keeps signing people in until the data expires. To make an offline site delete the data, write a file with -o, and
-import it at the site with "keystone site import". It is safe to run "keystone site retire" again. If you need an
-offline site's latest audit events, import its report before you retire the site.
+A connected site deletes all data that came from the main cluster. An offline site keeps that data, and keeps signing
+people in until the data expires. To make an offline site delete the data, write a file with -o, and import it at the
+site with "keystone site import". It is safe to run "keystone site retire" again. If you need an offline site's latest
+audit events, import its report before you retire the site.
 
 To retire many sites, use --all, or use --profile for the sites that share one configuration profile. In both cases, -o
 must name a folder, and you can't use --stolen.`,
@@ -42,7 +42,7 @@ must name a folder, and you can't use --stolen.`,
 	cmd.Flags().Bool("yes", false, cli.YesUsage)
 	cmd.Flags().Bool("stolen", false, "also reset the passwords whose hashes were sent to the site, and print reset links")
 	cmd.Flags().StringP("output", "o", "", "where to save a file that erases an offline site's data. "+
-		"When the site imports it with \"keystone site import\", the site deletes its copy of your users and applications")
+		"To erase the site's copy of your users and applications, pass this file to \"keystone site import\" at the site")
 	return cmd
 }
 

@@ -37,7 +37,7 @@ func (s siteCall) previewRows(p api.SitePreview) []table.Row {
 		{cli.Wording(out, "need a reset link there", "people who need a password reset link\nto sign in at the site"), p.WithoutCredentials},
 		{cli.Wording(out, "need a setup code there", "people who need a code from the site\nto set up a second factor there"), p.NeedSetupCode},
 		{cli.Wording(out, "administrators, who stay here", "administrators (not copied)"), p.Administrators},
-		{cli.Wording(out, "removed from the site", "people whom this change\nwould remove from the site"), p.Dropped},
+		{cli.Wording(out, "removed from the site", "people that this change\nwould remove from the site"), p.Dropped},
 	} {
 		if some.who.Count > 0 {
 			rows = append(rows, table.Row{some.title, shownPeople(some.who)})
@@ -119,7 +119,7 @@ lose access at the site. At a terminal, the command then asks for confirmation. 
 A change is large if it removes at least 20 people, or more than half of the site's people.
 
 A profile is a configuration that many sites share. To assign a profile, pass --profile together with a site's name or
-with --all. If you pass neither a site's name nor --all, the command changes the profile itself, like
+with --all. If you pass --profile without a site's name or --all, the command edits that profile, in the same way as
 "keystone site profile update".`,
 		Example: `  keystone site update ship7 --add-client logbook --max-age 30d
   keystone site update ship7 --profile ships --var domain=ship7.example.com

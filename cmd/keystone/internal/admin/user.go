@@ -184,7 +184,7 @@ func showUser(cmd *cobra.Command, u api.User) error {
 	if u.ExternalID != "" {
 		rows = append(rows, table.Row{"external id", u.ExternalID})
 	}
-	rows = append(rows, userGroupRows(u)...)
+	rows = append(rows, userGroupRows(cmd.OutOrStdout(), u)...)
 	rows = append(rows, profileRows(u.Profile)...)
 	rows = append(rows, posixRows(u.Posix)...)
 	if u.ExpiresAt != nil {

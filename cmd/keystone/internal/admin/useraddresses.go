@@ -28,7 +28,7 @@ anybody can register with any address.`,
   keystone user verify-addresses example.com example.org`,
 		Args: cobra.MinimumNArgs(1),
 	})
-	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "change nothing, and list the addresses that would be verified")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "change nothing, and list the addresses that would be marked as verified")
 	cmd.RunE = func(cmd *cobra.Command, domains []string) error {
 		for i, domain := range domains {
 			if domains[i] = strings.ToLower(strings.TrimPrefix(domain, "@")); domains[i] == "" || strings.ContainsAny(domains[i], "@*, ") {

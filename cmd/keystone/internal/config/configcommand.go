@@ -83,8 +83,9 @@ func configShowCommand() *cobra.Command {
 created: keystone.yaml in this folder, or /etc/keystone/keystone.yaml. Secrets are shown as [secret]. The column FROM
 shows the source of each value: default, a variable, a flag, or a line of the file.
 
-Some settings are shared by all nodes. For those settings, Keystone uses the values shown here only when it creates a
-new cluster. To see the values that a running cluster uses, run keystone settings show.`,
+Some settings are shared by all nodes. For those settings, this command shows the initial values that a new cluster
+would get. An existing cluster ignores these values. To see the values that a running cluster uses, run keystone
+settings show.`,
 		Example: `  keystone config show
   keystone config show --config /etc/keystone.yaml --json`,
 		Args: cobra.NoArgs,

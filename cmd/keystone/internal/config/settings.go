@@ -290,7 +290,7 @@ var NodeName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$`)
 func shared(name string) Setting {
 	row, known := clusterwide.Find(name)
 	if !known {
-		panic("BUG: the nodes of a cluster share no setting " + name)
+		panic("BUG: " + name + " is not a cluster-wide setting")
 	}
 	return Setting{
 		Env: row.Name, Std: row.Default, Doc: row.Doc, Want: row.Want, list: row.List, Shared: true,

@@ -38,7 +38,7 @@ func leaseMargin() Setting {
 
 func staleReads() Setting {
 	return Setting{
-		Env: "KEYSTONE_STALE_READS", Std: "0s", Doc: "lets this node answer from its own data when it cannot reach the other nodes. The value is the maximum age of that data. Such answers have the header Keystone-Staleness-Ms. With 0s, the node refuses requests instead",
+		Env: "KEYSTONE_STALE_READS", Std: "0s", Doc: "lets this node answer from its own data when it cannot reach the other nodes. Such answers have a Keystone-Staleness-Ms header. Set this to the maximum age that the data may have. If you set it to 0s, the node refuses requests instead",
 		Want: "a duration from 0s to 1h, such as 30s",
 		Set: func(c *Config, v string) (err error) {
 			c.Node.StaleReads, err = time.ParseDuration(v)

@@ -10,7 +10,7 @@ import (
 
 // What reads the values of settings, whichever these are.
 
-var errForm = errors.New("not of that form")
+var errForm = errors.New("the value is not valid for this setting")
 
 func refuse(bad bool) error {
 	if bad {

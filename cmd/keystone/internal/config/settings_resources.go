@@ -31,7 +31,7 @@ func hashNiceness() Setting {
 
 func maxConnections() Setting {
 	return Setting{
-		Env: "KEYSTONE_MAX_CONNECTIONS", Doc: "maximum number of open API connections (default: an eighth of the node's memory, divided by 48 KiB per connection). Keystone lowers this number if the system allows too few open files",
+		Env: "KEYSTONE_MAX_CONNECTIONS", Doc: "maximum number of open API connections (default: about 2,700 per GiB of the node's memory). At 48 KiB per connection, the default uses an eighth of the memory. Keystone lowers the maximum if the system allows too few open files",
 		Want: "a whole number from 16 to 1000000",
 		Set:  count(func(c *Config) *int { return &c.Node.Connections.Most }, 16, 1_000_000),
 	}

@@ -114,7 +114,7 @@ func devFolder(path string) (string, error) {
 		return "", err
 	}
 	if err := os.MkdirAll(path, 0o700); err != nil {
-		return "", fmt.Errorf("the data folder cannot be made (%w). Choose another folder with --data", err)
+		return "", fmt.Errorf("the data folder cannot be created (%w). Choose another folder with --data", err)
 	}
 	entries, err := os.ReadDir(path)
 	if err != nil {

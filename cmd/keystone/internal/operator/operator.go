@@ -173,7 +173,8 @@ func SocketClient(cmd *cobra.Command) (folder string, c *client.Client, err erro
 // ErrNoNode says that no node runs on a data folder.
 func ErrNoNode(folder string) error {
 	if other := config.PassedOverFolder(folder); other != "" {
-		return fmt.Errorf("no node runs on the data folder %s, but %s names another folder. To use that folder, pass --data %s. If you no longer need %[1]s, move it aside",
+		return fmt.Errorf("no node runs on the data folder %s, which is the default. To use the folder that is configured in %s, pass --data %s. "+
+			"If you no longer need the default folder, rename it, so that commands use the configured folder",
 			folder, config.PreparedFile(), cli.ShellWord(other))
 	}
 	return fmt.Errorf("no node runs on the data folder %s: start a node, or give the data folder of a running node with --data, KEYSTONE_DATA or --config", folder)

@@ -46,11 +46,11 @@ func printCachesAndSites(w io.Writer, done api.Effective) {
 		return
 	}
 	fmt.Fprintln(w, "The change is pending at these sites until they get their next update from this cluster. "+
-		"Each site applies the change no later than the time shown:")
+		"If a site gets no update, its data expires, so the revoked access still ends by the time shown:")
 	for _, site := range pending.First {
 		fmt.Fprintf(w, "  %s  %s\n", cli.UTC(site.Deadline), site.Name)
 	}
 	if more := pending.Count - len(pending.First); more > 0 {
-		fmt.Fprintf(w, "  and %d more. All sites will have applied the change by %s. To see all sites, run: keystone site list\n", more, cli.UTC(pending.Deadline))
+		fmt.Fprintf(w, "  and %d more. The revoked access will end at all sites by %s. To see all sites, run: keystone site list\n", more, cli.UTC(pending.Deadline))
 	}
 }

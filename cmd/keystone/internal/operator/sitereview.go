@@ -19,6 +19,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/plural"
 )
 
 // Every change that takes something from a site, or device passwords from several people, shows that first. The review looks at requests
@@ -147,7 +148,7 @@ func printPeopleAtSites(w io.Writer, counts map[string]int, one, many, what stri
 		fmt.Fprintf(w, "    %s %s the site %s\n", people, what, name)
 	}
 	if more := len(names) - maxShownSites; more > 0 {
-		fmt.Fprintf(w, "    More %s %s %d further sites\n", many, what, more)
+		fmt.Fprintf(w, "    Some %s %s %s\n", many, what, plural.Count(more, "other site", "other sites"))
 	}
 }
 
