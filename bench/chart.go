@@ -90,7 +90,7 @@ func (c Chart) SVG() string {
 	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" class="kc" role="img" width="%d" height="%d" viewBox="0 0 %d %d">`,
 		chartWidth, height, chartWidth, height)
 	fmt.Fprintf(&b, `<title>%s</title><desc>%s</desc><style>%s</style>`, escape(c.Title),
-		escape(fmt.Sprintf("Across: %s. Upwards: %s. Lines: %s.", c.X, c.Y, strings.Join(names, ", "))), chartStyle)
+		escape(fmt.Sprintf("Horizontal axis: %s. Vertical axis: %s. Lines: %s.", c.X, c.Y, strings.Join(names, ", "))), chartStyle)
 	fmt.Fprintf(&b, `<rect class="kc-back" width="%d" height="%d"/>`, chartWidth, height)
 	fmt.Fprintf(&b, `<text class="kc-title" x="%d" y="%d">%s</text>`, chartMargin, titleBase, escape(shorten(c.Title, longestTitle)))
 	b.WriteString(legend)

@@ -125,9 +125,9 @@ func differences(a, b *Report) (warnings []string) {
 	}
 	place := func(m Machine) string {
 		if m.Local {
-			return "the machine of a target"
+			return placeShared
 		}
-		return "a machine of its own"
+		return placeOwn
 	}
 	for _, d := range []struct{ what, a, b string }{
 		{"scenario", a.Scenario, b.Scenario},
@@ -145,7 +145,7 @@ func differences(a, b *Report) (warnings []string) {
 		{"place of the bench", place(a.Machine), place(b.Machine)},
 	} {
 		if d.a != d.b {
-			warnings = append(warnings, fmt.Sprintf("The %s differs: %s in the first report, %s in the second.", d.what, known(d.a), known(d.b)))
+			warnings = append(warnings, fmt.Sprintf(differs(d.what), known(d.a), known(d.b)))
 		}
 	}
 	return warnings
@@ -161,13 +161,13 @@ func troubles(a, b *Report) (warnings []string) {
 			}
 		}
 		if len(r.Rounds) < 2 {
-			warnings = append(warnings, fmt.Sprintf("The %s report has fewer than two rounds, so that its spread is not known.", ordinal[i]))
+			warnings = append(warnings, fmt.Sprintf(warningOneRound, ordinal[i]))
 		}
 		if n := r.Wrong(); n > 0 {
-			warnings = append(warnings, fmt.Sprintf("The %s report has wrong answers, %s of them, which must never be given.", ordinal[i], number(float64(n))))
+			warnings = append(warnings, fmt.Sprintf(warningWrong, ordinal[i], number(float64(n))))
 		}
 		if all := float64(good + bad); float64(bad) > manyErrors*all {
-			warnings = append(warnings, fmt.Sprintf("In the %s report %s of the requests failed or could not be sent.", ordinal[i], percent(float64(bad)/all)))
+			warnings = append(warnings, fmt.Sprintf(warningErrors, ordinal[i], percent(float64(bad)/all)))
 		}
 	}
 	return warnings

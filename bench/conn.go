@@ -63,7 +63,7 @@ type node struct {
 func parseNode(text string, roots *x509.CertPool) (node, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-		return node{}, fmt.Errorf("%q is no address of a node: it must look like http://127.0.0.1:8000", text)
+		return node{}, fmt.Errorf("%q is not a valid node address: use a URL such as http://127.0.0.1:8000", text)
 	}
 	n := node{url: u.Scheme + "://" + u.Host, host: u.Host, address: u.Host}
 	port := "80"

@@ -40,7 +40,7 @@ type fixtures struct {
 // removeAll removes what was made, the last thing first.
 func (s *fixtures) removeAll(ctx context.Context) error {
 	if len(s.made) > 0 {
-		s.options.Say("removing what was made for the bench")
+		s.options.Say("removing the benchmark's test data")
 	}
 	var errs []error
 	for _, remove := range slices.Backward(s.made) {
@@ -49,7 +49,7 @@ func (s *fixtures) removeAll(ctx context.Context) error {
 		}
 	}
 	if len(errs) > 0 { // there may be a thousand, mostly with one cause
-		return fmt.Errorf("something that the bench made is left over (%d in all): %w", len(errs), errs[0])
+		return fmt.Errorf("can't remove all of the benchmark's test data (failed deletions: %d): %w", len(errs), errs[0])
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func (s *fixtures) program(ctx context.Context, seconds int64) (program, error) 
 		AccessTokenLifetime: seconds,
 	})
 	if err != nil {
-		return program{}, fmt.Errorf("no client could be made for the bench: %w", err)
+		return program{}, fmt.Errorf("can't create a test client: %w", err)
 	}
 	s.made = append(s.made, func(ctx context.Context) error { return s.site.Admin.DeleteClient(ctx, made.ClientID) })
 	p := program{made.ClientID, made.ClientSecret}
@@ -98,7 +98,7 @@ func (s *fixtures) application(ctx context.Context) (program, error) {
 	r.RedirectURIs, r.GrantTypes = []string{Callback}, []string{"authorization_code", "client_credentials"}
 	made, err := s.site.Admin.CreateClient(ctx, r)
 	if err != nil {
-		return program{}, fmt.Errorf("no application could be made for the bench: %w", err)
+		return program{}, fmt.Errorf("can't create a test application: %w", err)
 	}
 	s.made = append(s.made, func(ctx context.Context) error { return s.site.Admin.DeleteClient(ctx, made.ClientID) })
 	p := program{made.ClientID, made.ClientSecret}
@@ -123,7 +123,7 @@ func (s *fixtures) known(ctx context.Context, p program) error {
 				if err == nil {
 					err = errors.New(refusal(status, body))
 				}
-				return fmt.Errorf("%s does not take the client that was made for the bench: %w", s.nodes[i].url, err)
+				return fmt.Errorf("%s does not accept the benchmark's test client: %w", s.nodes[i].url, err)
 			}
 		}
 	}
@@ -165,7 +165,7 @@ func (s *fixtures) tokens(ctx context.Context, p program, count int) ([]string, 
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("the tokens for the bench could not be issued: %w", err)
+		return nil, fmt.Errorf("can't get test tokens: %w", err)
 	}
 	return made, nil
 }
@@ -186,7 +186,7 @@ func Issue(ctx context.Context, site Target, count int) (stocked Target, remove 
 			question := s.about(p.basic(), site.Tokens[i])
 			status, body, err := c.do(ctx, &question)
 			if result, kind := saysActive(status, body); err == nil && result != answered {
-				err = errors.New("a token that was just issued is answered with " + kind)
+				err = errors.New("introspection of a newly issued token failed: " + ForPeople(kind))
 			}
 			return err
 		})
@@ -237,7 +237,7 @@ func (s *fixtures) people(ctx context.Context, count int) (named []person, _ err
 	if err := s.needAdmin(); err != nil {
 		return nil, err
 	}
-	s.options.Say(fmt.Sprintf("making %d users", count))
+	s.options.Say(fmt.Sprintf("creating %d users", count))
 	made, password := make([]person, count), newPassword()
 	for i := range made {
 		made[i] = person{s.name("user"), password}
@@ -260,7 +260,7 @@ func (s *fixtures) people(ctx context.Context, count int) (named []person, _ err
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("the users for the bench could not be made: %w", err)
+		return nil, fmt.Errorf("can't create the test users: %w", err)
 	}
 	return made, nil
 }
@@ -282,7 +282,7 @@ func (s *fixtures) sessions(ctx context.Context, people []person, count int) ([]
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("the users of the bench could not log in: %w", err)
+		return nil, fmt.Errorf("the test users can't log in: %w", err)
 	}
 	return made, nil
 }

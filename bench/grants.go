@@ -73,7 +73,7 @@ func (s *fixtures) clientOfPeople() string {
 
 func prepareServiceToken(ctx context.Context, s *fixtures) (*load, error) {
 	if s.paths.service == "" {
-		return nil, errors.New("service tokens need the token endpoint: name it with --token-url")
+		return nil, errors.New("this scenario needs the server's token endpoint: set --token-url")
 	}
 	p, err := s.program(ctx, tokenSeconds)
 	if err != nil {
@@ -186,6 +186,6 @@ func prepareRevoke(ctx context.Context, s *fixtures) (*load, error) {
 	return &load{
 		operations: []string{"service-token", "revoke", "introspect revoked"},
 		step:       func(w *worker) { s.issueAndRevoke(w, p, 0, 1, 2) },
-		notes:      []string{"A rate is one of tokens, each of which takes three requests in a row."},
+		notes:      []string{noteRevoke},
 	}, nil
 }

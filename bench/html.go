@@ -70,16 +70,16 @@ func (r *Report) HTML() ([]byte, error) {
 
 // sentence says in one how the scenario was run.
 func (p Plan) sentence() string {
-	how := fmt.Sprintf("Closed loop: %s, each of which asks again as soon as it is answered", plural(p.Connections, "connection"))
+	how := fmt.Sprintf("Closed loop: %s. Each connection sends its next request as soon as it gets a response", plural(p.Connections, "connection"))
 	if p.Rate > 0 {
-		how = fmt.Sprintf("Open loop: %s requests a second at times that are fixed in advance, over %s",
+		how = fmt.Sprintf("Open loop: %s requests per second, sent on a fixed schedule, using %s",
 			number(p.Rate), plural(p.Connections, "connection"))
 	}
 	warmup := "no warm-up"
 	if p.Warmup > 0 {
 		warmup = length(p.Warmup) + " of warm-up"
 	}
-	return fmt.Sprintf("%s; %s, then %s × %s.", how, warmup, plural(p.Rounds, "round"), length(p.Duration))
+	return fmt.Sprintf("%s. The run had %s, then %s × %s.", how, warmup, plural(p.Rounds, "round"), length(p.Duration))
 }
 
 // facts are the circumstances that are known.
@@ -104,13 +104,13 @@ func (r *Report) facts() (facts []fact) {
 		{m.Memory > 0, fmt.Sprintf("%.1f GiB of memory", float64(m.Memory)/(1<<30))},
 		{m.System != "", m.System},
 		{m.Go != "", m.Go},
-		{m.Local, "shared with a target"},
+		{m.Local, "also runs a node under test"},
 	} {
 		if part.known {
 			parts = append(parts, part.text)
 		}
 	}
-	add("Machine of the bench", len(parts) > 0, strings.Join(parts, ", "))
+	add("Load generator's machine", len(parts) > 0, strings.Join(parts, ", "))
 	add("Measured by", r.Version != "", "keystone bench "+r.Version)
 	return facts
 }
@@ -159,7 +159,7 @@ func (r *Report) kinds() (rows []kindRow) {
 		kinds := slices.Sorted(maps.Keys(sums))
 		slices.SortStableFunc(kinds, func(a, b string) int { return cmp.Compare(sums[b], sums[a]) })
 		for _, kind := range kinds {
-			rows = append(rows, kindRow{name, kind, number(float64(sums[kind]))})
+			rows = append(rows, kindRow{name, ForPeople(kind), number(float64(sums[kind]))})
 		}
 	}
 	return rows
@@ -184,21 +184,21 @@ func (r *Report) share(of func(Round) float64) cell {
 func (r *Report) Charts() (charts []Chart) {
 	if lines := r.percentiles(); len(lines) > 0 {
 		charts = append(charts, Chart{
-			Title: "Latency by percentile", X: "percentile, stretched towards the slowest requests", Y: "latency",
+			Title: "Latency by percentile", X: "percentile of requests (logarithmic scale)", Y: "latency",
 			LogX: true, LogY: true, LabelX: percentileAt, LabelY: Microseconds, Lines: lines,
 		})
 	}
 	over := func(title, y string, log bool, label func(float64) string, lines ...Line) {
 		if len(lines[0].Points) > 0 {
 			charts = append(charts, Chart{
-				Title: title, X: "seconds, all rounds one after the other", Y: y, LogY: log, LabelY: label, Lines: lines,
+				Title: title, X: "time in seconds (rounds are shown in sequence)", Y: y, LogY: log, LabelY: label, Lines: lines,
 			})
 		}
 	}
-	over("Throughput over time", "requests a second", false, nil,
+	over("Throughput over time", "requests per second", false, nil,
 		r.overTime("answered requests", func(s Second) float64 { return float64(s.Requests) }))
 	if r.anyErrors() {
-		over("Errors over time", "errors a second", false, nil, r.overTime("errors", func(s Second) float64 { return float64(s.Errors) }))
+		over("Errors over time", "errors per second", false, nil, r.overTime("errors", func(s Second) float64 { return float64(s.Errors) }))
 	}
 	over("Latency over time", "latency", true, Microseconds,
 		r.overTime("max", func(s Second) float64 { return float64(s.Max) }),

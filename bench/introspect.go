@@ -54,7 +54,7 @@ func saysActive(status int, body []byte) (outcome, string) {
 	case status != 200:
 		return failed, refusal(status, body)
 	case !isActive(body):
-		return wrong, "inactive, and it is alive"
+		return wrong, kindWronglyInactive
 	}
 	return answered, ""
 }
@@ -65,7 +65,7 @@ func saysInactive(status int, body []byte) (outcome, string) {
 	case status != 200:
 		return failed, refusal(status, body)
 	case isActive(body):
-		return wrong, "active, and it is dead"
+		return wrong, kindWronglyActive
 	}
 	return answered, ""
 }
@@ -86,7 +86,7 @@ func (a *asked) askAbout(w *worker, operation int, mix Mix, sum int) {
 
 func prepareIntrospect(ctx context.Context, s *fixtures) (*load, error) {
 	if s.paths.introspect == "" {
-		return nil, errors.New("introspection needs its endpoint: name it with --introspect-url")
+		return nil, errors.New("this scenario needs the server's introspection endpoint: set --introspect-url")
 	}
 	if s.site.Turn != nil && len(s.site.Tokens) > 0 {
 		return s.introspectInTurn(), nil
@@ -128,7 +128,7 @@ func prepareIntrospectBatch(ctx context.Context, s *fixtures) (*load, error) {
 // saysNoneInactive judges an answer about tokens that are all alive.
 func saysNoneInactive(status int, body []byte) (outcome, string) {
 	if status == 200 && bytes.Contains(body, []byte(`"active":false`)) {
-		return wrong, "inactive, and it is alive"
+		return wrong, kindWronglyInactive
 	}
 	return saysActive(status, body)
 }
@@ -185,7 +185,7 @@ func (s *fixtures) shortLived(ctx context.Context) (ready time.Time, tokens []st
 		return time.Time{}, nil, nil
 	}
 	if s.foreign {
-		return time.Time{}, nil, errors.New("how to get an expired token of a foreign server is not known: leave expired out of --mix")
+		return time.Time{}, nil, errors.New("the benchmark can get expired tokens only from Keystone: remove \"expired\" from --mix")
 	}
 	short, err := s.program(ctx, shortestSeconds)
 	if err != nil {
@@ -229,7 +229,7 @@ func rot(s string) string {
 func (s *fixtures) revokeFirst(ctx context.Context, a *asked) error {
 	if a.doomed == nil {
 		if s.plan.Mix[MixRevoked] > 0 {
-			return errors.New("revoked tokens need the endpoint for revocations: name it with --revoke-url, or leave revoked out of --mix")
+			return errors.New("to revoke tokens, the benchmark needs the server's revocation endpoint: set --revoke-url, or remove \"revoked\" from --mix")
 		}
 		return nil
 	}

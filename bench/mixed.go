@@ -81,7 +81,7 @@ const refreshShare = 10
 
 func prepareFailover(ctx context.Context, s *fixtures) (*load, error) {
 	if len(s.nodes) < 2 {
-		return nil, errors.New("while a node dies the load goes to the others, so name at least two nodes with --url")
+		return nil, errors.New("the failover scenario needs at least two nodes, because one node is killed during the test: list the nodes in --url")
 	}
 	a, err := s.asked(ctx)
 	if err != nil {

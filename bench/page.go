@@ -68,8 +68,8 @@ func (p *page) writeHeader(m *markup) {
 
 func (p *page) writeFacts(m *markup) {
 	m.optional(`<p class="warning" role="alert"><strong>Wrong answers: %s.</strong>
-The cluster gave answers that must never be given, such as “active” about a token that was revoked. This is a fault of
-the server, and no other figure on this page matters before it is explained.</p>
+The cluster gave wrong answers, such as reporting a revoked token as active. This is a bug in the server.
+Find its cause before you rely on any other figure on this page.</p>
 `, p.Warning)
 	m.put("<p>%s</p>\n<dl>\n", p.Sentence)
 	if len(p.Targets) > 0 {
@@ -86,7 +86,7 @@ the server, and no other figure on this page matters before it is explained.</p>
 	if len(p.Notes) > 0 {
 		m.put("<h2>Notes</h2>\n<ul>")
 		for _, note := range p.Notes {
-			m.put("<li>%s</li>", note)
+			m.put("<li>%s</li>", ForPeople(note))
 		}
 		m.put("</ul>\n")
 	}
@@ -99,7 +99,7 @@ func (p *page) writeOperations(m *markup) {
 	} else {
 		m.put(`<div class="scroll" role="region" aria-label="Operations" tabindex="0">
 <table>
-<thead><tr><th scope="col">operation</th><th scope="col">answered a second</th><th scope="col">p50</th><th scope="col">p90</th>
+<thead><tr><th scope="col">operation</th><th scope="col">responses per second</th><th scope="col">p50</th><th scope="col">p90</th>
 <th scope="col">p99</th><th scope="col">p99.9</th><th scope="col">max</th>
 <th scope="col">errors</th><th scope="col">unsent</th><th scope="col">wrong</th></tr></thead>
 <tbody>
@@ -110,18 +110,18 @@ func (p *page) writeOperations(m *markup) {
 		m.put(`</tbody>
 </table>
 </div>
-<p class="soft">Median over the rounds, and below it the least and the most of any round. Errors, unsent requests and wrong
-answers are those of all rounds together.`)
+<p class="soft">Each rate and latency is the median of all rounds, with the minimum and maximum below it. Errors, unsent requests and
+wrong answers are totals for all rounds.`)
 		if p.Plan.Rate > 0 {
-			m.put(` The latency counts from when a request was due, so that a stall is counted against every
-request that should have been sent during it.`)
+			m.put(` Latency is measured from each request's scheduled start time. If the server stalls, the wait therefore
+adds to the latency of every request that was scheduled during the stall.`)
 		}
 		m.put("</p>\n")
 	}
 	if len(p.Rounds) > 0 {
-		m.put("<dl>\n<dt>Processors used by the bench</dt><dd>%s", p.OwnCPU.Median)
+		m.put("<dl>\n<dt>CPU usage of the load generator</dt><dd>%s", p.OwnCPU.Median)
 		m.optional(" <small>(%s)</small>", p.OwnCPU.Range)
-		m.put("</dd>\n<dt>Processors used on its machine</dt><dd>%s", p.AllCPU.Median)
+		m.put("</dd>\n<dt>Total CPU usage on the load generator's machine</dt><dd>%s", p.AllCPU.Median)
 		m.optional(" <small>(%s)</small>", p.AllCPU.Range)
 		m.put("</dd>\n</dl>\n")
 	}
@@ -165,10 +165,10 @@ func (p *page) writeDrawings(m *markup) {
 		return
 	}
 	m.WriteString(`<h2>Charts</h2>
-<p class="soft">At 99.9 % of the first chart, one of 1,000 requests took longer. A gap in a line over time parts two rounds, or is a
-second without an answer.`)
+<p class="soft">The first chart shows latency by percentile. For example, only one request in 1,000 took longer than the latency shown at 99.9 %.
+In the other charts, a gap in a line marks either the end of a round or a second in which no response arrived.`)
 	if p.Calm {
-		m.put(" No second had an error, so there is no chart of errors.")
+		m.put(" No errors occurred, so there is no error chart.")
 	}
 	m.put("</p>\n")
 	for _, drawing := range p.Drawings {

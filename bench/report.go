@@ -174,7 +174,7 @@ func (r *Report) Wrong() (n uint64) {
 // report.html for people, one page that needs nothing else.
 func (r *Report) Save(folder string) error {
 	if err := os.MkdirAll(folder, 0o755); err != nil { //nolint:gosec // figures are for everybody
-		return fmt.Errorf("the folder for the report cannot be made: %w", err)
+		return fmt.Errorf("can't create the folder for the report: %w", err)
 	}
 	text, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
@@ -203,10 +203,10 @@ func Load(path string) (*Report, error) {
 	}
 	r := new(Report)
 	if err := json.Unmarshal(text, r); err != nil || r.Format == 0 {
-		return nil, errors.New(path + " is no report of keystone bench: name a report.json that --report wrote")
+		return nil, errors.New(path + " is not a benchmark report: use a report.json file that was created with --report")
 	}
 	if r.Format > Format {
-		return nil, errors.New(path + " was written by a newer keystone bench: compare it with that one")
+		return nil, errors.New(path + " was written by a newer version of Keystone: use that version to compare the reports")
 	}
 	return r, nil
 }

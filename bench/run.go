@@ -81,7 +81,7 @@ func (w *worker) pause() {
 	}
 }
 
-var errInterrupted = errors.New("the bench was interrupted")
+var errInterrupted = errors.New("the benchmark was interrupted")
 
 // run warms up, searches for a rate if the plan says so, and adds every round to the report.
 func run(ctx context.Context, nodes []node, r *Report, l *load, o Options) error {

@@ -67,7 +67,7 @@ func judgeTrial(rate float64, round Round, p99 time.Duration) Trial {
 func (p *phase) searchRate(ctx context.Context, r *Report, o Options) error {
 	found, trials := search(ctx, p.plan, func(rate float64) Round {
 		if rate > 0 {
-			o.Say(fmt.Sprintf("trying %.0f a second", rate))
+			o.Say(fmt.Sprintf("trying %.0f requests per second", rate))
 		}
 		trial := *p
 		trial.plan.Rate = rate
@@ -78,11 +78,11 @@ func (p *phase) searchRate(ctx context.Context, r *Report, o Options) error {
 	case ctx.Err() != nil:
 		return errInterrupted
 	case r.Wrong() > 0 && found == 0:
-		return fmt.Errorf("%d answers must never be given: this is a fault of the server", r.Wrong())
+		return fmt.Errorf("the server gave %d wrong answers, which is a bug in the server", r.Wrong())
 	case found == 0:
-		return fmt.Errorf("no rate keeps a p99 of %s without errors: run the scenario without --p99 to see why", target)
+		return fmt.Errorf("at every rate that was tried, requests failed or the p99 latency was above %s: run the scenario without --p99 to see why", target)
 	default:
-		r.Notes = append(r.Notes, fmt.Sprintf("The highest rate that kept a p99 of %s was %.0f a second. The rounds were run at that rate.", target, found))
+		r.Notes = append(r.Notes, fmt.Sprintf(noteSearch, target, fmt.Sprintf("%.0f", found)))
 	}
 	return nil
 }

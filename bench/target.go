@@ -64,7 +64,7 @@ func (s *Target) resolve() ([]node, paths, error) {
 		nodes = append(nodes, n)
 	}
 	if nodes == nil {
-		return nil, paths{}, errors.New("no node is named that could be put under load: name some with --url")
+		return nil, paths{}, errors.New("there are no nodes to test: list their URLs in --url")
 	}
 	return nodes, keystonePaths, nil
 }
@@ -81,7 +81,7 @@ func (s *Target) resolveForeign() ([]node, paths, error) {
 		}
 		u, err := url.Parse(e.text)
 		if err != nil {
-			return nil, p, fmt.Errorf("%q is no URL of an endpoint", e.text)
+			return nil, p, fmt.Errorf("%q is not a valid endpoint URL", e.text)
 		}
 		n, err := parseNode(e.text, s.Roots)
 		if err != nil {
@@ -96,7 +96,7 @@ func (s *Target) resolveForeign() ([]node, paths, error) {
 		*e.into = u.RequestURI()
 	}
 	if s.ClientID == "" || s.ClientSecret == "" {
-		return nil, p, errors.New("a foreign server asks for a client: name one with --client-id and --client-secret-file")
+		return nil, p, errors.New("to test another OAuth 2 server, the benchmark needs client credentials: set --client-id and --client-secret-file")
 	}
 	return found, p, nil
 }
@@ -197,15 +197,15 @@ func (p *Plan) check() error {
 	case p.Connections < 1 || p.Connections > 10_000:
 		return errors.New("--connections must be a number from 1 to 10000")
 	case p.Rate < 0 || p.Rate > 10_000_000:
-		return errors.New("--rate must be a number of requests a second up to 10000000")
+		return errors.New("--rate must be a number of requests per second, at most 10000000")
 	case p.Rounds < 1 || p.Rounds > 1000:
 		return errors.New("--rounds must be a number from 1 to 1000")
 	case p.Duration < 100*time.Millisecond || p.Duration > 24*time.Hour:
-		return errors.New("--duration must be a time from 100ms to 24h")
+		return errors.New("--duration must be a duration from 100ms to 24h")
 	case p.Warmup < 0 || p.Warmup > time.Hour:
-		return errors.New("--warmup must be a time from 0s to 1h")
+		return errors.New("--warmup must be a duration from 0s to 1h")
 	case p.P99 < 0 || p.P99 > answerTimeout:
-		return errors.New("--p99 must be a time up to 10s")
+		return errors.New("--p99 must be a duration of at most 10s")
 	case p.Tokens < 0 || p.Tokens > 5_000_000:
 		return errors.New("--tokens must be a number up to 5000000")
 	case p.Users < 0 || p.Users > 100_000:
@@ -229,17 +229,17 @@ func (r *Report) judge() (notes []string) {
 	mine, whole := SpreadOf(own).Median, SpreadOf(all).Median
 	switch {
 	case mine > maxOwnCPU:
-		notes = append(notes, fmt.Sprintf("The bench itself was the bottleneck: it used %.0f %% of its machine's processors. Run it on a larger machine, or on several.", 100*mine))
+		notes = append(notes, fmt.Sprintf(noteBottleneck, wholePercent(mine)))
 	case r.Machine.Local && whole > fullCPU && r.Plan.Rate == 0:
-		notes = append(notes, fmt.Sprintf("The bench shares a machine with a node, and the machine was full: %.0f %% of its work was the bench. With a machine of its own the node would do more.", 100*mine/whole))
+		notes = append(notes, fmt.Sprintf(noteShared, wholePercent(mine/whole)))
 	case whole > fullCPU:
-		notes = append(notes, "The machine of the bench was full, with other work than the bench: the figures may be too low.")
+		notes = append(notes, noteBusy)
 	}
 	if r.Plan.Exempt {
-		notes = append(notes, "The run was exempt from the rate limits, so the figures leave out what counting a request costs.")
+		notes = append(notes, noteExempt)
 	}
 	if r.Wrong() > 0 {
-		notes = append(notes, "There were answers that must never be given. This is a fault of the server, whatever its speed.")
+		notes = append(notes, noteWrong)
 	}
 	return notes
 }

@@ -50,10 +50,10 @@ type Amounts struct {
 // With is Folder with revoked tokens too. It returns the refresh tokens of the sessions.
 func With(ctx context.Context, folder string, a Amounts) (refresh []string, err error) {
 	if a.Sessions > 0 && a.Users < 1 {
-		return nil, errors.New("a session needs a user")
+		return nil, errors.New("can't add sessions without adding at least one user")
 	}
 	if _, err := os.Stat(statePath(folder)); err != nil {
-		return nil, fmt.Errorf("the folder has no state yet, start a node on it once: %w", err)
+		return nil, fmt.Errorf("can't find the node's database (start a node with this data folder first): %w", err)
 	}
 	hash, err := secret.NewHasher(secret.HasherConfig{}).Hash(ctx, Password)
 	if err != nil {
@@ -78,7 +78,7 @@ func Copy(from, to string) error {
 	defer source.Close()
 	target, err := os.OpenFile(statePath(to), os.O_WRONLY|os.O_TRUNC, 0)
 	if err != nil {
-		return fmt.Errorf("the folder has no state yet, start a node on it once: %w", err)
+		return fmt.Errorf("can't find the node's database (start a node with this data folder first): %w", err)
 	}
 	_, err = io.Copy(target, source)
 	return errors.Join(err, target.Sync(), target.Close())
@@ -114,11 +114,11 @@ func (f *filler) fill(ctx context.Context, a Amounts) error {
 // look finds what a user that registers is given.
 func (f *filler) look(r *store.Reader) error {
 	if _, exists := r.UserByUsername(Username(1)); exists {
-		return errors.New("the state was filled before")
+		return errors.New("the node's database already contains generated test users")
 	}
 	settings, ok := r.Settings()
 	if !ok {
-		return errors.New("the state holds no cluster yet: start the node and wait until it is ready")
+		return errors.New("the cluster has not been set up yet: start the node and wait until it is ready")
 	}
 	role, ok := r.RoleByName(settings.DefaultRole)
 	if !ok {

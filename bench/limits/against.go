@@ -113,7 +113,7 @@ func comparisons(other *testbed) []measurement {
 	return []measurement{
 		{Row{Name: "memory", What: "memory of an idle node, with LDAP, RADIUS and other optional listeners turned off", Against: otherBuild, Unit: "×", Target: mostMemory}, compareMemory(other)},
 		// Before any heavy load, because its rounds are so short that they would count the work that the load has left behind.
-		{rate("passkey", "passkey sign-ins per second of processor time", leastRateOfWrite), comparePasskeys(other)},
+		{rate("passkey", "number of passkey sign-ins that a node handles in a fixed amount of processor time", leastRateOfWrite), comparePasskeys(other)},
 		compare("introspect", "introspection, 10,000 tokens, Basic", "introspect", leastRate, 1, as),
 		compare("introspect-bearer", "introspection, 10,000 tokens, bearer", "introspect", leastRate, 1, func(p *bench.Plan) { p.Bearer = true }),
 		compare("forward-auth", "/auth/verify, 10,000 tokens", forwardAuth, leastRate, 1, as),
@@ -122,6 +122,6 @@ func comparisons(other *testbed) []measurement {
 		compare("verify", "a protected route with a bearer token", "verify", leastRate, 1, as),
 		compare("service-token", "service token", "service-token", leastRate, 1, as),
 		compare("refresh", "refresh on three nodes", "refresh", leastRateOfWrite, len(other.nodes), as),
-		compare("login", "sign-in by password", "login", leastRateOfWrite, 1, func(p *bench.Plan) { p.Duration = max(p.Duration, 5*time.Second) }),
+		compare("login", "login", "login", leastRateOfWrite, 1, func(p *bench.Plan) { p.Duration = max(p.Duration, 5*time.Second) }),
 	}
 }

@@ -74,7 +74,7 @@ func (l *testbed) fillLone(ctx context.Context, users, sessions int) (*lone, err
 	if err := n.stop(); err != nil {
 		return nil, err
 	}
-	l.options.Say(fmt.Sprintf("making %d users and %d sessions", users, sessions))
+	l.options.Say(fmt.Sprintf("creating %d users and %d sessions", users, sessions))
 	return n, fill.Folder(ctx, n.folder, users, sessions)
 }
 
@@ -100,7 +100,7 @@ func (n *lone) start(ctx context.Context) (time.Duration, error) {
 			return 0, errors.Join(ctx.Err(), n.stop())
 		}
 	}
-	return 0, errors.Join(errors.New("the node did not serve in time"), n.stop())
+	return 0, errors.Join(fmt.Errorf("the node did not become healthy within %v of starting", startTimeout), n.stop())
 }
 
 func (n *lone) stop() error {

@@ -21,7 +21,8 @@ type Curve struct {
 
 // SVG draws the curve, as a file of its own.
 func (c *Curve) SVG() string {
-	return bench.Chart{Title: c.Title, X: c.X, Y: c.Y, LogX: true, Lines: []bench.Line{{Name: c.Y, Points: c.Points}}}.SVG()
+	plain := c.ForPeople()
+	return bench.Chart{Title: plain.Title, X: plain.X, Y: plain.Y, LogX: true, Lines: []bench.Line{{Name: plain.Y, Points: c.Points}}}.SVG()
 }
 
 // curve is how one comes about: a figure for each size up to the largest.
@@ -62,16 +63,17 @@ func Grow(ctx context.Context, o Options, most int) (all []Curve, err error) {
 	defer func() { err = errors.Join(err, lab.close()) }()
 	for _, c := range curves {
 		grown := Curve{Name: c.name, Title: c.title, X: c.x, Y: c.y}
+		title := grown.ForPeople().Title
 		for _, size := range c.sizes {
 			if size > most {
 				break
 			}
-			o.Say(fmt.Sprintf("%s: %d", c.title, size))
+			o.Say(fmt.Sprintf("%s: %d", title, size))
 			var figures []float64
 			for range o.Rounds {
 				figure, err := c.measure(ctx, lab, size)
 				if err != nil {
-					return nil, fmt.Errorf("%s, %d: %w", c.title, size, err)
+					return nil, fmt.Errorf("%s, %d: %w", title, size, err)
 				}
 				figures = append(figures, figure)
 			}

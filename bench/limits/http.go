@@ -55,7 +55,7 @@ func size(site bench.Target, path, bearer string, form url.Values) (int, error) 
 		return 0, err
 	}
 	if resp.StatusCode() != fasthttp.StatusOK {
-		return 0, fmt.Errorf("%s answered %d", path, resp.StatusCode())
+		return 0, fmt.Errorf("%s returned HTTP status %d", path, resp.StatusCode())
 	}
 	return len(resp.Header.Header()) + len(resp.Body()), nil
 }

@@ -22,7 +22,7 @@ func largeRows() []measurement {
 		return measurement{Row{Name: name, What: what, Against: "100,000", Unit: "×", Target: target, AtLeast: true}, p.result(scenario)}
 	}
 	memory := func(rows string, target float64, p *largePair) measurement {
-		what := "extra memory with 1,000,000 " + rows + ", without mapped files"
+		const what = "more memory after that, without mapped files"
 		return measurement{Row{Name: rows + "-memory", What: what, Against: "100,000", Unit: "MB", Target: target}, p.result(ownMemory)}
 	}
 	return []measurement{
@@ -103,7 +103,7 @@ func (l *testbed) startFilled(ctx context.Context, amounts fill.Amounts) (n *lon
 	if n, err = apart.fillLone(ctx, 0, 0); err != nil {
 		return nil, site, err
 	}
-	l.options.Say(fmt.Sprintf("making %d sessions and %d revocations", amounts.Sessions, amounts.Revocations))
+	l.options.Say(fmt.Sprintf("creating %d sessions and %d revocations", amounts.Sessions, amounts.Revocations))
 	if site.Sessions, err = fill.With(ctx, n.folder, amounts); err != nil {
 		return nil, site, err
 	}
@@ -118,7 +118,7 @@ func (l *testbed) startFilled(ctx context.Context, amounts fill.Amounts) (n *lon
 func anonymousMB(pid int) (float64, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
 	if err != nil {
-		return 0, fmt.Errorf("the memory of a process is only known on Linux: %w", err)
+		return 0, fmt.Errorf("memory use can be measured only on Linux: %w", err)
 	}
 	var size, resident, shared float64
 	_, err = fmt.Sscan(string(text), &size, &resident, &shared)

@@ -91,7 +91,7 @@ type measurement struct {
 }
 
 // measurements are the rows in the order in which they are measured. The memory comes before anything that
-// uses some.
+// uses some. Scripts may rely on the texts here; people see those in wordsOfRows.
 func measurements() []measurement {
 	ratio := func(name, what, against string, target float64, take func(context.Context, *testbed) ([]float64, string, error)) measurement {
 		return measurement{Row{Name: name, What: what, Against: against, Unit: "×", Target: target, AtLeast: true}, take}
@@ -116,25 +116,25 @@ func measurements() []measurement {
 		ratio("forward-auth-tls", "/auth/verify over TLS", "a bare handler", 0.80, reading{scenario: forwardAuth, secure: true}.againstBare),
 		ratio("introspect-batch", "tokens introspected in batches of 100", "single requests", 15, introspectionBatch),
 		ratio("introspect-million", "introspection, 1,000,000 new tokens in turn on three nodes", "1,000 tokens", 0.70, million(introspect, false)),
-		ratio("forward-auth-million", "/auth/verify, 1,000,000 new tokens in turn on three nodes", "1,000 tokens", 0.70, million(forwardAuth, false)),
-		most("memory-million", "extra memory of a node that checks 1,000,000 new tokens", "1,000 tokens", "MB", 100, million(memoryRow, false)),
+		ratio("forward-auth-million", "the same for /auth/verify", "1,000 tokens", 0.70, million(forwardAuth, false)),
+		most("memory-million", "more memory of a node during that", "1,000 tokens", "MB", 100, million(memoryRow, false)),
 		ratio("introspect-million-tls", "introspection, 1,000,000 new tokens over TLS", "1,000 tokens", 0.70, million(introspect, true)),
-		ratio("forward-auth-million-tls", "/auth/verify, 1,000,000 new tokens over TLS", "1,000 tokens", 0.70, million(forwardAuth, true)),
-		most("memory-million-tls", "extra memory of a node that checks 1,000,000 new tokens over TLS", "1,000 tokens", "MB", 100, million(memoryRow, true)),
+		ratio("forward-auth-million-tls", "the same for /auth/verify", "1,000 tokens", 0.70, million(forwardAuth, true)),
+		most("memory-million-tls", "more memory of a node during that", "1,000 tokens", "MB", 100, million(memoryRow, true)),
 		ratio("introspect-keys", "introspection of API keys", "cached JWTs", 0.9, againstTokens(introspect)),
-		ratio("forward-auth-keys", "/auth/verify with API keys", "cached JWTs", 0.9, againstTokens(forwardAuth)),
+		ratio("forward-auth-keys", "the same for /auth/verify", "cached JWTs", 0.9, againstTokens(forwardAuth)),
 		most("hit", "introspection of a cached token, inside the process", "", "ns", 1000, hit),
-		most("hit-allocations", "allocations of one introspection of a cached token", "", "", 0, hitAllocations),
+		most("hit-allocations", "the same, allocations", "", "", 0, hitAllocations),
 		most("first-sight", "first check of an ES256 token", "one ES256 verification", "×", 1.3, firstSight),
 		ratio("service-token", "service token", "an ES256 signature and a bare handler", 0.65, serviceToken),
 		informs("refresh", "refresh, 64 in flight", "HTTP, a signature and raft without a state", "×", refresh),
 		{Row{Name: "authorize", What: "authorization requests without a login, by two processors", Unit: "/s", Target: 20_000, AtLeast: true}, authorize},
 		most("code", "processor time of a code exchange, RS256 ID token", "a refresh of the same session", "×", 1.3, exchange("RS256")),
-		most("code-es256", "processor time of a code exchange, ES256 ID token", "a refresh of the same session", "×", 1.3, exchange("ES256")),
-		informs("passkey", "processor time of a sign-in by passkey", "a refresh", "×", passkeyLogin),
-		informs("login", "sign-in by password", "raw Argon2id on the same processors", "×", login),
+		most("code-es256", "the same with an ES256 ID token", "a refresh of the same session", "×", 1.3, exchange("ES256")),
+		informs("passkey", "processor time of a login by passkey", "a refresh", "×", passkeyLogin),
+		informs("login", "login", "raw Argon2id on the same processors", "×", login),
 		most("storm-latency", "p99 of introspection while logins use all processors", "without logins", "×", 2, stormLatency),
-		ratio("storm-throughput", "throughput of introspection while logins use all processors", "without logins", 0.45, stormThroughput),
+		ratio("storm-throughput", "throughput of introspection during that", "without logins", 0.45, stormThroughput),
 		most("flood", "p99 of introspection at 2,000 a second during a flood of invalid tokens", "without the flood", "×", 2, floodLatency),
 		ratio("streams", "introspection while 1,000 WebSockets are open for events", "without them", 0.9, withStreams),
 		ratio("groups-introspect", "introspection with 10,000 groups five deep", "without groups", 0.95, onOwnCluster(introspectionAmongGroups(10_000))),
@@ -144,8 +144,8 @@ func measurements() []measurement {
 	}, largeRows(), siteRows(), soakRows())
 }
 
-// ErrMissed says that a target was missed by more than the spread of its rounds.
-var ErrMissed = errors.New("a target was missed by more than its spread")
+// ErrMissed says that every round of a row missed its target.
+var ErrMissed = errors.New("at least one measurement missed its target in every round")
 
 // choose returns the measurements of those names, or all.
 func choose(all []measurement, only []string) (chosen []measurement, err error) {
@@ -158,7 +158,7 @@ func choose(all []measurement, only []string) (chosen []measurement, err error) 
 	}
 	for _, name := range only {
 		if !slices.Contains(names, name) {
-			return nil, fmt.Errorf("nothing called %q is measured: choose some of %s", name, strings.Join(names, ", "))
+			return nil, fmt.Errorf("unknown measurement %q: choose one or more of %s", name, strings.Join(names, ", "))
 		}
 	}
 	return chosen, nil
@@ -189,13 +189,14 @@ func Run(ctx context.Context, o Options) (rows []Row, err error) {
 	}
 	for _, m := range chosen {
 		m.row.What = o.withTokens(m.row.What)
-		o.Say(m.row.What)
+		title := o.ForPeople(m.row).What
+		o.Say("measuring: " + title)
 		figures, detail, err := m.take(ctx, lab)
 		if errors.Is(err, errNoWrk) && len(o.Only) == 0 {
 			continue
 		}
 		if err != nil && !errors.Is(err, errTooShort) {
-			return rows, fmt.Errorf("%s: %w", m.row.What, err)
+			return rows, fmt.Errorf("%s: %w", title, err)
 		}
 		row := m.row
 		row.Release = release

@@ -53,8 +53,10 @@ type idle struct{}
 
 func (idle) Apply(*raft.Log) any                  { return nil }
 func (idle) ApplyBatch(entries []*raft.Log) []any { return make([]any, len(entries)) }
-func (idle) Snapshot() (raft.FSMSnapshot, error)  { return nil, errors.New("there is nothing to keep") }
-func (idle) Restore(source io.ReadCloser) error   { return source.Close() }
+func (idle) Snapshot() (raft.FSMSnapshot, error) {
+	return nil, errors.New("the baseline's Raft log has no database to snapshot")
+}
+func (idle) Restore(source io.ReadCloser) error { return source.Close() }
 
 // bareRefresh is how many requests a second three members in this process answer.
 func (l *testbed) bareRefresh(ctx context.Context, size int) (perSecond float64, err error) {

@@ -53,7 +53,7 @@ func (l *testbed) residentMegabytes() (all []float64, err error) {
 func residentBytes(pid int) (uint64, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
-		return 0, fmt.Errorf("the memory of a process is only known on Linux: %w", err)
+		return 0, fmt.Errorf("memory use can be measured only on Linux: %w", err)
 	}
 	for line := range strings.Lines(string(text)) {
 		if value, ok := strings.CutPrefix(line, "VmRSS:"); ok {
@@ -206,7 +206,7 @@ func introspectSeen(s *state) (took time.Duration, allocations float64, err erro
 	start := time.Now()
 	for i := range times {
 		if dst = s.view.Introspect(dst[:0], tokens[i%seen], now); len(dst) <= len(`{"active":false}`) {
-			return 0, 0, errors.New("a token that is alive was called inactive")
+			return 0, 0, errors.New("a valid token was reported as inactive")
 		}
 	}
 	took = time.Since(start)
@@ -268,7 +268,7 @@ func firstSight(_ context.Context, l *testbed) ([]float64, string, error) {
 			start = time.Now()
 			for range portion {
 				if !ecdsa.VerifyASN1(&key.PublicKey, digest[:], signature) {
-					return 0, errors.New("BUG: a good signature does not fit")
+					return 0, errors.New("BUG: a valid signature failed verification")
 				}
 			}
 			verified += time.Since(start)

@@ -116,8 +116,6 @@ func readReports(t *testing.T, folder string) (rows []Row) {
 	return rows
 }
 
-func (r *Row) comparesBuilds() bool { return r.Against == otherBuild }
-
 func indexOfRow(rows []Row, like Row) int {
 	return slices.IndexFunc(rows, func(r Row) bool { return r.Name == like.Name && r.comparesBuilds() == like.comparesBuilds() })
 }
@@ -160,23 +158,28 @@ func withoutTable(text string) string {
 	return text
 }
 
+var withMarkdown = strings.NewReplacer(
+	"/auth/verify", "`/auth/verify`", "generator wrk", "generator `wrk`", "keystone binary", "`keystone` binary", "soak test", "[soak test](#soak)",
+)
+
 func tableLines(rows []Row, ofBuilds bool) string {
 	var b strings.Builder
 	for _, r := range rows {
 		if r.comparesBuilds() != ofBuilds {
 			continue
 		}
-		r = inPageWords(r)
+		plain := Options{}.ForPeople(r)
 		median, spread, verdict := "–", "–", "–"
 		if r.Release != "" {
 			median, spread = withUnit(formatFigure(r.Figure.Median, r.Unit), r.Unit), formatRange(r.Figure, r.Unit)
-			verdict = cmp.Or(map[string]string{Met: "met", Nearly: "(missed)", Missed: "missed"}[r.Verdict], "–")
+			verdict = cmp.Or(map[string]string{Met: "met", Nearly: plain.Verdict, Missed: "missed"}[r.Verdict], "–")
 		}
 		if r.Verdict == Nearly || r.Verdict == Missed {
 			median = "**" + median + "**"
 		}
 		cells := []string{
-			"`" + r.Name + "`", r.What, cmp.Or(r.AgainstRelease, r.Against, "–"), cmp.Or(r.Release, "not measured"), median, spread, formatTarget(r), verdict, r.Detail,
+			"`" + r.Name + "`", withMarkdown.Replace(plain.What), withMarkdown.Replace(cmp.Or(r.AgainstRelease, plain.Against, "–")),
+			cmp.Or(r.Release, "not measured"), median, spread, formatTarget(r), verdict, plain.Detail,
 		}
 		fmt.Fprintf(&b, "| %s |\n", strings.Join(cells, " | "))
 	}

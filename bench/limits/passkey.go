@@ -145,7 +145,7 @@ func (l *testbed) passkeyLogins(ctx context.Context, site string, people []holde
 	return l.cost(ctx, len(forms), func(_ context.Context, i int) error {
 		status, _, err := visit(fasthttp.MethodPost, site, l.nodes[0].HTTP, forms[i])
 		if err == nil && status != fasthttp.StatusSeeOther {
-			err = fmt.Errorf("a login by passkey was answered with %d", status)
+			err = fmt.Errorf("a passkey sign-in failed with HTTP status %d", status)
 		}
 		return err
 	})

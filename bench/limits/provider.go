@@ -49,7 +49,7 @@ func authorize(ctx context.Context, l *testbed) (figures []float64, detail strin
 			return nil, "", err
 		}
 		if written -= index; written > backgroundEntries {
-			return nil, "", fmt.Errorf("%d log entries were written during %d requests", written, o.Requests)
+			return nil, "", fmt.Errorf("authorization requests should not write to the Raft log, but the log grew by %d entries during %d requests", written, o.Requests)
 		}
 		figures, rates = append(figures, 2*float64(o.Requests)/(after-used).Seconds()), append(rates, o.PerSecond)
 	}
@@ -62,7 +62,7 @@ const backgroundEntries = 20
 func (l *testbed) logIndex(ctx context.Context) (uint64, error) {
 	state, err := l.admin.Cluster(ctx)
 	if err != nil || len(state.Nodes) == 0 {
-		return 0, errors.Join(errors.New("the nodes tell no log index"), err)
+		return 0, errors.Join(errors.New("can't get the Raft log index from the nodes"), err)
 	}
 	return state.Nodes[0].AppliedIndex, nil
 }

@@ -125,7 +125,10 @@ func (o Options) withTokens(title string) string {
 	if o.tokens() == manyTokens {
 		return title
 	}
-	return strings.Replace(title, "1,000,000 new tokens", fmt.Sprint(o.Tokens, " new tokens"), 1)
+	return strings.NewReplacer(
+		"1,000,000 new tokens", fmt.Sprint(o.Tokens, " new tokens"),
+		"1,000,000 different tokens", fmt.Sprint(o.Tokens, " different tokens"),
+	).Replace(title)
 }
 
 // inTurn is a side that asks all nodes about the tokens in turn. Its warm-up is short, so that the rounds meet tokens that no node has

@@ -18,7 +18,7 @@ const (
 
 // measureCutOffSite compares three nodes whose people and client came in a feed with three that have made the same ones themselves.
 func measureCutOffSite(ctx context.Context, f *fleet, rows map[string]outcome) error {
-	f.options.Say("starting a center, a site and a plain cluster")
+	f.options.Say("starting a main cluster (the center), a site, and an ordinary cluster for comparison")
 	center, err := f.start(ctx, 1, fill.Amounts{})
 	if err != nil {
 		return err

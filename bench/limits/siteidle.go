@@ -70,7 +70,7 @@ func (s *idleSites) enroll(ctx context.Context, count int) error {
 	return each(ctx, 8, count, func(_ context.Context, i int) error {
 		fed, err := s.poll(s.all[i], 0)
 		if err != nil || !fed {
-			return errors.Join(errors.New("a site got no first feed"), err)
+			return errors.Join(errors.New("a site did not receive its first copy of the users (feed) from the center"), err)
 		}
 		s.hold(s.all[i], false)
 		return nil
@@ -148,7 +148,7 @@ func (s *idleSites) send(frame []byte) ([]byte, error) {
 	defer response.Body.Close()
 	answer, err := io.ReadAll(response.Body)
 	if status := response.StatusCode; err == nil && status != http.StatusOK && status != http.StatusNoContent {
-		err = fmt.Errorf("the center answered %d: %s", status, answer)
+		err = fmt.Errorf("the main cluster (the center) returned HTTP status %d: %s", status, answer)
 	}
 	return answer, err
 }

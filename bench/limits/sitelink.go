@@ -89,11 +89,11 @@ func measureIdleLink(ctx context.Context, f *fleet, rows map[string]outcome) err
 	if err != nil {
 		return err
 	}
-	f.options.Say("waiting for the end of a poll")
+	f.options.Say("waiting for the center to answer the site's poll for changes")
 	p.reset()
 	var poll traffic // the empty answer and the next poll
 	wait := cmp.Or(f.options.Sites.PollWait, startTimeout)
-	if err := waitUntil(ctx, "a poll ends", func() (bool, error) {
+	if err := waitUntil(ctx, "the center answers the site's poll for changes", func() (bool, error) {
 		poll = p.traffic()
 		return poll.isHeld() || time.Since(renewal.last().ended) > wait, nil
 	}); err != nil {
@@ -123,7 +123,7 @@ func measureLargeFeed(ctx context.Context, f *fleet, rows map[string]outcome) er
 		return err
 	}
 	defer p.Close()
-	f.options.Say("the first feed")
+	f.options.Say("copying the users to the new site (the first feed)")
 	if rows[siteFeed], rows[siteFeedMemory], err = p.firstFeed(ctx, f.options.Sites.users()); err != nil {
 		return err
 	}

@@ -53,7 +53,7 @@ func measureProfileChange(ctx context.Context, f *fleet, rows map[string]outcome
 			continue
 		}
 		if receipt.PendingSites == nil || receipt.PendingSites.Count != count {
-			return fmt.Errorf("the removal of the application is not pending at all %d sites", count)
+			return fmt.Errorf("after the application was removed, the center should be waiting for all %d sites to confirm, but it is not", count)
 		}
 		if err := center.awaitConfirmations(ctx); err != nil {
 			return err

@@ -55,9 +55,9 @@ func siteRows() []measurement {
 		ratio(siteLogin, "login at a cut-off site", "a plain cluster", 0.95, cutOff),
 		most(siteIdle, "a day on the idle link of a site", "MB", 5, &siteTrial{measure: measureIdleLink}),
 		most(siteFeed, "first feed of 100,000 users", "s", 60, large),
-		most(siteFeedMemory, "extra memory of the center or the site during the first feed", "MB", 200, large),
-		most(siteChange, "traffic on the link when one user changes", "kB", 100, large),
-		most(siteDisable, "time until a site refuses a user who was disabled at the center", "s", 5, large),
+		most(siteFeedMemory, "more memory of center or site during that", "MB", 200, large),
+		most(siteChange, "one changed user among them, on the link", "kB", 100, large),
+		most(siteDisable, "a disable among them, until it holds at the site", "s", 5, large),
 		ratio(siteCenter, "introspection at a center with 1,000 idle sites", "without sites", 0.9, &siteTrial{measure: measureBusyCenter}),
 		most(siteProfile, "time until the center confirms a change to the settings that 1,000 connected sites share (a profile)", "s", 2, &siteTrial{measure: measureProfileChange}),
 	}
@@ -117,7 +117,7 @@ func (f *fleet) start(ctx context.Context, nodes int, filled fill.Amounts) (_ *t
 		return l, err
 	}
 	l.stop()
-	f.options.Say(fmt.Sprintf("making %d users", filled.Users))
+	f.options.Say(fmt.Sprintf("creating %d users", filled.Users))
 	if _, err := fill.With(ctx, filepath.Join(l.folder, l.nodes[0].Name), filled); err != nil {
 		return nil, err
 	}

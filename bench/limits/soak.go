@@ -50,8 +50,8 @@ func soakRows() []measurement {
 	}
 	return []measurement{
 		level("soak-memory", "memory in the last quarter of a mixed soak", 1.1, func(at soakSample) float64 { return at.memory }),
-		level("soak-log", "size of the log file in the last quarter of the soak", 1.1, func(at soakSample) float64 { return at.log }),
-		level("soak-rest", "size of the stored data without revocations in the last quarter of the soak", 1.05, s.withoutRevocations),
+		level("soak-log", "the log file in that quarter", 1.1, func(at soakSample) float64 { return at.log }),
+		level("soak-rest", "the state without revocations in that quarter", 1.05, s.withoutRevocations),
 		s.row(Row{Name: "soak-state", What: "growth of the whole state in the last 40 %, for each new revocation", Unit: "bytes", Target: 500}, s.bytesPerRevocation),
 	}
 }
@@ -131,7 +131,7 @@ func (s *soak) load(ctx context.Context, l *testbed) error {
 	o, plan := l.options, l.plan()
 	plan.Warmup, plan.Duration, plan.Rate, plan.Users = 0, cmp.Or(o.Soak, usualSoak), float64(cmp.Or(o.SoakRate, usualSoakRate)), 2
 	plan.Mix = bench.Mix{bench.MixValid: 90, bench.MixRevoked: 5, bench.MixGarbage: 5}
-	o.Say(fmt.Sprintf("a soak of %v at %.0f requests a second", plan.Duration, plan.Rate))
+	o.Say(fmt.Sprintf("running a soak test for %v at %.0f requests per second", plan.Duration, plan.Rate))
 	var began time.Time
 	var failure error
 	report, err := bench.Run(ctx, l.cluster(len(l.nodes)), "mixed", plan, bench.Options{Progress: func(bench.Moment) {
@@ -151,13 +151,13 @@ func (s *soak) load(ctx context.Context, l *testbed) error {
 	for _, op := range report.Rounds[0].Operations {
 		answered += op.PerSecond
 		if op.Wrong > 0 || op.Errors > op.Requests/100 { // an election in twenty minutes is no reason to throw them away
-			return fmt.Errorf("%d answers about %s were wrong, and %d requests failed: %v", op.Wrong, op.Name, op.Errors, op.Kinds)
+			return fmt.Errorf("the operation %q had %d wrong answers and %d failed requests: %s", op.Name, op.Wrong, op.Errors, describeKinds(op))
 		}
 	}
-	o.Say(fmt.Sprintf("%.0f requests a second were answered", answered))
+	o.Say(fmt.Sprintf("the nodes answered %.0f requests per second", answered))
 	s.tooShort = !soakFills(plan.Duration, answered)
 	if len(s.samples) < soakSamples {
-		return errors.New("the soak was too short")
+		return errors.New("the soak test ended before it had collected enough samples: increase --soak")
 	}
 	return nil
 }
@@ -188,7 +188,7 @@ func revocationBytes(path string) (each float64, err error) {
 	err = db.View(func(tx *bolt.Tx) error {
 		table, index := tx.Bucket([]byte("revocations")), tx.Bucket([]byte("revocations_by_expiry"))
 		if table == nil || index == nil {
-			return errors.New("the state has no table of revocations")
+			return errors.New("the node's database has no revocations table")
 		}
 		all := table.Stats()
 		rows := all.KeyN

@@ -98,7 +98,7 @@ func upgrade(conn net.Conn, address, token string) error {
 		return err
 	}
 	if !strings.HasPrefix(status, "HTTP/1.1 101 ") {
-		return fmt.Errorf("an event stream was answered with %q", strings.TrimSpace(status))
+		return fmt.Errorf("can't open an event stream: the node responded with %q", strings.TrimSpace(status))
 	}
 	return conn.SetDeadline(time.Time{})
 }

@@ -91,7 +91,7 @@ func (l *testbed) startCluster(ctx context.Context, more ...string) error {
 		Nodes []devNode `json:"nodes"`
 	}
 	if err := json.Unmarshal([]byte(started), &told); err != nil || len(told.Nodes) == 0 {
-		return fmt.Errorf("keystone dev told nothing of its nodes: %q", started)
+		return fmt.Errorf("can't find the list of nodes in the output of keystone dev: %q", started)
 	}
 	l.nodes = told.Nodes
 	l.admin, err = client.New("unix:" + filepath.Join(data, l.nodes[0].Name, "keystone.sock"))
@@ -109,7 +109,7 @@ func (l *testbed) release(ctx context.Context) (string, error) {
 			return n.Version, nil
 		}
 	}
-	return "", errors.New("no node tells its version")
+	return "", errors.New("none of the nodes reports its version")
 }
 
 // freePorts returns the first of so many free ports in a row, so that a cluster that runs on this machine stays as it is.
@@ -222,9 +222,9 @@ func operationWith(ctx context.Context, site bench.Target, scenario, name string
 	for _, o := range r.Rounds[0].Operations {
 		switch {
 		case o.Wrong > 0:
-			return o, fmt.Errorf("%d answers about %s must never be given: %v", o.Wrong, o.Name, o.Kinds)
+			return o, fmt.Errorf("the server gave %d wrong answers to %q requests: %s", o.Wrong, o.Name, describeKinds(o))
 		case o.Errors > 0:
-			return o, fmt.Errorf("%d requests of %s failed: %v", o.Errors, o.Name, o.Kinds)
+			return o, fmt.Errorf("%d %q requests failed: %s", o.Errors, o.Name, describeKinds(o))
 		}
 	}
 	for _, o := range r.Rounds[0].Operations {
@@ -232,7 +232,7 @@ func operationWith(ctx context.Context, site bench.Target, scenario, name string
 			return o, nil
 		}
 	}
-	return bench.Operation{}, fmt.Errorf("nothing was measured of %s", name)
+	return bench.Operation{}, fmt.Errorf("the run has no results for the operation %q", name)
 }
 
 func throughput(ctx context.Context, site bench.Target, scenario, name string, p bench.Plan) (float64, error) {

@@ -64,7 +64,7 @@ func (l *testbed) wrk(ctx context.Context, program, script, url string) (float64
 		return 0, fmt.Errorf("wrk: %w", err)
 	}
 	if trouble := wrkErrors.Find(out); trouble != nil {
-		return 0, fmt.Errorf("wrk met errors: %s", trouble)
+		return 0, fmt.Errorf("wrk reported errors: %s", trouble)
 	}
 	found := wrkRate.FindSubmatch(out)
 	if found == nil {

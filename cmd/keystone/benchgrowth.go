@@ -44,7 +44,7 @@ measures writes with more and more concurrent requests. Creating a million users
 			return err
 		}
 		if o.Duration < 100*time.Millisecond || o.Duration > time.Hour {
-			return errors.New("--duration must be a time from 100ms to 1h")
+			return errors.New("--duration must be a duration from 100ms to 1h")
 		}
 		if o.Program, err = os.Executable(); err != nil {
 			return err
@@ -74,6 +74,9 @@ func runGrowth(cmd *cobra.Command, o limits.Options, most int, report string) er
 	}
 	var lines []table.Row
 	for _, c := range curves {
+		if cli.IsTerminal(cmd.OutOrStdout()) {
+			c = c.ForPeople()
+		}
 		for _, p := range c.Points {
 			lines = append(lines, table.Row{c.Title, fmt.Sprintf("%.0f", p[0]), fmt.Sprintf("%.0f", p[1]), c.Y})
 		}
@@ -84,7 +87,7 @@ func runGrowth(cmd *cobra.Command, o limits.Options, most int, report string) er
 // saveFigures writes files into a folder, which it makes: texts as they are and everything else as JSON.
 func saveFigures(folder string, files map[string]any) error {
 	if err := os.MkdirAll(folder, 0o755); err != nil { //nolint:gosec // figures are for everybody
-		return fmt.Errorf("the folder for the report cannot be made: %w", err)
+		return fmt.Errorf("can't create the folder for the report: %w", err)
 	}
 	for name, content := range files {
 		text, isText := content.(string)

@@ -7,11 +7,11 @@ import (
 	"net"
 	"os"
 	"os/signal"
-	"regexp"
 	"syscall"
 	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/jedib0t/go-pretty/v6/text"
 	"github.com/spf13/cobra"
 
 	"github.com/keystone-auth/keystone/bench/limits"
@@ -30,8 +30,8 @@ HTTP handler. The baseline for a login is one password hash, and the baseline fo
 log.
 
 Judge the results by the ratio between Keystone and the baseline, because other programs on the machine slow both down
-equally. The command fails if a ratio misses its target by more than the variation between the rounds. It also fails if
-Keystone gives a wrong answer under load.
+equally. The command fails if a measurement misses its target in every round. It also fails if Keystone
+gives a wrong answer under load.
 
 With --against, the command compares this build of Keystone with another build, such as the last release.`,
 		Example: `  keystone bench limits
@@ -43,7 +43,7 @@ With --against, the command compares this build of Keystone with another build, 
 	f.StringVar(&rounds, "rounds", "3", "number of rounds for each measurement")
 	f.StringVar(&connections, "connections", "64", "number of connections")
 	f.StringVar(&port, "port", "9000", "lowest HTTP port for the nodes")
-	f.StringVar(&tokens, "tokens", "1000000", "number of tokens to use in the measurements with many tokens")
+	f.StringVar(&tokens, "tokens", "1000000", "number of different tokens for the measurements that have \"million\" in their name, such as introspect-million")
 	f.DurationVar(&o.Duration, "duration", 3*time.Second, "length of each measurement")
 	f.StringSliceVar(&o.Only, "only", nil, "names of the measurements to run, such as introspect,login (default: all). If you give an unknown name, the command lists all names")
 	f.StringVar(&report, "report", "", "folder for limits.json")
@@ -65,10 +65,10 @@ With --against, the command compares this build of Keystone with another build, 
 			return err
 		}
 		if o.Duration < 100*time.Millisecond || o.Duration > time.Hour {
-			return errors.New("--duration must be a time from 100ms to 1h")
+			return errors.New("--duration must be a duration from 100ms to 1h")
 		}
 		if o.Soak < 10*time.Second || o.Soak > 23*time.Hour {
-			return errors.New("--soak must be a time from 10s to 23h")
+			return errors.New("--soak must be a duration from 10s to 23h")
 		}
 		if o.SoakRate < 1 {
 			return errors.New("--soak-rate must be at least 1")
@@ -98,6 +98,11 @@ func runLimits(cmd *cobra.Command, o limits.Options, report string) error {
 	out := cmd.OutOrStdout()
 	var lines []table.Row
 	for _, r := range rows {
+		if cli.IsTerminal(out) {
+			r = o.ForPeople(r)
+			r.What, r.Against = text.WrapSoft(r.What, 36), text.WrapSoft(r.Against, 20)
+			r.Verdict, r.Detail = text.WrapSoft(r.Verdict, 14), text.WrapSoft(r.Detail, 36)
+		}
 		target := fmt.Sprintf("≤ %.4g %s", r.Target, r.Unit)
 		switch {
 		case !r.HasTarget():
@@ -107,29 +112,14 @@ func runLimits(cmd *cobra.Command, o limits.Options, report string) error {
 		}
 		lines = append(lines, table.Row{
 			r.What, r.Against, fmt.Sprintf("%.2f %s", r.Figure.Median, r.Unit), fmt.Sprintf("%.2f–%.2f", r.Figure.Least, r.Figure.Most),
-			target, r.Verdict, cli.Wording(out, r.Detail, plainerDetail(r.Detail)),
+			target, r.Verdict, r.Detail,
 		})
 	}
-	header := table.Row{"what", cli.Wording(out, "against", "baseline"), "median", "least–most", "target", "", "absolute"}
-	return errors.Join(failure, cli.Present(cmd, rows, header, lines))
-}
-
-// detailWordings say which of two figures is the baseline.
-var detailWordings = []struct {
-	pattern   *regexp.Regexp
-	forPeople string
-}{
-	{regexp.MustCompile(`([\d.]+) (?:of|and) ([\d.]+) a second`), "$1 per second (baseline: $2)"},
-	{regexp.MustCompile(`([\d.]+) and ([\d.]+) (µs of processor time each|ms|MB under load|MB)`), "$1 $3 (baseline: $2)"},
-	{regexp.MustCompile(`p99 ([\d.]+ ms), without ([\d.]+ ms)`), "p99 latency of $1 (baseline: $2)"},
-}
-
-// plainerDetail rewords a row's detail for terminals. Reports and scripts keep the words of release 0.3.0.
-func plainerDetail(detail string) string {
-	for _, w := range detailWordings {
-		detail = w.pattern.ReplaceAllString(detail, w.forPeople)
+	header := table.Row{"what", "against", "median", "least–most", "target", "", "absolute"}
+	if cli.IsTerminal(out) {
+		header = table.Row{"what is measured", "baseline", "median", "range", "target", "verdict", "details"}
 	}
-	return detail
+	return errors.Join(failure, cli.Present(cmd, rows, header, lines))
 }
 
 // benchBareCommand is the other side of the measurements. It is a process of its own because a node is one.

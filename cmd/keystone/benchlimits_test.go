@@ -10,20 +10,6 @@ import (
 	"github.com/keystone-auth/keystone/bench/limits"
 )
 
-func TestPlainerDetail(t *testing.T) {
-	for detail, want := range map[string]string{
-		"91200 of 96400 a second, one node":                           "91200 per second (baseline: 96400), one node",
-		"900 and 950 a second, 9.5 and 8.0 µs of processor time each": "900 per second (baseline: 950), 9.5 µs of processor time each (baseline: 8.0)",
-		"p99 2.4 ms, without 1.5 ms":                                  "p99 latency of 2.4 ms (baseline: 1.5 ms)",
-		"80 and 60 MB under load":                                     "80 MB under load (baseline: 60)",
-		"4096 bytes":                                                  "4096 bytes",
-	} {
-		if got := plainerDetail(detail); got != want {
-			t.Errorf("%q became %q, want %q", detail, got, want)
-		}
-	}
-}
-
 // TestBenchOfSites runs the rows about sites at a small size. It is here because they need the program. Their speed is not judged.
 func TestBenchOfSites(t *testing.T) {
 	if runtime.GOOS != "linux" {

@@ -42,7 +42,10 @@ func printOperations(out io.Writer, r *bench.Report) {
 	t := table.NewWriter()
 	t.SetStyle(table.StyleLight)
 	t.SetOutputMirror(out)
-	t.AppendHeader(table.Row{"operation", "a second", "least–most", "p50", "p90", "p99", "p99.9", "max", "errors", "unsent", "wrong", "gap"})
+	t.AppendHeader(table.Row{
+		"operation", cli.Wording(out, "a second", "per second"), cli.Wording(out, "least–most", "range"),
+		"p50", "p90", "p99", "p99.9", "max", "errors", "unsent", "wrong", "gap",
+	})
 	for _, name := range r.Names() {
 		rate := r.Over(name, func(o bench.Operation) float64 { return o.PerSecond })
 		us := func(figure func(bench.Operation) int64) string {
@@ -60,12 +63,17 @@ func printOperations(out io.Writer, r *bench.Report) {
 		})
 	}
 	t.Render()
-	for _, kind := range errorKinds(r) {
+	for _, kind := range errorKinds(out, r) {
 		fmt.Fprintln(out, kind)
 	}
 	for _, note := range r.Notes {
-		fmt.Fprintln(out, "note: "+note)
+		fmt.Fprintln(out, "note: "+benchWording(out, note))
 	}
+}
+
+// benchWording rewords a text of a report if it goes to a terminal.
+func benchWording(out io.Writer, text string) string {
+	return cli.Wording(out, text, bench.ForPeople(text))
 }
 
 func planned(out io.Writer, p bench.Plan) string {
@@ -100,7 +108,7 @@ func total(r *bench.Report, name string, figure func(bench.Operation) uint64) (n
 }
 
 // errorKinds are lines such as "refresh: 12 × 429 rate_limit_exceeded", with what to do where that is known.
-func errorKinds(r *bench.Report) (lines []string) {
+func errorKinds(out io.Writer, r *bench.Report) (lines []string) {
 	for _, name := range r.Names() {
 		kinds := map[string]uint64{}
 		for _, round := range r.Rounds {
@@ -113,7 +121,7 @@ func errorKinds(r *bench.Report) (lines []string) {
 			}
 		}
 		for _, kind := range slices.Sorted(maps.Keys(kinds)) {
-			line := fmt.Sprintf("%s: %d × %s", name, kinds[kind], kind)
+			line := fmt.Sprintf("%s: %d × %s", name, kinds[kind], benchWording(out, kind))
 			if kind == "429 rate_limit_exceeded" {
 				line += " (lift the rate limits for the run with --exempt)"
 			}
@@ -153,22 +161,22 @@ func printComparison(out io.Writer, c bench.Comparison) {
 	t := table.NewWriter()
 	t.SetStyle(table.StyleLight)
 	t.SetOutputMirror(out)
-	t.AppendHeader(table.Row{"operation", "figure", "A", "B", "B to A", ""})
+	t.AppendHeader(table.Row{"operation", "figure", "A", "B", cli.Wording(out, "B to A", "ratio B/A"), ""})
 	for _, r := range c.Rows {
 		rate := func(v float64) string { return fmt.Sprintf("%.0f", v) }
 		for _, f := range []struct {
 			name  string
 			of    bench.Figure
 			write func(float64) string
-		}{{"a second", r.PerSecond, rate}, {"p50", r.P50, bench.Microseconds}, {"p99", r.P99, bench.Microseconds}} {
+		}{{cli.Wording(out, "a second", "per second"), r.PerSecond, rate}, {"p50", r.P50, bench.Microseconds}, {"p99", r.P99, bench.Microseconds}} {
 			t.AppendRow(table.Row{
-				r.Operation, f.name, ranged(f.of.A, f.write), ranged(f.of.B, f.write), fmt.Sprintf("%.2f", f.of.Ratio), f.of.Verdict,
+				r.Operation, f.name, ranged(f.of.A, f.write), ranged(f.of.B, f.write), fmt.Sprintf("%.2f", f.of.Ratio), benchWording(out, f.of.Verdict),
 			})
 		}
 	}
 	t.Render()
 	for _, warning := range c.Warnings {
-		fmt.Fprintln(out, "note: "+warning)
+		fmt.Fprintln(out, "note: "+benchWording(out, warning))
 	}
 }
 

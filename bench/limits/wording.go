@@ -3,14 +3,19 @@ package limits
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
-	"testing"
+
+	"github.com/keystone-auth/keystone/bench"
 )
 
-// pageWords replace a row's texts on the performance page, because scripts may rely on the texts that "keystone bench limits" prints. An
-// empty field keeps the row's text. The detail has a %s for each number in the row's detail, in the same order.
-type pageWords struct{ what, against, detail string }
+// plainWords replace a row's texts at terminals and on the performance page. Pipes and JSON keep the texts of release 0.3.0, because
+// scripts may rely on them. Newer rows need no entry.
+//
+// An empty field keeps the row's text. The detail has a %s for each number in the row's detail, in the same order.
+type plainWords struct{ what, against, detail string }
 
 // Baselines and details that several rows share.
 const (
@@ -22,19 +27,20 @@ const (
 	thirdQuarter    = "the third quarter"
 
 	ratesDetail    = "%s requests per second (baseline: %s)"
-	costsDetail    = ratesDetail + "; %s µs of processor time per request (baseline: %s)"
+	timePart       = "; %s µs of processor time per request (baseline: %s)"
+	pollsPart      = ", %s polls of %s bytes; %s new connections"
+	costsDetail    = ratesDetail + timePart
 	responseDetail = costsDetail + "; %s bytes per response"
-	batchDetail    = "%s requests per second, with 100 tokens each (baseline: %s requests with one token each); %s µs of processor time per request (baseline: %s)"
-	roundsNote     = ". The two rates may come from different rounds, so their ratio can differ from the row's median"
+	batchDetail    = "%s requests per second, with 100 tokens each (baseline: %s requests with one token each)" + timePart
 	timesDetail    = "%s ms (baseline: %s)"
 	p99Detail      = "p99 latency of %s ms (baseline: %s)"
 	peakDetail     = "%s MB at the peak (baseline: %s)"
 	idleDetail     = "measured %s s after the start"
-	quartersDetail = "%s, %s, %s and %s MB in the four quarters"
+	quartersDetail = "median size in each quarter of the test: %s, %s, %s and %s MB"
 )
 
-// wordsOfRows are for the first table, by the name of the row.
-var wordsOfRows = map[string]pageWords{
+// wordsOfRows has the words for each row, by its name.
+var wordsOfRows = map[string]plainWords{
 	"memory":     {"memory of an idle node", "", "%s nodes, " + idleDetail},
 	"memory-10k": {"memory of an idle node with 10,000 users", "", idleDetail},
 	"memory-1m":  {"memory of an idle node with 1,000,000 users and 100,000 sessions", "", idleDetail},
@@ -42,21 +48,21 @@ var wordsOfRows = map[string]pageWords{
 
 	"introspect":            {"introspection rate with 10,000 tokens; the client uses Basic authentication", bareHandler, responseDetail},
 	"introspect-bearer":     {"introspection rate with 10,000 tokens; the client authenticates with a bearer token", bareHandler, responseDetail},
-	"forward-auth":          {"rate of a proxy's token checks at `/auth/verify`, relative to the baseline; the checks use 10,000 different tokens", bareHandler, responseDetail + roundsNote},
+	"forward-auth":          {"rate of a proxy's token checks at /auth/verify, with 10,000 different tokens", bareHandler, responseDetail},
 	"introspect-tls":        {"introspection rate over TLS; the client uses Basic authentication", bareHandler, responseDetail},
 	"introspect-bearer-tls": {"introspection rate over TLS; the client authenticates with a bearer token", bareHandler, responseDetail},
-	"forward-auth-tls":      {"rate of a proxy's token checks at `/auth/verify`, over TLS", bareHandler, responseDetail},
+	"forward-auth-tls":      {"rate of a proxy's token checks at /auth/verify, over TLS", bareHandler, responseDetail},
 	"introspect-batch":      {"tokens introspected per second, with 100 tokens in each request", "one token in each request", batchDetail},
 
 	"introspect-million":       {"introspection rate of three nodes with 1,000,000 different tokens", repeatedTokens, costsDetail},
-	"forward-auth-million":     {"rate of token checks at `/auth/verify` on three nodes, with 1,000,000 different tokens", repeatedTokens, costsDetail},
+	"forward-auth-million":     {"rate of token checks at /auth/verify on three nodes, with 1,000,000 different tokens", repeatedTokens, costsDetail},
 	"memory-million":           {"extra memory that a node uses to check 1,000,000 different tokens", repeatedTokens, peakDetail},
 	"introspect-million-tls":   {"introspection rate of three nodes over TLS, with 1,000,000 different tokens", repeatedTokens, costsDetail},
-	"forward-auth-million-tls": {"rate of token checks at `/auth/verify` on three nodes over TLS, with 1,000,000 different tokens", repeatedTokens, costsDetail},
+	"forward-auth-million-tls": {"rate of token checks at /auth/verify on three nodes over TLS, with 1,000,000 different tokens", repeatedTokens, costsDetail},
 	"memory-million-tls":       {"extra memory that a node uses to check 1,000,000 different tokens over TLS", repeatedTokens, peakDetail},
 
 	"introspect-keys":   {"introspection rate for API keys", "the same load with cached JWTs", costsDetail},
-	"forward-auth-keys": {"rate of API key checks at `/auth/verify`", "the same load with cached JWTs", costsDetail},
+	"forward-auth-keys": {"rate of API key checks at /auth/verify", "the same load with cached JWTs", costsDetail},
 	"hit":               {"time to introspect a cached token, without the HTTP request", "", "measured with %s different tokens"},
 	"hit-allocations":   {"memory allocations needed to introspect a cached token", "", ""},
 	"first-sight":       {"time to check an ES256 token that is not cached yet", "verifying only an ES256 signature", "the baseline takes %s µs"},
@@ -85,8 +91,8 @@ var wordsOfRows = map[string]pageWords{
 	"streams":           {"introspection rate while 1,000 event streams (WebSockets) are open", "no event streams", ratesDetail},
 	"groups-introspect": {"introspection rate with 10,000 groups, nested five levels deep", "no groups", ratesDetail},
 	"groups-change":     {"time until all nodes confirm a change to a group with 100,000 members", "", "%s of %s nodes confirmed the change"},
-	"wrk":               {"introspection rate for one token, measured with Keystone's load generator", "the same rate, measured with the load generator `wrk`", ratesDetail},
-	"binary":            {"size of the `keystone` binary", "", ""},
+	"wrk":               {"introspection rate for one token, measured with Keystone's load generator", "the same rate, measured with the load generator wrk", ratesDetail},
+	"binary":            {"size of the keystone binary", "", ""},
 
 	"sessions-refresh":       {"rate of token refreshes on a node with 1,000,000 active sessions, in no particular order", fewerSessions, ratesDetail},
 	"sessions-memory":        {"extra memory of a node with 1,000,000 sessions, not counting memory-mapped files", fewerSessions, peakDetail},
@@ -99,7 +105,7 @@ var wordsOfRows = map[string]pageWords{
 	siteLogin:      {"rate of password sign-ins at a site that is cut off from the center", ordinaryCluster, costsDetail},
 	siteIdle: {
 		"daily traffic between the center and an idle site", "",
-		"%s feed renewals of %s bytes, %s reports of %s bytes and %s polls of %s bytes; %s new connections",
+		"%s feed renewals of %s bytes, %s reports of %s bytes" + pollsPart,
 	},
 	siteFeed:       {"time to copy 100,000 users to a new site (the first feed)", "", "the feed is a file of %s MB"},
 	siteFeedMemory: {"extra memory during the first feed, at the center or the site (whichever needs more)", "", "%s MB at the center, %s MB at the site"},
@@ -108,10 +114,10 @@ var wordsOfRows = map[string]pageWords{
 	siteCenter: {
 		"introspection rate at a center with 1,000 idle sites", "a center without sites",
 		costsDetail + ". Each site adds %s kB to the center's memory. The center uses %s ms of processor time to answer a site's poll. " +
-			"Changing a user costs %s ms if no site has the user, and %s ms if one site does. Changing a group costs %s ms",
+			"Processor time per change: %s ms for a user who belongs to no site, %s ms for a user who belongs to one site, and %s ms for a group",
 	},
 
-	"soak-memory": {"memory of a node in the last quarter of the [soak test](#soak)", thirdQuarter, quartersDetail},
+	"soak-memory": {"memory of a node in the last quarter of the soak test", thirdQuarter, quartersDetail},
 	"soak-log":    {"size of the Raft log file in the last quarter of the soak test", thirdQuarter, quartersDetail},
 	"soak-rest":   {"size of the stored data in the last quarter of the soak test, not counting revocations", thirdQuarter, quartersDetail},
 	"soak-state": {
@@ -120,8 +126,8 @@ var wordsOfRows = map[string]pageWords{
 	},
 }
 
-// wordsOfComparisons are for the table that compares two builds.
-var wordsOfComparisons = map[string]pageWords{
+// wordsOfComparisons has the words for the rows that compare two builds.
+var wordsOfComparisons = map[string]plainWords{
 	"introspect":         {wordsOfRows["introspect"].what, "", costsDetail},
 	"introspect-bearer":  {wordsOfRows["introspect-bearer"].what, "", costsDetail},
 	"forward-auth":       {wordsOfRows["forward-auth"].what, "", costsDetail},
@@ -133,37 +139,66 @@ var wordsOfComparisons = map[string]pageWords{
 	"login":              {wordsOfRows["login"].what, "", costsDetail},
 }
 
-// numberInDetail does not match the 99 of "p99".
-var numberInDetail = regexp.MustCompile(`\b\d+(\.\d+)?`)
+// wordsOfCurves has the title and the axis labels for each curve, by its name.
+var wordsOfCurves = map[string]struct{ title, x, y string }{
+	"tokens":  {"Introspection rate by number of different tokens", "number of different tokens", "introspections per second"},
+	"lookups": {"Rate of profile requests by number of users", "number of users", "profile requests per second"},
+	"logins":  {"Sign-in rate by number of users", "number of users", "sign-ins per second"},
+	"writes":  {"Refresh rate by number of concurrent requests", "concurrent requests", "refreshes per second"},
+}
 
-// inPageWords returns the row as the page shows it. A detail with more or fewer numbers than expected stays as it is: only Linux tells
-// the processor time, for example.
-func inPageWords(r Row) Row {
+// ForPeople returns the curve with the texts that terminals and charts show.
+func (c *Curve) ForPeople() Curve {
+	plain, words := *c, wordsOfCurves[c.Name]
+	plain.Title, plain.X, plain.Y = cmp.Or(words.title, c.Title), cmp.Or(words.x, c.X), cmp.Or(words.y, c.Y)
+	return plain
+}
+
+func (r *Row) comparesBuilds() bool { return r.Against == otherBuild }
+
+// ForPeople returns a row of a run with these options, with the texts that terminals and the performance page show.
+func (o Options) ForPeople(r Row) Row {
 	words := wordsOfRows[r.Name]
 	if r.comparesBuilds() {
 		words = wordsOfComparisons[r.Name]
 	}
-	r.What, r.Against = cmp.Or(words.what, r.What), cmp.Or(words.against, r.Against)
-	var numbers []any
-	for _, number := range numberInDetail.FindAllString(r.Detail, -1) {
-		numbers = append(numbers, number)
-	}
-	if r.Detail != "" && words.detail != "" && len(numbers) == strings.Count(words.detail, "%s") {
-		r.Detail = fmt.Sprintf(words.detail, numbers...)
+	r.What, r.Against = o.withTokens(cmp.Or(words.what, r.What)), cmp.Or(words.against, r.Against)
+	r.Detail = rewordDetail(r.Detail, words.detail)
+	if r.Verdict == Nearly {
+		r.Verdict = nearlyForPeople
 	}
 	return r
 }
 
-func TestPageWordsKeepTheNumbers(t *testing.T) {
-	f := func(name, detail, want string) {
-		t.Helper()
-		if got := inPageWords(Row{Name: name, Detail: detail}).Detail; got != want {
-			t.Errorf("%s: %q became %q, want %q", name, detail, got, want)
+const nearlyForPeople = "missed, but met in at least one round"
+
+// numberInDetail does not match the 99 of "p99".
+var numberInDetail = regexp.MustCompile(`-?\b\d+(\.\d+)?`)
+
+// rewordDetail puts the numbers of a detail into a format. Two parts are optional: only Linux reports processor time, and a short run
+// measures no poll. If the numbers fit no variant of the format, the detail stays as it is.
+func rewordDetail(detail, format string) string {
+	if detail == "" || format == "" {
+		return detail
+	}
+	var numbers []any
+	for _, number := range numberInDetail.FindAllString(detail, -1) {
+		numbers = append(numbers, number)
+	}
+	withoutTime, withoutPolls := strings.Replace(format, timePart, "", 1), strings.Replace(format, pollsPart, "; polls were not measured", 1)
+	for _, variant := range []string{format, withoutTime, withoutPolls} {
+		if len(numbers) == strings.Count(variant, "%s") {
+			return fmt.Sprintf(variant, numbers...)
 		}
 	}
-	f("storm-latency", "p99 7.8 ms, without 5.8 ms", "p99 latency of 7.8 ms (baseline: 5.8)")
-	f("soak-log", "[1.0 2.5 3.0 4.0] MB by quarter", "1.0, 2.5, 3.0 and 4.0 MB in the four quarters")
-	f("introspect-keys", "10 and 20 a second", "10 and 20 a second")
-	f("another", "10 and 20 a second", "10 and 20 a second")
-	f(siteChange, "", "")
+	return detail
+}
+
+// describeKinds lists the errors and wrong answers of an operation, such as "12 × timed out".
+func describeKinds(o bench.Operation) string {
+	var parts []string
+	for _, kind := range slices.Sorted(maps.Keys(o.Kinds)) {
+		parts = append(parts, fmt.Sprintf("%d × %s", o.Kinds[kind], bench.ForPeople(kind)))
+	}
+	return strings.Join(parts, ", ")
 }
