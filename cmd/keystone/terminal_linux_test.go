@@ -107,7 +107,7 @@ func TestTerminalGetsSentences(t *testing.T) {
 		"To let the person in, add them to the group Tills."
 	person("api-key create Laptop --user ada --application ledger", fmt.Sprintf(lacksGroup, "key", "ledger"))
 	person("device-password create Phone --user ada --client nas", fmt.Sprintf(lacksGroup, "device password", "nas"))
-	script("api-key create Laptop --user ada --application ledger", `application does not allow this user.*\(validation_error\)\n$`)
+	script("api-key create Laptop --user ada --application ledger", `application is limited to certain roles or groups, and this user has none of them.*\(validation_error\)\n$`)
 	person("user show nobody", `keystone: there is no user "nobody"`)
 	person("group add Finance nobody", `keystone: there is no user "nobody"`)
 	person("client show till", `keystone: there is no client "till"`)

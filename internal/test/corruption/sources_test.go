@@ -131,11 +131,11 @@ func TestRecoveryDoesNotCrossARestore(t *testing.T) {
 
 	for _, before := range []node.Salvage{tuesday, {Folders: []string{original.DataDir}}} {
 		_, _, err = node.RecoverWith(m.config, before)
-		wantRefusal(t, err, "it was saved before the cluster was last restored")
+		wantRefusal(t, err, "it was saved before the cluster's last restore")
 	}
 	must(t, flipText(m.file(stateFile), "user0003"))
 	_, _, err = node.RecoverWith(m.config, tuesday)
-	wantRefusal(t, err, "it was saved before the cluster was last restored")
+	wantRefusal(t, err, "it was saved before the cluster's last restore")
 	monday.SkipMissing = true
 	_, _, err = node.RecoverWith(m.config, monday)
 	must(t, err)
@@ -144,11 +144,11 @@ func TestRecoveryDoesNotCrossARestore(t *testing.T) {
 
 	// The original is not mixed with a restored cluster either, whichever of the two has the higher term.
 	_, err = node.InspectWith(original, wednesday)
-	wantRefusal(t, err, "it was saved before the cluster was last restored")
+	wantRefusal(t, err, "it was saved before the cluster's last restore")
 	second := original
 	second.DataDir = filepath.Join(t.TempDir(), "second")
 	_, err = node.Restore(second, tuesday.Backups[0].Path, backup.Keys{}, false)
 	must(t, err)
 	_, err = node.InspectWith(original, node.Salvage{Folders: []string{second.DataDir}})
-	wantRefusal(t, err, "this node missed that restore")
+	wantRefusal(t, err, "this node missed the restore")
 }

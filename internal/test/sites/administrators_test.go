@@ -232,7 +232,7 @@ func TestLocalAdditions(t *testing.T) {
 	must(s.admin().CreateGroup(ctx, api.GroupSpec{Name: api.To("root"), Roles: list("admin")}))(t)
 	must(s.admin().CreateGroup(ctx, api.GroupSpec{Name: api.To("galley"), ManagedBy: list("crew")}))(t)
 	must(s.admin().CreateGroup(ctx, api.GroupSpec{Name: api.To("watch")}))(t)
-	refused(t, add("bridge", "mira", nil), "This membership needs an end time")
+	refused(t, add("bridge", "mira", nil), "this role or group only for a limited time")
 	refused(t, add("crew", "mira", tomorrow), "comes from the center")
 	refused(t, add("root", "mira", tomorrow), "--admin-group")
 	for _, err := range []error{add("bridge", "mira", tomorrow), add("bridge", "pilot", nil), add("galley", "noor", nil), add("watch", "noor", tomorrow)} {

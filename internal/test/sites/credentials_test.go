@@ -191,7 +191,7 @@ func TestSingleSignOnAtSea(t *testing.T) {
 	f.setCrew("olga", true)
 	f.carry(s)
 	f.wantReadiness(s, "olga", api.NotReadyNeedsChosenPassword)
-	b.Open(centerURL + "/account").Follow("own-sites-open").Shows("choose a password for it in the form below")
+	b.Open(centerURL + "/account").Follow("own-sites-open").Shows("choose a password in the form below")
 	b.Submit(`name="password"`, "password", "short").Shows(`id="fault"`)
 	b.Submit(`name="password"`, "password", sitePassword).Shows("Your password is saved")
 	f.carry(s)

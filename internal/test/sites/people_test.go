@@ -223,7 +223,7 @@ func TestRestores(t *testing.T) {
 	must(f.admin().ResumeSite(ctx, "ship7"))(t)
 	f.hire("newcomer")
 	file := f.feed(s)
-	refused(t, second(s.take(file.Content)), "is outdated or comes from another cluster, because its signature does not match")
+	refused(t, second(s.take(file.Content)), "was not signed with the key that this site trusts. The file is outdated or comes from another cluster")
 	must(s.admin().ImportFeed(ctx, api.FeedRequest{Content: file.Content, Fingerprint: file.Fingerprint, Offline: true}))(t)
 	refused(t, second(s.signIn("mira")), "blocked")
 	refused(t, second(s.signIn("noor")), "blocked")

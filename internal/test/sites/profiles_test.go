@@ -94,7 +94,7 @@ func TestRulesOfProfiles(t *testing.T) {
 	must(admin.CreateClient(ctx, wikiForSites()))(t)
 	lacking := must(admin.UpdateSite(ctx, "ship7", api.SiteSpec{Clients: list("wiki"), Variables: api.To(map[string]string{})}))(t)
 	f.carry(ship)
-	if !slices.Contains(lacking.Attention, api.AttentionDisabledApplications) || !strings.Contains(fmt.Sprint(lacking.Warnings), `{site.domain}, and this site has no value for that`) ||
+	if !slices.Contains(lacking.Attention, api.AttentionDisabledApplications) || !strings.Contains(fmt.Sprint(lacking.Warnings), `{site.domain}, which is not set for this site`) ||
 		must(ship.admin().ClientByID(ctx, "wiki"))(t).IsActive {
 		t.Errorf("without the variable the center says %q and %q, and the application must be disabled", lacking.Attention, lacking.Warnings)
 	}

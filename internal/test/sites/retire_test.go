@@ -65,7 +65,7 @@ func TestClientKeysOfASiteNeverWorkAtTheCenter(t *testing.T) {
 	setKey(key)
 	before := must(f.tokenBy("sync", key))(t)
 	stolen, other := f.startSite("ship7", 1), f.startSite("ship8", 1)
-	const warning = `The main cluster will permanently refuse the current credentials of the client "sync", because they are sent to the site`
+	const warning = `The credentials of the client "sync" will be used at the site, where they could be stolen. As a precaution, the main cluster will never accept them again`
 	sending := api.SiteSpec{Clients: list("log", "sync")}
 	if p := must(f.admin().PreviewSite(ctx, api.SitePreviewRequest{Site: "ship7", SiteSpec: sending}))(t); !strings.Contains(strings.Join(p.Losses, "\n"), warning) {
 		t.Errorf("the preview of the change has only %q", p.Losses)
@@ -80,7 +80,7 @@ func TestClientKeysOfASiteNeverWorkAtTheCenter(t *testing.T) {
 		f.carry(s)
 		must(s.tokenBy("sync", key))(t)
 	}
-	refused(t, second(f.tokenBy("sync", key)), "because it was sent to a remote site")
+	refused(t, second(f.tokenBy("sync", key)), "was also set up for use at a remote site")
 	if f.active(before) {
 		t.Error("a token that the key got earlier still works at the center")
 	}
@@ -90,7 +90,7 @@ func TestClientKeysOfASiteNeverWorkAtTheCenter(t *testing.T) {
 	refused(t, second(other.tokenBy("sync", key)), "not known")
 	refused(t, second(f.node().Client().ServiceToken(ctx, api.ServiceTokenRequest{ClientID: "sync", ClientSecret: secret})), "invalid_client")
 	setKey(key) // as an old apply file would
-	refused(t, second(f.tokenBy("sync", key)), "because it was sent to a remote site")
+	refused(t, second(f.tokenBy("sync", key)), "was also set up for use at a remote site")
 
 	must(f.admin().UpdateSite(ctx, "ship8", api.SiteSpec{Clients: list("log")}))(t)
 	ashore := newClientKey(t)

@@ -176,7 +176,7 @@ func TestDirectoryTestExplains(t *testing.T) {
 	})
 	for want, change := range map[string]api.ProviderSettings{
 		"was not found in":  {GroupRoles: api.To([]string{"editor=cn=editros" + suffix}), GroupBaseDN: api.To("")},
-		"base DN of groups": {GroupRoles: api.To([]string{"editor=cn=editors" + suffix}), GroupBaseDN: api.To("ou=missing" + suffix)},
+		"base DN that is configured for groups": {GroupRoles: api.To([]string{"editor=cn=editors" + suffix}), GroupBaseDN: api.To("ou=missing" + suffix)},
 		"is not below":      {GroupRoles: api.To([]string{"editor=cn=editors" + suffix}), GroupBaseDN: api.To("uid=lena" + suffix)},
 	} {
 		v.must(n.Operator().PatchProvider(t.Context(), "ldap", change))

@@ -231,7 +231,7 @@ const steps = {
 		await openTab(atCenter, "Settings");
 		await atCenter.getByLabel("Profile", { exact: true }).selectOption("ships");
 		await button(atCenter, "Preview").click();
-		await card(atCenter, "Preview").getByText("its URLs contain {site.domain}, and this site has no value for that").waitFor();
+		await card(atCenter, "Preview").getByText("its URLs use the variable {site.domain}, which is not set for this site").waitFor();
 		await button(atCenter, "Save").click();
 		await atCenter.getByText("The site gets the change with its next update (feed)").waitFor();
 		await go(atCenter, "Sites");
