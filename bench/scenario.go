@@ -16,17 +16,17 @@ type Scenario struct {
 }
 
 var scenarios = []Scenario{
-	{"introspect", "introspection of many tokens: valid, revoked, expired and garbage ones", true, prepareIntrospect},
-	{"introspect-batch", "introspection of valid tokens, 100 in a request", false, prepareIntrospectBatch},
-	{"forward-auth", "checks of many valid tokens at /auth/verify, as a proxy sends them", false, prepareForwardAuth},
-	{"verify", "a protected route with a bearer token", false, prepareVerify},
-	{"login", "logins with a password", false, prepareLogin},
-	{"refresh", "the exchange of refresh tokens, one session for each connection", false, prepareRefresh},
-	{"authorize", "authorization requests from browsers that are not signed in", false, prepareAuthorize},
-	{"service-token", "tokens for a client (client credentials)", true, prepareServiceToken},
-	{"revoke", "revocations: each new token is revoked, and then introspected on another node", false, prepareRevoke},
-	{"mixed", "a realistic day: mostly introspection, some of everything else", false, prepareMixed},
-	{"failover", "introspections and refreshes while a node is killed, to count failures and their duration", false, prepareFailover},
+	{"introspect", "introspect a mix of valid, revoked, expired and malformed tokens", true, prepareIntrospect},
+	{"introspect-batch", "introspect valid tokens in batches of 100", false, prepareIntrospectBatch},
+	{"forward-auth", "send valid tokens to /auth/verify, the way a reverse proxy does", false, prepareForwardAuth},
+	{"verify", "call a protected route with a bearer token", false, prepareVerify},
+	{"login", "sign in with a password", false, prepareLogin},
+	{"refresh", "refresh tokens, with a separate session for each connection", false, prepareRefresh},
+	{"authorize", "send authorization requests as browsers that are not signed in", false, prepareAuthorize},
+	{"service-token", "request service tokens with the client credentials grant", true, prepareServiceToken},
+	{"revoke", "revoke new tokens, and then introspect them on another node", false, prepareRevoke},
+	{"mixed", "send a realistic mix of requests, most of which are introspections", false, prepareMixed},
+	{"failover", "kill a node under load, and measure how many requests fail and for how long", false, prepareFailover},
 }
 
 // Scenarios returns all of them.

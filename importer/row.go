@@ -157,7 +157,7 @@ func (r *row) flag(name string, otherwise bool) bool {
 	case "f", "false", "0", "n", "no", "off", "":
 		return false
 	}
-	r.keep(name, "is neither true nor false, and counts as false")
+	r.keep(name, "is not a valid boolean value, so Keystone treats it as false")
 	return false
 }
 

@@ -10,17 +10,17 @@ import (
 
 const (
 	readme          = "../../README.md"
-	headlinesBegin  = "([method and all results](docs/performance.md)):\n\n"
+	headlinesBegin  = "[the method and all results](docs/performance.md).\n\n"
 	headlinesFollow = "\n## "
 )
 
 // headlines are the README's figures: the name of a row, and a sentence with a place for the row's median.
 var headlines = []struct{ row, sentence string }{
-	{"introspect", "A node answers token introspection at %s times the rate of an HTTP handler that does nothing."},
+	{"introspect", "Compared with an HTTP handler that does nothing, a node answers %s times as many token introspections per second."},
 	{"caller-cache", "With a [cache lease](docs/guides/cache-token-checks.md), a Go service checks tokens %s times as fast as by introspection. The service still refuses a token as soon as its revocation is confirmed."},
 	{"memory", "An idle node uses %s MB of memory."},
 	{"start-1m", "With a million users, a node verifies its data and starts in %s seconds."},
-	{"ldap-search", "With 100,000 people, one node answers LDAP searches at %s times the rate of OpenLDAP."},
+	{"ldap-search", "In a directory of 100,000 people, one node answers LDAP searches %s times as fast as OpenLDAP."},
 }
 
 // TestPageOfPerformanceInTheREADME runs after TestPageOfPerformance, which writes the figures.

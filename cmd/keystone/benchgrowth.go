@@ -23,9 +23,9 @@ func benchGrowthCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "growth",
 		Short: "Measure how Keystone slows down as its data and its load grow",
-		Long: `Starts nodes on this machine, and measures how their speed changes with size and load. The command measures
-introspection with more and more tokens. It measures logins and profile requests with more and more users. It also
-measures writes with more and more concurrent requests. Creating a million users or tokens takes minutes.`,
+		Long: `Starts nodes on this machine, and measures how their speed changes with size and load. The command measures the
+rate of introspection as the number of tokens grows, and the rate of logins and profile requests as the number of users
+grows. It also measures the rate of writes as more requests are sent at once. Creating a million users or tokens takes minutes.`,
 		Example: "  keystone bench growth --most 100000 --report ./growth",
 		Args:    cobra.NoArgs,
 	}

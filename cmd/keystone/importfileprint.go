@@ -139,8 +139,7 @@ func plainerReason(field, reason string) string {
 			"contains characters that Keystone does not allow. The import can't correct the name, because another row already has the corrected name. "+
 				"Change the name in the source database", 1)
 	case "password_hash":
-		return strings.NewReplacer("the hash of ", "this ", "asks for more work than is allowed", "hash would take too long to check",
-			"; a new one must be set", ". Give the user a new password").Replace(reason)
+		return strings.Replace(reason, "; a new one must be set", ". Give the user a new password", 1)
 	case "authenticator_apps":
 		return strings.Replace(reason, ": its secret is not Base32: it may be encrypted, or need another encoding",
 			". Its secret is not valid Base32. Check whether the secret was exported in encrypted form or in another encoding", 1)

@@ -93,7 +93,7 @@ var criticalTexts = []text{
 		noLeader, critical, "This node cannot reach a leader, so nobody can sign in here and nothing can be changed.",
 		"Start the nodes that are down, and check that they reach each other on the cluster port.", showStatus, pageTrouble,
 	},
-	{readOnly, critical, "The disks are full, so nothing can be changed.", "Free disk space. The nodes continue by themselves.", showStatus, pageTrouble},
+	{readOnly, critical, "The disks are full, so Keystone can't save changes.", "Free up disk space. The nodes then resume automatically.", showStatus, pageTrouble},
 	{stateDiffers, critical, "Nodes whose data differs from this node's: %d.", "Make a backup, then replace the node that differs from the others.", showStatus, pageTrouble},
 	{nodeDown, critical, "Nodes that do not answer: %d.", "Start them, or remove them from the cluster.", showStatus, "operator/recovery.html"},
 	{nodeTrouble, critical, "Nodes that cannot work normally: %d.", "Check the disks and clocks of these nodes. The cluster status shows the cause.", showStatus, pageTrouble},
@@ -151,7 +151,7 @@ var warningTexts = []text{
 		"Give the node a certificate. If a proxy terminates TLS, add that proxy to KEYSTONE_TRUSTED_PROXIES instead.", "", pageTLS,
 	},
 	{noRedundancy, warning, "The cluster has too few voting nodes (%d), so it stops if one node fails.", "Run three nodes.", "keystone cluster join-command", "operator/membership.html"},
-	{diskLow, warning, "Nodes with less than 1 GB of free disk space: %d.", "Free space, or keep fewer audit log entries.", showStatus, "operator/sizing.html"},
+	{diskLow, warning, "Nodes with less than 1 GB of free disk space: %d.", "Free up disk space, or keep fewer audit log entries.", showStatus, "operator/sizing.html"},
 	{
 		damagedCopies, warning, "Nodes that found damaged data and set it aside: %d.", "Check the disks of these nodes. When all nodes are ready, delete the damaged-* folders in each node's data folder.",
 		showStatus, "operator/recovery.html",
@@ -180,7 +180,10 @@ var warningTexts = []text{
 	radiusExceptionText,
 	radiusUnconfirmedText,
 	previousSecretInUseText, ldapWrongSecretText,
-	{rateLimitsOff, warning, "This node does not limit failed sign-ins, so passwords can be guessed quickly.", "Turn rate limits on, and set RATE_LIMIT_LOGIN.", "", pageSettings},
+	{
+		rateLimitsOff, warning, "This node does not limit failed sign-ins, so passwords can be guessed quickly.",
+		"Remove KEYSTONE_NO_RATE_LIMIT and --no-rate-limit from this node's settings. If RATE_LIMIT_LOGIN is off, set it to a rate such as 5/minute.", "", pageSettings,
+	},
 	{
 		lockoutOff, warning, "Wrong passwords never lock an account.", "MAX_LOGIN_ATTEMPTS is 0. Unset it to go back to the default, which locks an account after 5 wrong passwords in a row.",
 		"keystone settings unset MAX_LOGIN_ATTEMPTS", pageSettings,

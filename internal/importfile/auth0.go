@@ -244,7 +244,7 @@ func (r *row) readAuth0Part(name string, p auth0Part) {
 		}
 	case "mfa_factors":
 		if p.TOTP.Secret == "" {
-			r.note("second_factors", "codes by phone or email were left out, and must be set up again")
+			r.note("second_factors", "second factors that send codes by phone or email were not imported. The user must set up a new second factor")
 		} else {
 			r.user.Apps = append(r.user.Apps, api.ImportApp{Secret: p.TOTP.Secret})
 		}

@@ -138,7 +138,7 @@ func (r *row) setEmail(text string) {
 		}
 	}
 	if text != "" && iam.CheckEmail(text) != nil {
-		r.refuse(fieldEmail, "is not one email address: correct it, or leave it empty")
+		r.refuse(fieldEmail, "must be a single valid email address: correct it, or leave it empty")
 		return
 	}
 	r.user.Email = text
