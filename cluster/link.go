@@ -37,7 +37,18 @@ func (l *latencies) allowance(address string) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	last := l.handshakes[address]
-	took := min(last[0], last[1]) // a single slow handshake is a busy machine or a lost packet
+	return allowanceForHandshake(min(last[0], last[1])) // a single slow handshake is a busy machine or a lost packet
+}
+
+// latestAllowance is like allowance, but a single slow handshake is enough. Followers seldom connect to each other, so a
+// follower or a new leader may have connected only once since a link became slow.
+func (l *latencies) latestAllowance(address string) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return allowanceForHandshake(l.handshakes[address][0])
+}
+
+func allowanceForHandshake(took time.Duration) time.Duration {
 	if took < localHandshake {
 		return 0
 	}

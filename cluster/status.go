@@ -163,7 +163,7 @@ func (s statusPoller) ask(ctx context.Context, m raft.Server) (report, error) {
 		s.node.versionGate.heard(m.ID, s.node.config.FSM.Version, s.node.config.HoldCommands)
 		return s.receive(ctx, caller{}, request)
 	}
-	ctx, cancel := s.node.client.withTimeout(ctx, string(m.Address), surveyTimeout)
+	ctx, cancel := context.WithTimeout(ctx, surveyTimeout+s.node.client.mux.latencies.latestAllowance(string(m.Address)))
 	defer cancel()
 	var r report
 	err := s.node.client.call(ctx, target{string(m.Address), string(m.ID)}, "/status", request, &r)

@@ -115,8 +115,10 @@ func TestDistantMember(t *testing.T) {
 		t.Fatal(err)
 	}
 	expectActive(t, far, token, false)
-	if status, err := c.Leader().Operator().Cluster(ctx); err != nil || status.Nodes[2].State != "alive" {
-		t.Errorf("status: %+v, %v", status, err)
+	for _, n := range c.Nodes[:2] { // the follower has connected to it far less often than the leader
+		if status, err := n.Operator().Cluster(ctx); err != nil || status.Nodes[2].State != "alive" {
+			t.Errorf("status at %s: %+v, %v", n.Name, status, err)
+		}
 	}
 }
 
