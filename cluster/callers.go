@@ -54,7 +54,7 @@ func (c *Callers) Publish(after uint64, n lease.Notice) {
 func (c *Callers) Open(who lease.Caller) (stream string, index uint64, err error) {
 	if err := c.marker.set(c.config.AtMost(c.config.Length)); err != nil {
 		c.leases.logger.Error("services cannot cache introspection results from this node, because the node cannot write to its data folder", "error", err)
-		return "", 0, iam.Unavailable(10*time.Second, "Caching of introspection answers is not available from this node. The node must record on disk that it allows caching, but it cannot write to its data folder. Try another node.")
+		return "", 0, iam.Unavailable(10*time.Second, "This node cannot write to its data folder, so it can't let you cache introspection answers. Try another node.")
 	}
 	stream = rand.Text()
 	index, err = c.record.Open(c.now(), stream, who)

@@ -46,8 +46,8 @@ func (f *bootstrapper) join(ctx context.Context) error {
 		case errors.As(err, &refusal) && refusal.Code != iam.TemporarilyUnavailable:
 			return errors.New(refusal.Message)
 		case healing && errors.As(err, &other) && other.replaces:
-			return rejoinError{fmt.Errorf("this node's data is %w. While the node was waiting for a fresh copy from the other nodes, somebody ran keystone cluster recover. "+
-				"The node now has to get the copy from the recovered cluster. The cluster's new ID is %s", store.ErrDamaged, other.theirs)}
+			return rejoinError{fmt.Errorf("this node's data is %w, and keystone cluster recover has since given the cluster the new ID %s. "+
+				"The node will automatically fetch a fresh copy of the data from the recovered cluster", store.ErrDamaged, other.theirs)}
 		case errors.Is(err, errOtherCluster) && !healing: // another healing node may still be waiting for the old cluster
 			return err
 		case err != nil && !f.said.before("join"):

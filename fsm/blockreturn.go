@@ -146,7 +146,7 @@ func (c *EndSiteReview) Validate() error {
 func (c *EndSiteReview) apply(tx *store.Tx, m Meta) (any, error) {
 	source, _ := tx.FeedSource()
 	if len(source.Restores) == 0 {
-		return nil, iam.Errorf(iam.Conflict, "There is nothing to review. Sites block users for review only after this cluster is restored from a backup, and it was never restored.")
+		return nil, iam.Errorf(iam.Conflict, "There is nothing to review, because this cluster was never restored from a backup. After a restore, sites block some users until you have checked their access.")
 	}
 	restore := source.Restores[len(source.Restores)-1].Epoch
 	if len(c.Users) == 0 {

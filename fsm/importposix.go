@@ -93,8 +93,8 @@ func reserveFormer[T comparable](b *importing, field string, owner posixOwner, f
 			"On your Linux hosts, check that no old files or access rules still use that "+what)
 	}
 	if full {
-		b.note(field, "Keystone reserves a "+owner.kind()+"'s former Linux "+what+"s to prevent their reuse, but this "+owner.kind()+" has too many. "+
-			"Some were not reserved, and could later be assigned to another "+owner.kind())
+		b.note(field, "this "+owner.kind()+" has had more Linux "+what+"s than Keystone can remember. "+
+			"Some of the old "+what+"s were not imported, so Keystone could later give them to another "+owner.kind())
 	}
 	return added
 }

@@ -32,7 +32,7 @@ func (c *CreateInvitation) event() Event {
 func (c *CreateInvitation) Validate() error {
 	i := c.Invitation
 	if i.ID.IsZero() || len(i.Digest) != sha256.Size || len(i.CodeDigest) != sha256.Size || equal(i.Digest, i.CodeDigest) {
-		return iam.Errorf(iam.InternalError, "An invitation needs an id, the hash of its link and the hash of its code. The two hashes must differ.")
+		return iam.Errorf(iam.InternalError, "The invitation was not created because of an internal error: Keystone did not generate a valid ID, link and code for it.")
 	}
 	if err := checkLinkLifetime(c.Seconds); err != nil {
 		return err

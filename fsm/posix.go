@@ -185,7 +185,8 @@ func checkPosixChoice(tx *store.Tx, owner posixOwner, choice iam.PosixChoice) er
 	old, usable := owner.row(tx)
 	if !usable {
 		other := posixOwner{isGroup: !owner.isGroup}
-		return iam.Errorf(iam.Conflict, "This %s can't get a Linux name, UID or GID. Keystone stores those by UUID, and has already stored them for a %s with the same UUID.", owner.kind(), other.kind())
+		return iam.Errorf(iam.Conflict, "This %s can't get a Linux name, UID or GID, because its UUID is already in use for the Linux identity of a %s. "+
+			"Use a %s with a different UUID.", owner.kind(), other.kind(), owner.kind())
 	}
 	p, field := withPosixChoice(old, choice), iam.PosixNumberField(owner.isGroup)
 	taken := func(field, what string, isCurrent bool) error {

@@ -69,7 +69,7 @@ func (p Proof) validate() error {
 			(p.SAML == nil || p.SAML.Provider == p.Provider && p.SAML.Check() == nil)
 	}
 	if !ok {
-		return iam.Errorf(iam.InternalError, "One of the sign-in's credentials has an unknown authentication method, or lacks a field that its method requires.")
+		return iam.Errorf(iam.InternalError, "The sign-in failed because of an internal error: Keystone did not correctly record how the user authenticated.")
 	}
 	return nil
 }

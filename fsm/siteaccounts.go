@@ -169,8 +169,8 @@ func checkFedUser(before *store.Reader, m Meta, old, u iam.User) error {
 			return iam.Errorf(iam.Conflict, "This account comes from the main cluster, so only the main cluster can make it an administrator here. "+
 				"Add the account to a group there, and run: keystone site update SITE --admin-group GROUP")
 		case t.Until == 0 && len(g.ManagedBy) == 0:
-			return iam.Errorf(iam.Conflict, "This account comes from the center, so this site can give it this role or group only for a limited time. "+
-				"Set an end time, or add the membership at the center.")
+			return iam.Errorf(iam.Conflict, "The account comes from the main cluster, so a site can assign this role or group only for a limited time. "+
+				"Set an end time, or add the membership on the main cluster.")
 		}
 	}
 	return nil

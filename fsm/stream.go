@@ -131,7 +131,7 @@ func (c *MoveStream) apply(tx *store.Tx, _ Meta) (any, error) {
 		return nil, noStream()
 	}
 	if s.Replayed != c.Replayed {
-		return nil, iam.Errorf(iam.PreconditionFailed, "Keystone did not mark these events as delivered, because somebody has just asked it to send earlier events to this receiver again.")
+		return nil, iam.Errorf(iam.PreconditionFailed, "Somebody has just restarted delivery to this receiver from an earlier event. Keystone therefore did not save the progress of the previous delivery.")
 	}
 	_, last := tx.AuditRange()
 	s.Cursor, s.Failing, s.Status = min(max(s.Cursor, c.Cursor), last), c.Failing, c.Status

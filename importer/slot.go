@@ -52,7 +52,7 @@ func (s slotState) endangered(most int64) string {
 	case s.status == "lost" || s.status == "unreserved":
 		return "its backlog is too large. The backlog has exceeded PostgreSQL's limit max_slot_wal_keep_size"
 	case s.safe != nil && *s.safe < leastSafe:
-		return fmt.Sprintf("its backlog is only %s below PostgreSQL's limit max_slot_wal_keep_size", bytesOf(max(*s.safe, 0)))
+		return fmt.Sprintf("its backlog has almost reached PostgreSQL's limit max_slot_wal_keep_size, with only %s to spare", bytesOf(max(*s.safe, 0)))
 	}
 	return ""
 }

@@ -65,8 +65,8 @@ func GrantExchange(m Moment, s *Subject, client *iam.Client, source Rights, poss
 		allowed = Filter(allowed, func(audience string) bool { return !settings.IsOwnAudience(audience) })
 	}
 	if len(allowed) == 0 {
-		return Rights{}, iam.Errorf(iam.InvalidTarget, "This client can get tokens only for Keystone's own API, but the subject token is not valid for that API. "+
-			"Either the token is for another audience, or it is bound to a key that your request did not use. If you want a token for another service, add that service to the client's audiences.")
+		return Rights{}, iam.Errorf(iam.InvalidTarget, "This client's only audience is Keystone's own API. To get a token for another service, add that service to the client's audiences. "+
+			"To get a token for Keystone's API, send a subject token that was issued for that API. If the subject token is bound to a key, use that key in your request.")
 	}
 	audience, err := narrowAudience(settings, allowed, ask.Audience)
 	return Rights{Scope: scope, Audience: audience, Seconds: min(source.Seconds, tokenSeconds(client, settings.AccessSeconds))}, err

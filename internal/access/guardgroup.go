@@ -117,7 +117,7 @@ func (a *Actor) holdsOnlyForNow(id iam.ID) bool {
 }
 
 func holdsAllOfGroup(a *Actor, t Target) *obstacle {
-	return cmp.Or(a.cannotGiveGroup(alreadyNamed, t.group), a.cannotGiveGroups("they would also get the access of its parent groups. Its parent groups include", t.group.Parents))
+	return cmp.Or(a.cannotGiveGroup(alreadyNamed, t.group), a.cannotGiveGroups("new members would also inherit access from", t.group.Parents))
 }
 
 // memberNotAbove passes for a target without a member.

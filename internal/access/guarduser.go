@@ -238,7 +238,7 @@ func (a *Actor) lacksAttributesOf(u iam.User) *obstacle {
 	}
 	for _, m := range a.mappedAttributes() {
 		if value := u.Attributes[m.name]; value != "" && value != a.self.Attributes[m.name] {
-			return forbidden(setsAttributes, "this person may have more rights than you in the application %q. The attribute %q controls access in that application, and this person's value differs from yours", m.client, m.name)
+			return forbidden(setsAttributes, "that could let you gain this person's access to the application %q. The application grants access based on the attribute %q, and this person has a different value than you", m.client, m.name)
 		}
 	}
 	return nil

@@ -52,5 +52,5 @@ func (s *Service) endKeptPassword(ctx context.Context, t Target, user iam.User) 
 	if directory := s.Login.PasswordAt(user); directory != "" {
 		return true, iam.Errorf(iam.Conflict, "No reset link was created, because this user's password is in the directory \"%s\". Change it there. Keystone has removed only its own copy for remote sites.", directory)
 	}
-	return true, iam.Errorf(iam.Conflict, "Keystone removed this user's password for remote sites, but did not create a reset link. The user can choose a new password on their account page.")
+	return true, iam.Errorf(iam.Conflict, "Keystone removed the separate password that this user signs in with at remote sites. No reset link was created. The user can choose a new password on their account page.")
 }

@@ -142,5 +142,5 @@ func (looksSection) dump(r *store.Reader, by iam.Permissions, into *api.Configur
 			into.Looks = append(into.Looks, api.LookSpec{ClientID: one.client.ClientID, LookRequest: look})
 		}
 	}
-	return needs(by, iam.ScopeReadClients, "Reading logos and colors")
+	return needs(by, iam.ScopeReadClients, "Exporting the clients' logos and colors")
 }

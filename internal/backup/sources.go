@@ -74,8 +74,8 @@ func (s Standing) checkSetUp(state *store.Store) error {
 		if _, found := reader.Settings(); found || len(s.Missing) == 0 {
 			return nil
 		}
-		return fmt.Errorf("the recovery needs a backup. All database files are %w, and the Raft log entries %s are missing. Nothing was changed. Add --with BACKUP and run the command again. "+
-			"An old backup works too, but some later changes may then be lost", store.ErrDamaged, s.MissingText())
+		return fmt.Errorf("the recovery needs a backup, because the database is %w and the Raft log is incomplete (missing entries: %s). Nothing was changed. Run the command again and add --with BACKUP. "+
+			"The backup can be of any age, but the older it is, the more changes you may lose", store.ErrDamaged, s.MissingText())
 	})
 }
 

@@ -50,14 +50,14 @@ var warningsAtCenter = []text{
 		"Ask each site's administrators what happened. Entries can contradict each other if the site was restored from a backup. Entries are missing if they expired before the site could send them.", "keystone site audit NAME", "operator/site-watch.html",
 	},
 	{
-		clientKeysEnding, warning, "The credentials of %d {client|clients} are about to be copied to a remote site, where they could be stolen. As a precaution, this cluster will then refuse them.",
-		"This cluster will never accept those credentials again. " +
-			"If an application also needs this cluster, create a second client with different keys before the site's next update. If you are in the middle of an upgrade, create that client before you run keystone upgrade finish.",
+		clientKeysEnding, warning, "%d {client is|clients are} assigned to a remote site. After the site's next update (feed), {this client|these clients} can no longer authenticate at this cluster.",
+		"Credentials that are used at a site could be stolen there, so this cluster will refuse them permanently. " +
+			"If an application also needs this cluster, create a second client with different keys now. Don't run keystone upgrade finish until that client exists.",
 		"keystone client create CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{
 		clientKeysRefused, warning, "%d {client|clients} can't authenticate at this cluster. The cluster refuses {its|their} credentials, because they were once copied to a remote site.",
-		"Give each of these clients a new key, certificate or workload identity, or disable the client. This cluster will never accept the old credentials again, because somebody could have stolen them at the site.",
+		"Credentials that were used at a remote site could have been stolen there, so this cluster refuses them permanently. Give each of these clients a new key, certificate or workload identity, or disable the client.",
 		"keystone client update CLIENT_ID", pageSiteRetiring + "#client-keys-work-at-the-center-or-at-sites",
 	},
 	{

@@ -159,7 +159,7 @@ var warningTexts = []text{
 	{mixedVersions, warning, "The nodes run different versions.", "Finish the upgrade. New features work only after all nodes run the new version.", showStatus, "operator/upgrade.html"},
 	{
 		upgradeHeld, warning, "The upgrade is waiting for you to finish it, because KEYSTONE_HOLD_COMMAND_VERSION is set on %d {node|nodes}.",
-		"To activate the new release's features, run keystone upgrade finish. After that command, you can't go back to the previous release. Then remove the setting.",
+		"To activate the new release's features, run keystone upgrade finish, then remove KEYSTONE_HOLD_COMMAND_VERSION. Once you finish the upgrade, you can't go back to the previous release.",
 		"keystone upgrade finish", "operator/upgrade.html",
 	},
 	{

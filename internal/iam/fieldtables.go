@@ -110,7 +110,7 @@ var (
 	movesCluster    = Need{Scope: allRights, Why: "changes the address of the cluster, which links, secrets and tokens depend on"}
 	erasesAudit     = Need{Scope: allRights, Why: "can erase the audit log"}
 	affectsTokens   = Need{Scope: ScopeAdminTokens, Why: "affects everybody's tokens"}
-	affectsAccounts = Need{Scope: ScopeAdminUsers, Why: "affects how people sign in. The notice is a message that people see at sign-in"}
+	affectsAccounts = Need{Scope: ScopeAdminUsers, Why: "affects how people sign in or what they see when they sign in"}
 	affectsSessions = Need{Scope: AffectsSignIn.Scope, Why: "affects how long people stay signed in"}
 	affectsKeys     = Need{Scope: ScopeAdminKeys, Why: "affects the signing keys"}
 	affectsClients  = Need{Scope: ScopeAdminClients, Why: "is only for administrators who manage clients"}

@@ -225,8 +225,8 @@ var keycloakLeftBehind = map[string]string{
 
 // keycloakRules are settings of a realm that keep people out when they are false, and are not imported.
 var keycloakRules = map[string]string{ //nolint:gosec // names of settings, not passwords
-	"registrationAllowed":  "the realm's setting that turns off self-registration. Keystone lets anybody register by default. To turn that off, run \"keystone settings set KEYSTONE_REGISTRATION=off\"",
-	"resetPasswordAllowed": "the realm's setting that turns off password resets. Keystone does not import this setting, so people can reset their password by email if Keystone has a mail server",
+	"registrationAllowed":  "the self-registration setting was not imported. Registration is off in the realm, but Keystone lets anybody register by default. To turn registration off, run \"keystone settings set KEYSTONE_REGISTRATION=off\"",
+	"resetPasswordAllowed": "the password reset setting was not imported. Resets are off in the realm, but Keystone lets people reset their password by email if it has a mail server",
 }
 
 func (k *realm) parse(text io.Reader, emit func(*row) error) error {

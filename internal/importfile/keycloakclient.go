@@ -81,7 +81,7 @@ func (k *realm) readClient(r *row, v jsontext.Value) {
 	k.readTokenOptions(r, from)
 	for _, scope := range slices.Concat(k.scopesOf(from), from.OptionalScopes) {
 		if !slices.Contains(builtInScopes, scope) {
-			r.leave("the client scope \"" + scope + "\". Clients can't request this scope from Keystone. However, if it was one of a client's default scopes, its claims are imported as that client's own claims")
+			r.leave("the client scope \"" + scope + "\" was not imported, so clients can't request it. Clients that had it as a default scope still get its claims")
 		}
 	}
 	for what, is := range map[string]bool{

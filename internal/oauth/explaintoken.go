@@ -228,7 +228,7 @@ func verdictOnRules(m access.Moment, c *token.Claims, reader *iam.Client) tokenV
 		return tokenVerdict{
 			"service_not_allowed", "This is a service token, which has no user. " +
 				"The client that checks the token, \"" + reader.ClientID + "\", accepts only users with a certain role, group or second factor.",
-			"Send a user's token instead. If your service must accept service tokens, have it check them under another client ID. That client must not require a role, group or second factor.",
+			"Send a user's token instead. To accept service tokens too, create a second client that requires no role, group or second factor. Use that client's credentials to check service tokens.",
 		}
 	case c.APIKey && c.ClientID != "":
 		return tokenVerdict{

@@ -58,7 +58,7 @@ func (s *Service) planRole(ctx context.Context, by iam.Permissions, old iam.Role
 	return p, cmp.Or(err, by.MayGive(iam.Without(scopes.names, scopes.was)), cmd.Validate())
 }
 
-var shadowsGroup = iam.Need{Scope: iam.ScopeAdminRoles, Why: "can break applications. To tell the two apart, tokens would then call the group \"" + iam.GroupMark + "NAME\""}
+var shadowsGroup = iam.Need{Scope: iam.ScopeAdminRoles, Why: "can break applications, because the group's name in tokens would change from \"NAME\" to \"" + iam.GroupMark + "NAME\""}
 
 func (s *Service) groupNamed(name string) (iam.Group, bool) {
 	g, exists, _ := state.Get(s.State, func(r *store.Reader) (iam.Group, bool) { return r.GroupByName(name) }) // fails only when the node stops

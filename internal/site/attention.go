@@ -120,7 +120,7 @@ func (f *Fleet) warnings(s iam.Site) []string {
 		all = append(all, "The site may still run a release before 0.4.0. If so, upgrade it. "+
 			"Until the site reports its new release, you can't appoint its administrators or extend its offline time from here. "+
 			"The site also ignores your security settings, except for the password rules. "+
-			"People don't get their temporary roles or group memberships at the site, unless their account expires by the time the role or membership ends.")
+			"A temporary role or group membership works at the site only if it lasts at least as long as the person's account.")
 	}
 	if report := f.r.SiteStatus(s.ID).Report; reportsOtherURL(s, report) {
 		all = append(all, fmt.Sprintf("The site reports that its URL is %q, but the center has the URL %q for it. "+

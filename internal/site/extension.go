@@ -98,7 +98,7 @@ func allowanceOf(s iam.Site, center keyPair) (a iam.FeedAllowance, err error) {
 // NewExtensionCode makes a code that moves a site's deadline by so many seconds, or with 0 by its maximum.
 func (c *Center) NewExtensionCode(ctx context.Context, by iam.Permissions, o fsm.Origin, ref string, seconds int64) (out api.ExtensionCode, err error) {
 	if !by.Grants(iam.ScopeReadUsers) {
-		return out, iam.Errorf(iam.InsufficientScope, "To extend a site's offline time, you also need the scope %s. Along with the extension code, Keystone lists the users whom the site should block.", iam.ScopeReadUsers)
+		return out, iam.Errorf(iam.InsufficientScope, "To extend a site's offline time, you also need the scope %s, because the response lists the users that the site should block.", iam.ScopeReadUsers)
 	}
 	var site iam.Site
 	var source iam.FeedSource
