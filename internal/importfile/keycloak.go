@@ -225,8 +225,8 @@ var keycloakLeftBehind = map[string]string{
 
 // keycloakRules are settings of a realm that keep people out when they are false, and are not imported.
 var keycloakRules = map[string]string{ //nolint:gosec // names of settings, not passwords
-	"registrationAllowed":  "the self-registration setting was not imported. Registration is off in the realm, but Keystone lets anybody register by default. To turn registration off, run \"keystone settings set KEYSTONE_REGISTRATION=off\"",
-	"resetPasswordAllowed": "the password reset setting was not imported. Resets are off in the realm, but Keystone lets people reset their password by email if it has a mail server",
+	"registrationAllowed":  "self-registration is off in the realm, but on by default in Keystone. To turn it off, run \"keystone settings set KEYSTONE_REGISTRATION=off\"",
+	"resetPasswordAllowed": "password resets are off in the realm, but Keystone lets people reset their password by email if it has a mail server",
 }
 
 func (k *realm) parse(text io.Reader, emit func(*row) error) error {
