@@ -395,13 +395,13 @@ func TestImportKeepsAnAdministrator(t *testing.T) {
 
 	super := with(theirs(2, "super", "h"), func(u *iam.User) { u.Superuser = true })
 	s.limited = true
-	const not = "; user refused is_superuser: to import a superuser, run the import as a superuser, or from the command line on one of the cluster's nodes"
+	const not = "; user refused is_superuser: only a superuser or the operator may import superusers"
 	s.want("+0 ~0 =0 -0 !1"+not, people(super))
 	s.limited = false
 	s.want("+1 ~0 =0 -0 !0", people(super))
 	s.limited = true
 	s.want("+0 ~0 =0 -0 !1"+not, people(with(theirs(2, "super", "evil"), func(*iam.User) {})))
-	s.want("+0 ~0 =0 -0 !1; user refused id: to delete a superuser, run the import as a superuser, or from the command line on one of the cluster's nodes", ImportBatch{Deleted: []ImportedKey{{iam.ImportUser, id('u', 2)}}})
+	s.want("+0 ~0 =0 -0 !1; user refused id: only a superuser or the operator may delete superusers", ImportBatch{Deleted: []ImportedKey{{iam.ImportUser, id('u', 2)}}})
 	s.want("+0 ~1 =0 -0 !0", people(fired))
 }
 

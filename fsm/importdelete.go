@@ -75,8 +75,7 @@ func (b *importing) remove(key ImportedKey) (reason string) {
 	case iam.ImportUser:
 		u, _ := b.tx.User(key.ID)
 		if u.Superuser && !b.batch.Superusers {
-			return b.m.wording("only a superuser or the operator may delete superusers",
-				"to delete a superuser, run the import as a superuser, or from the command line on one of the cluster's nodes")
+			return "only a superuser or the operator may delete superusers"
 		}
 		if !u.Hold.SourceMayDelete() {
 			return lockedDownHere

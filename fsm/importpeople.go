@@ -66,8 +66,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	case known && !exists:
 		return refuse("id", goneHere(b.m))
 	case (row.User.Superuser || old.Superuser) && !b.batch.Superusers:
-		return refuse("is_superuser", b.m.wording("only a superuser or the operator may import superusers",
-			"to import a superuser, run the import as a superuser, or from the command line on one of the cluster's nodes"))
+		return refuse("is_superuser", "only a superuser or the operator may import superusers")
 	case b.takesCredential(row):
 		return refuse(fieldFactors, "one of the passkeys belongs to another user in Keystone")
 	}

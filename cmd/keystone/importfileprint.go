@@ -57,6 +57,9 @@ func printFileImport(out io.Writer, r api.ImportFileReport, notesFile string) {
 	plainer := map[string]string{
 		"users of external storage": "data about users whose accounts are stored outside Keycloak, such as in LDAP",
 		"keys and user federation":  "Keycloak components, such as the realm's signing keys and its connections to LDAP or Kerberos",
+
+		"further email addresses":                 "all but the first email address of each person",
+		"links of users to LDAP or other storage": "users' links to LDAP or another user federation provider",
 	}
 	for _, left := range r.LeftBehind {
 		left.What = cli.Wording(out, left.What, cmp.Or(plainer[left.What], left.What))

@@ -96,7 +96,7 @@ func (s *survey) leave(what string) {
 	if s.left == nil {
 		s.left = map[string]int{}
 	}
-	if what, _ = iam.TidyText(graphic(what), 150); s.left[what] == 0 && len(s.left) >= maxLeftBehind {
+	if what, _ = iam.TidyText(graphic(what), 400); s.left[what] == 0 && len(s.left) >= maxLeftBehind {
 		what = "other things"
 	}
 	s.left[what]++

@@ -21,7 +21,8 @@ func (r refusal) Error() string {
 	if r.stranger {
 		return fmt.Sprintf("%s has the address %s, which is %s. Applications that register themselves must have a public address", r.host, r.address, r.why)
 	}
-	return fmt.Sprintf("%s has the address %s, which is %s. To allow the connection, add the address to KEYSTONE_OUTBOUND_ALLOW", r.host, r.address, r.why)
+	return fmt.Sprintf("%s has the address %s, which is %s. "+
+		"To allow the connection, add %s to KEYSTONE_OUTBOUND_ALLOW and restart the node", r.host, r.address, r.why, r.address)
 }
 
 // refused are the networks that lead to the machine itself, to its neighbours, or to services that trust every program on it.

@@ -24,7 +24,7 @@ func codeSettings() []Setting {
 		{
 			Name: "KEYSTONE_SMS_PREFIXES",
 			Doc:  "phone number prefixes that can get codes by SMS (default: none, so nobody can choose codes by SMS). A prefix can have a limit: +43:50 allows 50 messages per hour to numbers that begin with +43",
-			Want: "prefixes such as +49,+43:50,+1,+1876:0, where a number after a colon is the limit of messages per hour",
+			Want: "prefixes separated by commas, such as +49,+43. To limit a prefix to 50 messages per hour, write +43:50. A limit of 0 blocks the prefix",
 			set: func(s *iam.Settings, v string) error {
 				s.SMS.Prefixes = v
 				_, err := iam.ParseSMSPrefixes(v)

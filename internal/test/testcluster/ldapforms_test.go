@@ -175,9 +175,9 @@ func TestDirectoryTestExplains(t *testing.T) {
 		return nil
 	})
 	for want, change := range map[string]api.ProviderSettings{
-		"was not found in":  {GroupRoles: api.To([]string{"editor=cn=editros" + suffix}), GroupBaseDN: api.To("")},
+		"was not found in":                      {GroupRoles: api.To([]string{"editor=cn=editros" + suffix}), GroupBaseDN: api.To("")},
 		"base DN that is configured for groups": {GroupRoles: api.To([]string{"editor=cn=editors" + suffix}), GroupBaseDN: api.To("ou=missing" + suffix)},
-		"is not below":      {GroupRoles: api.To([]string{"editor=cn=editors" + suffix}), GroupBaseDN: api.To("uid=lena" + suffix)},
+		"is not below":                          {GroupRoles: api.To([]string{"editor=cn=editors" + suffix}), GroupBaseDN: api.To("uid=lena" + suffix)},
 	} {
 		v.must(n.Operator().PatchProvider(t.Context(), "ldap", change))
 		if result, err := n.Operator().TestProvider(t.Context(), "ldap"); err != nil || !strings.Contains(result.Problem, want) {
