@@ -75,11 +75,11 @@ func (p Plan) sentence() string {
 		how = fmt.Sprintf("Open loop: %s requests per second, sent on a fixed schedule, using %s",
 			number(p.Rate), plural(p.Connections, "connection"))
 	}
-	warmup := "no warm-up"
+	warmup := "There was no warm-up"
 	if p.Warmup > 0 {
-		warmup = length(p.Warmup) + " of warm-up"
+		warmup = "The warm-up lasted " + length(p.Warmup)
 	}
-	return fmt.Sprintf("%s. The run had %s, then %s × %s.", how, warmup, plural(p.Rounds, "round"), length(p.Duration))
+	return fmt.Sprintf("%s. %s. The test measured %s, with %s per round.", how, warmup, plural(p.Rounds, "round"), length(p.Duration))
 }
 
 // facts are the circumstances that are known.

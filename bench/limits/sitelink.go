@@ -89,7 +89,7 @@ func measureIdleLink(ctx context.Context, f *fleet, rows map[string]outcome) err
 	if err != nil {
 		return err
 	}
-	f.options.Say("waiting for the center to answer the site's poll for changes")
+	f.options.Say("measuring an idle site's traffic: waiting for the main cluster to answer the site's long-polling request")
 	p.reset()
 	var poll traffic // the empty answer and the next poll
 	wait := cmp.Or(f.options.Sites.PollWait, startTimeout)

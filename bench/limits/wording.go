@@ -28,7 +28,7 @@ const (
 
 	ratesDetail    = "%s requests per second (baseline: %s)"
 	timePart       = "; %s µs of processor time per request (baseline: %s)"
-	pollsPart      = ", %s polls of %s bytes; %s new connections"
+	pollsPart      = ", %s polls for changes (%s bytes each); %s new connections"
 	costsDetail    = ratesDetail + timePart
 	responseDetail = costsDetail + "; %s bytes per response"
 	batchDetail    = "%s requests per second, with 100 tokens each (baseline: %s requests with one token each)" + timePart
@@ -73,14 +73,14 @@ var wordsOfRows = map[string]plainWords{
 		ratesDetail + "; %s bytes per Raft log entry",
 	},
 	"authorize": {
-		"rate of authorization requests from signed-out browsers, calculated for a node that has two processors to itself", "",
+		"rate of authorization requests from signed-out browsers, estimated for a node with two dedicated processors", "",
 		"the measured rate is %s requests per second. During that measurement, the node shared its processors with the load generator. " +
 			"The requests write nothing to the Raft log",
 	},
 	"code":       {"processor time to exchange an authorization code, with an RS256 ID token", "a token refresh in the same session", timesDetail},
 	"code-es256": {"processor time to exchange an authorization code, with an ES256 ID token", "a token refresh in the same session", timesDetail},
 	"passkey":    {"processor time of a passkey sign-in", "a token refresh", timesDetail},
-	"login":      {"rate of password sign-ins", "Argon2id hashing alone, on the same processors", "%s sign-ins per second (baseline: %s hashes)"},
+	"login":      {"rate of password sign-ins", "the rate at which the node's processors compute Argon2id hashes", "%s sign-ins per second (baseline: %s hashes)"},
 
 	"storm-latency":    {"p99 latency of introspection while password sign-ins keep all processors busy", "no sign-ins", p99Detail},
 	"storm-throughput": {"introspection rate while password sign-ins keep all processors busy", "no sign-ins", p99Detail},
@@ -94,7 +94,7 @@ var wordsOfRows = map[string]plainWords{
 	"wrk":               {"introspection rate for one token, measured with Keystone's load generator", "the same rate, measured with the load generator wrk", ratesDetail},
 	"binary":            {"size of the keystone binary", "", ""},
 
-	"sessions-refresh":       {"rate of token refreshes on a node with 1,000,000 active sessions, in no particular order", fewerSessions, ratesDetail},
+	"sessions-refresh":       {"rate of token refreshes, spread across the 1,000,000 active sessions of a node", fewerSessions, ratesDetail},
 	"sessions-memory":        {"extra memory of a node with 1,000,000 sessions, not counting memory-mapped files", fewerSessions, peakDetail},
 	"revocations-introspect": {"introspection rate of a node with 1,000,000 stored revocations", fewerRevoked, ratesDetail},
 	"revocations-revoke":     {"rate of new revocations on a node with 1,000,000 stored revocations", fewerRevoked, ratesDetail},
@@ -105,7 +105,7 @@ var wordsOfRows = map[string]plainWords{
 	siteLogin:      {"rate of password sign-ins at a site that is cut off from the center", ordinaryCluster, costsDetail},
 	siteIdle: {
 		"daily traffic between the center and an idle site", "",
-		"%s feed renewals of %s bytes, %s reports of %s bytes" + pollsPart,
+		"%s renewals of the user data (%s bytes each), %s status reports (%s bytes each)" + pollsPart,
 	},
 	siteFeed:       {"time to copy 100,000 users to a new site (the first feed)", "", "the feed is a file of %s MB"},
 	siteFeedMemory: {"extra memory during the first feed, at the center or the site (whichever needs more)", "", "%s MB at the center, %s MB at the site"},
@@ -121,7 +121,7 @@ var wordsOfRows = map[string]plainWords{
 	"soak-log":    {"size of the Raft log file in the last quarter of the soak test", thirdQuarter, quartersDetail},
 	"soak-rest":   {"size of the stored data in the last quarter of the soak test, not counting revocations", thirdQuarter, quartersDetail},
 	"soak-state": {
-		"growth of all stored data per new revocation, in the last 40 % of the soak test", "",
+		"growth of the stored data divided by the number of new revocations. Both are measured over the last 40 % of the soak test", "",
 		quartersDetail + "; at the end, the database holds %s revocations of %s bytes each",
 	},
 }
@@ -170,7 +170,7 @@ func (o Options) ForPeople(r Row) Row {
 	return r
 }
 
-const nearlyForPeople = "missed, but met in at least one round"
+const nearlyForPeople = "the median missed the target; the best round met it"
 
 // numberInDetail does not match the 99 of "p99".
 var numberInDetail = regexp.MustCompile(`-?\b\d+(\.\d+)?`)

@@ -37,11 +37,11 @@ func backupCreateCommand() *cobra.Command {
 age file format. The node keeps working during the backup. The file gets its final name only when it is complete and
 verified.
 
-You can encrypt the backup with a passphrase, or for recipients. A recipient is a public key for the encryption tool
-"age". To decrypt the backup, you need the private key of any one recipient. The passphrase comes from --passphrase-file
-or KEYSTONE_BACKUP_PASSPHRASE. If you give neither recipients nor a passphrase, the command asks for a passphrase. With
---plain, the backup is not encrypted. Anybody who can read the file can then try to guess passwords from the hashes in
-it.
+You can encrypt the backup with a passphrase or with public keys. Pass each public key of the encryption tool "age" with
+--recipient. Any one of the matching private keys can then decrypt the backup. The passphrase comes from
+--passphrase-file or KEYSTONE_BACKUP_PASSPHRASE. If you give neither a key nor a passphrase, the command asks for a
+passphrase. With --plain, the backup is not encrypted. Anybody who can read the file can then try to guess passwords
+from the hashes in it.
 
 The signing keys in a backup are encrypted with the cluster secret, which no backup contains. So keep a copy of the
 cluster secret too, in a different place. If you use --url, your token needs the scope admin:backup.`,
@@ -50,7 +50,7 @@ cluster secret too, in a different place. If you use --url, your token needs the
   keystone backup create monday.ksb --passphrase-file ./passphrase --url https://auth.example.org`,
 		Args: cobra.ExactArgs(1),
 	}))
-	cmd.Flags().StringArrayVar(&recipients, "recipient", nil, "public key (age1…) for the encryption tool \"age\", or a file of such keys. The backup is encrypted for each key; can be repeated")
+	cmd.Flags().StringArrayVar(&recipients, "recipient", nil, "public key (age1…) for the encryption tool \"age\", or a file of such keys. Repeat the flag to add more keys. Any one of the matching private keys can decrypt the backup")
 	cmd.Flags().StringVar(&passphraseFile, "passphrase-file", "", "encrypt with the passphrase in this file, or - for standard input")
 	cmd.Flags().BoolVar(&plain, "plain", false, "do not encrypt")
 	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")

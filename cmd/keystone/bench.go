@@ -60,7 +60,7 @@ func scenarioCommand(s bench.Scenario) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   s.Name,
 		Short: "Load test: " + s.Summary,
-		Long:  "Runs a load test against a cluster.\n\nThe test will " + s.Summary + ".",
+		Long:  "Runs the following load test against a cluster: " + s.Summary + ".",
 		Example: fmt.Sprintf(`  keystone bench %[1]s --data ./my-cluster
   keystone bench %[1]s --data ./my-cluster/node-1 --url http://127.0.0.1:8001 --rate 500 --report ./report`, s.Name),
 		Args: cobra.NoArgs,

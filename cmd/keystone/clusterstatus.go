@@ -91,7 +91,7 @@ func printStatus(cmd *cobra.Command, status api.Cluster) error {
 		}
 		fmt.Fprintf(out, cli.Wording(out,
 			"cluster %s   leader %s   term %d   command version %d\n",
-			"cluster %s   leader %s   term %d   data format: command version %d\n"), status.ClusterID, leader, status.Term, status.Commands)
+			"cluster %s   leader %s   term %d   command version %d (the data format in use)\n"), status.ClusterID, leader, status.Term, status.Commands)
 		if e := status.Epoch; e != nil {
 			fmt.Fprintf(out, cli.Wording(out,
 				"epoch %d since %s: %s\n",

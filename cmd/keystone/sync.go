@@ -91,7 +91,7 @@ func (r *syncRun) flags(cmd *cobra.Command) {
 	f.StringVar(&r.every, "every", "5s", "with polling: time between requests for new rows")
 	f.StringVar(&r.full, "full-every", "10m", "with polling: time between full comparisons")
 	f.StringVar(&r.overlap, "overlap", "1m", "with polling: how far back each poll looks for rows that were committed late. Set it longer than your slowest transaction")
-	f.StringVar(&r.most, "most-deleted", "0", "stop the sync if it would delete more than this many rows of a table at once. With 0, the limit depends on the table's size. Up to 1,000 rows, the limit is 10% (at least 3 rows). Up to 2,000 rows, it is 100 rows. For larger tables, it is 5%")
+	f.StringVar(&r.most, "most-deleted", "0", "stop the sync if it would delete more than this many rows of a table at once. With 0, the limit is 10% of the table, but at least 3 rows and at most 100. If the table has more than 2,000 rows, the limit is 5% of the table instead")
 	f.BoolVar(&r.s.Sessions, "sessions", false, "also import the refresh tokens that are still valid, so that users stay signed in. "+
 		"For these tokens to work, create the cluster with JWT_ALGORITHM=HS256 and the source system's JWT_SECRET_KEY and JWT_ISSUER")
 	f.BoolVar(&r.s.RateLimits, "rate-limits", false, rateLimitsUsage)

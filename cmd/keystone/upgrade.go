@@ -220,10 +220,10 @@ func (c upgradeCheck) print(cmd *cobra.Command) error {
 		row(cli.Wording(out, "commands/format", "data format versions (need not match)"), fmt.Sprintf("%d/%d", p.Commands, p.Format), fmt.Sprintf("%d/%d", n.Commands, n.Format)),
 		row(cli.Wording(out, "state at index", "last Raft log entry in the node's data"), p.Index, n.Index),
 		row(cli.Wording(out, "state hash", "hash of the node's data (must match)"), short(p.Hash), short(n.Hash)),
-		row(cli.Wording(out, "entries applied anew", "past writes replayed on a test copy"), p.Anew, n.Anew),
-		row(cli.Wording(out, "hash of that", "hash of the data after the replay (must match)"), short(p.AnewHash), short(n.AnewHash)),
-		row(cli.Wording(out, "entries behind the state", "node's newest writes, applied to a test copy"), p.Tail, n.Tail),
-		row(cli.Wording(out, "hash after them", "hash of the data after the newest writes (must match)"), short(p.TailHash), short(n.TailHash)),
+		row(cli.Wording(out, "entries applied anew", "test 1: number of past writes replayed"), p.Anew, n.Anew),
+		row(cli.Wording(out, "hash of that", "test 1: hash of the result (columns must match)"), short(p.AnewHash), short(n.AnewHash)),
+		row(cli.Wording(out, "entries behind the state", "test 2: number of new writes replayed"), p.Tail, n.Tail),
+		row(cli.Wording(out, "hash after them", "test 2: hash of the result (columns must match)"), short(p.TailHash), short(n.TailHash)),
 	})
 	switch asJSON, _ := cmd.Flags().GetBool("json"); {
 	case err != nil:
@@ -231,9 +231,9 @@ func (c upgradeCheck) print(cmd *cobra.Command) error {
 	case !c.Same:
 		return errUpgradeDiffers
 	case cli.AtTerminal(cmd) && p.Anew+p.Tail == 0:
-		cli.Announce(cmd, "OK: both versions read the node's data in the same way. Writes were not tested, because this check could not replay any writes from the node's log. "+
-			"To test writes, run this command with --wait 1m while the node is in use. "+
-			"The command then records one minute of writes, and tests both versions with them.")
+		cli.Announce(cmd, "OK: both versions read the node's data in the same way. Only reading was tested, because the node's log has no changes that this check can replay. "+
+			"To test writing too, run this command with --wait 1m while the node is in use. "+
+			"The command then records one minute of changes, and tests both versions with them.")
 	case cli.AtTerminal(cmd):
 		cli.Announce(cmd, "OK: the new version computes the same data as this version.")
 	case !asJSON && p.Anew+p.Tail == 0:

@@ -32,7 +32,8 @@ These are never reported as differences:
   - usernames and email addresses that differ only in capitalization
   - a client that has no access_token_lifetime on one side, and the cluster's default lifetime on the other
   - address ranges in another order
-  - a password hash in a format that Keystone cannot verify, so that the user needs a new password (column "must reset")
+  - a password hash in a format that Keystone cannot verify. Such users need a new password, and are counted in the
+    column "must reset"
 
 Changes made in Keystone since the import are reported as differences only if you add --strict. Without that flag, the
 command just counts these changes, in three columns of the results:

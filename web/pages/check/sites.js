@@ -196,7 +196,7 @@ const steps = {
 		await confirm(atCenter, "Replace the key");
 		await atCenter.getByText("The key was replaced").waitFor();
 		await open(atCenter, "Sites", "ship7");
-		await upload(atSite, "Import a feed", await saved(atCenter, "Download an update (feed) for the site"));
+		await upload(atSite, "Import a feed", await saved(atCenter, "Download updated users for the site"));
 		await atSite.getByText("added 0, changed 1 and removed 0 records").waitFor();
 		await refused(atSite, "is outdated or comes from another cluster", () => upload(atSite, "Import a feed", feed));
 		await button(atSite, "Cancel").click();

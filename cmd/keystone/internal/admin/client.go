@@ -182,8 +182,8 @@ func clientFlags(f *pflag.FlagSet) {
 	f.String("passwords", "", "which passwords an LDAP or RADIUS client accepts. Device passwords are extra passwords that Keystone generates for a user's devices.\n"+
 		"The value \"device\" accepts only device passwords.\n"+
 		"The value \"default\" also accepts the account password, unless the user has a second factor or is required to have one.\n"+
-		"The value \"alone\" accepts device passwords, and also any user's account password alone, without a second factor.\n"+
-		"The value \"with-code\" accepts only the account password plus a code from an authenticator app")
+		"The value \"alone\" accepts device passwords and account passwords, and never asks for a second factor.\n"+
+		"The value \"with-code\" requires both the account password and a code from an authenticator app. It does not accept device passwords")
 	f.String("sudo-group", "", `for Linux hosts: the group whose members may use sudo; pass "" to allow nobody`)
 }
 

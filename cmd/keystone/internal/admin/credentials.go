@@ -49,7 +49,7 @@ func presentCredentials(read func(*client.Client, context.Context, string) (api.
 		if err := cli.Present(cmd, all, table.Row{"credential", "name", "made by", "created", "expires"}, rows); err != nil {
 			return err
 		}
-		printMadeForOthers(cmd, ref, all.MadeForOthers, all.Truncated, "if you lock down the creator", "is revoked", "keeps working")
+		printMadeForOthers(cmd, ref, all.MadeForOthers, all.Truncated, "if you block "+ref+" with lock-down", "is revoked", "keeps working")
 		return nil
 	}
 }

@@ -237,7 +237,7 @@ func providerTestCommand() *cobra.Command {
 						step.Step = cli.Wording(cmd.OutOrStdout(), step.Step, "account status")
 					}
 					if step.Works && strings.HasPrefix(step.Result, "answers with the status") {
-						step.Result = cli.Wording(cmd.OutOrStdout(), "", "OK. The page ") + step.Result
+						step.Result = cli.Wording(cmd.OutOrStdout(), "", "OK. The provider's sign-in page ") + step.Result
 					}
 					rows = append(rows, table.Row{step.Step, map[bool]string{false: "FAILED: "}[step.Works] + step.Result})
 				}

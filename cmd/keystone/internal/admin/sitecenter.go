@@ -47,7 +47,7 @@ func listSites(_ context.Context, s siteCall) error {
 		defer s.say("This cluster signs the data that it sends to its remote sites. The fingerprint of the signing key is %s.", all.Fingerprint)
 	}
 	out := s.cmd.OutOrStdout()
-	header := table.Row{"name", "state", "people", "last contact", cli.Wording(out, "feed as of", "users copied at"), deadlineLabel(out), "pending", "blocks", "profile", "attention"}
+	header := table.Row{"name", "state", "people", "last contact", cli.Wording(out, "feed as of", "user data as of"), deadlineLabel(out), "pending", "blocks", "profile", "attention"}
 	return cli.Present(s.cmd, all, header, rows)
 }
 

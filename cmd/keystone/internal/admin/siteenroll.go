@@ -26,8 +26,9 @@ set KEYSTONE_PUBLIC_URL for this cluster. This cluster also needs its own admini
 
 If you wrote a request by mistake, delete the file. You don't need to withdraw the request, because the command sends
 nothing to the center, and this cluster becomes a site only when you run "keystone site join". The command only stores a
-key pair in this cluster. "keystone site status" then shows the state "requested", but nothing else changes. For
-example, if you meant this cluster to be the main cluster, you can still add sites to it.
+key pair in this cluster. "keystone site status" then shows the state "requested", but nothing else changes. If you
+ran the command on your main cluster by accident, that cluster keeps working as the main cluster, and you can still add
+sites to it.
 
 If the request has the wrong URL, run "keystone settings set KEYSTONE_PUBLIC_URL=URL JWT_ISSUER=URL" here. If
 keystone.yaml contains the URL, correct it there too. If the center has not added the site yet, write the request again.

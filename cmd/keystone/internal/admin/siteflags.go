@@ -122,7 +122,7 @@ func editList(f *pflag.FlagSet, list string, now []string, into *api.Patch[[]str
 	for _, name := range removed {
 		isIt := func(has string) bool { return has == name || (list == "group" && iam.Fold(has) == iam.Fold(name)) }
 		if all, _ := f.GetBool("all"); !all && !slices.ContainsFunc(kept, isIt) {
-			return fmt.Errorf("can't remove the %s %q, because it was not added to this site or profile. If a site gets the %[1]s from its profile, remove it from the profile with \"keystone site profile update\"", list, name)
+			return fmt.Errorf("can't remove the %s %q, because it is not in the list that you are changing. A site can also inherit a %[1]s from its profile. To remove an inherited %[1]s, use \"keystone site profile update\"", list, name)
 		}
 		kept = slices.DeleteFunc(kept, isIt)
 	}

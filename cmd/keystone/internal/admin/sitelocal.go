@@ -58,7 +58,7 @@ func (s siteCall) printStatus(status api.SiteStatus) error {
 		rows = append(rows,
 			table.Row{"name", status.Name}, table.Row{"center", status.CenterURL}, table.Row{"center's fingerprint", status.CenterFingerprint},
 			table.Row{cli.Wording(s.cmd.OutOrStdout(), "link", "link to the main cluster"), shownLink(s.cmd.OutOrStdout(), status)},
-			table.Row{cli.Wording(s.cmd.OutOrStdout(), "feed as of", "users copied at"), shownTime(status.AsOf)}, table.Row{"valid until", shownTime(status.ValidUntil)},
+			table.Row{cli.Wording(s.cmd.OutOrStdout(), "feed as of", "user data as of"), shownTime(status.AsOf)}, table.Row{"valid until", shownTime(status.ValidUntil)},
 			table.Row{cli.Wording(s.cmd.OutOrStdout(), "fed people", "people from the main cluster"), status.People},
 			table.Row{cli.Wording(s.cmd.OutOrStdout(), "local people", "people created at this site"), status.LocalPeople}, table.Row{"blocks", status.BlockCount},
 			table.Row{cli.Wording(s.cmd.OutOrStdout(), "passkeys of the center", "accepts passkeys from the main cluster"), yes(status.SharesPasskeys)})

@@ -97,12 +97,13 @@ func siteEndCredentialsCommand() *cobra.Command {
 		Long: `Revokes the credentials that were created for a person at any remote site: passwords, second factors, sessions, API
 keys, device passwords and password reset links. If the person has a separate password that works only at sites, that
 password is revoked too. Each site applies the change when it gets its next data update (feed) from the main cluster.
-The person can still sign in at the main cluster as before.`,
+The person's password and passkeys from the main cluster keep working, both there and at the sites that receive them.
+To keep the person out, disable the account, or remove the person from the groups that a site receives.`,
 		Example: "  keystone site end-credentials mira",
 	}, roleCenter, func(_ context.Context, s siteCall) error {
 		user := printable(s.args[0])
 		if err := cli.Confirm(s.cmd, "the user \""+user+"\" will be signed out at all remote sites, and will lose the passwords and second factors that they set up for those sites. "+
-			"Signing in at the main cluster is not affected"); err != nil {
+			"Their password from the main cluster will keep working, both there and at the sites that receive it"); err != nil {
 			return err
 		}
 		ctx, cancel := s.renewed()
@@ -111,6 +112,7 @@ The person can still sign in at the main cluster as before.`,
 			return err
 		}
 		s.say("The passwords, second factors, sessions and API keys that %s set up for remote sites will stop working when each site gets its next data update from this cluster.", user)
+		s.say("This does not keep %s out of the sites. The column READY shows where they can still sign in.", user)
 		return showSitesOfUser(ctx, siteCall{Client: s.Client, cmd: s.cmd}, s.args[0])
 	})
 	cmd.Flags().Bool("yes", false, cli.YesUsage)
@@ -174,7 +176,7 @@ func (s siteCall) sayReviewSteps(review api.SiteReview) {
 		s.say("Resume any paused site with \"keystone site resume\". For an offline site, create an update file with \"keystone site feed\". " +
 			"At the site, import that file and run \"keystone site report\". Then import the report at this cluster.")
 	} else if len(review.People) == 0 {
-		s.say("There are no users to review. If a restore of the main cluster undoes a revocation, remote sites block the affected user. No site has reported such a block.")
+		s.say("There are no users to review. A user needs a review only if restoring a backup gave them back access that had been revoked. No remote site has reported such a user.")
 	}
 }
 
@@ -185,7 +187,7 @@ func (s siteCall) sayLifted(request api.EndSiteReviewRequest) {
 	if request.Everybody {
 		who = "all users"
 	}
-	if !cli.Announce(s.cmd, "Ended the review of %s. The blocks that the restore caused will be lifted at each site %s", who, when) {
+	if !cli.Announce(s.cmd, "Approved unblocking %s. Each site that blocked them after the backup was restored will unblock them %s", who, when) {
 		s.say("These people will be unblocked at each site %s", when)
 	}
 }
@@ -212,8 +214,8 @@ func (s siteCall) warnOfHoldings(left api.SiteHoldings) {
 	for _, c := range left.Clients {
 		if c.Keys || len(c.Addresses) > 0 {
 			s.say("The client %s still has keys or URLs that somebody at the retired site could misuse. "+
-				"Use \"keystone client update\" to remove any keys that were sent to the site, and any URLs that point to the site. "+
-				"Keystone could not remove them, because this cluster has not finished upgrading to the new release.", printable(c.ClientID))
+				"Automatic removal works only after this cluster has finished upgrading to the new release, so you must remove them yourself. "+
+				"Use \"keystone client update\" to remove any keys that were sent to the site, and any URLs that point to the site.", printable(c.ClientID))
 		}
 	}
 }

@@ -41,8 +41,8 @@ must name a folder, and you can't use --stolen.`,
 	}, retireSite, retireManySites)
 	cmd.Flags().Bool("yes", false, cli.YesUsage)
 	cmd.Flags().Bool("stolen", false, "also reset the passwords whose hashes were sent to the site, and print reset links")
-	cmd.Flags().StringP("output", "o", "", "where to save a file that erases an offline site's data. "+
-		"To erase the site's copy of your users and applications, pass this file to \"keystone site import\" at the site")
+	cmd.Flags().StringP("output", "o", "", "where to save a file for an offline site. "+
+		"When you pass this file to \"keystone site import\" at the site, the site erases its copy of your users and applications")
 	return cmd
 }
 

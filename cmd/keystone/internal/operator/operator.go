@@ -174,7 +174,7 @@ func SocketClient(cmd *cobra.Command) (folder string, c *client.Client, err erro
 func ErrNoNode(folder string) error {
 	if other := config.PassedOverFolder(folder); other != "" {
 		return fmt.Errorf("no node runs on the data folder %s, which is the default. To use the folder that is configured in %s, pass --data %s. "+
-			"If you no longer need the default folder, rename it, so that commands use the configured folder",
+			"Commands prefer the default folder because a node has used it before. If you no longer need that folder, rename it. You can then leave out --data",
 			folder, config.PreparedFile(), cli.ShellWord(other))
 	}
 	return fmt.Errorf("no node runs on the data folder %s: start a node, or give the data folder of a running node with --data, KEYSTONE_DATA or --config", folder)

@@ -11,7 +11,7 @@ import { Time, exactly } from "../ui/time";
 const createAction = (id: string): Action => ({
 	label: "Create a device password",
 	icon: Smartphone,
-	question: "Anybody who has the device password can sign in to one application as this person. You can't create a device password for a person who needs a second factor to sign in. Ask that person to create the password on their own account page.",
+	question: "Anybody who has the device password can sign in to one application as this person. If this person needs a second factor to sign in, Keystone will refuse your request. In that case, ask them to create the password on their own account page.",
 	fields: (
 		<>
 			<Field label="Name of the device" name="name" required placeholder="Phone" autoFocus />

@@ -37,7 +37,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"client.cache_lease_changed": ["allowed {} to cache token introspection results", "stopped allowing {} to cache token introspection results"],
 	"client.cache_lease_suspended": "stopped {} from caching token introspection results. The client was repeatedly slow to confirm revocations. The pause lasts one hour",
 	"client.keycloak_tokens_changed": "changed whether {} gets tokens in Keycloak's format",
-	"client.limit_roles_changed": ["changed the client {} so that an empty “Roles in tokens” list means no roles instead of all roles", "changed the client {} so that an empty “Roles in tokens” list means all roles instead of no roles"],
+	"client.limit_roles_changed": ["changed the client {}. If its “Roles in tokens” list is empty, its tokens now contain no roles. Before, they contained all roles", "changed the client {}. If its “Roles in tokens” list is empty, its tokens now contain all roles. Before, they contained no roles"],
 	"client.token_roles_changed": "changed which of a user's roles appear in the tokens for {}",
 	"client.service_roles_changed": "changed the service account roles of the client {}",
 	"client.role_names_changed": "changed the names of roles in the tokens of {}",

@@ -71,7 +71,7 @@ function NodeCard({ node, cluster }: { node: Node; cluster: Cluster }) {
 						["Stored data", cluster.nodes.length > 1 && node.agrees !== null && (node.agrees ? "the same as on the other nodes" : "differs from the other nodes")],
 						["Ignored node settings", node.other_settings?.join(", ")],
 						["Services that cache token checks", !!node.callers && count.format(node.callers)],
-						["Caching services that were slow to confirm a revocation", node.slow_callers?.map((slow) => `${slow.caller} (${slow.client_id})`).join(", ")],
+						["Services that were slow to drop a revoked token from their cache", node.slow_callers?.map((slow) => `${slow.caller} (${slow.client_id})`).join(", ")],
 					]}
 				/>
 				{may("admin:cluster") && !cluster.stale && node.role !== "leader" && <Actions actions={actionsOf(node)} />}

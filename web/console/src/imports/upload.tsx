@@ -66,7 +66,7 @@ export function UploadCard() {
 			{sending.isError && <Trouble error={sending.error} again={() => preview(file, options)} />}
 			{file && !imported && (unknownStatus || options.ignore_unknown_status) && (
 				<Check
-					label="Import anyway, and ignore columns that look like an account status"
+					label="Import anyway, even if disabled accounts become enabled"
 					name="ignore_unknown_status"
 					hint="A column in the file looks like an account status, but Keystone doesn't recognize the column. If you ignore it, accounts that it marks as disabled are imported as enabled. To keep them disabled, select a field for the column under “What the columns mean” instead."
 					checked={options.ignore_unknown_status ?? false}

@@ -60,7 +60,7 @@ export const groups: [title: string, settings: Record<string, string>][] = [
 			SERVICE_TOKEN_EXPIRE_MINUTES: "Service token lifetime (minutes)",
 			KEYSTONE_REFRESH_RETRY_MINUTES: "How long clients can retry a token refresh (minutes)",
 			JWT_ISSUER: "Issuer",
-			KEYSTONE_OAUTH_ISSUER: "Issuer of OAuth tokens (without OpenID Connect)",
+			KEYSTONE_OAUTH_ISSUER: "OAuth issuer (does not affect OpenID Connect)",
 			JWT_ALGORITHM: "Algorithm",
 			KEYSTONE_TOKEN_FORMAT: "Format",
 			KEYSTONE_KEY_ROTATION_DAYS: "Key rotation (days)",

@@ -34,7 +34,7 @@ export const extensionCode = (site: Schemas["Site"]): Action => ({
 	},
 });
 
-const changes: Record<string, string> = { disabled: "disabled", removed: "removed from the site here, but may still have access there", deleted: "deleted", reduced: "lost a credential or permission here, but may still have it at the site" };
+const changes: Record<string, string> = { disabled: "disabled", removed: "no longer assigned to the site, but may still have access there", deleted: "deleted", reduced: "had a credential or permission revoked, but it may still work at the site" };
 
 function Revocations({ made: { revocations, revocation_count: total } }: { made: Schemas["ExtensionCode"] }) {
 	if (total === 0) {
@@ -61,7 +61,7 @@ function Revocations({ made: { revocations, revocation_count: total } }: { made:
 
 function extended(status: Status) {
 	forget(); // a token from after the deadline opens almost nothing
-	return <Note tone="good">This site's copy of users and applications (the feed) is now valid until {exactly(status.valid_until ?? "")}. People may have lost their access since that copy was made. Get their names from your main cluster's administrator, and block them at this site.</Note>;
+	return <Note tone="good">This site's copy of users and applications (the feed) is now valid until {exactly(status.valid_until ?? "")}. If your main cluster revoked somebody's access after that copy was made, they can still sign in here. Ask your main cluster's administrator for a list of these people, and block them at this site.</Note>;
 }
 
 const enterCode: Action = {

@@ -85,7 +85,7 @@ function Concerns({ site }: { site: Site }) {
 }
 
 const downloadFeed = (site: Site): Action => ({
-	label: site.deadline ? "Download an update (feed) for the site" : "Download users to send to the site",
+	label: site.deadline ? "Download updated users for the site" : "Download users to send to the site",
 	icon: Download,
 	run: async () => {
 		const file = await must(call.POST("/api/v1/admin/sites/{id}/feed", pathOf(site.id)));
@@ -156,7 +156,7 @@ function Overview({ site }: { site: Site }) {
 						["Version", site.version],
 					]}
 				/>
-				<p className="hint">The feed is the site's copy of users and applications. The dates of the site's data come from the last feed that the site confirmed. If you revoke a person's access here, the person can still sign in at the site until the site gets a new feed or its current feed expires. The revocation counts as pending until the site confirms it.</p>
+				<p className="hint">The feed is the site's copy of users and applications. “Site's data as of” and “Site's data expires” describe the last feed that the site reported as received. If you revoke a person's access here, the person can still sign in at the site until the site gets a new feed or its current feed expires. The revocation counts as pending until the site confirms it.</p>
 			</Card>
 			<Card title="What the site gets">
 				<Facts

@@ -144,7 +144,7 @@ function CenterLink({ status, manages }: { status: Status; manages: boolean }) {
 				<>
 					<Actions actions={[change, status.link !== "" && turnOff]} />
 					<p className="hint">
-						If the center (your main cluster) was reinstalled, <Link href="/sites?open=join">join it again</Link>.
+						If the center (your main cluster) was reinstalled, <Link href="/sites?open=join">enroll this site again</Link>.
 					</p>
 				</>
 			)}
