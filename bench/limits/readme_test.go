@@ -16,7 +16,7 @@ const (
 
 // headlines are the README's figures: the name of a row, and a sentence with a place for the row's median.
 var headlines = []struct{ row, sentence string }{
-	{"introspect", "Compared with an HTTP handler that does nothing, a node answers %s times as many token introspections per second."},
+	{"introspect", "A node's rate of token introspections is %s times the request rate of an HTTP handler that does nothing."},
 	{"caller-cache", "With a [cache lease](docs/guides/cache-token-checks.md), a Go service checks tokens %s times as fast as by introspection. The service still refuses a token as soon as its revocation is confirmed."},
 	{"memory", "An idle node uses %s MB of memory."},
 	{"start-1m", "With a million users, a node verifies its data and starts in %s seconds."},

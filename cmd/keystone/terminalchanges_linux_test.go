@@ -73,7 +73,7 @@ var changesAtTerminal = []terminalChange{
 	{"settings set KEYSTONE_PERSONAL_API_KEYS=false --dry-run", `This is a dry run\. Nothing was changed\.\n1 person would lose .*Users who would lose access \(up to 20 are shown\): guest`},
 	{"settings set KEYSTONE_PERSONAL_API_KEYS=false", `This change stops 1 personal API key from working\.\nChanged `},
 	{"settings unset KEYSTONE_PERSONAL_API_KEYS", ""},
-	{"user reset-factors mira", `The user mira had no second factor to remove\.`},
+	{"user reset-factors mira", `The user mira had no second factor to remove\..* unused reset link, it no longer works\.`},
 	{"user lock mira", `Locked mira until`},
 	{"user unlock mira", `Unlocked mira\.`},
 	{"user disable mira", `Disabled mira\.`},
@@ -170,7 +170,8 @@ var changesAtTerminal = []terminalChange{
 	{"site import ship7.report", `Imported the report of the site ship7\..*revocations take effect by`},
 	{"site disable-account ship7 mate", `The account "mate" at the site ship7 is marked to be disabled with the site's next data update\.`},
 	{"site release-account ship7 mate", `Allowed the site ship7 to enable the account "mate" again\.`},
-	{"site end-credentials mira --yes", `The passwords, second factors, sessions and API keys that mira set up for remote sites will stop working when each site gets its next data update from this cluster\.`},
+	{"site end-credentials mira --yes", `The passwords, second factors, sessions and API keys that mira set up for remote sites will stop working when each site gets its next data update from this cluster\.` +
+		`\nThis does not keep mira out of the sites\.`},
 	{"site resume ship7", `Resumed the data updates \(feeds\) for the site ship7\.`},
 	{"site status", `│ state +│ main cluster `},
 	{"site retire ship7 --yes", `The site ship7 is retired\.`},
@@ -267,6 +268,10 @@ func prepareChanges(t *testing.T, center *testcluster.Node) map[string]string {
 func checkChanges(t *testing.T, c *testcluster.Cluster) {
 	variables := prepareChanges(t, c.Nodes[0])
 	t.Setenv("KEYSTONE_DATA", c.Nodes[0].Dir)
+	refusal := atTerminal(t, strings.Fields("user reset-password grace "+variables["ADA"])...)
+	if !strings.Contains(refusal, "admin:users") || !strings.HasSuffix(refusal, "create a reset link instead: keystone user invite grace\n") {
+		t.Errorf("reset-password without the scope: %s", refusal)
+	}
 	for _, row := range changesAtTerminal {
 		if err := row.run(t, variables); err != nil {
 			t.Error(err)

@@ -42,7 +42,7 @@ func userResetFactorsCommand() *cobra.Command {
 		if before != nil && len(before.Factors) == 0 {
 			summary = "The user %s had no second factor to remove. Ended their sessions."
 		}
-		if cli.Summarize(cmd, summary, ref) {
+		if cli.Summarize(cmd, summary+" If they had an unused reset link, it no longer works.", ref) {
 			return nil
 		}
 		return cli.Present(cmd, done, table.Row{"", ref}, []table.Row{{"sessions ended", done.SessionsTerminated}})

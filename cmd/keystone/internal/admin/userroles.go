@@ -80,6 +80,10 @@ func userPasswordCommand() *cobra.Command {
 			} else if again && !given {
 				return fmt.Errorf("it is unknown whether the password was changed: %w\nIf it was, the new password is %s", err, password)
 			}
+			if client.CodeOf(err) == "insufficient_scope" {
+				return fmt.Errorf("the password was not changed: %w\n"+
+					"The help desk can't set passwords. If you are on the help desk, create a reset link instead: keystone user invite %s", err, ref)
+			}
 			if err != nil {
 				return fmt.Errorf("the password was not changed: %w", err)
 			}

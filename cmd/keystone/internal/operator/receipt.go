@@ -46,7 +46,8 @@ func printCachesAndSites(w io.Writer, done api.Effective) {
 		return
 	}
 	fmt.Fprintln(w, "The change is pending at these sites until they get their next update from this cluster. "+
-		"If a site gets no update, its data expires, so the revoked access still ends by the time shown:")
+		"If a site gets no update, its data expires, so the revoked access still ends by the time shown. "+
+		"That time assumes that the site postpones the expiry for as long as it may:")
 	for _, site := range pending.First {
 		fmt.Fprintf(w, "  %s  %s\n", cli.UTC(site.Deadline), site.Name)
 	}
