@@ -150,7 +150,7 @@ var changesAtTerminal = []terminalChange{
 	{"site profile create ships --group Crew", `Created the profile ships\.`},
 	{"site profile update ships --add-client wiki", `Changed the profile ships:\n  clients: added wiki`},
 	{"site profile delete ships", `Deleted the profile ships\.`},
-	{"site request -o ship7.request $SITE", `Wrote this cluster's enrollment request to ship7\.request\.\n[^\n]* sign in here at https://\S+\nkeystone-site-request\..*by mistake, delete the file\. You don't need to undo "keystone site request"\. `},
+	{"site request -o ship7.request $SITE", `Wrote this cluster's enrollment request to ship7\.request\.\n[^\n]* sign in here at https://\S+\nkeystone-site-request\..*by mistake, delete the file\. There is nothing to withdraw: `},
 	{"site status $SITE", `│ state +│ requested .*skip these steps\..*You don't need to undo "keystone site request"\. `},
 	{"site add ship7 ship7.request --group Crew --client wiki -o ship7.feed --yes", `Added the site ship7, and wrote its users and applications to the feed file ship7\.feed\.\n.*--fingerprint (?P<ID>\S+)`},
 	{"site join ship7.feed --offline --fingerprint $ID $SITE", `This cluster is now the site "ship7"\.`},

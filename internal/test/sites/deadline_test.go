@@ -80,7 +80,7 @@ func TestExtensionCodes(t *testing.T) {
 	if status := s.status(); !status.ValidUntil.Equal(first.Add(5*day)) || !status.Extensions.CodeUsed {
 		t.Errorf("after five days were added to %s: %+v", first, status)
 	}
-	refused(t, s.extend(code.Code), "used already")
+	refused(t, s.extend(code.Code), "already been used")
 	refused(t, s.extend(again.Code), "already used an extension code")
 	if !s.hasEvent("site.feed_extended") || !f.hasEvent("site.extension_code_created") {
 		t.Error("the extension is not in both audit logs")
