@@ -177,8 +177,8 @@ func (n *Node) sweepCallers() {
 	for waitFor(n.ctx, c.config.Length) {
 		for _, clientID := range c.record.Sweep(c.now()) {
 			if err := n.suspendCacheLease(clientID); err != nil {
-				n.config.Logger.Warn("could not turn off token caching for a slow client. "+
-					"Keystone confirms a revocation only after clients have updated their caches, so this client can delay revocations. Check why the client is slow", "client_id", clientID, "error", err)
+				n.config.Logger.Warn("a client that caches token checks is slow to acknowledge revocations, and Keystone failed to suspend its caching. "+
+					"The client can still delay revocations, so check why it is slow", "client_id", clientID, "error", err)
 			}
 		}
 		if c.record.Idle(c.now()) {

@@ -85,7 +85,7 @@ func NoExtensionAllowed() *iam.Error {
 }
 
 func errExtensionTooShort(until, now iam.Time) error {
-	return iam.Errorf(iam.Conflict, "Even with this extension, the site's data would expire on %s, and the site's clock already shows %s. Nothing was changed. "+
+	return iam.Errorf(iam.Conflict, "This extension is too short: it ends on %s, but the site's clock already shows %s. Nothing was changed. "+
 		"Import a new data update (feed) from the main cluster, or correct the clock if it is wrong.", feedDate(until), feedDate(now))
 }
 

@@ -69,7 +69,7 @@ var wordsOfRows = map[string]plainWords{
 
 	"service-token": {"rate of issuing service tokens (client credentials grant)", bareHandler + " that makes one ES256 signature", costsDetail},
 	"refresh": {
-		"rate of token refreshes on three nodes, with 64 concurrent requests", bareHandler + " that makes one signature and writes to a Raft log",
+		"rate of token refreshes on three nodes, with 64 concurrent requests", bareHandler + " that signs one token and writes to a Raft log",
 		ratesDetail + "; %s bytes per Raft log entry",
 	},
 	"authorize": {
@@ -114,7 +114,7 @@ var wordsOfRows = map[string]plainWords{
 	siteCenter: {
 		"introspection rate at a center with 1,000 idle sites", "a center without sites",
 		costsDetail + ". Each site adds %s kB to the center's memory. The center uses %s ms of processor time to answer a site's poll. " +
-			"Processor time per change: %s ms for a user who belongs to no site, %s ms for a user who belongs to one site, and %s ms for a group",
+			"Changing a user uses %s ms of processor time if the user belongs to no site, and %s ms if the user belongs to one site. Changing a group uses %s ms",
 	},
 
 	"soak-memory": {"memory of a node in the last quarter of the soak test", thirdQuarter, quartersDetail},

@@ -160,7 +160,7 @@ func formAtSource(ctx context.Context, url string, mapping importer.Mapping, use
 		return hashForm{}, err
 	}
 	if !found {
-		return hashForm{"the source has no such user", "Keystone has nothing to compare with, because the source database has no user with this name"}, nil
+		return hashForm{"the source has no such user", "the source database has no user with this name"}, nil
 	}
 	form, err := secret.Recognize(hash)
 	if err != nil {

@@ -231,7 +231,7 @@ func (c upgradeCheck) print(cmd *cobra.Command) error {
 	case !c.Same:
 		return errUpgradeDiffers
 	case cli.AtTerminal(cmd) && p.Anew+p.Tail == 0:
-		cli.Announce(cmd, "OK: both versions read the node's data in the same way. Only reading was tested, because the node's log has no changes that this check can replay. "+
+		cli.Announce(cmd, "OK: both versions read the node's data in the same way. Only reading was tested, because the node's Raft log has no changes that this check can replay. "+
 			"To test writing too, run this command with --wait 1m while the node is in use. "+
 			"The command then records one minute of changes, and tests both versions with them.")
 	case cli.AtTerminal(cmd):

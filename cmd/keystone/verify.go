@@ -30,7 +30,7 @@ difference.
 These are never reported as differences:
   - roles and scopes with the same name but another ID
   - usernames and email addresses that differ only in capitalization
-  - a client that has no access_token_lifetime on one side, and the cluster's default lifetime on the other
+  - an empty access_token_lifetime of a client, compared with a value that equals the cluster's default
   - address ranges in another order
   - a password hash in a format that Keystone cannot verify. Such users need a new password, and are counted in the
     column "must reset"

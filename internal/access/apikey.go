@@ -113,7 +113,7 @@ func AdmitAPIKey(m Moment, k iam.APIKey) error {
 	case SecondFactorRequired, SecondFactorUnset:
 		return iam.Errorf(iam.Forbidden, "Creating this API key needs a second factor. The user must sign in with their second factor, and create the key on their account page.")
 	}
-	return iam.Errorf(iam.Conflict, "The account is disabled or expired, or its directory or identity provider is disabled.")
+	return iam.Errorf(iam.Conflict, "The account is disabled or expired, or it signs in through a disabled identity provider.")
 }
 
 // takesAPIKeys refuses a client whose rules a bearer secret would get around.

@@ -42,7 +42,7 @@ func admitNewDevicePassword(m Moment, k iam.APIKey) error {
 	case SecondFactorRequired, SecondFactorUnset:
 		return iam.Errorf(iam.Forbidden, "Only the user can create this device password, because their account requires a second factor. They must sign in with that factor, and use their account page.")
 	}
-	return iam.Errorf(iam.Conflict, "The account is disabled, locked or expired, or its directory or identity provider is disabled.")
+	return iam.Errorf(iam.Conflict, "The account is disabled, locked or expired, or it signs in through a disabled identity provider.")
 }
 
 func listDevicePasswords(m Moment, owner iam.ID) (all []Credential) {

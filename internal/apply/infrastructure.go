@@ -35,7 +35,7 @@ func (s infrastructureSection) put(ctx context.Context, x *run) error {
 }
 
 func (s infrastructureSection) change(ctx context.Context, x *run, name string, spec api.InfrastructureChange) error {
-	if err := needs(x.caller.By, iam.ScopeReadCluster, "Comparing it"); err != nil {
+	if err := needs(x.caller.By, iam.ScopeReadCluster, "Reading the current values"); err != nil {
 		return err
 	}
 	old := x.service.View.Settings()

@@ -58,7 +58,7 @@ func putLook(ctx context.Context, x *run, spec api.LookSpec) error {
 		read = iam.ScopeReadCluster
 	}
 	next, err := resource.LookOf(spec.LookRequest)
-	if err := cmp.Or(needs(x.caller.By, read, "Comparing it"), err); err != nil {
+	if err := cmp.Or(needs(x.caller.By, read, "Reading the current look"), err); err != nil {
 		return err
 	}
 	var old dressed

@@ -49,7 +49,8 @@ func checkRoleIdentity(r *store.Reader, file *api.Configuration, old iam.Role, s
 	if len(iam.Without(spec.Scopes.Value, stored.Scopes.Value)) == 0 && !gainsClient(r, file, old.ID) {
 		return nil
 	}
-	return iam.Invalid("name", "already belongs to a role from a SCIM directory. If you mean a different role, choose another name. If you mean the SCIM role, add %s: %q to the entry. Everybody with that role then gets the scopes and applications that this file gives the role", field, key)
+	return iam.Invalid("name", "already belongs to a role from a SCIM directory. To create a separate role, choose another name. "+
+		"To change the existing role for everybody who has it, add %s: %q to this entry", field, key)
 }
 
 // gainsManagement tells whether the file names a group as the manager of a group that it does not manage yet.

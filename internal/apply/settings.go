@@ -29,7 +29,7 @@ func (s settingsSection) put(ctx context.Context, x *run) error {
 }
 
 func (s settingsSection) change(ctx context.Context, x *run) error {
-	if err := needs(x.caller.By, iam.ScopeReadCluster, "Comparing them"); err != nil {
+	if err := needs(x.caller.By, iam.ScopeReadCluster, "Reading the current settings"); err != nil {
 		return err
 	}
 	old := x.service.View.Settings()

@@ -53,7 +53,7 @@ func (s *Service) planRole(ctx context.Context, by iam.Permissions, old iam.Role
 		err = cmp.Or(iam.RoleFields.Permit(by, &old, &next, p.Differences), permitForHolders(by, old, next, scopes))
 	}
 	if _, shadows := s.groupNamed(next.Name); shadows && next.Name != old.Name {
-		err = cmp.Or(err, shadowsGroup.Check(by, "Giving a role the same name as a group"))
+		err = cmp.Or(err, shadowsGroup.Check(by, "A group already has this name. Using it for a role too"))
 	}
 	return p, cmp.Or(err, by.MayGive(iam.Without(scopes.names, scopes.was)), cmd.Validate())
 }

@@ -100,7 +100,8 @@ func refuseManyDropped(ctx context.Context, r *store.Reader, old, p iam.SiteProf
 		dropped, had := droppedPeople(r, s, s.WithProfile(p))
 		if total += dropped.Count; total >= manyDropped || 2*dropped.Count > had {
 			return iam.Errorf(iam.Conflict, "This change removes %s from the site %q, so they can no longer sign in there. "+
-				"Other sites that share this configuration profile may lose people too. To confirm, set the field \"drop_people\" to true.", plural.People(dropped.Count), s.Name)
+				"The change applies to every site that uses this profile, so it may remove people from other sites too. "+
+				"To confirm, set the field \"drop_people\" to true.", plural.People(dropped.Count), s.Name)
 		}
 		if err := ctx.Err(); err != nil {
 			return err

@@ -119,7 +119,8 @@ func (s siteCall) sayFeedEffects(ctx context.Context, status api.SiteStatus, ren
 			s.say("The Linux name or ID number of %q conflicted with one from the main cluster, so Keystone changed it at this site. "+
 				"To see the new value, use \"keystone user show\" or \"keystone group show\".", printable(e.TargetName))
 		} else if was == is { // of a person, the audit log has only the name of the field
-			s.say("The local account %[1]q had the same %[2]s as an account from the main cluster, so Keystone changed the %[2]s of the local account.",
+			s.say("A local account had the same %[2]s as an account from the main cluster, so Keystone changed the local account's %[2]s. "+
+				"To see the result, run: keystone user show %[1]q",
 				printable(e.TargetName), printable(was))
 		} else {
 			s.say("The main cluster sent a role, group or client named %q, but this site already used that name. Keystone renamed this site's %[1]q to %[2]q.", printable(was), printable(is))

@@ -206,7 +206,7 @@ var consequences = []struct {
 		[]string{"JWT_ISSUER", "JWT_ALGORITHM", "ACCESS_TOKEN_EXPIRE_MINUTES", "REFRESH_TOKEN_EXPIRE_DAYS", "SERVICE_TOKEN_EXPIRE_MINUTES", "DEFAULT_USER_ROLE"},
 		func(c *Config) error {
 			if err := c.Node.Settings.First().Check(); err != nil {
-				return fmt.Errorf("a setting has an invalid value: %s. To find the setting's name, run \"keystone help environment\"", Sentence(err))
+				return fmt.Errorf("a setting has an invalid value: %s. To find the matching environment variable, run \"keystone help environment\"", Sentence(err))
 			}
 			return nil
 		},

@@ -75,7 +75,7 @@ export function APIKeys({ of, ...owner }: Owner & { of: Schemas["User"] | Schema
 								{keys.map((key) => (
 									<li key={key.id}>
 										<span>
-											<bdi>{key.name}</bdi> <span className="quiet">{[key.suspended && "suspended (somebody with all administrative scopes can resume it on the Backups page)", key.application, key.scopes.join(" "), `until ${exactly(key.expires_at)}`].filter(Boolean).join(" · ")}</span>
+											<bdi>{key.name}</bdi> <span className="quiet">{[key.suspended && "suspended after a restore (an administrator with all scopes can resume it on the Backups page)", key.application, key.scopes.join(" "), `expires ${exactly(key.expires_at)}`].filter(Boolean).join(" · ")}</span>
 										</span>
 										<Time at={key.last_used_at} empty="never used" />
 									</li>

@@ -57,7 +57,7 @@ export function DevicePasswords({ user }: { user: Schemas["User"] }) {
 									<li key={one.id}>
 										<span>
 											<bdi>{one.name}</bdi>{" "}
-											<span className="quiet">{[one.suspended && "suspended (somebody with all administrative scopes can resume it on the Backups page)", one.client_id, `until ${exactly(one.expires_at)}`].filter(Boolean).join(" · ")}</span>
+											<span className="quiet">{[one.suspended && "suspended after a restore (an administrator with all scopes can resume it on the Backups page)", one.client_id, `expires ${exactly(one.expires_at)}`].filter(Boolean).join(" · ")}</span>
 										</span>
 										<Time at={one.last_used} empty="never used" />
 									</li>

@@ -154,7 +154,7 @@ const done: Record<string, string | [given: string, taken: string]> = {
 	"setup_link.used": "used their invitation or reset link",
 	"site.account_disabled": "disabled a local account at the site {}",
 	"site.account_released": "allowed the remote site {} to enable a disabled local account again",
-	"client.keys_sent_to_site": "shared the client {} with a remote site. The client's keys are now for use at sites only. This cluster refuses them, so that a key stolen from a site is useless here",
+	"client.keys_sent_to_site": "shared the client {} with a remote site. In case the client's signing keys or certificates are stolen there, this cluster no longer accepts them",
 	"password.cache_dropped": "deleted the cached LDAP password of {}",
 	"password.cached_for_sites": "cached the LDAP password of {}, so that this person can sign in at remote sites",
 	"password.chosen_for_sites": "chose a separate password for signing in at remote sites",

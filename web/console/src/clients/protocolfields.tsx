@@ -15,7 +15,7 @@ export function passwordModes(protocol?: string): [value: string, label: string]
 		["alone", "The account password alone, even if the person has a second factor (unsafe)"],
 	];
 	// Without a choice, a sign-in by EAP accepts only device passwords.
-	return protocol === "radius" ? [["", `${usual} (on Wi-Fi, device passwords only)`], ["default", usual], ...others] : [["", usual], ...others];
+	return protocol === "radius" ? [["", "On Wi-Fi, device passwords only. Elsewhere, people without a second factor may also use their account password"], ["default", usual], ...others] : [["", usual], ...others];
 }
 
 // modeOf is the value of passwordModes that a client has.

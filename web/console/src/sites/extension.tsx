@@ -61,7 +61,7 @@ function Revocations({ made: { revocations, revocation_count: total } }: { made:
 
 function extended(status: Status) {
 	forget(); // a token from after the deadline opens almost nothing
-	return <Note tone="good">This site's copy of users and applications (the feed) is now valid until {exactly(status.valid_until ?? "")}. If your main cluster revoked somebody's access after that copy was made, they can still sign in here. Ask your main cluster's administrator for a list of these people, and block them at this site.</Note>;
+	return <Note tone="good">The feed is now valid until {exactly(status.valid_until ?? "")}. The extension brings no new data, so people whose access was recently revoked may still be able to sign in here. Ask your main cluster's administrator for a list of these people, and block them at this site.</Note>;
 }
 
 const enterCode: Action = {
