@@ -224,7 +224,7 @@ var keycloakLeftBehind = map[string]string{
 }
 
 // keycloakRules are settings of a realm that keep people out when they are false, and are not imported.
-var keycloakRules = map[string]string{ //nolint:gosec // names of settings, not passwords
+var keycloakRules = map[string]string{
 	"registrationAllowed":  "self-registration is off in the realm, but on by default in Keystone. To turn it off, run \"keystone settings set KEYSTONE_REGISTRATION=off\"",
 	"resetPasswordAllowed": "password resets are off in the realm, but Keystone lets people reset their password by email if it has a mail server",
 }
