@@ -169,7 +169,7 @@ func checkFedUser(before *store.Reader, m Meta, old, u iam.User) error {
 			return iam.Errorf(iam.Conflict, "This account comes from the main cluster, so only the main cluster can make it an administrator here. "+
 				"Add the account to a group there, and run: keystone site update SITE --admin-group GROUP")
 		case t.Until == 0 && len(g.ManagedBy) == 0:
-			return iam.Errorf(iam.Conflict, "The account comes from the main cluster, so a site can assign this role or group only for a limited time. "+
+			return iam.Errorf(iam.Conflict, "The account comes from the center (the main cluster), so a site can assign this role or group only for a limited time. "+
 				"Set an end time, or add the membership on the main cluster.")
 		}
 	}
