@@ -105,7 +105,7 @@ func longRequests(t *testing.T, s *stage) {
 		for text := ""; !strings.Contains(text, "session.started"); {
 			var err error
 			if text, err = stream.ReadString('}'); err != nil {
-				t.Errorf("%s has ended: %v", name, err)
+				t.Errorf("%s has ended with %q: %v", name, text, err)
 				break
 			}
 		}

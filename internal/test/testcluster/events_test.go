@@ -14,6 +14,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 )
 
@@ -93,6 +94,32 @@ func TestLiveEvents(t *testing.T) {
 	}
 	if !websocket.IsCloseError(err, 4401) {
 		t.Errorf("with a revoked token: %v", err)
+	}
+}
+
+// TestCutOffNodeEndsItsStreams: it would miss a revocation of the reader's token, so stale reads make no difference.
+func TestCutOffNodeEndsItsStreams(t *testing.T) {
+	t.Parallel()
+	for _, stale := range []time.Duration{0, time.Hour} {
+		t.Run("stale reads for "+stale.String(), func(t *testing.T) {
+			t.Parallel()
+			c := testcluster.StartWith(t, 3, func(c *node.Config) { c.StaleReads = stale })
+			c.CreateUser("alice", "user")
+			conn := socket(t, c.Nodes[0], login(t, c.Nodes[0], "alice").AccessToken, "")
+			c.Nodes[1].Stop()
+			c.Nodes[2].Stop()
+			_ = conn.SetReadDeadline(time.Now().Add(time.Minute))
+			err := error(nil)
+			for err == nil {
+				_, _, err = conn.ReadMessage()
+			}
+			if !websocket.IsCloseError(err, websocket.CloseTryAgainLater) {
+				t.Errorf("without a majority: %v", err)
+			}
+			c.Nodes[1].Start()
+			c.Nodes[2].Start()
+			c.WaitReady()
+		})
 	}
 }
 

@@ -111,6 +111,9 @@ func TestDistantMember(t *testing.T) {
 		}
 	}
 	expectActive(t, far, token, true)
+	events := socket(t, far, token, "") // stays open although the member has no lease
+	login(t, near, "alice")
+	heard(t, events, "session.started")
 	if err := near.Client().WithToken(token).Revoke(ctx, token); err != nil {
 		t.Fatal(err)
 	}
