@@ -63,6 +63,8 @@ func only(n *testcluster.Node) *http.Transport {
 type browser struct {
 	*testbrowser.Browser
 	back *url.URL // the address of the application that it was sent to last
+
+	confirmedWith string // the code with which setUp confirmed an authenticator app
 }
 
 // callback is the redirect URI of the applications in these tests. Nobody listens there.

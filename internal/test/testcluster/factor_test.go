@@ -40,7 +40,8 @@ func (b *browser) setUp() (secret string, codes []string) {
 		b.Fatalf("no secret is shown:\n%s", b.Page)
 	}
 	secret = strings.ReplaceAll(found[1], " ", "")
-	b.submit("code", codeAt(b.TB.(*testing.T), secret, 0))
+	b.confirmedWith = codeAt(b.TB.(*testing.T), secret, 0)
+	b.submit("code", b.confirmedWith)
 	for _, code := range shownCode.FindAllStringSubmatch(b.shows(`id="recovery-codes"`).Page, -1) {
 		codes = append(codes, code[1])
 	}
@@ -57,6 +58,7 @@ func TestSecondFactor(t *testing.T) {
 	b := newBrowser(t, c)
 	b.open(app.request()).logIn("ann")
 	secret, codes := b.setUp()
+	used := b.confirmedWith
 	if len(codes) != 10 {
 		t.Fatalf("%d recovery codes", len(codes))
 	}
@@ -70,7 +72,7 @@ func TestSecondFactor(t *testing.T) {
 
 	b = newBrowser(t, c)
 	b.open(issuer + "/login").logIn("ann").shows(`id="factor-submit"`)
-	b.submit("code", codeAt(t, secret, 0)).shows(`id="code-fault"`) // it has confirmed the app
+	b.submit("code", used).shows(`id="code-fault"`)
 	b.submit("code", codeAt(t, secret, 1)).shows(`id="nav-sign-out"`)
 	b = newBrowser(t, c)
 	b.open(issuer+"/login").logIn("ann").follow("factor-recovery").submit("code", codes[0]).shows(`id="nav-sign-out"`)
