@@ -22,7 +22,7 @@ func codeSettings() []Setting {
 			get: func(s *iam.Settings) string { return strconv.FormatBool(s.EmailCodes) },
 		},
 		{
-			Name: "KEYSTONE_SMS_PREFIXES",
+			Name: "KEYSTONE_SMS_PREFIXES", List: true,
 			Doc:  "phone number prefixes that can get codes by SMS (default: none, so nobody can choose codes by SMS). A prefix can have a limit: +43:50 allows 50 messages per hour to numbers that begin with +43",
 			Want: "prefixes separated by commas, such as +49,+43. To limit a prefix to 50 messages per hour, write +43:50. A limit of 0 blocks the prefix",
 			set: func(s *iam.Settings, v string) error {
