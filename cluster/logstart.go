@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/keystone-auth/keystone/fsm"
+	"github.com/keystone-auth/keystone/store"
 )
 
 // Raft 1.7.3 lacks two rules for the place where a follower's state ends and its log begins (Ongaro, "In Search of an
@@ -43,6 +44,26 @@ func (f trimmingFSM) Restore(source io.ReadCloser) error {
 		return f.log.DeleteRange(first, state.Index)
 	}
 	return err
+}
+
+// trimBelowGap applies the rule of trimmingFSM before raft starts, in case a crash or an earlier release left it undone. Of the
+// entries up to the state's last one, only those that lead to it without a gap are known to be committed. The state has every
+// committed change among the others. checkLeadsTo has already refused a log with another entry in the place of that last one.
+func trimBelowGap(log carefulLog, machine *fsm.FSM) error {
+	state, err := machine.Store.Flushed()
+	if err != nil {
+		return err
+	}
+	held := log.entries()
+	keepFrom := held.unbrokenFrom(state.Index)
+	if len(held) == 0 || held.first() >= keepFrom {
+		return nil
+	}
+	// The process may have died just after it renamed the snapshot. A power cut must not bring the old state back.
+	if err := store.SyncDir(log.disk.folder); err != nil {
+		return err
+	}
+	return log.DeleteRange(held.first(), keepFrom-1)
 }
 
 // skipApplied checks a request against the state if the log lacks the request's previous entry, which raft would refuse.

@@ -58,6 +58,9 @@ func raftConfig(nodeID string, t Timings, notify chan<- bool) *raft.Config {
 
 // startRaft begins with the founders, if there are any, and runs raft.
 func startRaft(c *raft.Config, machine *fsm.FSM, l historyGuard, snapshots raft.SnapshotStore, transport raftTransport, founders []server) (*raft.Raft, error) {
+	if err := trimBelowGap(l.carefulLog, machine); err != nil {
+		return nil, fmt.Errorf("outdated entries cannot be removed from the Raft log: %w", err)
+	}
 	cached := newRecentLog(l)
 	l.node.recent.Store(cached)
 	if len(founders) > 0 {

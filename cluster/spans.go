@@ -15,8 +15,8 @@ type Span struct {
 // String implements fmt.Stringer.
 func (s Span) String() string { return fmt.Sprintf("%d to %d", s.First, s.Last) }
 
-// spans is a set of log indexes, in order, and is never changed in place. A log has more than one span after its node has
-// received a snapshot.
+// spans is a set of log indexes, in order, and is never changed in place. A log may have more than one span after its node has
+// received a snapshot: see trimBelowGap.
 type spans []Span
 
 // first returns the lowest index, or 0.

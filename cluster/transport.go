@@ -42,8 +42,19 @@ func (t raftTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, ar
 		part, last := rest, rest.Entries[count-1]
 		// What the follower has after this part may be left from another term, and must not count as committed.
 		part.Entries, part.LeaderCommitIndex = rest.Entries[:count], min(rest.LeaderCommitIndex, last.Index)
-		if err := t.appendPart(id, to, &part, resp); err != nil || !resp.Success {
+		if err := t.appendPart(id, to, &part, resp); err != nil {
 			return err
+		}
+		if !resp.Success {
+			if resp.Term > rest.Term || resp.LastLog <= last.Index {
+				return nil
+			}
+			// After a lost reply, the follower may have applied this part and compacted its log, so it can't check the part again.
+			// Continue where its log ends. It accepts that only if it has this leader's entry there, and so all earlier ones.
+			for count < len(rest.Entries) && last.Index < resp.LastLog {
+				last, count = rest.Entries[count], count+1
+			}
+			rest.LeaderCommitIndex = min(rest.LeaderCommitIndex, rest.Entries[len(rest.Entries)-1].Index)
 		}
 		rest.Entries, rest.PrevLogEntry, rest.PrevLogTerm = rest.Entries[count:], last.Index, last.Term
 	}
