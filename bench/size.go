@@ -65,6 +65,7 @@ func (s Step) Result() string {
 
 const (
 	firstFactor = 0.125
+	minFactor   = 0.001
 	maxSteps    = 16
 	// maxStepsDown ends the search if no load is small enough, as when one round trip takes longer than the Demand allows.
 	maxStepsDown = 3
@@ -95,6 +96,15 @@ func (d Demand) check() error {
 	return nil
 }
 
+// lowestFactor is the smallest load worth trying. Below one request a second, a step has too few requests to measure anything.
+func (d Demand) lowestFactor() float64 {
+	total := 0.0
+	for _, kind := range d.kinds() {
+		total += kind.rate
+	}
+	return min(firstFactor, max(minFactor, 1/total))
+}
+
 // Size finds out whether a cluster can handle a Demand, and how much more. The plan's Duration is that of each step, and its
 // Connections are the most for each kind of request on each node. The result is in the report's Sizing.
 func Size(ctx context.Context, site Target, d Demand, plan Plan, o Options) (*Report, error) {
@@ -112,7 +122,7 @@ func Size(ctx context.Context, site Target, d Demand, plan Plan, o Options) (*Re
 		}
 		s.options.Say("warming up")
 		s.measureStep(ctx, streams, d, firstFactor, plan.Warmup)
-		steps := climb(ctx, d.UpTo, func(factor float64) Step {
+		steps := climb(ctx, d.lowestFactor(), d.UpTo, func(factor float64) Step {
 			step := s.measureStep(ctx, streams, d, factor, plan.Duration)
 			if ctx.Err() == nil {
 				s.options.Say(fmt.Sprintf("%s of your load (%s): %s", percent(factor), d.describe(factor), step.Result()))
@@ -128,7 +138,7 @@ func Size(ctx context.Context, site Target, d Demand, plan Plan, o Options) (*Re
 }
 
 // climb doubles the load until the cluster misses the Demand, and then narrows the limit down.
-func climb(ctx context.Context, upTo float64, try func(factor float64) Step) (steps []Step) {
+func climb(ctx context.Context, downTo, upTo float64, try func(factor float64) Step) (steps []Step) {
 	good, bad, down := 0.0, math.Inf(1), 0
 	for factor := firstFactor; len(steps) < maxSteps && ctx.Err() == nil; {
 		step := try(factor)
@@ -143,12 +153,12 @@ func climb(ctx context.Context, upTo float64, try func(factor float64) Step) (st
 			bad = factor
 		}
 		switch {
-		case good >= upTo, good >= (1-sizePrecision)*bad, step.refusedByRule(), step.LostNode != "", good == 0 && down == maxStepsDown:
+		case good >= upTo, good >= (1-sizePrecision)*bad, step.refusedByRule(), step.LostNode != "", bad <= downTo, good == 0 && down == maxStepsDown:
 			return steps
 		case math.IsInf(bad, 1):
 			factor = min(2*good, upTo)
 		case good == 0:
-			factor, down = bad*max(step.achieved(), 0.001)/2, down+1
+			factor, down = max(bad*step.achieved()/2, downTo), down+1
 		default:
 			factor = min(2*good, (good+bad)/2)
 		}

@@ -1,6 +1,8 @@
 package bench
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -31,7 +33,7 @@ func TestSizeFindsTheCapacity(t *testing.T) {
 		{0.6, 0.5, 0.9, "unknown: load generator", Unknown},
 	} {
 		stalled := false
-		steps := climb(t.Context(), 8, func(factor float64) Step {
+		steps := climb(t.Context(), minFactor, 8, func(factor float64) Step {
 			s := Step{Factor: factor, Round: Round{OwnCPU: c.ownCPU}}
 			if factor > c.capacity {
 				s.Misses = []Miss{{Operation: opLogin, Achieved: c.capacity / factor}}
@@ -55,7 +57,7 @@ func TestSizeFindsTheCapacity(t *testing.T) {
 
 func TestLostNodeIsNoVerdictOnCapacity(t *testing.T) {
 	for lostAt, want := range map[float64]string{0.25: "unknown: node failure", 4: Enough} {
-		steps := climb(t.Context(), 8, func(factor float64) Step {
+		steps := climb(t.Context(), minFactor, 8, func(factor float64) Step {
 			if factor < lostAt {
 				return Step{Factor: factor}
 			}
@@ -156,4 +158,29 @@ func TestWhatMissesADemand(t *testing.T) {
 	f(Operation{Latency: Latency{P99: 1e6}}, true)
 	f(Operation{Name: opLogin, Late: 10, Latency: Latency{Min: 1e6, P99: 1e6}}, false)
 	f(Operation{Name: opLogin, Late: 10, Latency: Latency{Min: 1e5, P99: 1e6}}, true)
+}
+
+func TestSizeStopsAtTheLowestUsefulLoad(t *testing.T) {
+	for d, want := range map[Demand]float64{{Logins: 20}: 0.05, {Logins: 20, Checks: 5000}: 0.001, {Logins: 2}: firstFactor} {
+		steps := climb(t.Context(), d.lowestFactor(), 8, func(factor float64) Step {
+			return Step{Factor: factor, Misses: []Miss{{Operation: opLogin}}}
+		})
+		var r Report
+		r.conclude(d, steps, runningNodes(3))
+		if room := r.Sizing.describeRoom(); len(steps) > 2 || steps[len(steps)-1].Factor != want || !strings.Contains(room, d.describe(want)) {
+			t.Errorf("%s: %d steps. %s", d.describe(1), len(steps), room)
+		}
+	}
+}
+
+func TestInterruptedDuringPreparation(t *testing.T) {
+	server := httptest.NewServer(http.NotFoundHandler())
+	defer server.Close()
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	site := Target{Nodes: []string{server.URL}, ClientID: "app", ClientSecret: "secret"}
+	d := Demand{Checks: 1, UpTo: 1, MaxP99: time.Second, MaxLoginP99: time.Second}
+	if _, err := Size(ctx, site, d, Plan{Duration: time.Second, Connections: 1}, Options{}); !errors.Is(err, errInterrupted) {
+		t.Errorf("got %v", err)
+	}
 }

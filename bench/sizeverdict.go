@@ -116,8 +116,9 @@ func (z *Sizing) Findings() [][2]string {
 
 func (z *Sizing) describeRoom() string {
 	handled := fmt.Sprintf("The cluster handled %s of your load: %s.", percent(z.Capacity), z.Demand.describe(z.Capacity))
-	if z.Capacity == 0 {
-		handled = "Even the lowest load that was tried failed."
+	if steps := z.ByLoad(); z.Capacity == 0 && len(steps) > 0 {
+		lowest := steps[0].Factor
+		handled = fmt.Sprintf("Even the lowest load that was tried failed. The test stopped at %s of your load: %s.", percent(lowest), z.Demand.describe(lowest))
 	}
 	switch {
 	case z.Capacity <= 1 && z.isLowerBound():

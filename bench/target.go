@@ -185,6 +185,9 @@ func withFixtures(ctx context.Context, site Target, scenario string, plan Plan, 
 	o = o.withDefaults()
 	s := &fixtures{site: site, nodes: nodes, paths: paths, plan: plan, options: o, foreign: site.foreign()}
 	defer func() {
+		if err != nil && ctx.Err() != nil {
+			err = errInterrupted // in place of the error of whichever request was under way
+		}
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), removeTimeout)
 		defer cancel()
 		err = errors.Join(err, s.removeAll(ctx))

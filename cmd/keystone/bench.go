@@ -271,6 +271,9 @@ func (o *benchOptions) findCluster(ctx context.Context, cmd *cobra.Command) (clo
 	}
 	o.site.Admin = admin
 	status, err := admin.Cluster(ctx)
+	if ctx.Err() != nil {
+		return nil, errors.New("the benchmark was interrupted")
+	}
 	if err != nil {
 		return nil, fmt.Errorf("can't connect to the cluster as an administrator: %w", err)
 	}
