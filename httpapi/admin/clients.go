@@ -80,12 +80,12 @@ func (a *API) createClient(ctx context.Context, x *engine.Exchange, r api.Create
 func (a *API) describeClient(r *store.Reader, c iam.Client, secret string) api.Client {
 	out := clientOf(r, c)
 	out.ClientSecret = secret
-	out.Environment = a.environment(out)
+	out.Environment = a.environment(out, c.AuthMethod() == iam.AuthBasic)
 	return out
 }
 
 // environment is what the developer of an application puts into its environment file.
-func (a *API) environment(c api.Client) (lines []string) {
+func (a *API) environment(c api.Client, usesSecret bool) (lines []string) {
 	if c.SAML != nil || len(c.RedirectURIs) == 0 {
 		return nil
 	}
@@ -99,7 +99,7 @@ func (a *API) environment(c api.Client) (lines []string) {
 		add("OIDC_DISCOVERY_URL", issuer+engine.PathDiscovery)
 	}
 	add("OIDC_CLIENT_ID", c.ClientID)
-	if c.ClientType == string(iam.Confidential) {
+	if usesSecret {
 		add("OIDC_CLIENT_SECRET", cmp.Or(c.ClientSecret, "THE_SECRET"))
 	}
 	for i, uri := range c.RedirectURIs {
