@@ -48,11 +48,12 @@ type firstSteps struct {
 	keepalived                        string // the configuration for the shared address
 	offline                           bool   // the machine has no address, so the cluster port is on loopback
 
-	old *oldenv.Service // of --from-env, or nil
+	links func() ([]machine.Link, error) // lists the network interfaces
+	old   *oldenv.Service                // of --from-env, or nil
 }
 
 func initCommand() *cobra.Command {
-	var s firstSteps
+	s := firstSteps{links: machine.Links}
 	var join string
 	cmd := &cobra.Command{
 		Use:   "init",
@@ -69,7 +70,8 @@ asks for it at a terminal.
 
 With --tls auto, the nodes serve HTTPS with certificates from the cluster's own authority. With --shared-address,
 keepalived keeps one IP address on a machine whose node is ready. With either flag, the API listens on all addresses, at
-the port of the public URL. The printed line passes both flags on to the other machines.
+the port of the public URL. The printed line passes both flags on to the other machines. If the node already has its
+configuration, pass only --shared-address: the command then creates only keepalived.conf.
 
 By default, the node is named after the machine, and only programs on this machine can reach its API. The command
 detects the address at which the other nodes can reach this node. The command normally creates the files in the current
@@ -112,6 +114,12 @@ expects.`,
 }
 
 func (s *firstSteps) run(cmd *cobra.Command) error {
+	if err := s.chooseConfigFile(); err != nil {
+		return err
+	}
+	if s.onlyAddsSharedAddress(cmd.Flags()) {
+		return s.addSharedAddress(cmd.OutOrStdout())
+	}
 	for _, step := range []func(*cobra.Command) error{
 		s.readOldService, s.places, s.chooseHTTP, s.planSharedAddress, s.identity, s.secret, s.meet, s.checkPorts, s.refuseSecondCluster, s.make,
 	} {
@@ -123,17 +131,20 @@ func (s *firstSteps) run(cmd *cobra.Command) error {
 	return nil
 }
 
-// places settles which files are made, and refuses those that are there.
-func (s *firstSteps) places(*cobra.Command) (err error) {
+// chooseConfigFile settles the path of the configuration.
+func (s *firstSteps) chooseConfigFile() (err error) {
 	if s.config == "" {
 		s.config = "keystone.yaml"
 		if info, err := os.Stat(config.PackageFolder); os.Getuid() == 0 && err == nil && info.IsDir() {
 			s.config = config.PackagedFile
 		}
 	}
-	if s.config, err = filepath.Abs(s.config); err != nil {
-		return err
-	}
+	s.config, err = filepath.Abs(s.config)
+	return err
+}
+
+// places settles which files are made, and refuses those that are there.
+func (s *firstSteps) places(*cobra.Command) (err error) {
 	folder := filepath.Dir(s.config)
 	if s.data == "" {
 		s.data = filepath.Join(folder, "keystone-data")
@@ -145,7 +156,9 @@ func (s *firstSteps) places(*cobra.Command) (err error) {
 		return err
 	}
 	s.secretFile = filepath.Join(folder, "cluster-secret")
-	if _, err := os.Lstat(s.config); err == nil {
+	if _, err := os.Lstat(s.config); err == nil && s.sharedText != "" {
+		return fmt.Errorf("%s already exists: to add a shared address to that node, pass no flags but --shared-address and --config; nothing was changed", s.config)
+	} else if err == nil {
 		return fmt.Errorf("%s already exists: start the node with that file, or choose another file with --config; nothing was changed", s.config)
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s cannot be created (%w). Choose another file with --config", s.config, err)

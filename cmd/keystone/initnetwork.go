@@ -58,12 +58,16 @@ func (s *firstSteps) chooseHTTP(cmd *cobra.Command) error {
 	return nil
 }
 
-// planSharedAddress reads --shared-address, and prepares keepalived's configuration.
 func (s *firstSteps) planSharedAddress(cmd *cobra.Command) error {
 	if !cmd.Flags().Changed("shared-address") {
 		return nil
 	}
-	links, err := machine.Links()
+	return s.prepareKeepalived()
+}
+
+// prepareKeepalived reads --shared-address, and prepares keepalived's configuration.
+func (s *firstSteps) prepareKeepalived() error {
+	links, err := s.links()
 	if err != nil {
 		return err
 	}
