@@ -174,6 +174,7 @@ var changesAtTerminal = []terminalChange{
 	{"site feed ship7 -o ship7.feed", `Wrote the users and applications for the site ship7 to the feed file ship7\.feed\.`},
 	{"site import ship7.feed $SITE", `Imported the users and applications from the main cluster\. These users can sign in here until `},
 	{"site setup-code mira $SITE", `Created a setup code for mira\.\n.*code, shown only once`},
+	{"user setup-code mira $SITE", `Created a setup code for mira\.`},
 	{"site block mira $SITE", `Blocked mira at this site`},
 	{"site unblock mira $SITE", `Unblocked mira at this site\.`},
 	{"site link --off $SITE", `This site no longer connects to the main cluster\.`},

@@ -104,7 +104,7 @@ var advice = map[string]string{
 	api.NotReadyWeakHash: "The imported password hash is too weak to send to a site. Ask this person to sign in once at the main cluster, so that Keystone can store a stronger hash.",
 	api.NotReadyNoPassword: "This person has no password or passkey that works at the site. " +
 		"To let them set a password, run \"keystone user reset-link\" at the site, and give them the link.",
-	api.NotReadyNeedsSetupCode: "This person must set up a second factor at the site, and needs a code to do so. To create the code, run \"keystone site setup-code\" at the site.",
+	api.NotReadyNeedsSetupCode: "This person must set up a second factor at the site, and needs a code to do so. To create the code, run \"keystone user setup-code\" at the site.",
 	api.NotReadyNeedsFeed: "The site does not have this account or its current password yet. " +
 		"If the site is offline, run \"keystone site feed\" at the main cluster, and import the resulting file at the site.",
 	api.NotReadyFeedExpired: "The site's copy of users and applications has expired. Run \"keystone site feed\" at the main cluster, and import the resulting file at the site.",

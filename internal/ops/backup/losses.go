@@ -96,7 +96,7 @@ func credentialRemedies(words lossWording) map[iam.CredentialType]string {
 		iam.TypeSSHCertificate: "Users must run keystone ssh login again to get a new certificate.",
 		iam.TypeSetupLink:      "These links no longer work. Create new links with keystone user invite or keystone user reset-link.",
 		iam.TypeOneTimeCode:    "These codes no longer work. If a user still needs to sign in once without their second factor, run keystone user one-time-code.",
-		iam.TypeSetupCode:      "These codes no longer work. If a user still needs to set up an authenticator app at a remote site, run keystone site setup-code. After a reset of second factors, run keystone user reset-factors again.",
+		iam.TypeSetupCode:      "These codes no longer work. If a user still needs to set up an authenticator app at a remote site, run keystone user setup-code. After a reset of second factors, run keystone user reset-factors again.",
 	}
 }
 

@@ -31,8 +31,8 @@ var (
 	}
 	radiusUnknownDeviceText = text{
 		radiusUnknownDevice, warning, "In the last hour, RADIUS packets came from %d {address that belongs|addresses that belong} to no RADIUS client.",
-		"If they are your devices, add them to the allowed addresses of their client. The flag --allowed-ip replaces all allowed addresses, so include the existing ones too.",
-		"keystone client update CLIENT_ID --allowed-ip NETWORK", pageRADIUS,
+		"If they are your devices, add them to the allowed addresses of their client.",
+		"keystone client update CLIENT_ID --add-allowed-ip NETWORK", pageRADIUS,
 	}
 	radiusWrongSecretText = text{
 		radiusWrongSecret, warning, "%d {device|devices} sent RADIUS packets with a wrong shared secret in the last hour.",
@@ -51,7 +51,7 @@ var (
 	}
 	radiusAmbiguousText = text{
 		radiusAmbiguous, warning, "%d {device gets|devices get} no RADIUS answers, because the same network is allowed in two RADIUS clients.",
-		"Remove the network from one of the two clients. The flag --allowed-ip replaces all allowed addresses of the client, so include every network that the client should keep.", "keystone client update CLIENT_ID --allowed-ip NETWORK", pageRADIUS,
+		"Remove the network from one of the two clients.", "keystone client update CLIENT_ID --remove-allowed-ip NETWORK", pageRADIUS,
 	}
 	radiusClientUnusableText = text{
 		radiusClientUnusable, warning, "%d {device gets|devices get} no RADIUS answers, because {its|their} client is disabled or has no shared secret.",

@@ -274,9 +274,13 @@ func clientUpdateCommand() *cobra.Command {
 	cmd := named("update", "CLIENT_ID", "Change a client", `  keystone client update billing --scope read:orders --scope write:orders
   keystone client update billing --active=false
   keystone client update gitea --allowed-group Engineering --claim team=attributes.team
-  keystone client update shop --redirect-uri https://shop.example/callback --redirect-uri https://new.shop.example/callback
+  keystone client update shop --add-redirect-uri https://new.shop.example/callback
   keystone client update billing --allowed-ip ""`, func(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) error {
-		err := convertClientFlags(cmd.Flags(), &change)
+		ifUnchanged, err := applyListEdits(ctx, cmd, c, name, c.ClientVersion, clientLists, &change)
+		if err != nil {
+			return err
+		}
+		err = convertClientFlags(cmd.Flags(), &change)
 		if err == nil && usesSAML(cmd.Flags()) {
 			var now api.Client
 			if now, err = c.ClientByID(ctx, name); err == nil {
@@ -290,18 +294,19 @@ func clientUpdateCommand() *cobra.Command {
 			return err
 		}
 		before := readBefore(ctx, cmd, iam.ScopeReadClients, c.ClientByID, name)
-		changed, err := c.PatchClient(ctx, name, change)
+		changed, err := ifUnchanged.PatchClient(ctx, name, change)
 		if err != nil {
 			return err
 		}
 		return presentChange(cmd, "the client "+name, before, changed, showClient)
 	})
-	cmd.Long = `Changes only the fields whose flags you pass. If a field is a list, the values that you pass replace the whole list. An
-empty value clears the field.
+	cmd.Long = `Changes only the fields whose flags you pass. A flag such as --redirect-uri replaces the whole list, and an empty value
+clears the field. To change single entries, use the --add- and --remove- flags.
 
 If you remove a redirect URI or a grant type, or pass --third-party for a first-party client, Keystone ends everybody's
 sessions for this client. People then have to open the application again.`
 	clientFlags(cmd.Flags(), &change)
+	defineListEdits(cmd, clientLists(api.Client{}, &change))
 	cmd.SetUsageFunc(printClientUsage)
 	cmd.MarkFlagsMutuallyExclusive("first-party", "third-party")
 	return cmd

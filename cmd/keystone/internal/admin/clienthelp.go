@@ -46,8 +46,9 @@ var clientFlagGroups = []clientFlagGroup{
 }
 
 func (g clientFlagGroup) hasFlag(flag *pflag.Flag) bool {
+	name := strings.TrimPrefix(strings.TrimPrefix(flag.Name, "add-"), "remove-")
 	return slices.ContainsFunc(strings.Fields(g.flags), func(word string) bool {
-		return word == flag.Name || (strings.HasSuffix(word, "-") && strings.HasPrefix(flag.Name, word))
+		return word == name || (strings.HasSuffix(word, "-") && strings.HasPrefix(name, word))
 	})
 }
 

@@ -50,6 +50,8 @@ func signInFlags(f *pflag.FlagSet, r *api.PatchClientRequest) {
 // longGrants are the names of grants for which there are short ones.
 var longGrants = map[string]string{"device_code": iam.GrantDeviceCode, "token_exchange": iam.GrantTokenExchange}
 
+func longGrant(name string) string { return cmp.Or(longGrants[name], name) }
+
 // shortGrants are the names of all grants as people type them.
 func shortGrants() []string {
 	names := slices.Clone(iam.GrantTypes)
@@ -62,7 +64,7 @@ func shortGrants() []string {
 // signInChange adds what the flags that were given say.
 func signInChange(f *pflag.FlagSet, r *api.PatchClientRequest) error {
 	for i, grant := range r.GrantTypes.Value {
-		r.GrantTypes.Value[i] = cmp.Or(longGrants[grant], grant)
+		r.GrantTypes.Value[i] = longGrant(grant)
 	}
 	if third, _ := f.GetBool("third-party"); f.Changed("third-party") {
 		first := !third

@@ -210,7 +210,7 @@ func mustSetUpFactor(users []api.User) string {
 	for _, u := range users {
 		names = append(names, u.Username)
 		if u.NeedsSetupCode && u.Fed {
-			fmt.Fprintf(&codes, "\nAt a remote site like this one, %s can set up a second factor only with a one-time code. To create the code, run \"keystone site setup-code %s\".", u.Username, cli.ShellWord(u.Username))
+			fmt.Fprintf(&codes, "\nAt a remote site like this one, %s can set up a second factor only with a one-time code. To create the code, run \"keystone user setup-code %s\".", u.Username, cli.ShellWord(u.Username))
 		}
 	}
 	if len(names) == 1 {

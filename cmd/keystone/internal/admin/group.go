@@ -116,10 +116,14 @@ func groupCreateCommand() *cobra.Command {
 
 func groupUpdateCommand() *cobra.Command {
 	var spec api.GroupSpec
-	cmd := named("update", "GROUP", "Change a group", `  keystone group update Backend --role developer --role auditor
+	cmd := named("update", "GROUP", "Change a group", `  keystone group update Backend --add-role auditor --remove-role developer
   keystone group update Backend --parent ""`, func(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) error {
 		before := readBefore(ctx, cmd, iam.ScopeReadRoles, c.Group, name)
-		g, err := c.PatchGroup(ctx, name, spec)
+		ifUnchanged, err := applyListEdits(ctx, cmd, c, name, c.GroupVersion, groupLists, &spec)
+		if err != nil {
+			return err
+		}
+		g, err := ifUnchanged.PatchGroup(ctx, name, spec)
 		if err != nil {
 			return fmt.Errorf("the group was not changed: %w", err)
 		}
@@ -131,7 +135,8 @@ func groupUpdateCommand() *cobra.Command {
 	})
 	groupFlags(cmd.Flags(), &spec)
 	cli.Bind(cmd.Flags(), &spec).String(&spec.Name, "name", "new name")
-	cmd.Long = "Changes only the fields whose flags you pass. If a field is a list, the values that you pass replace the whole list. An empty value clears the field."
+	defineListEdits(cmd, groupLists(api.Group{}, &spec))
+	cmd.Long = "Changes only the fields whose flags you pass. A flag such as --role replaces the whole list, and an empty value clears the field. To change single entries, use the --add- and --remove- flags."
 	return cmd
 }
 

@@ -179,13 +179,18 @@ func providerUpdateCommand() *cobra.Command {
 				return err
 			}
 			before := readBefore(ctx, cmd, iam.ScopeReadCluster, c.Provider, name)
-			p, err := c.PatchProvider(ctx, name, r)
+			ifUnchanged, err := applyListEdits(ctx, cmd, c, name, c.ProviderVersion, providerLists, &r)
+			if err != nil {
+				return err
+			}
+			p, err := ifUnchanged.PatchProvider(ctx, name, r)
 			if err != nil {
 				return err
 			}
 			return presentChange(cmd, "the provider "+name, before, p, printProvider)
 		})
 	providerFlags(cmd.Flags(), &r)
+	defineListEdits(cmd, providerLists(api.Provider{}, &r))
 	return cmd
 }
 

@@ -120,10 +120,14 @@ func announceRenamedBuiltInRole(ctx context.Context, cmd *cobra.Command, c *clie
 
 func roleUpdateCommand() *cobra.Command {
 	var change api.PatchRoleRequest
-	cmd := named("update", "ROLE", "Change a role", "  keystone role update auditor --scope admin:audit --scope read:users\n  keystone role update auditor --name auditors\n  keystone role update admin --second-factor", func(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) error {
+	cmd := named("update", "ROLE", "Change a role", "  keystone role update auditor --add-scope read:users\n  keystone role update auditor --name auditors\n  keystone role update admin --second-factor", func(ctx context.Context, cmd *cobra.Command, c *client.Client, name string) error {
 		before := readBefore(ctx, cmd, iam.ScopeReadRoles, c.Role, name)
 		builtIn := builtInRoleNamed(ctx, cmd, c, change.Name.Value)
-		r, err := c.PatchRole(ctx, name, change)
+		ifUnchanged, err := applyListEdits(ctx, cmd, c, name, c.RoleVersion, roleLists, &change)
+		if err != nil {
+			return err
+		}
+		r, err := ifUnchanged.PatchRole(ctx, name, change)
 		if err != nil {
 			return err
 		}
@@ -132,6 +136,7 @@ func roleUpdateCommand() *cobra.Command {
 	})
 	roleFlags(cmd.Flags(), &change)
 	cli.Bind(cmd.Flags(), &change).String(&change.Name, "name", "new name")
+	defineListEdits(cmd, roleLists(api.Role{}, &change))
 	cmd.Long = "Changes only the fields whose flags you pass. --scope replaces all previous scopes of the role. The new scopes appear in tokens that are issued after the change."
 	return cmd
 }

@@ -257,7 +257,7 @@ func (s siteCall) suggestAfterJoining(status api.SiteStatus) {
 		s.say("Passkeys that people created at the main cluster do not work here, because this site uses a different domain for passkeys (WebAuthn relying party ID).")
 	}
 	s.suggestSecrets(status)
-	s.suggest("Authenticator apps that users set up at the main cluster do not work here. To set up an app at this site, a user needs a setup code. To create the code, run:", "keystone site setup-code USER")
+	s.suggest("Authenticator apps that users set up at the main cluster do not work here. To set up an app at this site, a user needs a setup code. To create the code, run:", "keystone user setup-code USER")
 	if status.Link == "" {
 		s.suggest("This site does not connect to the main cluster, so you must bring data updates here as files (feeds). Users from the main cluster can sign in here until "+
 			shownTime(status.ValidUntil)+". Before then, import a new feed file:", "keystone site import FILE")

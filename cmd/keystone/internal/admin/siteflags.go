@@ -131,20 +131,20 @@ func editList(f *pflag.FlagSet, list string, now, withProfile []string, into *ap
 		return nil
 	}
 	if into.Sent {
-		return fmt.Errorf("--%s replaces the whole list, so it cannot be combined with --add-%[1]s or --remove-%[1]s", list)
+		return replacedAndEditedError(list)
 	}
-	kept := slices.Concat(now, added)
-	for _, name := range removed {
-		isIt := func(has string) bool { return has == name || (list == "group" && iam.Fold(has) == iam.Fold(name)) }
-		if all, _ := f.GetBool("all"); !all && !slices.ContainsFunc(kept, isIt) {
-			if slices.ContainsFunc(withProfile, isIt) {
-				return fmt.Errorf("can't remove the %s %q, because the site gets it from a profile. To remove it from all sites with that profile, use \"keystone site profile update\"", list, name)
-			}
-			return fmt.Errorf("can't remove the %s %q, because it is not one of the selected %[1]ss", list, name)
+	var key func(string) string
+	if list == "group" {
+		key = iam.Fold
+	}
+	kept, missing := editEntries(now, added, removed, key)
+	if all, _ := f.GetBool("all"); !all && len(missing) > 0 {
+		if _, notInProfile := editEntries(withProfile, nil, missing[:1], key); len(notInProfile) == 0 {
+			return fmt.Errorf("can't remove the %s %q, because the site gets it from a profile. To remove it from all sites with that profile, use \"keystone site profile update\"", list, missing[0])
 		}
-		kept = slices.DeleteFunc(kept, isIt)
+		return fmt.Errorf("can't remove the %s %q, because it is not one of the selected %[1]ss", list, missing[0])
 	}
-	*into = api.To(append([]string{}, kept...))
+	*into = api.To(kept)
 	return nil
 }
 

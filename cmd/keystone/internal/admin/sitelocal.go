@@ -245,15 +245,15 @@ func blockReason(out io.Writer, b api.SiteBlock) string {
 	return Dash(b.Reason)
 }
 
-// siteSetupCodeCommand works on any cluster, because an import also leaves users who await a second factor.
-func siteSetupCodeCommand() *cobra.Command {
+// setupCodeCommand works on any cluster, because an import also leaves users who await a second factor.
+func setupCodeCommand() *cobra.Command {
 	return siteSubcommand(&cobra.Command{
-		Use: "setup-code USER", Short: "Create a one-time code that lets a user set up an authenticator app at this site",
-		Long: "Creates a code for a user who was copied from the main cluster and has no second factor at this site. " +
-			"Authenticator apps are not copied to sites, so the user needs this code to set up an app here. On any cluster, a user whose second factor was reset or could not be imported may need a code too. " +
+		Use: "setup-code USER", Short: "Create a one-time code that lets a user set up a missing second factor",
+		Long: "Creates a code for a user whose second factor was reset or could not be imported. " +
+			"At a site, a user from the main cluster also needs a code to set up an authenticator app, because these apps are not copied to sites. " +
 			"The user enters the code on the sign-in page, after their password. The code works once, and replaces any earlier code. " +
 			"You can give the user's ID, username or email address.",
-		Example: "  keystone site setup-code ada",
+		Example: "  keystone user setup-code ada",
 		Args:    oneUser, ValidArgsFunction: cobra.NoFileCompletions,
 	}, anyRole, func(ctx context.Context, s siteCall) error {
 		code, err := s.CreateSetupCode(ctx, s.args[0])
@@ -264,4 +264,11 @@ func siteSetupCodeCommand() *cobra.Command {
 		defer s.say("The user enters the code on the sign-in page, after their password.")
 		return describe(s.cmd, code, table.Row{"user", code.Username}, table.Row{"code, shown only once", code.Code}, table.Row{"works until", code.ExpiresAt})
 	})
+}
+
+// siteSetupCodeCommand is the same command among those for sites.
+func siteSetupCodeCommand() *cobra.Command {
+	cmd := setupCodeCommand()
+	cmd.Long, cmd.Example = `Same as "keystone user setup-code".`, "  keystone site setup-code ada"
+	return cmd
 }

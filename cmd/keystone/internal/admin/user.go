@@ -28,7 +28,7 @@ func userCommand() *cobra.Command {
 		userSwitchCommand("enable", "Enable a disabled user", "Enabled", true),
 		withDryRun(userDeleteCommand()), userLockDownCommand(), userUnlockCommand(), userRolesCommand(), userPasswordCommand(), userInviteCommand(), userUnsentEmailsCommand(),
 		userLockCommand(), userOneTimeCodeCommand(), userApplicationsCommand(), userOffboardCommand(), userPosixCommand(),
-		userCredentialsCommand(), userFactorsCommand(), userRemoveFactorCommand(), userResetFactorsCommand())
+		userCredentialsCommand(), userFactorsCommand(), userRemoveFactorCommand(), userResetFactorsCommand(), setupCodeCommand())
 }
 
 // aboutUser is a command about one user, who is named by id, username or e-mail address.
@@ -291,8 +291,12 @@ func createUser(ctx context.Context, cmd *cobra.Command, c *client.Client, r api
 func userUpdateCommand() *cobra.Command {
 	var r api.UpdateUserRequest
 	cmd := aboutUser("update", "Change a user", `  keystone user update ada --email ada@example.org --verified
+  keystone user update ada --add-attribute team=red
   keystone user update ada --superuser=false`, func(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string) error {
-		var err error
+		ifUnchanged, err := applyAttributeEdits(ctx, cmd, c, ref, &r.ProfileChange)
+		if err != nil {
+			return err
+		}
 		if r.ExpiresAt, err = readExpiry(cmd); err != nil {
 			return err
 		}
@@ -300,7 +304,7 @@ func userUpdateCommand() *cobra.Command {
 			return errors.New("no change was given: see keystone user update --help")
 		}
 		before := readBefore(ctx, cmd, iam.ScopeReadUsers, c.User, ref)
-		u, err := c.UpdateUser(ctx, ref, r)
+		u, err := ifUnchanged.UpdateUser(ctx, ref, r)
 		if err != nil {
 			return fmt.Errorf("the user was not changed: %w", err)
 		}
@@ -317,9 +321,12 @@ func userUpdateCommand() *cobra.Command {
 	flags.String(&r.Username, "username", "username")
 	flags.String(&r.Email, "email", "new email address, which the person has to confirm; an empty value removes the address")
 	profileFlags(cmd, &r.ProfileChange)
+	f.StringArray("add-attribute", nil, "set one custom attribute, as NAME=VALUE, and keep the others; can be repeated")
+	cli.SetsSameField(f, "attribute", "add-attribute")
+	f.StringArray("remove-attribute", nil, "name of a custom attribute to remove; can be repeated")
 	flags.Bool(&r.IsVerified, "verified", "whether the email address is confirmed")
 	flags.String(&r.Owner, "owner", "system that checks the user's password: \"local\" for Keystone, or \"ldap:NAME\" for an LDAP provider. Changing this value removes the user's password and ends all of their sessions")
-	flags.StringArray(&r.Groups, "group", "group that the user is a member of; can be repeated; replaces all of the user's current groups")
+	flags.StringArray(&r.Groups, "group", "group that the user is a member of; can be repeated; replaces all of the user's current groups. For a single group, use \"keystone group add\" or \"keystone group remove\"")
 	flags.Bool(&r.IsSuperuser, "superuser", "whether the person is a superuser, who has every scope")
 	flags.Bool(&r.MustChangePassword, "temporary", "whether the person has to choose another password at the next sign-in")
 	f.String("expires", "", expiresUsage)

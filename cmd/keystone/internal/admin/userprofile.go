@@ -1,14 +1,19 @@
 package admin
 
 import (
+	"context"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+	"github.com/keystone-auth/keystone/internal/wire/accountstate"
 )
 
 // profileFlags are the flags for what is known about a person.
@@ -40,4 +45,39 @@ func profileRows(p api.Profile) (rows []table.Row) {
 		rows = append(rows, table.Row{"attribute " + name, p.Attributes[name]})
 	}
 	return rows
+}
+
+// applyAttributeEdits is applyListEdits for --add-attribute and --remove-attribute.
+func applyAttributeEdits(ctx context.Context, cmd *cobra.Command, c *client.Client, ref string, r *api.ProfileChange) (*client.Client, error) {
+	if !editsEntries(cmd.Flags(), "attribute") {
+		return c, nil
+	}
+	added, removed, err := readEntryEdits(cmd.Flags(), "attribute")
+	if err != nil {
+		return nil, err
+	}
+	u, version, err := c.UserVersion(ctx, ref)
+	if err != nil {
+		return nil, err
+	}
+	attributes := map[string]string{}
+	maps.Copy(attributes, u.Attributes)
+	for _, pair := range added {
+		name, value, isPair := strings.Cut(pair, "=")
+		if !isPair {
+			return nil, cli.BadValue("add-attribute", "must have the form NAME=VALUE")
+		}
+		attributes[name] = value
+	}
+	for _, name := range removed {
+		if _, has := u.Attributes[name]; !has {
+			return nil, fmt.Errorf("the user has no attribute %q, so nothing was changed", name)
+		}
+		delete(attributes, name)
+		if accountstate.IsShellAttribute(name) { // the API keeps a restricted shell that is only left out
+			attributes[name] = ""
+		}
+	}
+	r.Attributes = &attributes
+	return c.WithIfMatch(version), nil
 }

@@ -115,7 +115,11 @@ func webhookUpdateCommand() *cobra.Command {
   keystone webhook update 0197a3c2-6d1e-7b60-9a7f-3f1c2b4d5e6f --enabled=false`,
 		func(ctx context.Context, cmd *cobra.Command, c *client.Client, id string) error {
 			before := readBefore(ctx, cmd, iam.ScopeReadCluster, c.Webhook, id)
-			hook, err := c.PatchWebhook(ctx, id, r)
+			ifUnchanged, err := applyListEdits(ctx, cmd, c, id, c.WebhookVersion, webhookLists, &r)
+			if err != nil {
+				return err
+			}
+			hook, err := ifUnchanged.PatchWebhook(ctx, id, r)
 			if err != nil {
 				return err
 			}
@@ -125,6 +129,7 @@ func webhookUpdateCommand() *cobra.Command {
 	flags := cli.Bind(cmd.Flags(), &r)
 	flags.String(&r.URL, "endpoint", "new URL of the server")
 	flags.BoolDefaultTrue(&r.Enabled, "enabled", "whether events are sent")
+	defineListEdits(cmd, webhookLists(api.Webhook{}, &r))
 	return cmd
 }
 

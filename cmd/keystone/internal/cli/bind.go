@@ -147,6 +147,11 @@ func SetsField(set *pflag.FlagSet, field string, flags ...string) {
 	}
 }
 
+// SetsSameField declares that a flag changes the field to which another flag is bound.
+func SetsSameField(set *pflag.FlagSet, bound, flag string) {
+	SetsField(set, set.Lookup(bound).Annotations[fieldAnnotation][0], flag)
+}
+
 // FlagOfField returns the flag for a field of the request, or for the list or object that contains the field. It prefers a flag that
 // was given, and returns nil if there is no flag.
 func FlagOfField(set *pflag.FlagSet, field string) (found *pflag.Flag) {

@@ -1,0 +1,135 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
+)
+
+// editableList is a list that --FLAG replaces, and in which --add-FLAG and --remove-FLAG change single entries.
+type editableList struct {
+	flag    string
+	now     []string
+	request *api.Patch[[]string]
+	key     func(string) string // gives two spellings of one entry the same text; nil if there is only one spelling
+	// ifEmpty is set if an empty list lifts a limit, and describes that state. Lists with the same text lift it only if all are empty.
+	ifEmpty string
+}
+
+// defineListEdits gives an update command --add-FLAG and --remove-FLAG for each list.
+func defineListEdits(cmd *cobra.Command, lists []editableList) {
+	f := cmd.Flags()
+	for _, list := range lists {
+		whole, define := f.Lookup(list.flag), f.StringArray
+		if whole.Value.Type() == "stringSlice" {
+			define = f.StringSlice
+		}
+		define("add-"+list.flag, nil, "like --"+list.flag+", but keeps the other entries")
+		define("remove-"+list.flag, nil, "remove one entry that --"+list.flag+" has set; can be repeated")
+		cli.SetsSameField(f, list.flag, "add-"+list.flag)
+	}
+}
+
+// applyListEdits writes the edited lists into the request. The returned client makes the change only if the resource is still as it was
+// read, so that an entry which somebody else has just removed does not come back.
+func applyListEdits[T, R any](ctx context.Context, cmd *cobra.Command, c *client.Client, name string,
+	read func(context.Context, string) (T, string, error), listsOf func(T, *R) []editableList, request *R,
+) (*client.Client, error) {
+	f := cmd.Flags()
+	var unread T
+	if !slices.ContainsFunc(listsOf(unread, request), func(l editableList) bool { return editsEntries(f, l.flag) }) {
+		return c, nil
+	}
+	resource, version, err := read(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	lists := listsOf(resource, request)
+	edited := slices.DeleteFunc(slices.Clone(lists), func(l editableList) bool { return !editsEntries(f, l.flag) })
+	for _, list := range edited {
+		added, removed, err := readEntryEdits(f, list.flag)
+		if err != nil {
+			return nil, err
+		}
+		kept, missing := editEntries(list.now, added, removed, list.key)
+		if len(missing) > 0 {
+			return nil, fmt.Errorf("--remove-%s: %q is not in the list %q, so nothing was changed", list.flag, missing[0], list.now)
+		}
+		*list.request = api.To(kept)
+	}
+	for _, list := range edited {
+		switch before, after := countLimitEntries(lists, list.ifEmpty); {
+		case list.ifEmpty == "":
+		case after == 0:
+			return nil, fmt.Errorf(`nothing was changed, because --remove-%s would empty the list, which means that %s. If you want that, pass --%[1]s ""`, list.flag, list.ifEmpty)
+		case before == 0:
+			fmt.Fprintf(cmd.ErrOrStderr(), "note: the list was empty, which means that %s. --add-%s limits this to the entries that you add.\n", list.ifEmpty, list.flag)
+		}
+	}
+	return c.WithIfMatch(version), nil
+}
+
+// countLimitEntries counts the entries of the lists that make up one limit, before and after the request.
+func countLimitEntries(lists []editableList, ifEmpty string) (before, after int) {
+	for _, list := range lists {
+		if list.ifEmpty != ifEmpty {
+			continue
+		}
+		next := list.now
+		if list.request.Sent {
+			next = list.request.Value
+		}
+		before, after = before+len(list.now), after+len(next)
+	}
+	return before, after
+}
+
+func editsEntries(f *pflag.FlagSet, flag string) bool {
+	return f.Changed("add-"+flag) || f.Changed("remove-"+flag)
+}
+
+// readEntryEdits returns the values of --add-FLAG and --remove-FLAG.
+func readEntryEdits(f *pflag.FlagSet, flag string) (added, removed []string, err error) {
+	if f.Changed(flag) {
+		return nil, nil, replacedAndEditedError(flag)
+	}
+	add, remove := f.Lookup("add-"+flag), f.Lookup("remove-"+flag)
+	isBlank := func(value string) bool { return strings.TrimSpace(value) == "" }
+	for _, edit := range []*pflag.Flag{add, remove} {
+		if values := cli.FlagValues(edit); edit.Changed && (len(values) == 0 || slices.ContainsFunc(values, isBlank)) {
+			return nil, nil, cli.BadValue(edit.Name, "must not be empty")
+		}
+	}
+	return cli.FlagValues(add), cli.FlagValues(remove), nil
+}
+
+func replacedAndEditedError(flag string) error {
+	return fmt.Errorf("--%s replaces the whole list, so it cannot be combined with --add-%[1]s or --remove-%[1]s", flag)
+}
+
+// editEntries appends the entries that a list lacks, and then removes entries. It also returns those that were not there to remove.
+func editEntries(now, added, removed []string, key func(string) string) (kept, missing []string) {
+	matches := func(entry string) func(string) bool {
+		return func(other string) bool { return other == entry || (key != nil && key(other) == key(entry)) }
+	}
+	kept = append([]string{}, now...)
+	for _, entry := range added {
+		if !slices.ContainsFunc(kept, matches(entry)) {
+			kept = append(kept, entry)
+		}
+	}
+	for _, entry := range removed {
+		if !slices.ContainsFunc(kept, matches(entry)) {
+			missing = append(missing, entry)
+		}
+	}
+	return slices.DeleteFunc(kept, func(entry string) bool { return slices.ContainsFunc(removed, matches(entry)) }), missing
+}
