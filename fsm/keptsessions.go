@@ -118,7 +118,7 @@ func notifyOfRemovedSessions(tx *store.Tx, m Meta, since int) {
 // Clients that keep sessions are therefore told to sign out everybody.
 func signOutLostSessions(tx *store.Tx, m Meta) {
 	for _, client := range tx.Clients(iam.ID{}, math.MaxInt32) {
-		if !client.KeepSessions || client.BackchannelURI == "" {
+		if !client.KeepSessions || client.BackchannelURI == "" || iam.IsSiteAddress(client.BackchannelURI) {
 			continue
 		}
 		review, pending := tx.Review(client.ID)

@@ -177,3 +177,14 @@ func TestRestoreSignsEverybodyOutOfKeptSessions(t *testing.T) {
 		}
 	})
 }
+
+func TestRestoreSignsNobodyOutAtTheAddressesOfSites(t *testing.T) {
+	m := peopled(t)
+	listening(m, func(c *iam.Client) { c.KeepSessions, c.BackchannelURI = true, "https://app.{site.domain}/out" })
+	m.do(&RevokeAll{Reason: "restored", MinNumber: 1000})
+	m.do(&ReviewSessions{})
+	m.wait(time.Minute)
+	if got := m.notices(); len(got) > 0 {
+		t.Errorf("the center has notices that it can't send: %v", got)
+	}
+}
