@@ -90,6 +90,11 @@ func BeginUserReceipt(ctx context.Context, s *state.State, user iam.User, ldapCl
 				c.expectEarlierNotices(r, &client)
 			}
 		}
+		if restored, found := lastRestore(r); found {
+			for _, client := range r.Clients(iam.ID{}, math.MaxInt32) {
+				c.noteLostSessions(r, &client, restored)
+			}
+		}
 	})
 }
 
@@ -107,7 +112,36 @@ func BeginClientReceipt(ctx context.Context, s *state.State, clientID string) (*
 			c.expectLogout(&client, iam.Session{})
 		}
 		c.expectEarlierNotices(r, &client)
+		if restored, found := lastRestore(r); found {
+			c.noteLostSessions(r, &client, restored)
+		}
 	})
+}
+
+// lastRestore returns when a restore or a recovery last lost changes. Once its audit entry is deleted, the result may be too late.
+func lastRestore(r *store.Reader) (at iam.Time, found bool) {
+	jumps := r.AuditNumbering()
+	if len(jumps) == 0 {
+		return 0, false
+	}
+	if e, exists := r.AuditEntry(jumps[len(jumps)-1].NextAudit); exists {
+		return e.At, true
+	}
+	epoch, _ := r.Epoch()
+	return epoch.At, true
+}
+
+// noteLostSessions names a client for as long as it may keep sessions that a restore has lost. It was asked to end them, but the state
+// doesn't record whether it has agreed.
+func (c *Receipt) noteLostSessions(r *store.Reader, client *iam.Client, restored iam.Time) {
+	if !client.KeepSessions || client.CreatedAt > restored || iam.IsSiteAddress(client.BackchannelURI) {
+		return
+	}
+	settings, _ := r.Settings()
+	if r.Now().Sub(restored) < time.Duration(access.SessionSeconds(settings, client))*time.Second {
+		c.noteUntold(client.ClientID, statusUnsupported, "Keystone can't end sessions that it lost in the restore or recovery of "+
+			restored.Std().UTC().Format(time.DateOnly)+". Ignore this if the application has signed out everybody since then.")
+	}
 }
 
 // cannotBeTold tells whether people sign in to a client with a browser, and it never learns of their logout.

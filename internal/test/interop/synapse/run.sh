@@ -32,12 +32,13 @@ matrix=$app/_matrix/client/v3
 # Synapse has the browser of the person fetch a login token, which their chat program exchanges.
 sign_in_to_synapse() {
   sign_in "$1" "$matrix/login/sso/redirect/oidc-keystone?redirectUrl=$app/health"
-  curl -sS "$matrix/login" -d "{\"type\": \"m.login.token\", \"token\": \"${url#*loginToken=}\"}" | jq -er .access_token >"$1.token" ||
+  curl -sS "$matrix/login" -d "{\"type\": \"m.login.token\", \"token\": \"${url#*loginToken=}\"}" | tee "$1.json" | jq -er .access_token >"$1.token" ||
     fail "$1 is not signed in to Synapse: $url (status $status)"
 }
 answers() { [ "$(curl -sS -o /dev/null -w '%{http_code}' -H "Authorization: Bearer $(cat "$1.token")" "$matrix/account/whoami")" = "$2" ]; }
 
 sign_in_to_synapse alice
+jq -e '.expires_in_ms | . > 0 and . <= 30 * 86400000' alice.json >/dev/null || fail "Synapse doesn't end its sessions after 30 days."
 # Bob's session is too short to be kept. His logout shows that the idle limit has passed for both.
 keystone client update synapse --refresh-token-lifetime 60 >/dev/null
 keystone user create --username bob --email bob@example.org --password-file password >/dev/null
