@@ -17,6 +17,9 @@ const (
 	// ikeNamesAtOnce keeps a request in one Ethernet frame, and within the 2,048 bytes that strongSwan reads.
 	ikeNamesAtOnce = 5
 	stopPoll       = 10 * time.Millisecond
+	// unaccountedLifetime can't be much shorter. By default, the gateway and a strongSwan peer each take 24 minutes off it, and the peer
+	// signs in again without pause if nothing is left.
+	unaccountedLifetime = time.Hour
 )
 
 // ikeName returns the identity that the peer gave an IKE gateway, or "" for other devices. With IKEv1, strongSwan sends a password in
@@ -29,6 +32,23 @@ func (p packet) ikeName() string {
 		return string(p.value(attrUserName))
 	}
 	return ""
+}
+
+// sessionDeadline returns when the device must end a connection by itself, or zero for never. It shortens the granted time at IKE gateways,
+// where a Disconnect-Request may miss a tunnel that accounting has not reported. strongSwan puts an Acct-Session-Id into an Access-Request
+// only if its accounting is on, so every node can tell at the first sign-in.
+func (r *request) sessionDeadline(granted time.Time) time.Time {
+	if r.ikeName() == "" {
+		return granted
+	}
+	lifetime := reauthenticateAfter
+	if r.client.DisconnectPort != 0 && len(r.value(attrSessionID)) == 0 {
+		lifetime = unaccountedLifetime
+	}
+	if latest := time.Now().Add(lifetime); granted.IsZero() || granted.After(latest) {
+		return latest
+	}
+	return granted
 }
 
 // typedIKENames spells the tunnel's identity in each type that it may have, going by the name in accounting.

@@ -129,6 +129,42 @@ func TestIdentityTooLongToDisconnect(t *testing.T) {
 	}
 }
 
+func TestSessionTimeoutAtIKEGateways(t *testing.T) {
+	eap, accounting := textAttribute(attrEAPMessage, "x"), textAttribute(attrSessionID, "1")
+	virtual, wireless := Integer(attrPortType, 5), Integer(attrPortType, 19)
+	for name, test := range map[string]struct {
+		attributes    []Attribute
+		noDisconnects bool
+		granted, want time.Duration // 0: no end
+	}{
+		"IKEv2":                 {attributes: []Attribute{virtual, eap}, granted: 12 * time.Hour, want: time.Hour},
+		"IKEv2 with accounting": {attributes: []Attribute{virtual, eap, accounting}, granted: 12 * time.Hour, want: 12 * time.Hour},
+		"IKEv1":                 {attributes: []Attribute{strongSwan}, want: time.Hour},
+		"IKEv1 with accounting": {attributes: []Attribute{strongSwan, accounting}, want: 12 * time.Hour},
+		"no disconnects":        {attributes: []Attribute{strongSwan}, noDisconnects: true, want: 12 * time.Hour},
+		"an earlier end":        {attributes: []Attribute{strongSwan}, granted: 30 * time.Minute, want: 30 * time.Minute},
+		"Wi-Fi":                 {attributes: []Attribute{wireless, eap}, granted: 12 * time.Hour, want: 12 * time.Hour},
+		"a router's console":    {attributes: []Attribute{virtual}},
+	} {
+		s, grant := &Server{backend: new(accounts)}, Grant{Ticket: adasPhone}
+		r := requestWith(codeAccessRequest, append(slices.Clone(test.attributes), textAttribute(attrUserName, "ada")))
+		if r.secret = []byte(sharedSecret); !test.noDisconnects {
+			r.client.DisconnectPort = 3799
+		}
+		if test.granted != 0 {
+			grant.Until = time.Now().Add(test.granted)
+		}
+		answer := s.accept(r, grant, "ada", nil, nil)
+		p, _ := parsePacket(answer.raw)
+		if got := time.Duration(p.integer(attrSessionTimeout)) * time.Second; got.Round(10*time.Minute) != test.want {
+			t.Errorf("%s: the Session-Timeout is %s, want %s", name, got, test.want)
+		}
+		if !answer.session.until.Equal(grant.Until) {
+			t.Errorf("%s: the node forgets the connection at %s, want %s", name, answer.session.until, grant.Until)
+		}
+	}
+}
+
 func TestLookalikesEndTogether(t *testing.T) {
 	place := []Attribute{strongSwan, textAttribute(attrUserName, "anonymous"), textAttribute(attrStation, homeAddress)}
 	for _, other := range []Ticket{bobsPhone, adasLaptop} {

@@ -236,8 +236,8 @@ func (s *Server) accept(r *request, g Grant, name string, attributes, ifEnded []
 	if len(r.ikeName()) > maxIKEName {
 		return s.refuse(r, name, FailedLongIdentity, ifEnded...)
 	}
-	if !g.Until.IsZero() {
-		seconds := time.Until(g.Until) / time.Second
+	if deadline := r.sessionDeadline(g.Until); !deadline.IsZero() { // the session keeps g.Until, in case the device ignores this
+		seconds := time.Until(deadline) / time.Second
 		if seconds < 1 { // many devices read 0 as no limit
 			return s.refuse(r, name, FailedAccessEnded, ifEnded...)
 		}

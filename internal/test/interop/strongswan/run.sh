@@ -83,6 +83,9 @@ has_tunnels() { control gateway --list-sas >tunnels.log && [ "$(grep -c ESTABLIS
 requests() { grep -c 'received RADIUS DAE' gateway.log; }
 was_asked_since() { [ "$(requests)" -gt "$1" ]; }
 
+# lifetime prints the seconds after which the gateway will close its newest tunnel, unless that is rekeyed.
+lifetime() { sed -n 's/.*maximum IKE_SA lifetime \([0-9]*\)s/\1/p' gateway.log | tail -n 1; }
+
 lock_down() {
   keystone user lock-down "$1" --json >lock-down.log
   jq -e '.unconfirmed_devices | length == 0' lock-down.log >/dev/null || fail "The lock-down of $1 is not confirmed."
@@ -105,6 +108,7 @@ phone=$(device_password bob vpn phone)
 ! connect alice "$(cat password)" || fail 'The account password opens a tunnel.'
 await audit_has wrong_device_password
 { connect bob "$phone" && connect bob "$phone" && has_tunnels 2; } || fail 'bob has not got two tunnels.'
+[ "$(lifetime)" -gt 3600 ] || fail 'With accounting, a tunnel lasts only an hour.'
 lock_down bob
 ! connect bob "$phone" || fail 'bob connects after the lock-down.'
 echo 'strongSwan accepts only device passwords, and a lock-down closes both tunnels from one address.'
@@ -136,3 +140,12 @@ keystone user lock-down alice --json >lock-down.log
 jq -e '.unconfirmed_devices | length > 0' lock-down.log >/dev/null || fail 'The lock-down is confirmed without accounting.'
 await has_tunnels 0
 echo 'Without accounting, a later tunnel stays open, and a lock-down also finds a sign-in by email address.'
+
+keystone user create --username frank --password-file password >/dev/null
+connect 'keyid:{200}:frank' "$(device_password frank vpn phone)" || fail "frank can't connect."
+[ "$(lifetime)" -le 3600 ] || fail "Without accounting, a tunnel lasts $(lifetime) seconds."
+control laptop --rekey --ike "tunnel$count" >>swanctl.log
+await grep -q 'lifetime reduced to' gateway.log
+left=$(sed -n 's/.*lifetime reduced to \([0-9]*\)s/\1/p' gateway.log)
+[ "$left" -le 3600 ] || fail "After rekeying, the tunnel lasts $left seconds."
+echo "Without accounting, the gateway will close a tunnel that Keystone can't name in $left seconds, even after an early rekeying."
