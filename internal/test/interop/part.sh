@@ -13,6 +13,9 @@ unpack() {
   [ ! -d root/lib ] || cp -a root/lib root/usr
 }
 
+# recipe PAGE N prints the N-th block of code of a page of the manual.
+recipe() { awk -v n="$2" '/^ *```/ { fences++; next } fences == 2 * n - 1' "$CHECKOUT/docs/$1"; }
+
 if [ "${1-}" != inside ]; then
   download
   exec unshare --net --mount sh ./run.sh inside
@@ -51,9 +54,6 @@ start_keystone() {
   keystone user create --username alice --email alice@example.org --password-file password >/dev/null
   keystone user update alice --verified >/dev/null
 }
-
-# recipe PAGE N prints the N-th block of code of a page of the manual.
-recipe() { awk -v n="$2" '/^```/ { fences++; next } fences == 2 * n - 1' "$CHECKOUT/docs/$1"; }
 
 new_secret() { keystone client rotate-secret "$1" --json | jq -er .client_secret; }
 
