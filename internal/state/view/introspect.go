@@ -55,9 +55,8 @@ func (v *View) IntrospectKnown(reader *iam.Client, dst, raw []byte, now iam.Time
 	return append(dst, inactive...), true
 }
 
-// VerifyKnown is Verify for a caller that must not wait. It returns nil unless the node knows the token and it is alive. The claims may be
-// those of another token of the same kind: what is in a token.Serial must not be read from them. A foreign token names audiences, and
-// Keystone is none of them.
+// VerifyKnown is Verify for a caller that must not wait. It returns nil unless the node knows the token and it is alive. A foreign token
+// names audiences, and Keystone is none of them.
 func (v *View) VerifyKnown(raw []byte, now iam.Time) (_ *token.Claims, foreign bool) {
 	if secret.LooksLikeAPIKey(raw) {
 		k := v.recallKey(raw, now)
@@ -68,7 +67,7 @@ func (v *View) VerifyKnown(raw []byte, now iam.Time) (_ *token.Claims, foreign b
 	if _, found := m.recall(&s, raw, now); !found || s.isOver(m, now) || s.isForExpiredFeed() {
 		return nil, false
 	}
-	return &s.details.claims, !s.common
+	return s.claims(), !s.common
 }
 
 // concerns tells whether a client may know what a token says (RFC 7662 §2.2): it is trusted, or the token was

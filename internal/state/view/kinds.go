@@ -1,6 +1,7 @@
 package view
 
 import (
+	"crypto/sha256"
 	"hash/maphash"
 	"math"
 	"math/rand/v2"
@@ -15,6 +16,8 @@ import (
 // kind is what a remembered kind has more than a remembered token.
 type kind struct {
 	answer   sharedAnswer
+	person   personalClaims
+	until    int64    // as in details
 	keyUntil iam.Time // at which the signing key stops verifying; 0: never
 }
 
@@ -69,7 +72,8 @@ func (m *memory) kindOf(raw []byte) (*remembered, token.Serial) {
 	if !ok {
 		return nil, serial
 	}
-	return m.verified.get(maphash.Bytes(seed, text), text, true), serial
+	digest := sha256.Sum256(text)
+	return m.verified.get(maphash.Bytes(seed, digest[:]), digest[:], true), serial
 }
 
 func (m *memory) recallKind(s *sighting, raw []byte, now iam.Time) bool {
@@ -80,7 +84,7 @@ func (m *memory) recallKind(s *sighting, raw []byte, now iam.Time) bool {
 	if !m.current(t) || !serial.Begun(now) {
 		return false
 	}
-	if k := t.details.kind; serial.ExpiresAt > t.details.until || k.keyUntil != 0 && now >= k.keyUntil {
+	if k := t.kind; serial.ExpiresAt > k.until || k.keyUntil != 0 && now >= k.keyUntil {
 		return false
 	}
 	if !t.service && serial.ExpiresAt > now.Unix() {
@@ -109,9 +113,8 @@ func (m *memory) keepRecent(s *sighting, raw []byte, now iam.Time) {
 	if s.serial.ExpiresAt <= now.Unix() {
 		return
 	}
-	t, d := s.alone(), *s.details
-	s.serial.Fill(&d.claims)
-	d.kind, d.expires = nil, s.serial.ExpiresAt
+	t, d := s.alone(), details{claims: s.claimsOfKind(), expires: s.serial.ExpiresAt, until: s.kind.until}
+	t.kind = nil
 	var room [2 * kindRoom]byte
 	t.text, t.raw, t.details = string(s.appendAnswer(append(room[:0], raw...))), uint16(len(raw)), &d
 	m.recent.add(&t, m, now)
@@ -137,16 +140,22 @@ func (s *sighting) appendAnswer(dst []byte) []byte {
 	if !s.shared {
 		return append(dst, s.text[s.raw:]...)
 	}
-	return s.details.kind.answer.appendFor(dst, &s.serial)
+	return s.kind.answer.appendFor(dst, &s.serial)
 }
 
 func (s *sighting) claims() *token.Claims {
 	if !s.shared {
 		return &s.details.claims
 	}
+	return new(s.claimsOfKind())
+}
+
+// claimsOfKind puts together the claims of a token that is known by its kind.
+func (s *sighting) claimsOfKind() token.Claims {
 	own := s.details.claims
+	s.kind.person.fill(&own)
 	s.serial.Fill(&own)
-	return &own
+	return own
 }
 
 // keepKind remembers a token that was just assessed as one of a kind, if its worth holds for all of the kind.
@@ -166,9 +175,9 @@ func (m *memory) keepKind(t *remembered, raw []byte, now iam.Time) bool {
 	if !ok || !known || !serial.Describes(c) {
 		return false
 	}
-	shared, details := *t, *d
-	details.kind = &kind{answer: shareAnswer(c), keyUntil: keyUntil}
-	shared.text, shared.raw, shared.shared, shared.details = string(text), uint16(len(text)), true, &details
+	shared, digest := *t, sha256.Sum256(text)
+	shared.kind = &kind{answer: shareAnswer(c), person: personalClaimsOf(c), until: d.until, keyUntil: keyUntil}
+	shared.text, shared.raw, shared.shared, shared.details = string(digest[:]), sha256.Size, true, m.common.share(*c)
 	m.verified.add(&shared, m, now)
 	if m.recent.hasRoom() {
 		m.recent.add(t, m, now)

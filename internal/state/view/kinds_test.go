@@ -1,6 +1,8 @@
 package view_test
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"math/rand/v2"
 	"reflect"
 	"testing"
@@ -116,6 +118,9 @@ func TestNewTokenOfAKnownKind(t *testing.T) {
 		t.Error("each answer allocates")
 	}
 	kind, _, _ := token.Cut(nil, raw)
+	if digest := sha256.Sum256(kind); f.active(string(digest[:])) {
+		t.Error("the digest of a kind passes for a token")
+	}
 	forged := append([]byte(nil), raw...)
 	forged[len(forged)-10] ^= 1
 	if claims, _ := f.view.VerifyKnown(forged, now); claims != nil || f.active(string(kind)) || f.active(string(forged)) {
@@ -185,5 +190,31 @@ func TestKindEndsWithItsKey(t *testing.T) {
 	}
 	if f.Advance(iam.Time(time.Minute / time.Microsecond)); f.active(second) {
 		t.Error("a token outlives its key")
+	}
+}
+
+// TestCrowdSharesNothingPersonal: people with the same roles have most claims in common. Each keeps their own names and revocations.
+func TestCrowdSharesNothingPersonal(t *testing.T) {
+	f := build(t).cramped(t)
+	var people []iam.User
+	issue := func(u iam.User) []byte {
+		return []byte(f.issue(t, func(c *token.Claims) {
+			c.Subject, c.SessionID, c.AuthTime, c.Roles, c.Scope = u.ID.String(), iam.ID{}, 0, nil, nil
+		}))
+	}
+	for i := range 12 {
+		people = append(people, f.newPerson(t, fmt.Sprint("person", i)))
+		f.active(string(issue(people[i])))
+	}
+	revoked := people[5].ID
+	f.view.Commit([]store.Change{{Row: iam.Revocation{Kind: iam.RevokedUser, Subject: revoked.String(), Before: f.Now()}}})
+	for _, u := range people {
+		raw := issue(u)
+		for range 2 { // by its kind, and then perhaps whole
+			got, _ := f.view.VerifyKnown(raw, f.Now())
+			if (got == nil) != (u.ID == revoked) || got != nil && (got.Subject != u.ID.String() || got.Username != u.Username) {
+				t.Errorf("the token of %s says %+v", u.Username, got)
+			}
+		}
 	}
 }

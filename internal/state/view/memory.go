@@ -26,7 +26,8 @@ type memory struct {
 	// verified are the tokens that were found good under these keys and settings. Others come with others of
 	// their own, so that nothing found under what is gone outlives it.
 	verified *verified
-	recent   *verified    // the tokens of a kind that are asked about most
+	recent   *verified // the tokens of a kind that are asked about most
+	common   *commonDetails
 	seen     *token.IDSet // the jtis of people's tokens that were presented
 	apiKeys  knownKeys
 	rights   *rights
@@ -69,7 +70,7 @@ func keyOf(jti string) tokenKey {
 
 func newMemory(s *store.Store) *memory {
 	return &memory{
-		rights: newRights(s), feed: new(atomic.Pointer[iam.FeedTerm]),
+		rights: newRights(s), common: new(commonDetails), feed: new(atomic.Pointer[iam.FeedTerm]),
 		rows: map[string]iam.Key{}, keys: new(token.KeySet),
 		clients: newConcurrentMap[string, *iam.Client](), registered: new(atomic.Int64),
 		tokens: new(revokedIDs), sessions: new(revokedIDs),
@@ -183,10 +184,10 @@ func (m *memory) dead(t *remembered) bool {
 		if !m.anyEnded.Load() {
 			return false
 		}
-		before, ended := m.ended.Load(t.details.claims.Subject)
+		before, ended := m.ended.Load(t.subject())
 		return ended && t.issued <= before
 	}
-	before, revoked := m.users.Load(t.details.claims.Subject)
+	before, revoked := m.users.Load(t.subject())
 	return revoked && t.issued <= before
 }
 

@@ -46,7 +46,7 @@ func (v *View) tells(reader *iam.Client, t *remembered, now iam.Time, mayWait bo
 	if c.Type == token.TypeService || (c.APIKey && c.ClientID != "") { // the second is a key for another application
 		return false, true
 	}
-	m, key := v.memory.Load(), visit{c.Subject, reader.ID, access.StrengthOfToken(c.ACR, c.AMR).ACR}
+	m, key := v.memory.Load(), visit{t.subject(), reader.ID, access.StrengthOfToken(c.ACR, c.AMR).ACR}
 	stamp := m.rights.stamp(t.slot) // before the state is read, so that a change meanwhile makes it outdated
 	if known, ok := m.admissions.Load(key); ok && known.stamp == stamp && (known.until == 0 || now < known.until) {
 		return known.admitted, true

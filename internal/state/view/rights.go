@@ -57,6 +57,7 @@ func (r *rights) userChanged(u iam.User, deleted bool) {
 func (m *memory) worth(issued *token.Claims, at iam.Time) (now token.Claims, ok bool, err error) {
 	changes := m.rights.general.Load() // before the state is read: what changes meanwhile has another count
 	err = m.rights.store.View(func(r *store.Reader) error {
+		r.ShareRows()
 		if r.SetNow(at); issued.Type == token.TypeService {
 			now, ok = worthOfClient(r, at, issued)
 		} else {

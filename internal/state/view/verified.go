@@ -16,7 +16,7 @@ var seed = maphash.MakeSeed()
 // remembered is a token whose signature was verified once, or a kind of tokens. Whether it is alive is checked on each use.
 //
 // With many tokens, a look-up mostly waits for memory. That is why this struct holds only what every look-up reads, in
-// 112 bytes, and the rest is in details.
+// 120 bytes, and the rest is in details.
 type remembered struct {
 	text    string // the token, followed by the answer while it is alive
 	raw     uint16 // length of the token, at most token.MaxBytes
@@ -25,12 +25,13 @@ type remembered struct {
 	common  bool   // for every client without audiences of its own: see concerns
 	revoked bool   // found to be dead at the stamp
 	derived bool   // from another token, with which it dies
-	shared  bool   // a kind, which is all of the text: see kinds.go
+	shared  bool   // a kind, whose digest is all of the text: see kinds.go
 	stamp   uint64 // all of this is valid until the stamp changes: see rights
 	issued  int64
 	expires int64
 	key     tokenKey // of its jti
-	details *details
+	details *details // of a kind: without the personal claims
+	kind    *kind    // nil in a token
 	session iam.ID
 	client  string // client_id
 }
@@ -41,7 +42,13 @@ type details struct {
 	scope, roles []string     // as issued
 	expires      int64        // as issued; the account or a membership may end sooner
 	until        int64        // the access.Deadline, in Unix seconds
-	kind         *kind        // nil in a token
+}
+
+func (t *remembered) subject() string {
+	if t.kind != nil {
+		return t.kind.person.subject
+	}
+	return t.details.claims.Subject
 }
 
 // settle copies from the claims what each look-up needs, and checks once what can only change with the stamp. A new
@@ -60,15 +67,16 @@ func (t *remembered) settle(m *memory) {
 	}
 }
 
-// size is about how many bytes of memory a token takes, the allocator's rounding included.
+// size is about how many bytes of memory a token takes, the allocator's rounding included. Shared details count in full, because the
+// token may be the last to hold them.
 func (t *remembered) size() int64 {
-	const itself, source = 736, 128 // both structs and their short strings; a token.Source with its strings
+	const itself, source = 752, 128 // both structs and their short strings; a token.Source with its strings
 	d, c := t.details, &t.details.claims
 	bytes := itself + allocated(len(t.text)) + len(c.Issuer) + len(c.Username) + len(c.Email) + len(c.Mapped) + source*cap(c.Sources)
 	bytes += listSize(c.Audience) + listSize(c.AMR) + listsSize(d.scope, c.Scope) + listsSize(d.roles, c.Roles)
-	if d.kind != nil {
-		const itself = 80
-		bytes += itself + allocated(d.kind.answer.size())
+	if t.kind != nil {
+		const itself = 160
+		bytes += itself + allocated(t.kind.answer.size()) + t.kind.person.size()
 	}
 	return int64(bytes)
 }
@@ -130,7 +138,7 @@ func tagOf(hash uint64) uint32 { return uint32(hash>>32) &^ asked }
 func (s *set) spare(place int) bool { return s.tags[place].And(^uint32(asked))&asked != 0 }
 
 // hashed returns the part of a token that is hashed: the end of the signature, which is different in every genuine
-// token.
+// token. Of a kind's digest, it returns all.
 func hashed[T string | []byte](raw T) T { return raw[max(0, len(raw)-64):] }
 
 // newVerified makes room for at least so many tokens, while they take no more than so many bytes.
@@ -141,7 +149,7 @@ func newVerified(tokens int, bytes int64) *verified {
 func (v *verified) set(hash uint64) *set { return &v.sets[hash&uint64(len(v.sets)-1)] }
 
 // get compares the whole text: two with one tag must never answer for each other. That also makes up for
-// a tag and a token that were not written at the same time. Nor may the text of a kind, which has no signature, pass for a token.
+// a tag and a token that were not written at the same time. Nor may the digest of a kind, which has no signature, pass for a token.
 func (v *verified) get(hash uint64, text []byte, shared bool) *remembered {
 	s := v.set(hash)
 	for i := range s.tags {
@@ -165,9 +173,6 @@ func (v *verified) hasRoom() bool { return v.bytes.Load() < v.most-v.most/16 }
 func (v *verified) add(t *remembered, m *memory, now iam.Time) {
 	text := t.text[:t.raw]
 	hash := maphash.String(seed, hashed(text))
-	if t.shared {
-		hash = maphash.String(seed, text)
-	}
 	s := v.set(hash)
 	place := -1
 	for i := range s.tokens {

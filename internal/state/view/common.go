@@ -1,0 +1,50 @@
+package view
+
+import (
+	"hash/maphash"
+	"reflect"
+	"sync/atomic"
+
+	"github.com/keystone-auth/keystone/internal/crypto/token"
+)
+
+// Each person has a kind of their own, but most of its claims are the same for everybody who uses the application with the same roles.
+// Those are kept once, which saves memory and spares the garbage collector most of its pointers.
+
+// personalClaims are the claims of a kind that differ from person to person.
+type personalClaims struct {
+	subject, username, email string
+	mapped                   token.Members
+	emailVerified            bool
+}
+
+func personalClaimsOf(c *token.Claims) personalClaims {
+	return personalClaims{c.Subject, c.Username, c.Email, c.Mapped, c.EmailVerified}
+}
+
+func (p personalClaims) fill(c *token.Claims) {
+	c.Subject, c.Username, c.Email, c.Mapped, c.EmailVerified = p.subject, p.username, p.email, p.mapped, p.emailVerified
+}
+
+func (p personalClaims) size() int { return len(p.username) + len(p.email) + len(p.mapped) }
+
+// commonDetails are the details of the latest kinds. They are compared by value, so they need no invalidation.
+type commonDetails [256]atomic.Pointer[details]
+
+// share returns details with these claims, less the personal ones and those of the serial. They must not be changed.
+func (all *commonDetails) share(c token.Claims) *details {
+	personalClaims{}.fill(&c)
+	new(token.Serial).Fill(&c)
+	hash := maphash.String(seed, c.ClientID)
+	for _, list := range [][]string{c.Scope, c.Roles, c.AMR} {
+		for _, name := range list {
+			hash += maphash.String(seed, name)
+		}
+	}
+	place, own := &all[hash%uint64(len(all))], &details{claims: c}
+	if known := place.Load(); reflect.DeepEqual(known, own) {
+		return known
+	}
+	place.Store(own)
+	return own
+}
