@@ -161,6 +161,7 @@ func (b *Backend) Ended(clientID string, t radius.Ticket) (ended bool, err error
 		return false, nil
 	}
 	err = b.Login.State.Read(func(r *store.Reader) error {
+		r.SetNow(now)
 		r.ShareRows()
 		user, _ := r.User(t.User)
 		client, exists := r.ClientByClientID(clientID)
@@ -180,7 +181,7 @@ func (s signedIn) stillAdmits(m access.Moment, u iam.User, client *iam.Client) b
 	}
 	if s.ByDevicePassword {
 		k, exists := m.State.APIKey(s.Credential)
-		return exists && client.TakesDevicePasswords() && !access.APIKeyEnded(m, k) && !access.APIKeySuspended(m.State, k) &&
+		return exists && k.Owner == u.ID && client.TakesDevicePasswords() && !access.KeyOfUserEnded(m, k, u) && !access.APIKeySuspended(m.State, k) &&
 			access.AdmitDevicePassword(m, k, u, client) == access.Admitted
 	}
 	// Nodes' clocks differ, so a change that the signing node had already applied never counts.
