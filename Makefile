@@ -247,7 +247,7 @@ check-console: build need-browser ## Use the console with Chromium as administra
 	$(if $(ARGS),,node web/pages/check/sites.js bin/keystone)
 
 screenshots: ## Make the pictures of the console for README and docs; needs Node.js
-	@$(MAKE) --no-print-directory check-console ARGS="--pictures docs/images"
+	@KEYSTONE_MAIL_TO_LOG=false $(MAKE) --no-print-directory check-console ARGS="--pictures docs/images"
 
 docs: need-go ## Write the pages of docs that are made from the code
 	go test -tags $(TAGS) ./cmd/keystone -run 'TestPageOf' -update
