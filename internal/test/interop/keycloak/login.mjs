@@ -20,7 +20,8 @@ async function withKeycloak(button, person) {
   await page.fill('#password', 'password')
   await page.click('#kc-login')
   await page.waitForURL(`${issuer}/**`)
-  assert.equal(new URL(page.url()).pathname, '/account')
+  assert.equal(new URL(page.url()).pathname, '/account/applications') // because Keycloak is an application too
+  await page.click('#nav-account')
   await page.getByText(`${person}@example.org`).first().waitFor()
 }
 
