@@ -90,7 +90,7 @@ const steps = {
     await page.goto(`${issuer}/console/clients`)
     await signIn(page, dev.admin.username, dev.admin.password)
     await page.getByRole('link', { name: 'shop' }).first().click()
-    await page.getByText('Redirect URIs').first().waitFor()
+    await page.getByText('How to connect').first().waitFor()
     await page.goto(`${issuer}/account`)
     await page.click('#nav-profile')
     await page.waitForURL(`${issuer}/account/profile`)
