@@ -302,8 +302,15 @@ func testLogin(cmd *cobra.Command, username, password string) error {
 		if err != nil {
 			return err
 		}
-		if form, err = formAtSource(cmd.Context(), url, mapping, username); err != nil {
+		form, err = formAtSource(cmd.Context(), url, mapping, username)
+		if err != nil && (from != "" || cmd.Flags().Changed("mapping")) {
 			return err
+		}
+		if err != nil { // the variable is left from the import, and the sign-in needs no database
+			form = hashForm{
+				forScripts: "its form at the source is not known, since the database could not be read",
+				sentence:   "The database in " + databaseVariable + " could not be read. To see the format of the original password hash, add --from or the import's --mapping",
+			}
 		}
 	}
 	use := func(ctx context.Context, c *client.Client) error {
