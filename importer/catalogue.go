@@ -397,10 +397,7 @@ func (s *Source) Remarks(o Options) (all []string) {
 		all = append(all, "This export has no second factors, so users who had one need a setup code. "+
 			"To include second factors, export again with --second-factors.")
 	}
-	if s.mayHideFactors {
-		all = append(all, "In an export from before 0.5.0, only the audit log says who had a second factor, and this log may not name everybody. "+
-			"The others can sign in with their password alone. To make all users need a setup code, write \"second_factors: {users: id}\" in a --mapping file.")
-	}
+	all = append(all, s.audited.remarks()...)
 	if t := s.tables[usersShape]; t != nil && !t.native() && (s.identity != "" || t.kind("id") != "text" && !strings.HasPrefix(t.kind("id"), "character")) {
 		all = append(all, fmt.Sprintf("Users get new IDs in Keystone, and their old IDs are kept in the field external_id. "+
 			"Keystone calculates each new ID from the old ID and the name of this import, %s. "+

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/jackc/pgx/v5"
 )
 
 // Exports from before 0.5.0 don't mark the users who have a second factor. Their copy of the audit log tells, as far back as it goes.
+// A user about whom it can't tell counts as an owner.
 
 // marksFactorOwners is the row of keystone_settings that those exports lack.
 const marksFactorOwners = "marks_second_factors"
@@ -22,44 +22,109 @@ const auditedFactorOwners = `SELECT target AS user_id FROM %[1]s entry
 	GROUP BY target
 	HAVING sum(CASE type WHEN 'factor.added' THEN 1 ELSE -1 END) > 0 OR max(sequence) FILTER (WHERE type = 'factor.added') = max(sequence)`
 
-// findAuditedFactorOwners returns the query for the owners of the factors that an old export has left out, or "" if it shows none.
-// incomplete says that there may be more owners.
-func (s *Source) findAuditedFactorOwners(ctx context.Context, conn *pgx.Conn) (query string, incomplete bool, err error) {
-	if !s.exported || s.tables[appsShape] != nil {
-		return "", false, nil
-	}
-	schema := s.tables[usersShape].relation.schema
-	audit, settings := pgx.Identifier{schema, auditTable.name}.Sanitize(), pgx.Identifier{schema, settingsTable.name}.Sanitize()
-	var readable, marked, whole, found bool
-	err = conn.QueryRow(ctx, "SELECT coalesce(has_table_privilege(to_regclass($1), 'SELECT') AND has_table_privilege(to_regclass($2), 'SELECT'), false)",
-		audit, settings).Scan(&readable)
-	if err != nil || !readable {
-		return "", true, err
-	}
-	if err := conn.QueryRow(ctx, "SELECT EXISTS (SELECT FROM "+settings+" WHERE name = $1)", marksFactorOwners).Scan(&marked); err != nil || marked {
-		return "", false, err
-	}
-	query = fmt.Sprintf(auditedFactorOwners, audit)
-	// Imported factors have no entries of their own.
-	err = conn.QueryRow(ctx, "SELECT coalesce(min(sequence) = 1 AND NOT bool_or(type = 'import.batch'), false), EXISTS ("+query+") FROM "+audit).Scan(&whole, &found)
-	if err != nil || !found {
-		return "", !whole, err
-	}
-	return query, !whole, nil
+// unauditedUsers is the entry of a mapping's second_factors that decides about the users of unauditedUsersQuery.
+const unauditedUsers = "unaudited_users"
+
+// unauditedUsersQuery selects the users who may have a factor that the log does not show, because they are older than the log, or
+// came from an import or a feed. Their sign-ins prove nothing: the entry is the same with and without a code.
+//
+// Accounts that an import created, and that have no history at all, are left out, except for those from Keycloak. An export must
+// keep their passwords working, and holds nothing that tells them apart. Remarks warns of them.
+const unauditedUsersQuery = `SELECT id AS user_id FROM %[2]s person
+	WHERE NOT EXISTS (SELECT FROM %[3]s WHERE name = '` + marksFactorOwners + `')
+		AND (SELECT coalesce(min(sequence) > 1 OR bool_or(type IN ('import.batch', 'site.joined')), true) FROM %[1]s)
+		AND NOT EXISTS (SELECT FROM %[1]s WHERE type = 'user.created' AND result = 'success' AND target = person.id::text)
+		AND NOT (last_login IS NULL
+			AND created_at IN (SELECT at FROM %[1]s WHERE type = 'import.batch' AND target NOT LIKE 'file-keycloak-%%')
+			AND id::text NOT IN (SELECT target FROM %[1]s WHERE reason = 'second_factor_required' AND target IS NOT NULL))`
+
+// auditedFactors is what the log of an old export says about the factors that were left out.
+type auditedFactors struct {
+	owners     map[string]string // the queries that select somebody, by their names under second_factors
+	hasImports bool
 }
 
-var errNewFactorOwners = errors.New("the sync has stopped, because a user has set up a second factor that the export leaves out. " +
-	"Run keystone import, so that this user needs a setup code, and then keystone sync")
+var errUnreadableAudit = errors.New("can't tell who has a second factor, because this export's table keystone_settings or keystone_audit is missing or not readable. " +
+	"Grant SELECT on both, or export again with --second-factors. To import without this check, write \"second_factors: {" + unauditedUsers + ": ignored}\" in a --mapping file")
 
-// reviewAuditedFactors stops a sync that was planned when the export showed no second factors, as soon as it shows one.
-func (s *Source) reviewAuditedFactors(ctx context.Context, conn *pgx.Conn) error {
-	_, decided := s.mapping.SecondFactors[auditTable.name]
-	if decided || slices.ContainsFunc(s.factorOwners, func(t *table) bool { return t.relation.name == auditTable.name }) {
-		return nil
+// mayLackFactors tells whether the source is an export that leaves out some kinds of factors, from a release that has factors.
+func (s *Source) mayLackFactors(ctx context.Context, conn *pgx.Conn) (bool, error) {
+	if !s.exported {
+		return false, nil
 	}
-	query, _, err := s.findAuditedFactorOwners(ctx, conn)
-	if query != "" {
-		return errNewFactorOwners
+	hasFactors, err := hasColumn(ctx, conn, s.nameInExport(factorsTable), "factors")
+	if err != nil || (hasFactors && s.tables[appsShape] != nil) {
+		return false, err
+	}
+	var isFirstRelease bool // the column profile came with 0.2.0, as did second factors
+	err = conn.QueryRow(ctx, "SELECT coalesce(bool_and(attname <> 'profile'), false) FROM pg_attribute WHERE attrelid = to_regclass($1)", s.nameInExport(besideUsers)).Scan(&isFirstRelease)
+	return !isFirstRelease, err
+}
+
+// nameInExport is the name of one of an export's tables, for a query.
+func (s *Source) nameInExport(t *target) string {
+	return pgx.Identifier{s.tables[usersShape].relation.schema, t.name}.Sanitize()
+}
+
+// findAuditedFactors reads the log of an old export. For any other source it finds nothing.
+func (s *Source) findAuditedFactors(ctx context.Context, conn *pgx.Conn) (found auditedFactors, err error) {
+	if lacks, err := s.mayLackFactors(ctx, conn); err != nil || !lacks {
+		return found, err
+	}
+	audit, settings := s.nameInExport(auditTable), s.nameInExport(settingsTable)
+	var readsAudit, readsSettings, marked bool
+	err = conn.QueryRow(ctx, "SELECT has_table_privilege(to_regclass($1), 'SELECT') IS TRUE, has_table_privilege(to_regclass($2), 'SELECT') IS TRUE",
+		audit, settings).Scan(&readsAudit, &readsSettings)
+	if err == nil && readsSettings {
+		err = conn.QueryRow(ctx, "SELECT EXISTS (SELECT FROM "+settings+" WHERE name = $1)", marksFactorOwners).Scan(&marked)
+	}
+	if err != nil || marked {
+		return found, err
+	}
+	if !readsAudit || !readsSettings {
+		if _, decided := s.mapping.SecondFactors[unauditedUsers]; decided {
+			return found, nil
+		}
+		return found, errUnreadableAudit
+	}
+	found.owners = map[string]string{}
+	for name, query := range map[string]string{auditTable.name: auditedFactorOwners, unauditedUsers: unauditedUsersQuery} {
+		query = fmt.Sprintf(query, audit, s.nameInExport(usersTable), settings)
+		var n int64 // with EXISTS, PostgreSQL expects an early match, and may scan the log once for each user
+		if err := conn.QueryRow(ctx, "SELECT count(*) FROM ("+query+") AS owners").Scan(&n); err != nil {
+			return found, err
+		}
+		if _, decided := s.mapping.SecondFactors[name]; n > 0 && !decided {
+			found.owners[name] = query
+		}
+	}
+	err = conn.QueryRow(ctx, "SELECT EXISTS (SELECT FROM "+audit+" WHERE type = 'import.batch')").Scan(&found.hasImports)
+	return found, err
+}
+
+func (a auditedFactors) remarks() (all []string) {
+	if a.owners[unauditedUsers] != "" {
+		all = append(all, "This export is from before 0.5.0, and its audit log can't tell whether some users had a second factor, so they need a setup code too. "+
+			"To avoid that, export again with --second-factors or from an upgraded cluster. "+
+			"If you know that they had none, write \"second_factors: {"+unauditedUsers+": ignored}\" in a --mapping file, and import again.")
+	}
+	if a.hasImports {
+		all = append(all, "This export does not show which users were imported with a second factor. If such a user has never signed in, the password alone may work. "+
+			"If you imported second factors into the exporting cluster, export again with --second-factors.")
+	}
+	return all
+}
+
+var errNewFactorOwners = errors.New("the sync has stopped, because a user may now have a second factor that the export leaves out. " +
+	"Export with --second-factors, or run keystone import, so that this user needs a setup code. Then run keystone sync")
+
+// reviewAuditedFactors stops a sync as soon as a query selects somebody that selected nobody when the sync was planned.
+func (s *Source) reviewAuditedFactors(ctx context.Context, conn *pgx.Conn) error {
+	now, err := s.findAuditedFactors(ctx, conn)
+	for name := range now.owners {
+		if s.audited.owners[name] == "" {
+			return errNewFactorOwners
+		}
 	}
 	return err
 }

@@ -38,13 +38,11 @@ func (s *Source) planFactorOwners(ctx context.Context, conn *pgx.Conn) error {
 			said[o.name] = known[0]
 		}
 	}
-	audited, incomplete, err := s.findAuditedFactorOwners(ctx, conn)
-	if err != nil {
+	var err error
+	if s.audited, err = s.findAuditedFactors(ctx, conn); err != nil {
 		return err
 	}
-	if s.mayHideFactors = incomplete; audited != "" {
-		said[auditTable.name] = audited
-	}
+	maps.Copy(said, s.audited.owners)
 	maps.Copy(said, s.mapping.SecondFactors)
 	for _, name := range slices.Sorted(maps.Keys(said)) {
 		if said[name] == accessIgnored {

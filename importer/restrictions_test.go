@@ -108,11 +108,47 @@ func TestOtherFactorsBesideAuthenticatorApps(t *testing.T) {
 	}
 }
 
+const oldExport = `CREATE TABLE users (id int PRIMARY KEY, username text, password_hash text, created_at timestamptz DEFAULT '2020-01-01', last_login timestamptz);
+	INSERT INTO users VALUES (1, 'ann', 'h'), (2, 'bob', 'h'), (3, 'cid', 'h'), (4, 'dan', 'h');
+	CREATE TABLE keystone_export AS SELECT 'old' AS cluster_id; CREATE TABLE keystone_settings (name text);
+	CREATE TABLE keystone_audit (target text, type text, reason text, result text DEFAULT 'success', sequence serial, at timestamptz DEFAULT '2021-01-01');
+	INSERT INTO keystone_audit VALUES (NULL, 'cluster.initialized'), ('1', 'user.created');`
+
+func TestUsersThatAnOldExportCannotVouchFor(t *testing.T) {
+	const (
+		nobody, allButAnn = "ann bob cid dan", "ann bob{factor} cid{factor} dan{factor}"
+
+		trimmed  = "DELETE FROM keystone_audit WHERE sequence = 1;"
+		imported = "INSERT INTO keystone_audit VALUES ('app', 'import.batch'); UPDATE users SET created_at = '2021-01-01' WHERE id > 2; UPDATE users SET last_login = now() WHERE id = 3;"
+		decided  = "second_factors: {unaudited_users: ignored}"
+	)
+	url := database(t, oldExport+"DROP TABLE keystone_audit")
+	if _, err := Open(t.Context(), url, Mapping{}); !errors.Is(err, errUnreadableAudit) {
+		t.Errorf("without a log: %v", err)
+	}
+	for _, c := range []struct{ change, mapping, want string }{
+		{"", "{}", nobody},
+		{trimmed, "{}", allButAnn},
+		{"DELETE FROM keystone_audit", "{}", "ann{factor} bob{factor} cid{factor} dan{factor}"},
+		{"INSERT INTO keystone_audit VALUES ('ship', 'site.joined')", "{}", allButAnn},
+		{imported, "{}", "ann bob{factor} cid{factor} dan"},
+		{imported + "UPDATE keystone_audit SET target = 'file-keycloak-shop' WHERE target = 'app'", "{}", allButAnn},
+		{imported + "INSERT INTO keystone_audit VALUES ('4', 'browser.started', 'second_factor_required', 'refused')", "{}", allButAnn},
+		{trimmed + "CREATE TABLE authenticator_apps (user_id int, secret text)", "{}", allButAnn}, // passkeys are still left out
+		{trimmed + "CREATE TABLE keystone_users (user_id uuid)", "{}", nobody},                    // as 0.1.0 wrote it
+		{trimmed + "INSERT INTO keystone_settings VALUES ('marks_second_factors')", "{}", nobody},
+		{trimmed + "INSERT INTO keystone_audit VALUES ('2', 'factor.added')", decided, "ann bob{factor} cid dan"},
+		{"DROP TABLE keystone_audit", decided, nobody},
+	} {
+		execute(t, url, "DROP SCHEMA public CASCADE; CREATE SCHEMA public;"+oldExport+c.change)
+		if all, _ := people(t, url, mapping(t, c.mapping)); strings.Join(all, " ") != c.want {
+			t.Errorf("%s with %s: got %v, want %s", c.change, c.mapping, all, c.want)
+		}
+	}
+}
+
 func TestFactorOwnersOfAnOldExport(t *testing.T) {
-	url := database(t, `CREATE TABLE users (id int PRIMARY KEY, username text, password_hash text);
-		INSERT INTO users VALUES (1, 'ann', 'h'), (2, 'bob', 'h'), (3, 'cid', 'h'), (4, 'dan', 'h');
-		CREATE TABLE keystone_export AS SELECT 'old' AS cluster_id; CREATE TABLE keystone_settings (name text);
-		CREATE TABLE keystone_audit (target text, type text, reason text, result text DEFAULT 'success', sequence serial)`)
+	url := database(t, oldExport)
 	planned, err := Open(t.Context(), url, Mapping{})
 	if err != nil {
 		t.Fatal(err)

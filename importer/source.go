@@ -37,11 +37,11 @@ type Source struct {
 	tables    map[*tableSpec]*table // that are read
 	counts    map[*tableSpec]int64  // their rows
 
-	mayHideFactors bool     // see findAuditedFactorOwners
-	factorOwners   []*table // that list users with a second factor which is not imported
-	beside         []*table // that an export has beside those, see rowKind
-	detailed       bool     // an export wrote all fields of users, roles and clients, so that a missing one is not set
-	exportTables   string   // see listExportTables
+	audited      auditedFactors
+	factorOwners []*table // that list users with a second factor which is not imported
+	beside       []*table // that an export has beside those, see rowKind
+	detailed     bool     // an export wrote all fields of users, roles and clients, so that a missing one is not set
+	exportTables string   // see listExportTables
 }
 
 // sourceTimeout bounds how long the source may take to answer at first, unless its URL says another time.
