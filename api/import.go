@@ -42,8 +42,11 @@ type ImportRequest struct {
 	// else.
 	FormerPosix []ImportFormerPosix `json:"former_posix,omitempty"`
 
-	// The IDs of users whose rows you could not read, and who are disabled, locked or expired in the other system. If this import created
-	// such a user, Keystone disables the user until you send the row.
+	// Users whose rows you have found to be invalid. These rows are neither imported nor counted. If this import created such a user
+	// earlier, the user loses the access that the row takes away, such as a role or the old password, and gains none.
+	RefusedUsers []ImportUser `json:"refused_users,omitempty"`
+	// The IDs of users whose rows are so damaged that you can't tell what access they have. If this import created such a user, Keystone
+	// disables the user until you send a valid row.
 	BlockedUsers []string `json:"blocked_users,omitempty"`
 	// The same as `blocked_users`, for clients.
 	BlockedClients []string `json:"blocked_clients,omitempty"`
@@ -247,9 +250,4 @@ type Imports struct {
 type ImportedRows struct {
 	IDs  []string `json:"ids"`
 	Next string   `json:"next,omitempty"` // To get the next page, send this value in the parameter `after`. Absent on the last page.
-}
-
-// BlockedAt reports whether the user is disabled, locked or expired at a time.
-func (u ImportUser) BlockedAt(now time.Time) bool {
-	return !u.Active || u.LockedUntil.After(now) || (!u.ExpiresAt.IsZero() && !u.ExpiresAt.After(now))
 }

@@ -2,8 +2,10 @@ package client
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 
 	"github.com/keystone-auth/keystone/api"
 )
@@ -14,8 +16,19 @@ func importPath(source string) string { return base + "/admin/imports/" + url.Pa
 // refusal of the cursor then says that it was kept, or under the same idempotency key the first answer comes.
 func (c *Client) Import(ctx context.Context, r api.ImportRequest) (out api.ImportResponse, err error) {
 	err = c.call(ctx, http.MethodPost, base+"/admin/import", r, &out)
+	if lacksRefusedRows(err) { // the valid rows must still arrive
+		r.RefusedUsers, r.BlockedUsers, r.BlockedClients = nil, nil, nil
+		err = c.call(ctx, http.MethodPost, base+"/admin/import", r, &out)
+	}
 	out.DeriveRules()
 	return out, err
+}
+
+// lacksRefusedRows tells whether a node from before 0.5.0 has rejected the fields for refused rows, which it does not know.
+func lacksRefusedRows(err error) bool {
+	var refusal *Error
+	return errors.As(err, &refusal) && len(refusal.Details) == 1 &&
+		slices.Contains([]string{"refused_users", "blocked_users", "blocked_clients"}, refusal.Details[0].Field)
 }
 
 // ImportState tells how far the import of that name has come. There is none yet: an *Error of status 404.

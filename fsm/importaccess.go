@@ -26,7 +26,7 @@ func (b *importing) sameAccess(row ImportedUser, rec iam.Imported) bool {
 	}
 	role := b.roleForImported()
 	return rec.LockedUntil == row.User.LockedUntil && rec.NoPassword == row.hasNoPassword() && rec.AwaitsFactor == row.User.AwaitsFactor &&
-		!b.offboards(row) && (role.IsZero() || role == rec.DefaultRole)
+		!rec.Unreadable && !b.offboards(row) && (role.IsZero() || role == rec.DefaultRole)
 }
 
 func (b *importing) offboards(row ImportedUser) bool {
@@ -67,6 +67,7 @@ func (b *importing) followAccess(u *iam.User, old iam.User, row ImportedUser, p 
 		}
 		rec.DefaultRole = role
 	}
+	rec.Unreadable = rec.Unreadable && b.takesRest && row.User.Active
 }
 
 // roleForImported returns the default role if imports give it to users, and otherwise zero.

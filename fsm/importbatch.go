@@ -37,7 +37,7 @@ type ImportBatch struct {
 	Groups []ImportedGroup `cbor:"70,keyasint,omitempty"`
 	// FormerPosix are taken before groups and users, so that none of those is assigned one of the names or numbers.
 	FormerPosix []iam.FormerPosix `cbor:"600,keyasint,omitempty"`
-	// Blocked are users and clients that can't sign in at the source, and whose rows are invalid.
+	// Blocked are users and clients whose rows are too damaged to tell what access they have.
 	Blocked []ImportedKey `cbor:"960,keyasint,omitempty"`
 
 	// Rehearsal is of a batch that is only tried: it fits wherever the import stands.
@@ -77,6 +77,8 @@ type ImportedUser struct {
 	OffboardedAt iam.Time `cbor:"830,keyasint,omitempty"`
 	// LeavesFactor says that the user has a second factor at the source, but that the row brings none.
 	LeavesFactor bool `cbor:"833,keyasint,omitempty"`
+	// Refused says that the proposer has refused the row, and counted it. The row only takes access away.
+	Refused bool `cbor:"970,keyasint,omitempty"`
 }
 
 // ImportedClient is a client of another system, of which the scopes are known by their names. The hash
@@ -126,7 +128,9 @@ func (*ImportBatch) Kind() Kind { return kindImportBatch }
 func (*ImportBatch) Revokes() bool { return false }
 
 func (c *ImportBatch) needsVersion() uint64 {
-	if len(c.Blocked) > 0 || slices.ContainsFunc(c.Users, func(u ImportedUser) bool { return u.User.AwaitsFactor || u.LeavesFactor || u.OffboardedAt != 0 }) {
+	if len(c.Blocked) > 0 || slices.ContainsFunc(c.Users, func(u ImportedUser) bool {
+		return u.Refused || u.User.AwaitsFactor || u.LeavesFactor || u.OffboardedAt != 0
+	}) {
 		return 6
 	}
 	needed := c.formatVersion()
@@ -251,7 +255,7 @@ func (b *importing) take() error {
 	for _, g := range b.batch.Groups {
 		b.group(g)
 	}
-	if err := inTurn(b, b.batch.Users, b.user); err != nil {
+	if err := inTurn(b, b.batch.Users, b.takeUserRow); err != nil {
 		return err
 	}
 	if err := inTurn(b, b.batch.Clients, b.client); err != nil {

@@ -38,7 +38,7 @@ func (c *ImportBatch) Validate() error {
 		return iam.Invalid("cursor", "must not be empty")
 	case c.OnConflict != iam.ConflictSkip && c.OnConflict != iam.ConflictRename && c.OnConflict != iam.ConflictFail:
 		return iam.Invalid("on_conflict", "must be skip, rename or fail")
-	case c.Refused < 0 || max(c.Refused, len(c.Blocked))+c.rows() > iam.MaxImportRows:
+	case c.Refused < 0 || max(c.Refused-c.countRefusedUsers(), len(c.Blocked))+c.rows() > iam.MaxImportRows:
 		return iam.Errorf(iam.PayloadTooLarge, "The batch has more than %d rows: split it into smaller batches.", iam.MaxImportRows)
 	}
 	sifted := *c
@@ -66,7 +66,6 @@ func (c *ImportBatch) DropInvalid() (notes []ImportNote) {
 	c.Deleted = slices.DeleteFunc(slices.Clone(c.Deleted), func(key ImportedKey) bool {
 		return s.refuses(key, checkKey(key))
 	})
-	c.dropNeedlessBlocks()
 	c.Refused += len(notes)
 	return notes
 }

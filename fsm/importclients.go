@@ -247,7 +247,7 @@ func (b *importing) client(row ImportedClient, last bool) (waits bool, err error
 		return false, nil
 	}
 	if b.takesRest {
-		p.marks, marks = withMarksOf(p.marks, rec.Marks, clientName), withMarksOf(marks, rec.Details, clientRegistrantDetail, clientAssociationsDetail)
+		p.marks, marks = withMarksOf(p.marks, rec.Marks, withheldClientParts(row.Client)...), withMarksOf(marks, rec.Details, clientRegistrantDetail, clientAssociationsDetail)
 	}
 	switch missing := b.bindAccessRules(&row); {
 	case missing == "":
@@ -335,6 +335,9 @@ func (b *importing) mergedClient(row ImportedClient, old iam.Client, exists bool
 		}
 	} else {
 		c.Scopes = old.Scopes
+	}
+	if b.takesRest {
+		c.Scopes = p.withoutAdditions(clientScopes, c.Scopes, old.Scopes)
 	}
 	if !exists {
 		return c

@@ -27,13 +27,13 @@ var (
 	}
 	userDetails = details[iam.User]{
 		func(to, from *iam.User) { to.PreviousHashes = from.PreviousHashes },
-		func(to, from *iam.User) { to.MustConfirm, to.ConfirmedApart = from.MustConfirm, from.ConfirmedApart },
+		userConfirmDetail:       func(to, from *iam.User) { to.MustConfirm, to.ConfirmedApart = from.MustConfirm, from.ConfirmedApart },
 		userDirectoryNameDetail: func(to, from *iam.User) { to.DirectoryName = from.DirectoryName },
 		func(to, from *iam.User) { to.OwningDirectory = from.OwningDirectory },
-		func(to, from *iam.User) { to.Hold = from.Hold },
-		userGroupsDetail: func(to, from *iam.User) { to.Groups = from.Groups },
-		func(to, from *iam.User) { to.MustChangePassword = from.MustChangePassword },
-		func(to, from *iam.User) { to.ExpiresAt = from.ExpiresAt },
+		userHoldDetail:       func(to, from *iam.User) { to.Hold = from.Hold },
+		userGroupsDetail:     func(to, from *iam.User) { to.Groups = from.Groups },
+		userMustChangeDetail: func(to, from *iam.User) { to.MustChangePassword = from.MustChangePassword },
+		userExpiryDetail:     func(to, from *iam.User) { to.ExpiresAt = from.ExpiresAt },
 	}
 	clientDetails = details[iam.Client]{
 		func(to, from *iam.Client) { to.Audiences = from.Audiences },

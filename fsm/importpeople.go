@@ -60,7 +60,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	row.User.Groups = groupStandIns(row.Groups)
 	marks := userDetails.marks(b.m, &row.User)
 	if b.takesRest {
-		p.marks, marks = withMarksOf(p.marks, rec.Marks, b.withheldUserParts(row.User)...), withMarksOf(marks, rec.Details, userDirectoryNameDetail)
+		p.marks, marks = withMarksOf(p.marks, rec.Marks, b.withheldUserParts(row.User, old)...), withMarksOf(marks, rec.Details, withheldUserDetails(row.User, old)...)
 	}
 	same := p.same(rec.Marks) && bytes.Equal(marks, rec.Details) && sameApps(rec, row) && sameLinks(rec, row) && len(row.Factors)+len(rec.Factors) == 0 &&
 		slices.Equal(b.termsAtSource(row), rec.Memberships) && b.samePosix(id, row.Posix) && slices.Equal(sshKeyIDs(row.SSHKeys), rec.SSHKeys) &&
@@ -92,6 +92,9 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	u.Hold, u.Active = b.followHold(old.Hold, holdAfterImport(old.Hold, row.User, u.Hold), u.Active, &rec)
 	settleUser(b.tx, b.m, old, &u)
 	b.followAccess(&u, old, row, p, &rec)
+	if b.takesRest {
+		withholdMemberships(&u, old, p, marks, &rec)
+	}
 	if other, taken := b.tx.UserByDirectoryName(u.DirectoryName); taken && other.ID != id {
 		return refuseByRule(iam.RuleTaken, "directory_name", "belongs to another user")
 	}

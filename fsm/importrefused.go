@@ -8,15 +8,19 @@ import (
 
 // This file keeps a refused row from hiding that its source has taken access away; see ruleRefusedRowsRestrict.
 
-// The places in userDetails and clientDetails of the details that can be in conflict with other rows.
+// The places in userDetails and clientDetails of the details that can be in conflict with other rows, or give access.
 const (
+	userConfirmDetail        = 1
 	userDirectoryNameDetail  = 2
+	userHoldDetail           = 4
+	userMustChangeDetail     = 6
+	userExpiryDetail         = 7
 	clientRegistrantDetail   = 2
 	clientAssociationsDetail = 9
 )
 
-// takeRestOfRow applies a refused row once more, without the parts that can be in conflict, if this source has imported the row before.
-// The row still counts as refused.
+// takeRestOfRow applies a refused row once more, if this source has imported the row before. It leaves out the parts that can be in
+// conflict or give access. The row still counts as refused.
 func (b *importing) takeRestOfRow(kind iam.ImportKind, id iam.ID, take func()) {
 	if _, known := b.known(kind, id); !known || b.takesRest || !b.m.Has(ruleRefusedRowsRestrict) {
 		return
@@ -40,7 +44,7 @@ func withMarksOf(marks, others []byte, parts ...int) []byte {
 	return mixed
 }
 
-// withoutAdditions returns the wanted IDs that a refused role or group has already. It must gain none, because the name that it keeps
+// withoutAdditions returns the wanted IDs that a refused row has already. It must gain none, because the name that it keeps
 // may now stand for other people at the source. The additions are new when the row comes again.
 func (p *columnGroups) withoutAdditions(part int, wanted, had []iam.ID) (kept []iam.ID) {
 	for _, id := range wanted {
@@ -55,11 +59,71 @@ func (p *columnGroups) withoutAdditions(part int, wanted, had []iam.ID) (kept []
 
 // withheldUserParts lists the parts of a refused user that are not applied. A free email address is applied, or the old mailbox could
 // still reset the password.
-func (b *importing) withheldUserParts(u iam.User) []int {
+func (b *importing) withheldUserParts(u, old iam.User) []int {
+	parts := []int{userName}
 	if holder, taken := b.tx.UserByEmail(u.Email); taken && holder.ID != u.ID {
-		return []int{userName, userEmail, userVerified}
+		parts = append(parts, userEmail, userVerified)
 	}
-	return []int{userName}
+	if u.Verified && iam.Fold(u.Email) == iam.Fold(old.Email) {
+		parts = append(parts, userVerified)
+	}
+	if u.Active {
+		parts = append(parts, userActive)
+	}
+	if u.Superuser {
+		parts = append(parts, userSuper)
+	}
+	if iam.Unusable(old.PasswordHash) {
+		parts = append(parts, userPassword)
+	}
+	return parts
+}
+
+// withheldUserDetails is withheldUserParts for userDetails.
+func withheldUserDetails(u, old iam.User) []int {
+	parts := []int{userDirectoryNameDetail}
+	if !u.MustConfirm {
+		parts = append(parts, userConfirmDetail)
+	}
+	if u.Hold == "" {
+		parts = append(parts, userHoldDetail)
+	}
+	if !u.MustChangePassword {
+		parts = append(parts, userMustChangeDetail)
+	}
+	if iam.EndsLater(u.ExpiresAt, old.ExpiresAt) {
+		parts = append(parts, userExpiryDetail)
+	}
+	return parts
+}
+
+// withheldClientParts is withheldUserParts for a client.
+func withheldClientParts(c iam.Client) []int {
+	parts := []int{clientName}
+	if c.Active {
+		parts = append(parts, clientActive)
+	}
+	if c.Trusted {
+		parts = append(parts, clientTrusted)
+	}
+	return parts
+}
+
+// withholdMemberships undoes the roles, groups and later end times that a refused row has given. They are new when the row comes again.
+func withholdMemberships(u *iam.User, old iam.User, p *columnGroups, details []byte, rec *iam.Imported) {
+	if lacks(old.Roles, u.Roles) {
+		p.forget(userRoles)
+	}
+	if lacks(old.Groups, u.Groups) && len(details) > 0 {
+		details[userGroupsDetail*markBytes+1] ^= 0xff // joinGroups may have inverted the first byte
+	}
+	*u = u.WithoutMemberships(func(id iam.ID) bool { return !old.IsMember(id) })
+	for _, was := range old.Memberships {
+		if is, _ := u.RecordedTerms(was.ID); u.IsMember(was.ID) && iam.EndsLater(is.Until, was.Until) {
+			*u = u.WithTerms(was)
+			rec.Memberships = append(slices.DeleteFunc(rec.Memberships, func(t iam.MembershipTerms) bool { return t.ID == was.ID }), was)
+		}
+	}
 }
 
 // changedReferences lists the details of a client that name roles or groups, and that the source has changed.
@@ -74,13 +138,47 @@ func (b *importing) changedReferences(sent iam.Client, was, marks []byte) (chang
 	return changed
 }
 
+// takeUserRow takes a user, or the rest of a row that the proposer has refused. Such a row waits, so that it takes nobody's address.
+func (b *importing) takeUserRow(row ImportedUser, last bool) (waits bool, err error) {
+	if !row.Refused {
+		return b.user(row, last)
+	}
+	if last {
+		b.takeRestOfUser(row)
+	}
+	return !last, nil
+}
+
+// withoutNewCredentials returns a refused row without the ways to sign in that the last import did not bring. A new password stays if it
+// replaces another one. A user who is left without the second factor that the source has, or had, needs a setup code.
+func withoutNewCredentials(row ImportedUser, old iam.User, rec iam.Imported) ImportedUser {
+	bringsFactor := func() bool {
+		return len(row.Apps) > 0 || slices.ContainsFunc(row.Factors, func(f iam.Factor) bool { return f.Kind != iam.FactorRecovery })
+	}
+	needsFactor := row.LeavesFactor || bringsFactor() || (row.TellsApps && len(rec.Apps) > 0) || (row.TellsFactors && len(rec.Factors) > 0)
+	row.Apps = slices.DeleteFunc(slices.Clone(row.Apps), func(f iam.Factor) bool { return !slices.Contains(rec.Apps, f.ID) })
+	row.Factors = slices.DeleteFunc(slices.Clone(row.Factors), func(f iam.Factor) bool { return !slices.Contains(rec.Factors, f.ID) })
+	row.Links = slices.DeleteFunc(slices.Clone(row.Links), func(l iam.Link) bool { return !slices.Contains(rec.Links, linkID(l)) })
+	row.SSHKeys = slices.DeleteFunc(slices.Clone(row.SSHKeys), func(k iam.SSHKey) bool { return !slices.Contains(rec.SSHKeys, k.ID) })
+	row.LeavesFactor = needsFactor && !bringsFactor()
+	if iam.Unusable(old.PasswordHash) {
+		row.User.PasswordHash = iam.UnusableHash
+		if rec.NoPassword {
+			row.Hash = noPasswordDigest[:]
+		}
+	}
+	return row
+}
+
 // takeRestOfUser is takeRestOfRow for a user. A passkey that is another user's stays behind.
 func (b *importing) takeRestOfUser(row ImportedUser) {
-	row.User.Superuser = row.User.Superuser && b.batch.Superusers
-	if b.takesCredential(row) {
-		row.Factors = slices.DeleteFunc(slices.Clone(row.Factors), b.isOthersCredential)
-		row.LeavesFactor = len(row.Apps) == 0 && !slices.ContainsFunc(row.Factors, func(f iam.Factor) bool { return f.Kind != iam.FactorRecovery })
-	}
+	rec, _ := b.known(iam.ImportUser, row.User.ID)
+	old, _ := b.tx.User(row.User.ID)
+	row.LeavesFactor = row.LeavesFactor || b.takesCredential(row)
+	row.Factors = slices.DeleteFunc(slices.Clone(row.Factors), b.isOthersCredential)
+	row = withoutNewCredentials(row, old, rec)
+	row.Posix, row.User.Superuser = iam.PosixChoice{}, row.User.Superuser && old.Superuser
+	row.User.LockedUntil, row.User.AwaitsFactor = max(row.User.LockedUntil, rec.LockedUntil), row.User.AwaitsFactor || rec.AwaitsFactor
 	b.takeRestOfRow(iam.ImportUser, row.User.ID, func() { _, _ = b.user(row, true) }) // only a new name can wait or fail
 }
 
@@ -92,8 +190,15 @@ func (b *importing) takeRestOfClient(row ImportedClient) {
 // disableBlocked disables a user or client until the source sends a row that can be imported. An administrator can enable it before that.
 func (b *importing) disableBlocked(key ImportedKey) {
 	if key.Kind == iam.ImportUser {
-		if old, _ := b.tx.User(key.ID); !old.Fed {
+		old, _ := b.tx.User(key.ID)
+		if !old.Fed {
 			b.disableRefusedUser(ImportedUser{User: iam.User{ID: key.ID}})
+		}
+		if u, _ := b.tx.User(key.ID); old.Active && !u.Active {
+			rec, _ := b.known(iam.ImportUser, key.ID)
+			rec.Unreadable = true
+			b.remember(rec)
+			b.noteBlocked(key)
 		}
 		return
 	}
@@ -108,19 +213,11 @@ func (b *importing) disableBlocked(key ImportedKey) {
 	b.putClient(old, c, true)
 	rec.Marks = withMarksOf(rec.Marks, disabled, clientActive)
 	b.remember(rec)
+	b.noteBlocked(key)
 }
 
-// dropNeedlessBlocks removes from Blocked the users and clients whose rows are in the batch.
-func (c *ImportBatch) dropNeedlessBlocks() {
-	if len(c.Blocked) == 0 {
-		return
-	}
-	hasRow := map[ImportedKey]bool{}
-	for i := range c.Users {
-		hasRow[ImportedKey{iam.ImportUser, c.Users[i].User.ID}] = true
-	}
-	for i := range c.Clients {
-		hasRow[ImportedKey{iam.ImportClient, c.Clients[i].Client.ID}] = true
-	}
-	c.Blocked = slices.DeleteFunc(slices.Clone(c.Blocked), func(key ImportedKey) bool { return hasRow[key] })
+func (b *importing) noteBlocked(key ImportedKey) {
+	b.out.Notes = append(b.out.Notes, ImportNote{
+		Kind: key.Kind, ID: key.ID, Outcome: iam.ImportUpdated, Field: "is_active", Reason: "the account is disabled until you import a valid row",
+	})
 }

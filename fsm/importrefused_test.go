@@ -130,3 +130,86 @@ func TestGroupInACycleLosesItsRole(t *testing.T) {
 		t.Errorf("%+v", g)
 	}
 }
+
+// refusals are the ways in which a user's row is refused, next to a user named dan.
+var refusals = map[string]func(*ImportedUser){
+	"conflict":        func(r *ImportedUser) { r.User.Username = "dan" },
+	"invalid":         func(r *ImportedUser) { r.User.Username = "" },
+	"by the proposer": func(r *ImportedUser) { r.Refused = true },
+}
+
+func (s *importer) bringRefused(rows ImportBatch) {
+	s.Helper()
+	rows.Source = "s1"
+	s.view(func(r *store.Reader) { rows.RefuseInvalid(r) })
+	s.bring(rows)
+}
+
+func TestRefusedRowTakesAccessAndGivesNone(t *testing.T) {
+	cat, end := theirs(3, "cat", "h", "clerk"), epoch+1e12
+	cat.Groups, cat.TellsApps, cat.User.Superuser = []string{"deck"}, true, true
+	app := iam.Factor{User: cat.User.ID, ID: id('f', 1), Kind: iam.FactorTOTP, Seed: []byte("sealed")}
+	type user = iam.User
+	for name, c := range map[string]struct {
+		restrict func(*ImportedUser)
+		holds    func(u user, factors int) bool
+	}{
+		"role":         {func(r *ImportedUser) { r.Roles = nil }, func(u user, _ int) bool { return len(u.Roles) == 0 }},
+		"group":        {func(r *ImportedUser) { r.Groups = nil }, func(u user, _ int) bool { return len(u.Groups) == 0 }},
+		"superuser":    {func(r *ImportedUser) { r.User.Superuser = false }, func(u user, _ int) bool { return !u.Superuser }},
+		"disabled":     {func(r *ImportedUser) { r.User.Active = false }, func(u user, _ int) bool { return !u.Active }},
+		"unverified":   {func(r *ImportedUser) { r.User.Verified = false }, func(u user, _ int) bool { return !u.Verified }},
+		"lock":         {func(r *ImportedUser) { r.User.LockedUntil = end }, func(u user, _ int) bool { return u.LockedUntil == end }},
+		"expiry":       {func(r *ImportedUser) { r.User.ExpiresAt = end }, func(u user, _ int) bool { return u.ExpiresAt == end }},
+		"must change":  {func(r *ImportedUser) { r.User.MustChangePassword = true }, func(u user, _ int) bool { return u.MustChangePassword }},
+		"needs factor": {func(r *ImportedUser) { r.User.AwaitsFactor = true }, func(u user, _ int) bool { return u.AwaitsFactor }},
+		"app":          {func(r *ImportedUser) { r.Apps = []iam.Factor{app} }, func(u user, factors int) bool { return u.AwaitsFactor || factors > 0 }},
+		"no password": {
+			func(r *ImportedUser) { r.User.PasswordHash, r.Hash = iam.UnusableHash, noPasswordDigest[:] },
+			func(u user, _ int) bool { return u.PasswordHash == iam.UnusableHash },
+		},
+		"end of a role": {
+			func(r *ImportedUser) {
+				r.Memberships = []ImportedMembership{{Role: "clerk", Source: iam.SourceImport, Until: end}}
+			},
+			func(u user, _ int) bool { terms, _ := u.RecordedTerms(id('R', 1)); return terms.Until == end },
+		},
+	} {
+		m, restricted := peopled(t), cat
+		c.restrict(&restricted)
+		s := importInto(m)
+		s.bring(ImportBatch{
+			Roles: []ImportedRole{{Role: iam.Role{ID: id('R', 1), Name: "clerk"}}}, Groups: []ImportedGroup{{Group: iam.Group{ID: id('G', 1), Name: "deck"}}},
+			Users: []ImportedUser{cat, theirs(4, "dan", "h")},
+		})
+		for cause, refuse := range refusals {
+			for i, step := range []struct {
+				row            ImportedUser
+				refused, holds bool
+			}{{cat, true, false}, {restricted, true, true}, {cat, true, true}, {restricted, false, true}, {cat, true, true}, {cat, true, true}, {cat, false, false}} {
+				if step.refused {
+					refuse(&step.row)
+				}
+				s.bringRefused(people(step.row))
+				s.view(func(r *store.Reader) {
+					if u, _ := r.User(cat.User.ID); c.holds(u, len(r.FactorsOf(u.ID))) != step.holds || u.Username != "cat" || (!u.Active && name != "disabled") {
+						t.Errorf("%s, %s, step %d: %+v", name, cause, i, u)
+					}
+				})
+			}
+		}
+	}
+}
+
+func TestDamagedRowsDisableTheirAccounts(t *testing.T) {
+	m := peopled(t)
+	s := importInto(m)
+	for _, hold := range []iam.Hold{"", "unknown", ""} {
+		cat, shop := theirs(3, "cat", "h"), tool(7, "shop", "h")
+		cat.User.Hold, shop.Client.Hold = hold, hold
+		s.bringRefused(ImportBatch{Users: []ImportedUser{cat}, Clients: []ImportedClient{shop}})
+		if u, c := m.userOf(cat.User.ID), stored(m, (*store.Reader).Client, shop.Client.ID); u.Active != (hold == "") || c.Active != u.Active {
+			t.Errorf("with the hold %q, the user is active: %t, the client: %t", hold, u.Active, c.Active)
+		}
+	}
+}

@@ -34,5 +34,5 @@ const ruleResetsReachSites versionRule = 6
 // ruleImportsFollowAccess: an imported lock, unlock, lock-down, offboarding, removed password or new client secret has the effects of its command.
 const ruleImportsFollowAccess versionRule = 6
 
-// ruleRefusedRowsRestrict: if a row that was imported before is refused for a conflict, its other changes still apply, such as a lock.
+// ruleRefusedRowsRestrict: if a row that was imported before is refused, it still takes access away, as by a lock, but gives none.
 const ruleRefusedRowsRestrict versionRule = 6

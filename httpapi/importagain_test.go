@@ -1,9 +1,13 @@
 package httpapi_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"golang.org/x/crypto/bcrypt"
+
+	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
@@ -102,5 +106,40 @@ func TestImportFileRestrictsAShellLater(t *testing.T) {
 		if u := s.imported("mira"); u.Attributes["loginShell"] != shell[1] || u.Locale != "de" {
 			t.Errorf("after %s: %+v", shell[0], u.Profile)
 		}
+	}
+}
+
+func TestRefusedRowsOfAFileTakeAccessAway(t *testing.T) {
+	const header = "id,username,email,roles,groups,expires_at,password_hash\n,coco,coco@example.org,admin;Night shift;boss,Deck;Galley;Bridge,,\n"
+	s := newStack(t)
+	send := func(row, password string, refused int) api.User {
+		t.Helper()
+		hash, err := bcrypt.GenerateFromPassword([]byte(password), bcrypt.MinCost)
+		must(t, err)
+		report := get[api.ImportFileReport](s, uploadOf(t, fileOf("people.csv", header+oldID(1)+","+row+","+string(hash)+"\n")).as(s.admin.AccessToken))
+		if got := report.Counts[len(report.Counts)-1]; got.Refused != refused || got.Created+got.Updated+got.Unchanged != 2-refused {
+			t.Errorf("%s: %+v", row, report)
+		}
+		return s.imported("mira")
+	}
+	s.upload(fileOf("others.csv", "username\nzora\n"), oneCreated)
+	const valid = "mira,mira@example.org,admin;Night shift,Deck;Galley,"
+	for cause, names := range map[string]string{
+		"invalid address": "mira,not an address", "invisible letter": "mi\u200bra,", "look-alike": "c\u043ec\u043e,", "duplicate": "mira,coco@example.org", "conflict": "zora,",
+	} {
+		if u := send(valid, password, 0); len(u.Roles) != 3 || len(u.Groups) != 2 {
+			t.Errorf("before %s: %+v", cause, u)
+		}
+		u := send(names+",admin;boss,deck;Bridge,", "Another-plover-73", 1)
+		if !u.IsActive || len(u.Roles) != 2 || !slices.Contains(u.Roles, "app-admin") || !slices.Equal(u.Groups, []string{"Deck"}) {
+			t.Errorf("%s: %+v", cause, u)
+		}
+		s.run([]scenario{
+			{cause + ": the old password", post("/auth/token", loginBody("mira", password)), 401, nil, nil},
+			{cause + ": the new password", post("/auth/token", loginBody("mira", "Another-plover-73")), 200, nil, nil},
+		})
+	}
+	if send(valid+"last May", password, 1).IsActive || !send(valid, password, 0).IsActive {
+		t.Error("want mira disabled while her expiry can't be read, and no longer")
 	}
 }

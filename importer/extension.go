@@ -112,6 +112,7 @@ func readBeside(ctx context.Context, conn *pgx.Conn, from *target, value string,
 // decode reads JSON that may restrict access, so that the row is refused if it cannot be read.
 func (r *row) decode(field, text string, into any) {
 	if text != "" && json.Unmarshal([]byte(text), into) != nil {
+		r.unreadable = true
 		r.refuse(field, `this column does not contain valid JSON in the format that "keystone export" writes`)
 	}
 }

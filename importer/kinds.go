@@ -127,9 +127,9 @@ func listOf[R any](read func(*row) R, in func(*api.ImportRequest) *[]R, id func(
 	}
 }
 
-// rowsIn counts the rows of a request, deleted and blocked ones included.
+// rowsIn counts the rows of a request, deleted, refused and blocked ones included.
 func rowsIn(r *api.ImportRequest) int {
-	n := len(r.Deleted) + len(r.BlockedUsers) + len(r.BlockedClients)
+	n := len(r.Deleted) + len(r.RefusedUsers) + len(r.BlockedUsers) + len(r.BlockedClients)
 	for _, s := range sendOrder {
 		n += s.rowKind().request.count(r)
 	}

@@ -210,7 +210,7 @@ func (b *batch) add(r *row, size int, twins map[string]string) {
 	if r.reason != "" {
 		b.refused++
 		if named {
-			b.blockRefused(r, r.table.clusterID(id))
+			b.addRefused(r, r.table.clusterID(id), size)
 		}
 		b.notes = append(b.notes, api.ImportNote{Kind: b.kind, ID: r.name(), Outcome: api.ImportRefused, Field: r.field, Reason: r.reason, Rule: rule})
 		return
@@ -228,15 +228,17 @@ func (b *batch) add(r *row, size int, twins map[string]string) {
 	}
 }
 
-// blockRefused tells the cluster if a refused row says that its account can't sign in.
-func (b *batch) blockRefused(r *row, id string) {
+// addRefused lets a refused row take access away from an account that was imported earlier.
+func (b *batch) addRefused(r *row, id string, size int) {
 	if _, err := iam.ParseID(id); err != nil {
 		return
 	}
 	switch shape := r.table.tableSpec; {
-	case shape == usersShape && r.user().BlockedAt(time.Now()):
+	case shape == usersShape && !r.unreadable && size <= maxBatch:
+		b.request.RefusedUsers, b.size = append(b.request.RefusedUsers, r.user()), b.size+size
+	case shape == usersShape:
 		b.request.BlockedUsers = append(b.request.BlockedUsers, id)
-	case shape == clientsShape && !r.client().Active:
+	case shape == clientsShape:
 		b.request.BlockedClients = append(b.request.BlockedClients, id)
 	}
 }

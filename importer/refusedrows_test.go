@@ -1,34 +1,82 @@
 package importer_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
+	"golang.org/x/crypto/bcrypt"
+
+	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/importer"
+	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 )
 
-func TestUnreadableRowStillBlocks(t *testing.T) {
+func TestInvalidRowTakesAccessAway(t *testing.T) {
+	for _, method := range []string{"import", importer.SyncPolling, importer.SyncLogical} {
+		t.Run(method, func(t *testing.T) {
+			database, c := testpostgres.Database(t), testcluster.Start(t, 1)
+			execute(t, database, `CREATE TABLE users (id int PRIMARY KEY, username text, password_hash text, is_active bool, locked_until timestamptz);
+				CREATE TABLE roles (id int PRIMARY KEY, name text); CREATE TABLE user_roles (user_id int, role_id int, PRIMARY KEY (user_id, role_id));
+				INSERT INTO users (id) VALUES (1); INSERT INTO roles VALUES (1, 'clerk'), (2, 'boss'); INSERT INTO user_roles VALUES (1, 1)`)
+			hash := quotedHash(t)
+			for _, step := range []struct{ row, role, want string }{
+				{"'ann', " + hash + ", true, NULL", "1", "active=true locked=false password=true roles=1"},
+				{"NULL, " + hash + ", true, NULL", "1", "active=true locked=false password=true roles=1"},
+				{"NULL, NULL, true, '2999-01-01'", "2", "active=true locked=true password=false roles=0"},
+				{"NULL, " + hash + ", false, NULL", "2", "active=false locked=true password=false roles=0"},
+				{"'ann', " + hash + ", true, NULL", "2", "active=true locked=false password=true roles=1"},
+			} {
+				execute(t, database, "UPDATE users SET (username, password_hash, is_active, locked_until) = ("+step.row+"); UPDATE user_roles SET role_id = "+step.role)
+				o := syncing(t, c.Nodes...)
+				if o.Method, o.FullEvery = method, time.Hour; method != "import" {
+					caughtUp(t, database, o)
+				} else if _, err := open(t, database).Import(t.Context(), o.Options); err != nil {
+					t.Fatal(err)
+				}
+				got := ""
+				for u := range usersOf(t, c.Nodes[0]) {
+					if u.Username == "ann" {
+						got = fmt.Sprintf("active=%t locked=%t password=%t roles=%d", u.Active, u.LockedUntil != 0, !iam.Unusable(u.PasswordHash), len(u.Roles))
+					}
+				}
+				if got != step.want {
+					t.Errorf("after the row %s: %s, want %s", step.row, got, step.want)
+				}
+			}
+		})
+	}
+}
+
+const hashedPassword = "First-kestrel-71"
+
+// quotedHash is a hash of hashedPassword, for a statement.
+func quotedHash(t *testing.T) string {
+	t.Helper()
+	hash, err := bcrypt.GenerateFromPassword([]byte(hashedPassword), bcrypt.MinCost)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return "'" + string(hash) + "'"
+}
+
+func TestVerifyAcceptsTheNamesThatAnImportChose(t *testing.T) {
 	database, c := testpostgres.Database(t), testcluster.Start(t, 1)
-	execute(t, database, "CREATE TABLE users (id int PRIMARY KEY, username text, password_hash text, is_active bool, locked_until timestamptz)")
-	for _, step := range []struct {
-		row    string
-		active bool
-	}{
-		{"'ann', 'h', true, NULL", true},
-		{"NULL, 'h', true, NULL", true},
-		{"NULL, 'h', false, NULL", false},
-		{"'ann', 'h', true, NULL", true},
-		{"NULL, 'h', true, '2999-01-01'", false},
-	} {
-		execute(t, database, "DELETE FROM users; INSERT INTO users VALUES (1, "+step.row+")")
-		if _, err := open(t, database).Import(t.Context(), options(t, c.Nodes...)); err != nil {
-			t.Fatal(err)
-		}
-		if ann, err := c.Nodes[0].Operator().User(t.Context(), "ann"); err != nil || ann.IsActive != step.active {
-			t.Errorf("after the row %s: active %t, %v", step.row, ann.IsActive, err)
-		}
+	execute(t, database, `CREATE TABLE users (id int PRIMARY KEY, username text, email text, is_verified bool, password_hash text);
+		INSERT INTO users VALUES (1, 'ann', 'a@example.org', true, 'h'), (2, 'Ann', 'a@example.org', true, 'h');
+		CREATE TABLE service_clients (id int PRIMARY KEY, client_id text, client_secret_hash text);
+		INSERT INTO service_clients VALUES (1, 'shop', 'h'), (2, 'shop', 'h')`)
+	o := options(t, c.Nodes...)
+	o.OnConflict, o.Name = api.ConflictRename, open(t, database).Name()
+	if report, err := open(t, database).Import(t.Context(), o); err != nil || report.Sum().Created != 4 {
+		t.Fatal(report, err)
+	}
+	same(t, database, c)
+	execute(t, database, "UPDATE users SET username = 'bob' WHERE id = 2")
+	if differences(t, database, c.Nodes[0]).Same {
+		t.Error("a new name at the source is no difference")
 	}
 }
 
@@ -39,7 +87,12 @@ func TestPollingEndsDespiteARefusedRow(t *testing.T) {
 		INSERT INTO users VALUES (1, 'ann', 'h', '2999-01-01'), (2, 'bob', 'h', now())`)
 	o := syncing(t, c.Nodes...)
 	o.Method, o.FullEvery = importer.SyncPolling, time.Hour
-	if status := caughtUp(t, database, o); status.Created != 1 || status.Refused == 0 {
-		t.Errorf("want bob created and ann refused: %+v", status)
+	named := false
+	o.Note = func(n api.ImportNote) error {
+		named = named || (n.Outcome == api.ImportRefused && n.Field == "username" && n.ID != "")
+		return nil
+	}
+	if status := caughtUp(t, database, o); status.Created != 1 || status.Refused == 0 || !named {
+		t.Errorf("want bob created and ann refused with a note: %+v", status)
 	}
 }

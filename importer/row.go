@@ -35,6 +35,7 @@ type row struct {
 	notes                   []iam.FieldError // of what is not as it came
 
 	field, reason string // why it cannot be represented; the first problem counts
+	unreadable    bool   // JSON that may restrict access could not be read
 }
 
 // refuse notes why the row cannot be represented.

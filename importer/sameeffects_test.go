@@ -1,6 +1,9 @@
 package importer_test
 
 import (
+	"bytes"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -113,4 +116,32 @@ func TestAFactorThatIsLeftBehindStillProtects(t *testing.T) {
 		}
 		c.signIn(password, false)
 	}
+}
+
+func TestSignInWithAnASPNETAuthenticatorKey(t *testing.T) {
+	const key = "JBSWY3DPEHPK3PXPJBSWY3DPEHPK3PXP"
+	c, ctx := copied{T: t, to: testcluster.Start(t, 1).Nodes[0], database: testpostgres.Database(t)}, t.Context()
+	execute(t, c.database, `CREATE TABLE "AspNetUsers" ("Id" text PRIMARY KEY, "UserName" text, "PasswordHash" text, "TwoFactorEnabled" bool NOT NULL);
+		CREATE TABLE "AspNetUserTokens" ("UserId" text, "LoginProvider" text, "Name" text, "Value" text);
+		INSERT INTO "AspNetUsers" VALUES ('a', 'ada', `+quotedHash(t)+`, true);
+		INSERT INTO "AspNetUserTokens" VALUES ('a', '[AspNetUserStore]', 'AuthenticatorKey', '`+key+`')`)
+	source, err := importer.Inspect(ctx, c.database, importer.Mapping{})
+	c.must(nil, err)
+	var guessed bytes.Buffer
+	c.must(nil, source.WriteMapping(&guessed))
+	path := filepath.Join(t.TempDir(), "mapping.yaml")
+	c.must(nil, os.WriteFile(path, guessed.Bytes(), 0o600))
+	mapping, err := importer.ReadMapping(path)
+	c.must(nil, err)
+	source, err = importer.Open(ctx, c.database, mapping)
+	c.must(nil, err)
+	c.must(source.Import(ctx, options(t, c.to)))
+
+	login := api.TokenRequest{Username: "ada", Password: hashedPassword}
+	if _, err := c.to.Client().Login(ctx, login); client.CodeOf(err) != "second_factor_required" {
+		t.Errorf("the password alone: %v", err)
+	}
+	login.OTP, err = totp.GenerateCode(key, time.Now())
+	c.must(nil, err)
+	c.must(c.to.Client().Login(ctx, login))
 }

@@ -42,6 +42,7 @@ func (s *seen) sift(r *api.ImportRequest) map[seenKey]uint64 {
 		news[key] = deletedDigest
 		return known && was == deletedDigest
 	})
+	r.RefusedUsers = slices.DeleteFunc(r.RefusedUsers, func(u api.ImportUser) bool { return !s.isNew(news, seenKey{usersShape.kind, u.ID}, &u) })
 	r.BlockedUsers = slices.DeleteFunc(r.BlockedUsers, func(id string) bool { return !s.isNew(news, seenKey{usersShape.kind, id}, "blocked") })
 	r.BlockedClients = slices.DeleteFunc(r.BlockedClients, func(id string) bool { return !s.isNew(news, seenKey{clientsShape.kind, id}, "blocked") })
 	if rowsIn(r) == 0 {

@@ -88,6 +88,8 @@ type Imported struct {
 	Hold Hold `cbor:"834,keyasint,omitempty"`
 	// DefaultRole is the role that the user got if they needed it; see Settings.ImportDefaultRole.
 	DefaultRole ID `cbor:"835,keyasint,omitzero"`
+	// Unreadable says that the import has disabled the user only because it could not read the row.
+	Unreadable bool `cbor:"970,keyasint,omitempty"`
 }
 
 // Local is the id of the row here.

@@ -39,13 +39,13 @@ func (s *Service) Import(ctx context.Context, t Target, batch *fsm.ImportBatch, 
 		for i := range batch.Users {
 			batch.Users[i].OffboardedAt = 0
 		}
-		batch.Blocked = nil
 	}
-	notes := batch.DropInvalid()
-	if dryRun {
-		if err := s.State.CatchUp(ctx); err != nil {
-			return out, 0, err
-		}
+	var notes []fsm.ImportNote
+	if err := s.State.ReadLatest(ctx, func(r *store.Reader) error {
+		notes = batch.RefuseInvalid(r)
+		return nil
+	}); err != nil {
+		return out, 0, err
 	}
 	out, index, err = s.importPart(ctx, t.Origin, batch, dryRun)
 	if refused := new(iam.Error); errors.As(err, &refused) && refused.Code == iam.PayloadTooLarge {

@@ -53,12 +53,16 @@ type row struct {
 	doubts  []doubt
 	notes   []iam.FieldError
 	refusal iam.FieldError
+	// unreadable says that a value which may restrict the account could not be read.
+	unreadable bool
+	blocked    bool // the cluster was asked to disable its account
 }
 
 // refuse keeps the row out. The first reason counts.
 func (r *row) refuse(field, reason string) { r.refuseByRule("", field, reason) }
 
 func (r *row) refuseByRule(rule iam.Rule, field, reason string) {
+	r.unreadable = r.unreadable || !onlyDescribes(field)
 	if !r.refused() {
 		r.refusal = iam.FieldError{Field: field, Message: reason, Rule: rule}
 	}

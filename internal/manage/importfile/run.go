@@ -151,7 +151,7 @@ func (r *run) take(ctx context.Context, one *row) error {
 	r.done++
 	r.rows = append(r.rows, one)
 	if one.refused() {
-		r.blockRefused(one)
+		r.addRefused(one)
 		return nil
 	}
 	wire, err := r.add(one)

@@ -116,21 +116,6 @@ func (r *run) keepDisabledOut(one *row) {
 	}
 }
 
-// blockRefused tells the cluster if a refused row says that its account can't sign in.
-func (r *run) blockRefused(one *row) {
-	if _, hasOtherRow := r.seen[iam.DerivedID(fieldID, iam.Fold(one.id))]; hasOtherRow {
-		return
-	}
-	user := one.user
-	user.Active = !one.saysDisabled()
-	switch {
-	case one.kind == kindUser && user.BlockedAt(time.Now()):
-		r.request.BlockedUsers = append(r.request.BlockedUsers, one.id)
-	case one.kind == kindClient && one.client.ClientID != "" && !one.client.Active:
-		r.request.BlockedClients = append(r.request.BlockedClients, one.id)
-	}
-}
-
 const notPeople = "entries that are not people, such as contacts, computers and folders"
 
 // expireAt keeps the earliest of the dates that a row has.

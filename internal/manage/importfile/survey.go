@@ -151,12 +151,17 @@ func renamed(names []string, find func(string) *row) []string {
 	return slices.Compact(here)
 }
 
+// roleKey tells a role from the others in the file.
+func (f *parsedFile) roleKey(name string) string {
+	if f.format == api.FormatKeycloak {
+		return name
+	}
+	return iam.Fold(name) // in a list that people type, letter case means nothing
+}
+
 // role gives a role its name here, and returns its row in the catalog. Two roles of the file never get the same name.
 func (f *parsedFile) role(r *row) *row {
-	key := r.name
-	if f.format != api.FormatKeycloak { // in a list that people type, letter case means nothing
-		key = iam.Fold(key)
-	}
+	key := f.roleKey(r.name)
 	written := strings.ReplaceAll(r.name, clientRoleMark, ":")
 	if first := f.roles.byFileName[key]; first != nil {
 		if first.was != written && len(first.notes) == 0 {

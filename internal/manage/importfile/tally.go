@@ -52,7 +52,11 @@ func (t *tally) count(rows []*row, answer api.ImportResponse) (notes []api.Impor
 // outcomeOf joins what the parser and the cluster say about a row. Of a refused one, only the cause matters.
 func (t *tally) outcomeOf(r *row, fromCluster []api.ImportNote) (outcome string, said []iam.FieldError) {
 	if r.refused() {
-		return api.ImportRefused, []iam.FieldError{r.refusal}
+		refusal := r.refusal
+		if r.blocked && len(fromCluster) > 0 && fromCluster[0].Field == fieldActive {
+			refusal.Message += ". As a result, " + fromCluster[0].Reason
+		}
+		return api.ImportRefused, []iam.FieldError{refusal}
 	}
 	said = slices.Clone(r.notes)
 	for _, n := range fromCluster {

@@ -1,17 +1,17 @@
 package importmerge
 
 import (
-	"slices"
+	"fmt"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// blockedAccounts lists the users and clients that can't sign in at the source. Any of their rows may still be refused.
-func blockedAccounts(r api.ImportRequest, now iam.Time) (keys []fsm.ImportedKey, err error) {
-	if len(r.BlockedUsers)+len(r.BlockedClients) > iam.MaxImportRows {
-		return nil, iam.Invalid("blocked_users", "must have at most %d entries, together with blocked_clients", iam.MaxImportRows)
+// blockedAccounts lists the users and clients whose rows the caller could not read.
+func blockedAccounts(r api.ImportRequest) (keys []fsm.ImportedKey, err error) {
+	if len(r.BlockedUsers)+len(r.BlockedClients)+len(r.RefusedUsers) > iam.MaxImportRows {
+		return nil, iam.Errorf(iam.PayloadTooLarge, "The batch has more than %d refused and blocked rows: split it into smaller batches.", iam.MaxImportRows)
 	}
 	add := func(kind iam.ImportKind, text string) bool {
 		id, err := iam.ParseID(text)
@@ -20,25 +20,14 @@ func blockedAccounts(r api.ImportRequest, now iam.Time) (keys []fsm.ImportedKey,
 		}
 		return err == nil
 	}
-	for _, id := range r.BlockedUsers {
+	for i, id := range r.BlockedUsers {
 		if !add(iam.ImportUser, id) {
-			return nil, iam.Invalid("blocked_users", "must be a list of UUIDs")
+			return nil, iam.Invalid(fmt.Sprintf("blocked_users[%d]", i), "must be a UUID")
 		}
 	}
-	for _, id := range r.BlockedClients {
+	for i, id := range r.BlockedClients {
 		if !add(iam.ImportClient, id) {
-			return nil, iam.Invalid("blocked_clients", "must be a list of UUIDs")
-		}
-	}
-	tellsActive := r.Partial == nil || slices.Contains(r.Partial.Fields, "is_active")
-	for _, u := range r.Users {
-		if u.Active = u.Active || !tellsActive; u.BlockedAt(now.Std()) {
-			add(iam.ImportUser, u.ID)
-		}
-	}
-	for i := range r.Clients {
-		if !r.Clients[i].Active {
-			add(iam.ImportClient, r.Clients[i].ID)
+			return nil, iam.Invalid(fmt.Sprintf("blocked_clients[%d]", i), "must be a UUID")
 		}
 	}
 	return keys, nil
@@ -59,4 +48,19 @@ func (s settledRows) withEarlierIDs(blocked []fsm.ImportedKey) []fsm.ImportedKey
 		}
 	}
 	return blocked
+}
+
+// addRefusedUsers adds the rows that may only take access away. It leaves out those of users who have another row in the batch.
+func (in *importIn) addRefusedUsers(users []api.ImportUser) {
+	hasRow := map[iam.ID]bool{}
+	for i := range in.batch.Users {
+		hasRow[in.batch.Users[i].User.ID] = true
+	}
+	for _, u := range users {
+		if id, err := iam.ParseID(u.ID); err == nil && !hasRow[id] {
+			row := in.user(id, u)
+			row.Refused, hasRow[id], in.refused[fsm.ImportedKey{Kind: iam.ImportUser, ID: id}] = true, true, true
+			in.batch.Users = append(in.batch.Users, row)
+		}
+	}
 }

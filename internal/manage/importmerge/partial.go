@@ -57,16 +57,29 @@ func (s Service) settlePartial(ctx context.Context, r *api.ImportRequest) (settl
 		for i := range r.Users {
 			p.keepEarlierID(&r.Users[i], r.OnConflict)
 		}
+		for i := range r.RefusedUsers {
+			p.keepEarlierID(&r.RefusedUsers[i], r.OnConflict)
+		}
 		for _, id := range r.BlockedUsers {
 			p.keepEarlierID(&api.ImportUser{ID: id}, r.OnConflict) // for withEarlierIDs
 		}
 		r.Roles = slices.DeleteFunc(r.Roles, p.hasRole)
 		r.Groups = slices.DeleteFunc(r.Groups, func(g api.ImportGroup) bool { return p.keepsGroup(g, r.Partial.DefinesGroups) })
-		r.Users = slices.DeleteFunc(r.Users, func(u api.ImportUser) bool { return p.isForeign(iam.ImportUser, u.ID) || p.refusesUsername(u) })
+		r.Users = slices.DeleteFunc(r.Users, func(u api.ImportUser) bool { return p.isForeign(iam.ImportUser, u.ID) })
+		r.Users = slices.DeleteFunc(r.Users, func(u api.ImportUser) bool {
+			refused := p.refusesUsername(u)
+			if refused {
+				r.RefusedUsers = append(r.RefusedUsers, u)
+			}
+			return refused
+		})
 		r.Clients = slices.DeleteFunc(r.Clients, func(c api.ImportClient) bool { return p.isForeign(iam.ImportClient, c.ID) })
 		for i := range r.Users {
 			p.completeUser(&r.Users[i])
-			p.keepSSHKeys(&r.Users[i])
+			p.noteNewAdministrator(&r.Users[i])
+		}
+		for i := range r.RefusedUsers {
+			p.completeUser(&r.RefusedUsers[i])
 		}
 		return nil
 	})
@@ -170,7 +183,12 @@ func (p *partialBatch) completeUser(u *api.ImportUser) {
 	}
 	slices.Sort(u.Roles)
 	u.Roles = slices.Compact(u.Roles)
-	if p.administers(p.holderOf(u)) && !p.administers(stored) {
+	p.keepSSHKeys(u)
+}
+
+func (p *partialBatch) noteNewAdministrator(u *api.ImportUser) {
+	id, _ := iam.ParseID(u.ID)
+	if stored, _ := p.User(id); p.administers(p.holderOf(u)) && !p.administers(stored) {
 		p.notes = append(p.notes, api.ImportNote{
 			Kind: "user", ID: u.ID, Outcome: api.ImportKept, Field: "roles", Reason: "the import makes this user an administrator of Keystone. One of the user's roles or groups already exists in Keystone and has administrative rights",
 		})
@@ -204,10 +222,11 @@ func keepUnless[T any](told bool, field *T, stored T) {
 }
 
 func (p *partialBatch) keepUntold(u *api.ImportUser, stored iam.User) {
+	record, _ := p.Imported(iam.ImportUser, stored.ID)
 	keepUnless(p.told["username"], &u.Username, stored.Username)
 	keepUnless(p.told["email"], &u.Email, stored.Email)
 	keepUnless(p.told["is_verified"], &u.Verified, stored.Verified && iam.Fold(u.Email) == iam.Fold(stored.Email))
-	keepUnless(p.told["is_active"], &u.Active, stored.Active)
+	keepUnless(p.told["is_active"], &u.Active, stored.Active || record.Unreadable)
 	keepUnless(p.told["first_name"], &u.FirstName, &stored.FirstName)
 	keepUnless(p.told["last_name"], &u.LastName, &stored.LastName)
 	keepUnless(p.told["display_name"], &u.DisplayName, &stored.DisplayName)
@@ -217,7 +236,6 @@ func (p *partialBatch) keepUntold(u *api.ImportUser, stored iam.User) {
 	keepUnless(p.told["phone_verified"], &u.PhoneVerified, new(stored.PhoneVerified && u.Phone != nil && *u.Phone == stored.Phone))
 	keepUnless(p.told["must_change_password"], &u.MustChangePassword, stored.MustChangePassword)
 	keepUnless(p.told["expires_at"], &u.ExpiresAt, stored.ExpiresAt.Std())
-	record, _ := p.Imported(iam.ImportUser, stored.ID)
 	keepUnless(u.AwaitsFactor || u.Apps != nil, &u.AwaitsFactor, record.AwaitsFactor)
 	if !p.told["is_active"] && u.LockedUntil.IsZero() {
 		u.LockedUntil = record.LockedUntil.Std()

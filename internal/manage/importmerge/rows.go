@@ -19,6 +19,8 @@ type importIn struct {
 	notes []api.ImportNote
 	// kept are notes on rows that are taken, but not as they came. Those that are refused are told of otherwise.
 	kept []fsm.ImportNote
+	// refused are the rows whose notes in kept are not reported.
+	refused map[fsm.ImportedKey]bool
 	// reasons are why hashes cannot be verified, which the state machine does not know.
 	reasons map[rowField]string
 	// apps are the authenticator apps of users of whom the request tells them, with their secrets in plain text.
@@ -38,6 +40,7 @@ type rowField struct {
 func readImport(r api.ImportRequest, now iam.Time) *importIn {
 	in := &importIn{
 		now:     now,
+		refused: map[fsm.ImportedKey]bool{},
 		batch:   fsm.ImportBatch{Source: r.Source, After: r.After, Cursor: r.Cursor, OnConflict: r.OnConflict},
 		reasons: map[rowField]string{}, apps: map[iam.ID][]iam.ImportedApp{}, identities: map[iam.ID][]iam.ImportedIdentity{},
 	}
@@ -75,6 +78,7 @@ func readImport(r api.ImportRequest, now iam.Time) *importIn {
 			in.batch.Users = append(in.batch.Users, in.user(id, u))
 		}
 	}
+	in.addRefusedUsers(r.RefusedUsers)
 	for _, c := range r.Clients {
 		if id, ok := in.id("client", c.ID); ok {
 			in.batch.Clients = append(in.batch.Clients, in.client(id, c))

@@ -21,7 +21,7 @@ type Service struct {
 
 // Import takes over rows of another system, and returns the log index at which they hold.
 func (s Service) Import(ctx context.Context, t accounts.Target, r api.ImportRequest) (api.ImportResponse, uint64, error) {
-	blocked, err := blockedAccounts(r, s.Accounts.Login.Now())
+	blocked, err := blockedAccounts(r)
 	if err != nil {
 		return api.ImportResponse{}, 0, err
 	}
@@ -83,7 +83,7 @@ func (s Service) link(in *importIn) error {
 
 // tell is the answer about a batch.
 func (in *importIn) tell(r api.ImportRequest, out fsm.ImportOutcome) api.ImportResponse {
-	notes, refused := in.notes, map[fsm.ImportedKey]bool{}
+	notes, refused := in.notes, in.refused
 	for _, n := range out.Notes {
 		if n.Outcome == iam.ImportRefused {
 			refused[fsm.ImportedKey{Kind: n.Kind, ID: n.ID}] = true

@@ -1,0 +1,64 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/store"
+)
+
+// RefuseInvalid is DropInvalid, but lets the invalid rows of accounts that this source has imported take access away. Such a user
+// stays in the batch as Refused if the row can be read. The other users, and all such clients, are Blocked.
+func (c *ImportBatch) RefuseInvalid(r *store.Reader) []ImportNote {
+	users, clients, blocked := c.Users, c.Clients, c.Blocked
+	c.Users, c.Blocked = slices.DeleteFunc(slices.Clone(users), func(u ImportedUser) bool { return u.Refused }), nil
+	notes := c.DropInvalid()
+	if r.ActiveCommands() < uint64(ruleRefusedRowsRestrict) {
+		return notes
+	}
+	settled := map[ImportedKey]bool{}
+	for i := range c.Users {
+		settled[ImportedKey{iam.ImportUser, c.Users[i].User.ID}] = true
+	}
+	for i := range c.Clients {
+		settled[ImportedKey{iam.ImportClient, c.Clients[i].Client.ID}] = true
+	}
+	restricts := func(key ImportedKey) bool { // once for each account that has no valid row
+		if settled[key] {
+			return false
+		}
+		settled[key] = true
+		rec, known := r.Imported(key.Kind, key.ID)
+		return known && rec.Source == c.Source
+	}
+	for _, row := range users {
+		key := ImportedKey{iam.ImportUser, row.User.ID}
+		if !restricts(key) {
+			continue
+		}
+		row.Refused, row.User.Username, row.User.DirectoryName = true, key.ID.String(), "" // the account keeps its names
+		if checkImportedUser(row) == nil && len(store.Encode(&row)) <= partBytes {
+			c.Users = append(c.Users, row)
+		} else {
+			c.Blocked = append(c.Blocked, key)
+		}
+	}
+	for i := range clients {
+		blocked = append(blocked, ImportedKey{iam.ImportClient, clients[i].Client.ID})
+	}
+	for _, key := range blocked {
+		if restricts(key) {
+			c.Blocked = append(c.Blocked, key)
+		}
+	}
+	return notes
+}
+
+func (c *ImportBatch) countRefusedUsers() (n int) {
+	for i := range c.Users {
+		if c.Users[i].Refused {
+			n++
+		}
+	}
+	return n
+}
