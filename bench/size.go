@@ -159,6 +159,8 @@ func climb(ctx context.Context, downTo, upTo float64, try func(factor float64) S
 			factor = min(2*good, upTo)
 		case good == 0:
 			factor, down = max(bad*step.achieved()/2, downTo), down+1
+		case bad > 16*good: // a step without any answer has led far too low
+			factor = math.Sqrt(good * bad)
 		default:
 			factor = min(2*good, (good+bad)/2)
 		}

@@ -184,3 +184,18 @@ func TestInterruptedDuringPreparation(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestSizeRecoversFromAStepWithoutAnswers(t *testing.T) {
+	const capacity = 0.1
+	steps := climb(t.Context(), minFactor, 8, func(factor float64) Step {
+		if factor > capacity {
+			return Step{Factor: factor, Misses: []Miss{{Operation: opLogin}}}
+		}
+		return Step{Factor: factor}
+	})
+	var r Report
+	r.conclude(Demand{Logins: 20}, steps, runningNodes(3))
+	if found := r.Sizing.Capacity; len(steps) > 9 || found < (1-sizePrecision)*capacity || found > capacity {
+		t.Errorf("%d steps found a capacity of %v", len(steps), found)
+	}
+}
