@@ -57,7 +57,7 @@ func (b *importing) followAccess(u *iam.User, old iam.User, row ImportedUser, p 
 		u.AwaitsFactor = row.User.AwaitsFactor && (b.offboards(row) || !b.hasOwnFactor(u.ID, slices.Concat(rec.Apps, rec.Factors)))
 	}
 	if row.LeavesFactor && u.AwaitsFactor && !old.AwaitsFactor {
-		b.note(fieldApps, "the user's second factor was not imported. To let the user set one up, run keystone site setup-code USER")
+		b.note(fieldApps, "the user's second factor was not imported. To let the user set one up, run keystone user setup-code USER")
 	}
 	rec.NoPassword, rec.AwaitsFactor = row.hasNoPassword(), row.User.AwaitsFactor
 	if role := b.roleForImported(); !role.IsZero() && (role != rec.DefaultRole || p.changed(rec.Marks, userRoles)) {

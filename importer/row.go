@@ -303,7 +303,7 @@ func (r *row) user() api.ImportUser {
 	r.extendUser(&u)
 	u.AwaitsFactor, u.MustChangePassword = u.AwaitsFactor || r.needsFactor, u.MustChangePassword || r.mustChange
 	if r.needsFactor && len(r.apps) == 0 {
-		r.keep(appsShape.name, "the user needs a second factor, but has no authenticator app to import. To let the user set one up, run keystone site setup-code USER")
+		r.keep(appsShape.name, "the user needs a second factor, but has no authenticator app to import. To let the user set one up, run keystone user setup-code USER")
 	}
 	return u
 }

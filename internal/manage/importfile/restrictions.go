@@ -112,7 +112,7 @@ func (r *row) setSecondFactor() {
 func (r *row) requireSecondFactor() {
 	if !slices.ContainsFunc(r.user.Apps, func(app api.ImportApp) bool { return app.Secret != "" && !strings.EqualFold(app.Type, "hotp") }) {
 		r.user.AwaitsFactor = true
-		r.note("authenticator_apps", "the user needs a second factor, but has no authenticator app to import. To let the user set one up, run keystone site setup-code USER")
+		r.note("authenticator_apps", "the user needs a second factor, but has no authenticator app to import. To let the user set one up, run keystone user setup-code USER")
 	}
 }
 
