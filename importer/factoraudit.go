@@ -28,14 +28,14 @@ const unauditedUsers = "unaudited_users"
 // unauditedUsersQuery selects the users who may have a factor that the log does not show, because they are older than the log, or
 // came from an import or a feed. Their sign-ins prove nothing: the entry is the same with and without a code.
 //
-// Accounts that an import created, and that have no history at all, are left out, except for those from Keycloak. An export must
-// keep their passwords working, and holds nothing that tells them apart. Remarks warns of them.
+// Imported accounts without any history are left out, unless the import has the default name of a source that can bring factors:
+// Keycloak, Auth0 or a database. An export must keep the passwords of the others working. Remarks warns of them.
 const unauditedUsersQuery = `SELECT id AS user_id FROM %[2]s person
 	WHERE NOT EXISTS (SELECT FROM %[3]s WHERE name = '` + marksFactorOwners + `')
 		AND (SELECT coalesce(min(sequence) > 1 OR bool_or(type IN ('import.batch', 'site.joined')), true) FROM %[1]s)
 		AND NOT EXISTS (SELECT FROM %[1]s WHERE type = 'user.created' AND result = 'success' AND target = person.id::text)
 		AND NOT (last_login IS NULL
-			AND created_at IN (SELECT at FROM %[1]s WHERE type = 'import.batch' AND target NOT LIKE 'file-keycloak-%%')
+			AND created_at IN (SELECT at FROM %[1]s WHERE type = 'import.batch' AND target !~ '^file-(keycloak|auth0)|-[0-9a-f]{8}$')
 			AND id::text NOT IN (SELECT target FROM %[1]s WHERE reason = 'second_factor_required' AND target IS NOT NULL))`
 
 // auditedFactors is what the log of an old export says about the factors that were left out.
@@ -109,7 +109,7 @@ func (a auditedFactors) remarks() (all []string) {
 			"If you know that they had none, write \"second_factors: {"+unauditedUsers+": ignored}\" in a --mapping file, and import again.")
 	}
 	if a.hasImports {
-		all = append(all, "This export does not show which users were imported with a second factor. If such a user has never signed in, the password alone may work. "+
+		all = append(all, "This export does not show which users were imported with a second factor. If you named that import yourself, and such a user has never signed in, the password alone may work. "+
 			"If you imported second factors into the exporting cluster, export again with --second-factors.")
 	}
 	return all
