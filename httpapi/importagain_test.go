@@ -143,3 +143,42 @@ func TestRefusedRowsOfAFileTakeAccessAway(t *testing.T) {
 		t.Error("want mira disabled while her expiry can't be read, and no longer")
 	}
 }
+
+func TestRefusedTwinInAnotherBatchLeavesTheAccountAlone(t *testing.T) {
+	s := newStack(t)
+	filler := strings.Repeat(",nobody,not an address,\n", 1000) // one batch
+	for name, rows := range map[string][2]string{
+		"ada": {oldID(1) + ",ada,ada@example.org,clerk", ",ada,other@example.org,"},
+		"ben": {",ben,ben@example.org,clerk", oldID(2) + ",ben,another@example.org,"},
+		"cem": {",cem,not an address,", ",cem,cem@example.org,clerk"},
+		"dan": {",dan,not an address,", oldID(3) + ",dan,dan@example.org,clerk"},
+	} {
+		send := func(text string) api.User {
+			get[api.ImportFileReport](s, uploadOf(t, fileOf(name+".csv", text)).as(s.admin.AccessToken))
+			return s.imported(name)
+		}
+		valid := rows[slices.IndexFunc(rows[:], func(row string) bool { return strings.HasSuffix(row, "clerk") })]
+		send("id,username,email,roles,is_verified\n" + valid + ",yes\n")
+		u := send("id,username,email,roles\n" + rows[0] + "\n" + filler + rows[1] + "\n")
+		if u.Email != name+"@example.org" || !u.IsVerified || !slices.Contains(u.Roles, "clerk") {
+			t.Errorf("%+v", u)
+		}
+	}
+}
+
+func TestHalfReadRowOnlyDisablesItsUser(t *testing.T) {
+	const table = "username,email,roles,active\nada"
+	const realm = `{"realm":"ship","users":[{"username":"ben","firstName":"Ben","enabled":true,"email":"ben@example.org","realmRoles":["clerk"]}]}`
+	s := newStack(t)
+	for _, c := range []struct{ user, file, whole, damaged string }{
+		{"ada", "people.csv", table + ",ada@example.org,clerk,yes\n", table + ",ada@exa"},
+		{"ben", "realm.json", realm, strings.Replace(realm, `"Ben"`, "7", 1)},
+	} {
+		for _, text := range []string{c.whole, c.damaged, c.whole} {
+			get[api.ImportFileReport](s, uploadOf(t, fileOf(c.file, text)).as(s.admin.AccessToken))
+			if u := s.imported(c.user); u.IsActive != (text == c.whole) || u.Email != c.user+"@example.org" || !slices.Contains(u.Roles, "clerk") {
+				t.Errorf("after %s: %+v", text, u)
+			}
+		}
+	}
+}

@@ -83,6 +83,7 @@ func (k *realm) readUser(r *row, v jsontext.Value) {
 	}
 	u := &r.user
 	r.kind, r.key = kindUser, from.ID
+	r.statusUnknown = r.refused() // decoding stops at the first wrong value
 	r.told = []string{fieldUsername, fieldEmail, fieldFirstName, fieldLastName, fieldLocale, fieldActive, fieldVerified, fieldRoles, fieldGroups, fieldMustChange}
 	if _, err := iam.ParseID(from.ID); err != nil {
 		u.ExternalID = from.ID

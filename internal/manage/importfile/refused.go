@@ -17,10 +17,33 @@ func onlyDescribes(field string) bool {
 	return slices.Contains([]string{fieldID, fieldUsername, fieldEmail, fieldVerified, fieldFirstName, fieldLastName, fieldDisplayName, fieldPhone, fieldLocale}, field)
 }
 
+// twinKey is the same for two rows that have the same value in a field.
+func twinKey(field, value string) iam.ID { return iam.DerivedID(field, iam.Fold(value)) }
+
+// noteRepetition fills survey.repeated.
+func (f *parsedFile) noteRepetition(one *row) {
+	if !one.refused() && len(f.repeated) == 0 {
+		return
+	}
+	one.identify(f.source)
+	for _, key := range []iam.ID{twinKey(fieldID, one.id), twinKey(fieldUsername, one.user.Username)} {
+		if repeated, known := f.repeated[key]; known || one.refused() {
+			f.repeated[key] = repeated || !one.refused()
+		}
+	}
+}
+
+// hasValidTwin tells whether another row, in any batch, speaks for the account that has this value.
+func (r *run) hasValidTwin(one *row, field, value string) bool {
+	key := twinKey(field, value)
+	_, earlier := r.seen[key]
+	return earlier || (r.file.repeated[key] && one.refusal.Rule != iam.RuleDuplicate) // the survey counts a duplicate as valid
+}
+
 // addRefused puts a refused row into the request, or only its ID if the row can't be read.
 func (r *run) addRefused(one *row) {
-	switch _, hasOtherRow := r.seen[iam.DerivedID(fieldID, iam.Fold(one.id))]; {
-	case hasOtherRow:
+	switch {
+	case r.hasValidTwin(one, fieldID, one.id):
 	case one.kind == kindClient:
 		r.request.BlockedClients, one.blocked = append(r.request.BlockedClients, one.id), true
 	case one.kind != kindUser:
@@ -28,6 +51,9 @@ func (r *run) addRefused(one *row) {
 		r.request.BlockedUsers, one.blocked = append(r.request.BlockedUsers, one.id), true
 	default:
 		user := r.file.refusedUser(one)
+		if r.hasValidTwin(one, fieldUsername, user.Username) {
+			user.Username = "" // or the cluster could find the other row's account by this name
+		}
 		if encoded, err := json.Marshal(user); err != nil || len(encoded) > batchBytes/2 {
 			r.request.BlockedUsers, one.blocked = append(r.request.BlockedUsers, one.id), true
 		} else {

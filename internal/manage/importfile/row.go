@@ -54,8 +54,9 @@ type row struct {
 	notes   []iam.FieldError
 	refusal iam.FieldError
 	// unreadable says that a value which may restrict the account could not be read.
-	unreadable bool
-	blocked    bool // the cluster was asked to disable its account
+	unreadable    bool
+	statusUnknown bool // that value may be the status, so user.Active means nothing
+	blocked       bool // the cluster was asked to disable its account
 }
 
 // refuse keeps the row out. The first reason counts.
@@ -63,6 +64,7 @@ func (r *row) refuse(field, reason string) { r.refuseByRule("", field, reason) }
 
 func (r *row) refuseByRule(rule iam.Rule, field, reason string) {
 	r.unreadable = r.unreadable || !onlyDescribes(field)
+	r.statusUnknown = r.statusUnknown || field == fieldActive
 	if !r.refused() {
 		r.refusal = iam.FieldError{Field: field, Message: reason, Rule: rule}
 	}

@@ -177,7 +177,7 @@ func (r *run) refuseTwin(one *row) {
 		if name[1] == "" {
 			continue
 		}
-		key := iam.DerivedID(name[0], iam.Fold(name[1]))
+		key := twinKey(name[0], name[1])
 		if line, taken := r.seen[key]; taken {
 			if one.key == "" && name[0] == fieldID {
 				name[0] = fieldUsername // of which the id is made

@@ -85,7 +85,7 @@ func (r *row) setDirectoryState(s accountstate.State) {
 
 // saysDisabled tells whether the file says that a user is disabled, even if the row is refused for another reason.
 func (r *row) saysDisabled() bool {
-	return r.kind == kindUser && !r.user.Active && slices.Contains(r.told, fieldActive) && r.refusal.Field != fieldActive
+	return r.kind == kindUser && !r.user.Active && slices.Contains(r.told, fieldActive) && !r.statusUnknown
 }
 
 // rememberDisabled makes the parser record who is disabled in which line. A file can name a user twice, and only one row is imported.

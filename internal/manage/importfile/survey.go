@@ -25,6 +25,8 @@ type survey struct {
 	groups catalog
 	told   map[string]bool
 	left   map[string]int
+	// repeated has the IDs and usernames of invalid rows, and says whether a valid row with the same one follows.
+	repeated map[iam.ID]bool
 
 	definesGroups bool // rather than only naming them
 }
@@ -51,7 +53,7 @@ func (c *catalog) add(r *row) (first *row) {
 }
 
 func (f *parsedFile) takeSurvey() error {
-	f.told, f.roles.byFileName = map[string]bool{}, map[string]*row{}
+	f.told, f.repeated, f.roles.byFileName = map[string]bool{}, map[iam.ID]bool{}, map[string]*row{}
 	var undecided doubts
 	hasPosix := false
 	err := f.parse(f.text(), func(r *row) error {
@@ -72,6 +74,7 @@ func (f *parsedFile) takeSurvey() error {
 		}
 		if r.kind == kindUser || r.kind == kindClient {
 			f.rows++
+			f.noteRepetition(r)
 		}
 		switch {
 		case f.o.MaxRows > 0 && f.rows > f.o.MaxRows:
