@@ -8,12 +8,16 @@ import (
 
 func clientLists(c api.Client, r *api.PatchClientRequest) []editableList {
 	const everybody = "everybody can use the application"
+	withoutRedirects := ""
+	if len(c.RedirectURIs) > 0 {
+		withoutRedirects = "the client's default grant types include the password grant"
+	}
 	return []editableList{
 		{flag: "scope", now: c.Scopes, request: &r.Scopes},
 		{flag: "requestable-scope", now: c.RequestableScopes, request: &r.RequestableScopes},
 		{flag: "audience", now: c.Audiences, request: &r.Audiences, ifEmpty: "the client's tokens have the default audience"},
 		{flag: "grant-type", now: c.GrantTypes, request: &r.GrantTypes, key: longGrant, ifEmpty: "the client has the default grant types"},
-		{flag: "redirect-uri", now: c.RedirectURIs, request: &r.RedirectURIs, key: typed.URL},
+		{flag: "redirect-uri", now: c.RedirectURIs, request: &r.RedirectURIs, key: typed.URL, ifEmpty: withoutRedirects},
 		{flag: "logout-uri", now: c.PostLogoutRedirectURIs, request: &r.PostLogoutRedirectURIs, key: typed.URL},
 		{flag: "web-origin", now: c.WebOrigins.Value, request: &r.WebOrigins, key: typed.URL},
 		{flag: "open-path", now: c.OpenPaths.Value, request: &r.OpenPaths},
