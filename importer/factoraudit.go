@@ -28,14 +28,14 @@ const unauditedUsers = "unaudited_users"
 // unauditedUsersQuery selects the users who may have a factor that the log does not show, because they are older than the log, or
 // came from an import or a feed. Their sign-ins prove nothing: the entry is the same with and without a code.
 //
-// Imported accounts without any history are left out, unless the import has the default name of a source that can bring factors:
-// Keycloak, Auth0 or a database. An export must keep the passwords of the others working. Remarks warns of them.
+// Imported accounts without any history are left out, unless their import's name shows a file or a database, which can bring
+// factors. An export must keep the passwords of the others working. Remarks warns of them.
 const unauditedUsersQuery = `SELECT id AS user_id FROM %[2]s person
 	WHERE NOT EXISTS (SELECT FROM %[3]s WHERE name = '` + marksFactorOwners + `')
 		AND (SELECT coalesce(min(sequence) > 1 OR bool_or(type IN ('import.batch', 'site.joined')), true) FROM %[1]s)
 		AND NOT EXISTS (SELECT FROM %[1]s WHERE type = 'user.created' AND result = 'success' AND target = person.id::text)
 		AND NOT (last_login IS NULL
-			AND created_at IN (SELECT at FROM %[1]s WHERE type = 'import.batch' AND target !~ '^file-(keycloak|auth0)|-[0-9a-f]{8}$')
+			AND created_at IN (SELECT at FROM %[1]s WHERE type = 'import.batch' AND target !~ '^file-|-[0-9a-f]{8}$')
 			AND id::text NOT IN (SELECT target FROM %[1]s WHERE reason = 'second_factor_required' AND target IS NOT NULL))`
 
 // auditedFactors is what the log of an old export says about the factors that were left out.

@@ -133,7 +133,7 @@ func TestUsersThatAnOldExportCannotVouchFor(t *testing.T) {
 		{"INSERT INTO keystone_audit VALUES ('ship', 'site.joined')", "{}", allButAnn},
 		{imported, "{}", "ann bob{factor} cid{factor} dan"},
 		{imported + "UPDATE keystone_audit SET target = 'file-keycloak-shop' WHERE target = 'app'", "{}", allButAnn},
-		{imported + "UPDATE keystone_audit SET target = 'file-auth0' WHERE target = 'app'", "{}", allButAnn},
+		{imported + "UPDATE keystone_audit SET target = 'file-users' WHERE target = 'app'", "{}", allButAnn},
 		{imported + "UPDATE keystone_audit SET target = 'app-0badc0de' WHERE target = 'app'", "{}", allButAnn},
 		{imported + "INSERT INTO keystone_audit VALUES ('4', 'browser.started', 'second_factor_required', 'refused')", "{}", allButAnn},
 		{trimmed + "CREATE TABLE authenticator_apps (user_id int, secret text)", "{}", allButAnn}, // passkeys are still left out
