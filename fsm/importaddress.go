@@ -23,3 +23,27 @@ func (b *importing) takeAddress(u *iam.User, source iam.User, addressChanged, ve
 		u.Verified = source.Verified
 	}
 }
+
+// rememberVerifiedAddress records which verified address a refused row has removed. The address's digest takes the place of the verified
+// flag's mark, until a row is valid or brings an address.
+func rememberVerifiedAddress(u, old iam.User, p *columnGroups, rec iam.Imported) {
+	switch {
+	case u.Email != "":
+	case old.Email == "":
+		p.marks = withMarksOf(p.marks, rec.Marks, userVerified)
+	case old.Verified:
+		mark := verifiedAddressMark(old.Email)
+		copy(p.marks[userVerified*markBytes:], mark[:])
+	}
+}
+
+// RemovedVerifiedAddress tells whether a refused row has removed this address from an imported user while it was verified.
+func RemovedVerifiedAddress(rec iam.Imported, address string) bool {
+	return markAt(rec.Marks, userVerified) == verifiedAddressMark(address)
+}
+
+func verifiedAddressMark(address string) [markBytes]byte {
+	p := &columnGroups{}
+	p.add("verified", iam.Fold(address))
+	return markAt(p.marks, 0)
+}

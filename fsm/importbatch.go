@@ -38,7 +38,7 @@ type ImportBatch struct {
 	// FormerPosix are taken before groups and users, so that none of those is assigned one of the names or numbers.
 	FormerPosix []iam.FormerPosix `cbor:"600,keyasint,omitempty"`
 	// Blocked are users and clients whose rows are too damaged to tell what access they have.
-	Blocked []ImportedKey `cbor:"960,keyasint,omitempty"`
+	Blocked []BlockedAccount `cbor:"960,keyasint,omitempty"`
 
 	// Rehearsal is of a batch that is only tried: it fits wherever the import stands.
 	Rehearsal bool `cbor:"-"`
@@ -261,8 +261,8 @@ func (b *importing) take() error {
 	if err := inTurn(b, b.batch.Clients, b.client); err != nil {
 		return err
 	}
-	for _, key := range b.batch.Blocked {
-		b.disableBlocked(key)
+	for _, account := range b.batch.Blocked {
+		b.disableBlocked(account)
 	}
 	for _, s := range b.batch.Sessions {
 		b.session(s)

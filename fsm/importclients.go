@@ -257,9 +257,12 @@ func (b *importing) client(row ImportedClient, last bool) (waits bool, err error
 		return false, nil
 	default:
 		if unbound := b.changedReferences(sent.Client, rec.Details, marks); len(unbound) > 0 { // the earlier rules may give more access
-			row.Client.Active = false
-			p.marks, marks = withMarksOf(p.marks, partsOfClient(row).marks, clientActive), withMarksOf(marks, rec.Details, unbound...)
+			disableUntilCorrected(&row, old, p)
+			marks = withMarksOf(marks, rec.Details, unbound...)
 		}
+	}
+	if b.takesRest {
+		marks = withholdClientRules(&row, old, p, marks, rec)
 	}
 	c := b.mergedClient(row, old, exists, p, rec)
 	clientDetails.merge(&c, &row.Client, rec.Details, marks)

@@ -7,6 +7,13 @@ import (
 	"github.com/keystone-auth/keystone/store"
 )
 
+// BlockedAccount is a user or client whose row can't be read.
+type BlockedAccount struct {
+	ImportedKey
+	// Disabled says that the row does show a disabled user. A later row without a status then leaves the user disabled.
+	Disabled bool `cbor:"971,keyasint,omitempty"`
+}
+
 // RefuseInvalid is DropInvalid, but lets the invalid rows of accounts that this source has imported take access away. Such a user
 // stays in the batch as Refused if the row can be read. The other users, and all such clients, are Blocked.
 func (c *ImportBatch) RefuseInvalid(r *store.Reader) []ImportNote {
@@ -40,15 +47,15 @@ func (c *ImportBatch) RefuseInvalid(r *store.Reader) []ImportNote {
 		if checkImportedUser(row) == nil && len(store.Encode(&row)) <= partBytes {
 			c.Users = append(c.Users, row)
 		} else {
-			c.Blocked = append(c.Blocked, key)
+			c.Blocked = append(c.Blocked, BlockedAccount{key, !row.User.Active})
 		}
 	}
 	for i := range clients {
-		blocked = append(blocked, ImportedKey{iam.ImportClient, clients[i].Client.ID})
+		blocked = append(blocked, BlockedAccount{ImportedKey: ImportedKey{iam.ImportClient, clients[i].Client.ID}})
 	}
-	for _, key := range blocked {
-		if restricts(key) {
-			c.Blocked = append(c.Blocked, key)
+	for _, account := range blocked {
+		if restricts(account.ImportedKey) {
+			c.Blocked = append(c.Blocked, account)
 		}
 	}
 	return notes

@@ -94,6 +94,7 @@ func (b *importing) user(row ImportedUser, last bool) (waits bool, err error) {
 	b.followAccess(&u, old, row, p, &rec)
 	if b.takesRest {
 		withholdMemberships(&u, old, p, marks, &rec)
+		rememberVerifiedAddress(u, old, p, rec)
 	}
 	if other, taken := b.tx.UserByDirectoryName(u.DirectoryName); taken && other.ID != id {
 		return refuseByRule(iam.RuleTaken, "directory_name", "belongs to another user")

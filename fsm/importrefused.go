@@ -10,13 +10,15 @@ import (
 
 // The places in userDetails and clientDetails of the details that can be in conflict with other rows, or give access.
 const (
-	userConfirmDetail        = 1
-	userDirectoryNameDetail  = 2
-	userHoldDetail           = 4
-	userMustChangeDetail     = 6
-	userExpiryDetail         = 7
-	clientRegistrantDetail   = 2
-	clientAssociationsDetail = 9
+	userConfirmDetail          = 1
+	userDirectoryNameDetail    = 2
+	userHoldDetail             = 4
+	userMustChangeDetail       = 6
+	userExpiryDetail           = 7
+	clientRegistrantDetail     = 2
+	clientPreviousSecretDetail = 4
+	clientHoldDetail           = 5
+	clientAssociationsDetail   = 9
 )
 
 // takeRestOfRow applies a refused row once more, if this source has imported the row before. It leaves out the parts that can be in
@@ -188,14 +190,19 @@ func (b *importing) takeRestOfClient(row ImportedClient) {
 }
 
 // disableBlocked disables a user or client until the source sends a row that can be imported. An administrator can enable it before that.
-func (b *importing) disableBlocked(key ImportedKey) {
+func (b *importing) disableBlocked(account BlockedAccount) {
+	key := account.ImportedKey
 	if key.Kind == iam.ImportUser {
 		old, _ := b.tx.User(key.ID)
 		if !old.Fed {
 			b.disableRefusedUser(ImportedUser{User: iam.User{ID: key.ID}})
 		}
-		if u, _ := b.tx.User(key.ID); old.Active && !u.Active {
-			rec, _ := b.known(iam.ImportUser, key.ID)
+		rec, known := b.known(iam.ImportUser, key.ID)
+		switch u, _ := b.tx.User(key.ID); {
+		case account.Disabled && known && rec.Unreadable:
+			rec.Unreadable = false
+			b.remember(rec)
+		case !account.Disabled && old.Active && !u.Active:
 			rec.Unreadable = true
 			b.remember(rec)
 			b.noteBlocked(key)

@@ -59,7 +59,7 @@ func TestRefusedClientLosesAccess(t *testing.T) {
 	for name, batch := range map[string]ImportBatch{
 		"disabled, with a name that is taken": {Clients: []ImportedClient{renamed}},
 		"limited to a group that is missing":  {Clients: []ImportedClient{restricted}},
-		"disabled, with an invalid row":       {Blocked: []ImportedKey{{iam.ImportClient, shop.Client.ID}}},
+		"disabled, with an invalid row":       {Blocked: []BlockedAccount{{ImportedKey: ImportedKey{iam.ImportClient, shop.Client.ID}}}},
 	} {
 		s, both := importInto(peopled(t)), ImportBatch{Clients: []ImportedClient{shop, mail}}
 		var active []bool
@@ -211,5 +211,58 @@ func TestDamagedRowsDisableTheirAccounts(t *testing.T) {
 		if u, c := m.userOf(cat.User.ID), stored(m, (*store.Reader).Client, shop.Client.ID); u.Active != (hold == "") || c.Active != u.Active {
 			t.Errorf("with the hold %q, the user is active: %t, the client: %t", hold, u.Active, c.Active)
 		}
+	}
+}
+
+func TestRefusedClientGainsNothing(t *testing.T) {
+	const a, b, c = "https://shop.example/a", "https://shop.example/b", "https://shop.example/c"
+	shop := tool(7, "shop", "h")
+	shop.Client.RedirectURIs, shop.Client.SecondFactor, shop.Client.AllowedIPs = []string{a, b}, true, []string{"10.0.0.0/8"}
+	shop.RuleGroups, shop.Client.AllowedGroups = []string{"deck"}, []iam.ID{StandIn(iam.ImportGroup, "deck")}
+	for name, test := range map[string]struct {
+		change          func(*iam.Client)
+		applies, active bool
+	}{
+		"added URI":    {func(to *iam.Client) { to.RedirectURIs = []string{a, b, c} }, false, true},
+		"removed URI":  {func(to *iam.Client) { to.RedirectURIs = []string{a} }, true, true},
+		"replaced URI": {func(to *iam.Client) { to.RedirectURIs = []string{a, c} }, false, false},
+		"any group":    {func(to *iam.Client) { to.AllowedGroups = nil }, false, true},
+		"any address":  {func(to *iam.Client) { to.AllowedIPs = nil }, false, true},
+		"no factor":    {func(to *iam.Client) { to.SecondFactor = false }, false, true},
+		"no PKCE":      {func(to *iam.Client) { to.WithoutPKCE = true }, false, false},
+	} {
+		m, row := peopled(t), shop
+		s := importInto(m)
+		s.bring(ImportBatch{Groups: []ImportedGroup{{Group: iam.Group{ID: id('G', 1), Name: "deck"}}}, Clients: []ImportedClient{shop, tool(8, "mail", "h")}})
+		read := func() (rules []byte, active bool) {
+			got := stored(m, (*store.Reader).Client, shop.Client.ID)
+			return store.Encode(&iam.Client{SignIn: got.SignIn, AccessRules: got.AccessRules, AllowedIPs: got.AllowedIPs}), got.Active
+		}
+		before, _ := read()
+		test.change(&row.Client)
+		for _, clientID := range []string{"mail", "mail", "shop"} {
+			row.Client.ClientID = clientID
+			s.bring(ImportBatch{Clients: []ImportedClient{row}})
+			rules, active := read()
+			if applied, valid := !slices.Equal(rules, before), clientID == "shop"; applied != (test.applies || valid) || active != (test.active || valid) {
+				t.Errorf("%s, as %s: applied %t, active %t", name, clientID, applied, active)
+			}
+		}
+	}
+}
+
+func TestDamagedRowThatSaysDisabledIsRemembered(t *testing.T) {
+	for _, statuses := range [][]bool{{true}, {false}, {true, false}, {false, true}} {
+		s, cat := importInto(peopled(t)), theirs(3, "cat", "h")
+		s.bring(people(cat))
+		for _, active := range statuses {
+			s.bringRefused(people(with(cat, func(u *iam.User) { u.Hold, u.Active = "unknown", active })))
+		}
+		s.view(func(r *store.Reader) {
+			u, _ := r.User(cat.User.ID)
+			if rec, _ := r.Imported(iam.ImportUser, u.ID); u.Active || rec.Unreadable == slices.Contains(statuses, false) {
+				t.Errorf("%v: active %t, only unreadable %t", statuses, u.Active, rec.Unreadable)
+			}
+		})
 	}
 }

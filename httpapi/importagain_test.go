@@ -182,3 +182,36 @@ func TestHalfReadRowOnlyDisablesItsUser(t *testing.T) {
 		}
 	}
 }
+
+func TestCorrectingARefusedRow(t *testing.T) {
+	s := newStack(t)
+	send := func(name, columns, cells string) api.User {
+		get[api.ImportFileReport](s, uploadOf(t, fileOf(name+".csv", "username,"+columns+"\n"+name+","+cells+"\n")).as(s.admin.AccessToken))
+		return s.imported(name)
+	}
+	send("ada", "roles", "clerk")
+	for _, u := range []api.User{send("ada", "roles,active", "#REF!,no"), send("ada", "roles", "clerk")} {
+		if u.IsActive || !slices.Contains(u.Roles, "clerk") {
+			t.Errorf("want ada disabled, with her role: %+v", u)
+		}
+	}
+	for address, verified := range map[string]bool{"ben@example.org": true, "other@example.org": false} {
+		send("ben", "email,is_verified", "ben@example.org,yes")
+		for range 2 {
+			if u := send("ben", "email", "not an address"); u.Email != "" {
+				t.Errorf("the old address stays: %+v", u)
+			}
+		}
+		if u := send("ben", "email", address); u.Email != address || u.IsVerified != verified {
+			t.Errorf("corrected to %s: %+v", address, u)
+		}
+	}
+	send("cem", "expires_at", "2099-01-01")
+	if send("cem", "id,expires_at", oldID(1)+",last May").IsActive || !send("cem", "id,expires_at", oldID(1)+",2099-01-01").IsActive {
+		t.Error("with a new ID column, want cem disabled until the row is valid")
+	}
+	send("dan", "id", oldID(2))
+	if send("dan", "expires_at", "last May").IsActive || !send("dan", "expires_at", "2099-01-01").IsActive {
+		t.Error("without the ID column, want dan disabled until the row is valid")
+	}
+}

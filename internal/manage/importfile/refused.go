@@ -3,6 +3,7 @@ package importfile
 import (
 	"cmp"
 	"slices"
+	"unicode/utf8"
 
 	"github.com/go-json-experiment/json"
 
@@ -40,26 +41,33 @@ func (r *run) hasValidTwin(one *row, field, value string) bool {
 	return earlier || (r.file.repeated[key] && one.refusal.Rule != iam.RuleDuplicate) // the survey counts a duplicate as valid
 }
 
-// addRefused puts a refused row into the request, or only its ID if the row can't be read.
+// addRefused puts a refused row into the request, or only its ID, names and status if the row can't be read.
 func (r *run) addRefused(one *row) {
 	switch {
 	case r.hasValidTwin(one, fieldID, one.id):
 	case one.kind == kindClient:
 		r.request.BlockedClients, one.blocked = append(r.request.BlockedClients, one.id), true
-	case one.kind != kindUser:
-	case one.unreadable && !one.saysDisabled():
-		r.request.BlockedUsers, one.blocked = append(r.request.BlockedUsers, one.id), true
-	default:
+	case one.kind == kindUser:
 		user := r.file.refusedUser(one)
 		if r.hasValidTwin(one, fieldUsername, user.Username) {
 			user.Username = "" // or the cluster could find the other row's account by this name
 		}
-		if encoded, err := json.Marshal(user); err != nil || len(encoded) > batchBytes/2 {
+		encoded, err := json.Marshal(user)
+		if one.unreadable || err != nil || len(encoded) > batchBytes/2 {
 			r.request.BlockedUsers, one.blocked = append(r.request.BlockedUsers, one.id), true
-		} else {
-			r.request.RefusedUsers, r.size = append(r.request.RefusedUsers, user), r.size+len(encoded)
+			user = api.ImportUser{ID: one.id, Username: lookupName(user.Username), ExternalID: lookupName(user.ExternalID), Active: !one.saysDisabled()}
+			encoded, _ = json.Marshal(user) // lookupName leaves only valid text
 		}
+		r.request.RefusedUsers, r.size = append(r.request.RefusedUsers, user), r.size+len(encoded)
 	}
+}
+
+// lookupName returns a name by which the cluster may find an account, or "" if no account can have it.
+func lookupName(name string) string {
+	if !utf8.ValidString(name) || utf8.RuneCountInString(name) > iam.MaxExternalID {
+		return ""
+	}
+	return name
 }
 
 // refusedUser returns the user of a refused row. Its roles and groups get their names in the cluster, but don't enter the catalogs.

@@ -8,15 +8,20 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
-// blockedAccounts lists the users and clients whose rows the caller could not read.
-func blockedAccounts(r api.ImportRequest) (keys []fsm.ImportedKey, err error) {
-	if len(r.BlockedUsers)+len(r.BlockedClients)+len(r.RefusedUsers) > iam.MaxImportRows {
+// blockedAccounts lists the users and clients whose rows the caller could not read. A blocked user may have a refused row too,
+// which only helps to find the account, and tells whether the source has disabled it.
+func blockedAccounts(r api.ImportRequest) (blocked []fsm.BlockedAccount, err error) {
+	if max(len(r.BlockedUsers), len(r.RefusedUsers))+len(r.BlockedClients) > iam.MaxImportRows {
 		return nil, iam.Errorf(iam.PayloadTooLarge, "The batch has more than %d refused and blocked rows: split it into smaller batches.", iam.MaxImportRows)
+	}
+	disabled := map[string]bool{}
+	for _, u := range r.RefusedUsers {
+		disabled[u.ID] = disabled[u.ID] || !u.Active
 	}
 	add := func(kind iam.ImportKind, text string) bool {
 		id, err := iam.ParseID(text)
 		if err == nil {
-			keys = append(keys, fsm.ImportedKey{Kind: kind, ID: id})
+			blocked = append(blocked, fsm.BlockedAccount{ImportedKey: fsm.ImportedKey{Kind: kind, ID: id}, Disabled: disabled[text]})
 		}
 		return err == nil
 	}
@@ -30,11 +35,11 @@ func blockedAccounts(r api.ImportRequest) (keys []fsm.ImportedKey, err error) {
 			return nil, iam.Invalid(fmt.Sprintf("blocked_clients[%d]", i), "must be a UUID")
 		}
 	}
-	return keys, nil
+	return blocked, nil
 }
 
 // withEarlierIDs gives blocked users the IDs that keepEarlierID has found for them.
-func (s settledRows) withEarlierIDs(blocked []fsm.ImportedKey) []fsm.ImportedKey {
+func (s settledRows) withEarlierIDs(blocked []fsm.BlockedAccount) []fsm.BlockedAccount {
 	earlier := map[fsm.ImportedKey]iam.ID{}
 	for here, sent := range s.sentIDs {
 		if here != sent { // keepEarlierID has checked both
@@ -42,17 +47,22 @@ func (s settledRows) withEarlierIDs(blocked []fsm.ImportedKey) []fsm.ImportedKey
 			earlier[fsm.ImportedKey{Kind: iam.ImportUser, ID: sentID}], _ = iam.ParseID(here)
 		}
 	}
-	for i, key := range blocked {
-		if id, found := earlier[key]; found {
+	for i, account := range blocked {
+		if id, found := earlier[account.ImportedKey]; found {
 			blocked[i].ID = id
 		}
 	}
 	return blocked
 }
 
-// addRefusedUsers adds the rows that may only take access away. It leaves out those of users who have another row in the batch.
+// addRefusedUsers adds the rows that may only take access away. It leaves out those of users who are blocked or have another row in the batch.
 func (in *importIn) addRefusedUsers(users []api.ImportUser) {
 	hasRow := map[iam.ID]bool{}
+	for _, account := range in.batch.Blocked {
+		if account.Kind == iam.ImportUser {
+			hasRow[account.ID] = true
+		}
+	}
 	for i := range in.batch.Users {
 		hasRow[in.batch.Users[i].User.ID] = true
 	}

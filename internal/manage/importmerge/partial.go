@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/access"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/identity/accounts"
@@ -57,11 +58,15 @@ func (s Service) settlePartial(ctx context.Context, r *api.ImportRequest) (settl
 		for i := range r.Users {
 			p.keepEarlierID(&r.Users[i], r.OnConflict)
 		}
+		hasRow := map[string]bool{}
 		for i := range r.RefusedUsers {
+			hasRow[r.RefusedUsers[i].ID] = true
 			p.keepEarlierID(&r.RefusedUsers[i], r.OnConflict)
 		}
 		for _, id := range r.BlockedUsers {
-			p.keepEarlierID(&api.ImportUser{ID: id}, r.OnConflict) // for withEarlierIDs
+			if !hasRow[id] {
+				p.keepEarlierID(&api.ImportUser{ID: id}, r.OnConflict) // for withEarlierIDs
+			}
 		}
 		r.Roles = slices.DeleteFunc(r.Roles, p.hasRole)
 		r.Groups = slices.DeleteFunc(r.Groups, func(g api.ImportGroup) bool { return p.keepsGroup(g, r.Partial.DefinesGroups) })
@@ -225,7 +230,8 @@ func (p *partialBatch) keepUntold(u *api.ImportUser, stored iam.User) {
 	record, _ := p.Imported(iam.ImportUser, stored.ID)
 	keepUnless(p.told["username"], &u.Username, stored.Username)
 	keepUnless(p.told["email"], &u.Email, stored.Email)
-	keepUnless(p.told["is_verified"], &u.Verified, stored.Verified && iam.Fold(u.Email) == iam.Fold(stored.Email))
+	addressReturns := stored.Email == "" && fsm.RemovedVerifiedAddress(record, u.Email)
+	keepUnless(p.told["is_verified"], &u.Verified, addressReturns || (stored.Verified && iam.Fold(u.Email) == iam.Fold(stored.Email)))
 	keepUnless(p.told["is_active"], &u.Active, stored.Active || record.Unreadable)
 	keepUnless(p.told["first_name"], &u.FirstName, &stored.FirstName)
 	keepUnless(p.told["last_name"], &u.LastName, &stored.LastName)

@@ -78,7 +78,6 @@ func readImport(r api.ImportRequest, now iam.Time) *importIn {
 			in.batch.Users = append(in.batch.Users, in.user(id, u))
 		}
 	}
-	in.addRefusedUsers(r.RefusedUsers)
 	for _, c := range r.Clients {
 		if id, ok := in.id("client", c.ID); ok {
 			in.batch.Clients = append(in.batch.Clients, in.client(id, c))

@@ -32,6 +32,7 @@ func (s Service) Import(ctx context.Context, t accounts.Target, r api.ImportRequ
 	in := readImport(r, s.Accounts.Login.Now())
 	in.batch.Refused += settled.refused
 	in.batch.Blocked = settled.withEarlierIDs(blocked)
+	in.addRefusedUsers(r.RefusedUsers)
 	if err := s.checkGroupIdentities(ctx, in); err != nil {
 		return api.ImportResponse{}, 0, err
 	}
