@@ -10,7 +10,7 @@ import (
 // BlockedAccount is a user or client whose row can't be read.
 type BlockedAccount struct {
 	ImportedKey
-	// Disabled says that the row does show a disabled user. A later row without a status then leaves the user disabled.
+	// Disabled says that the row does show a disabled account. A later row without a status then leaves a user disabled.
 	Disabled bool `cbor:"971,keyasint,omitempty"`
 }
 
@@ -51,7 +51,7 @@ func (c *ImportBatch) RefuseInvalid(r *store.Reader) []ImportNote {
 		}
 	}
 	for i := range clients {
-		blocked = append(blocked, BlockedAccount{ImportedKey: ImportedKey{iam.ImportClient, clients[i].Client.ID}})
+		blocked = append(blocked, BlockedAccount{ImportedKey{iam.ImportClient, clients[i].Client.ID}, !clients[i].Client.Active})
 	}
 	for _, account := range blocked {
 		if restricts(account.ImportedKey) {

@@ -190,37 +190,49 @@ func (b *importing) takeRestOfClient(row ImportedClient) {
 }
 
 // disableBlocked disables a user or client until the source sends a row that can be imported. An administrator can enable it before that.
+// Unless the row says that the account is disabled, the mark of its status is cleared, so that either status in a later row is new.
 func (b *importing) disableBlocked(account BlockedAccount) {
-	key := account.ImportedKey
-	if key.Kind == iam.ImportUser {
-		old, _ := b.tx.User(key.ID)
-		if !old.Fed {
-			b.disableRefusedUser(ImportedUser{User: iam.User{ID: key.ID}})
-		}
-		rec, known := b.known(iam.ImportUser, key.ID)
-		switch u, _ := b.tx.User(key.ID); {
-		case account.Disabled && known && rec.Unreadable:
-			rec.Unreadable = false
-			b.remember(rec)
-		case !account.Disabled && old.Active && !u.Active:
-			rec.Unreadable = true
-			b.remember(rec)
-			b.noteBlocked(key)
-		}
+	if account.Kind == iam.ImportUser {
+		b.disableBlockedUser(account)
+	} else {
+		b.disableBlockedClient(account)
+	}
+}
+
+func (b *importing) disableBlockedUser(account BlockedAccount) {
+	old, _ := b.tx.User(account.ID)
+	if rec, _ := b.known(iam.ImportUser, account.ID); old.Fed || (rec.Unreadable && !account.Disabled) {
 		return
 	}
-	rec, known := b.known(iam.ImportClient, key.ID)
-	old, _ := b.tx.Client(key.ID)
-	disabled := partsOfClient(ImportedClient{}).marks
-	if !known || !old.Active || old.Fed || markAt(disabled, clientActive) == markAt(rec.Marks, clientActive) {
+	b.disableRefusedUser(ImportedUser{User: iam.User{ID: account.ID}})
+	rec, known := b.known(iam.ImportUser, account.ID)
+	switch u, _ := b.tx.User(account.ID); {
+	case account.Disabled && known && rec.Unreadable:
+		rec.Unreadable = false
+		b.remember(rec)
+	case !account.Disabled && old.Active && !u.Active:
+		rec.Unreadable, rec.Marks = true, withMarksOf(rec.Marks, nil, userActive)
+		b.remember(rec)
+		b.noteBlocked(account.ImportedKey)
+	}
+}
+
+func (b *importing) disableBlockedClient(account BlockedAccount) {
+	rec, known := b.known(iam.ImportClient, account.ID)
+	old, _ := b.tx.Client(account.ID)
+	var status []byte
+	if account.Disabled {
+		status = partsOfClient(ImportedClient{}).marks
+	}
+	if !known || !old.Active || old.Fed || markAt(status, clientActive) == markAt(rec.Marks, clientActive) {
 		return
 	}
 	c := old
 	c.Active = false
 	b.putClient(old, c, true)
-	rec.Marks = withMarksOf(rec.Marks, disabled, clientActive)
+	rec.Marks = withMarksOf(rec.Marks, status, clientActive)
 	b.remember(rec)
-	b.noteBlocked(key)
+	b.noteBlocked(account.ImportedKey)
 }
 
 func (b *importing) noteBlocked(key ImportedKey) {

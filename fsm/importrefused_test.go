@@ -266,3 +266,27 @@ func TestDamagedRowThatSaysDisabledIsRemembered(t *testing.T) {
 		})
 	}
 }
+
+func TestSourceDisablesWhatWasEnabledDespiteADamagedRow(t *testing.T) {
+	for _, lastHold := range []iam.Hold{"", "unknown"} {
+		m, cat, shop := peopled(t), theirs(3, "cat", "h"), tool(7, "shop", "h")
+		s := importInto(m)
+		bring := func(hold iam.Hold, active, want bool) (iam.User, iam.Client) {
+			t.Helper()
+			cat.User.Hold, shop.Client.Hold, cat.User.Active, shop.Client.Active = hold, hold, active, active
+			s.bringRefused(ImportBatch{Users: []ImportedUser{cat}, Clients: []ImportedClient{shop}})
+			u, c := m.userOf(cat.User.ID), stored(m, (*store.Reader).Client, shop.Client.ID)
+			if u.Active != want || c.Active != want {
+				t.Errorf("with the hold %q, the user is active: %t, the client: %t", hold, u.Active, c.Active)
+			}
+			return u, c
+		}
+		bring("", true, true)
+		u, c := bring("unknown", true, false)
+		u.Active, c.Active = true, true
+		m.do(&UpdateUser{User: u})
+		m.do(&UpdateClient{Client: c})
+		bring("unknown", true, true)
+		bring(lastHold, false, false)
+	}
+}

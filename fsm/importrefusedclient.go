@@ -36,9 +36,9 @@ func withholdClientRules(row *ImportedClient, old iam.Client, p *columnGroups, d
 
 // disableUntilCorrected makes a refused row disable its client. A client that was disabled here stays so after the correction.
 func disableUntilCorrected(row *ImportedClient, old iam.Client, p *columnGroups) {
-	if old.Active {
+	if old.Active && row.Client.Active {
 		row.Client.Active = false
-		p.marks = withMarksOf(p.marks, partsOfClient(*row).marks, clientActive)
+		p.forget(clientActive) // as in disableBlocked
 	}
 }
 
