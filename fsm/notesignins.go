@@ -56,7 +56,6 @@ func (c *NoteSignIns) withBoundedTexts() *NoteSignIns {
 }
 
 func (c *NoteSignIns) apply(tx *store.Tx, m Meta) (any, error) {
-	var activity iam.Activity
 	for _, s := range c.SignIns {
 		s.At = min(max(s.At, m.At.Add(-iam.AuditLate)), m.At)
 		entry := iam.AuditEntry{
@@ -64,51 +63,33 @@ func (c *NoteSignIns) apply(tx *store.Tx, m Meta) (any, error) {
 			IP: s.IP, UserAgent: s.UserAgent, Notes: iam.AuditNotes{Client: s.Client, User: s.User},
 		}
 		if s.DevicePassword.IsZero() {
-			noteAccountPasswordUse(tx, m, s, &activity)
+			noteAccountPasswordUse(tx, m, s)
 		} else {
-			noteDevicePasswordUse(tx, m, s, &activity)
+			noteDevicePasswordUse(tx, m, s)
 			entry.Reason = string(iam.TypeDevicePassword)
 		}
 		tx.AppendAudit(entry)
 	}
-	if activity != (iam.Activity{}) {
-		countActivity(tx, m, activity)
-	}
 	return nil, nil
 }
 
-func noteAccountPasswordUse(tx *store.Tx, m Meta, s AcceptedSignIn, total *iam.Activity) {
+func noteAccountPasswordUse(tx *store.Tx, m Meta, s AcceptedSignIn) {
 	u, exists := tx.User(s.User)
 	if !exists {
 		return
 	}
 	more := iam.Activity{Logins: 1}
 	seen(m, &u, &more)
-	addSignInActivity(total, u.LoadTest, more)
+	countUserActivity(tx, m, u.LoadTest, more)
 	u.HeldStreak = u.FailureStreak() + 1 // or the new LastLogin would forgive the failures since the sign-in
 	u.LastLogin = max(u.LastLogin, s.At)
 	tx.PutUser(u.WithSignInFrom(s.IP))
 }
 
-func noteDevicePasswordUse(tx *store.Tx, m Meta, s AcceptedSignIn, total *iam.Activity) {
-	k, exists := tx.APIKey(s.DevicePassword)
-	if !exists || !k.Device || k.Owner != s.User {
-		return
-	}
-	k.LastUsed = max(k.LastUsed, s.At)
-	tx.PutAPIKey(k)
-	var more iam.Activity
-	if u, ok := tx.User(s.User); ok && seen(m, &u, &more) {
-		tx.PutUser(u)
-		addSignInActivity(total, u.LoadTest, more)
-	}
-}
-
-// addSignInActivity sums up a batch, so that the hour's row is written once.
-func addSignInActivity(total *iam.Activity, inLoadTest bool, more iam.Activity) {
-	if !inLoadTest {
-		total.Logins += more.Logins
-		total.Users += more.Users
-		total.NewUsers += more.NewUsers
+func noteDevicePasswordUse(tx *store.Tx, m Meta, s AcceptedSignIn) {
+	if k, exists := tx.APIKey(s.DevicePassword); exists && k.Device && k.Owner == s.User {
+		k.LastUsed = max(k.LastUsed, s.At)
+		tx.PutAPIKey(k)
+		noteOwnerActive(tx, m, k)
 	}
 }

@@ -12,7 +12,7 @@ func (tx *Tx) top() Bucket { return Bucket{tx, tx.page(tx.tree.root)} }
 
 // Bucket returns the bucket of that name.
 func (tx *Tx) Bucket(name string) Bucket {
-	value := tx.bucketEntry(name)
+	value := tx.top().Get([]byte(name))
 	if value == nil {
 		return Bucket{}
 	}
@@ -21,22 +21,6 @@ func (tx *Tx) Bucket(name string) Bucket {
 		return Bucket{tx, inline}
 	}
 	return Bucket{tx, tx.page(id)}
-}
-
-// bucketEntry returns a bucket's value in the top bucket, or nil. The readers of a tree share a copy, because a short read would verify
-// as many pages to find its buckets as to find its rows. A writer has to verify those pages, which bbolt is about to read.
-func (tx *Tx) bucketEntry(name string) []byte {
-	if tx.pin.Writable() {
-		return tx.top().Get([]byte(name))
-	}
-	if known, found := tx.tree.buckets.Load(name); found {
-		return known.([]byte)
-	}
-	lookup := Tx{tree: tx.tree, data: tx.data}
-	value := bytes.Clone(lookup.top().Get([]byte(name)))
-	lookup.reverify() // before others rely on the copy
-	tx.tree.buckets.Store(name, value)
-	return value
 }
 
 // Buckets returns the names of the buckets in order, without that of the seal.

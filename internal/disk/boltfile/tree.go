@@ -3,7 +3,6 @@ package boltfile
 import (
 	"errors"
 	"io"
-	"sync"
 )
 
 // tree is the verified content of the file as of one transaction.
@@ -13,8 +12,6 @@ type tree struct {
 	// checksums are indexed by page id. Later trees share the array: an element changes only when bbolt reuses the page,
 	// which it does not while a reader can reach it.
 	checksums []uint32
-	// buckets has the results of Tx.bucketEntry, by name.
-	buckets sync.Map
 }
 
 // pageState says whether a page belongs to the latest tree.
