@@ -19,7 +19,7 @@ var headlines = []struct{ row, sentence string }{
 	{"crowd-disable", "Disabling a user takes %s ms on three idle nodes. After that, no node accepts the user's tokens."},
 	{"crowd-binds-slapd", "With 20,000 people, device passwords and TLS, a single node answers LDAP binds at %s times the rate of OpenLDAP."},
 	{"private-memory", "An idle node of a new cluster needs %s MB of private memory."},
-	{"crowd-tokens-memory", "A node that checks the tokens of 20,000 people needs up to %s MB."},
+	{"crowd-tokens-memory", "A node that checks the tokens of 100,000 people needs up to %s MB."},
 }
 
 // TestPageOfPerformanceInTheREADME runs after TestPageOfPerformance, which writes the figures.
