@@ -2,6 +2,7 @@ package importer_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -62,7 +63,8 @@ func quotedHash(t *testing.T) string {
 	return "'" + string(hash) + "'"
 }
 
-func TestVerifyAcceptsTheNamesThatAnImportChose(t *testing.T) {
+// A renamed account can't sign in with the name that it has at the source.
+func TestVerifyReportsTheNamesThatAnImportChose(t *testing.T) {
 	database, c := testpostgres.Database(t), testcluster.Start(t, 1)
 	execute(t, database, `CREATE TABLE users (id int PRIMARY KEY, username text, email text, is_verified bool, password_hash text);
 		INSERT INTO users VALUES (1, 'ann', 'a@example.org', true, 'h'), (2, 'Ann', 'a@example.org', true, 'h');
@@ -73,10 +75,12 @@ func TestVerifyAcceptsTheNamesThatAnImportChose(t *testing.T) {
 	if report, err := open(t, database).Import(t.Context(), o); err != nil || report.Sum().Created != 4 {
 		t.Fatal(report, err)
 	}
-	same(t, database, c)
-	execute(t, database, "UPDATE users SET username = 'bob' WHERE id = 2")
-	if differences(t, database, c.Nodes[0]).Same {
-		t.Error("a new name at the source is no difference")
+	var got []string
+	for _, d := range differences(t, database, c.Nodes[0]).Differences {
+		got = append(got, d.Fields...)
+	}
+	if want := []string{"username", "email", "is_verified", "client_id"}; !slices.Equal(got, want) {
+		t.Errorf("the fields %v differ, want %v", got, want)
 	}
 }
 

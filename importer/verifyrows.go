@@ -72,16 +72,15 @@ func createdUnless(adopted bool, created time.Time) time.Time {
 func (v *verifier) user(s *api.ImportUser, here *iam.User) (f findings) {
 	here = withBlockAsHold(here)
 	f.differ("external_id", s.ExternalID != "" && s.ExternalID != here.ExternalID)
-	f.differ("username", !sameName(s.Username, here.Username) && !v.renamed(iam.OtherUsername(s.Username, here.ID), here.Username))
-	otherAddress := v.renamed(iam.OtherEmail(s.Email, here.ID), here.Email) // which nobody has verified
-	f.differ("email", !sameName(s.Email, here.Email) && !otherAddress)
+	f.differ("username", !sameName(s.Username, here.Username))
+	f.differ("email", !sameName(s.Email, here.Email))
 	profile := iam.Profile{}.WithExtension(here.Profile) // which counts as the same where the source has none
 	profile.ChangeProfile(iam.ProfileChange(s.ProfileChange))
 	for _, field := range profile.Differences(here.Profile) {
 		f.differ(field, true)
 	}
 	f.differ("is_active", s.Active != here.Active)
-	f.differ("is_verified", s.Verified != here.Verified && !otherAddress)
+	f.differ("is_verified", s.Verified != here.Verified)
 	f.differ("is_superuser", s.Superuser != here.Superuser)
 	v.memberships(&f, s, here)
 	details := userDetails(here)
@@ -96,11 +95,6 @@ func (v *verifier) user(s *api.ImportUser, here *iam.User) (f findings) {
 	v.lock(&f, s, here)
 	v.stamps(&f, s.CreatedAt, s.UpdatedAt, here.CreatedAt, here.UpdatedAt)
 	return f
-}
-
-// renamed tells whether an account has the name that an import chooses when the source's name is taken.
-func (v *verifier) renamed(chosen, here string) bool {
-	return !v.o.Strict && chosen != "" && sameName(chosen, here)
 }
 
 // password compares what is kept of a password. The hash is another one where Keystone could not use the one that
@@ -165,7 +159,7 @@ func parameters(hash string) string {
 }
 
 func (v *verifier) client(s *api.ImportClient, here *iam.Client) (f findings) {
-	f.differ("client_id", s.ClientID != here.ClientID && !v.renamed(iam.OtherClientID(s.ClientID, here.ID), here.ClientID))
+	f.differ("client_id", s.ClientID != here.ClientID)
 	v.secret(&f, s, here)
 	f.differ("name", s.Name != here.Name)
 	f.differ("description", s.Description != here.Description)

@@ -91,12 +91,6 @@ func OtherUsername(name string, id ID) string {
 	return string(runes[:min(len(runes), maxUsername-1-len(digits))]) + "-" + digits
 }
 
-// OtherClientID is OtherUsername for a client.
-func OtherClientID(name string, id ID) string {
-	digits := strings.ReplaceAll(id.String(), "-", "")[24:]
-	return name[:min(len(name), 255-1-len(digits))] + "-" + digits
-}
-
 // OtherEmail is an address for somebody whose own is another's. It reaches the same mailbox where subaddressing is in use
 // (RFC 5233).
 func OtherEmail(address string, id ID) string {
