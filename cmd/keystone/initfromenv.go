@@ -160,7 +160,7 @@ func (s *firstSteps) tellImport(out io.Writer) {
 	if s.dataFlag() != "" {
 		flag = " --config " + word(near(s.config))
 	}
-	fmt.Fprintf(out, "Import the old database, and compare both sides. Users stay signed in:\n\n  keystone import --sessions%[1]s\n  keystone verify%[1]s\n\n", flag)
+	fmt.Fprintf(out, "Import the old database, and compare both sides. Users stay signed in:\n\n  keystone import --sessions%[1]s\n  keystone import verify%[1]s\n\n", flag)
 	printWrapped(out, "", "To add a node, get its command from \"keystone cluster join-command"+flag+"\", and add --from-env with a copy of the same file.")
 	if s.url != "" {
 		s.tellClientSetup(out)
