@@ -27,22 +27,14 @@ const unauditedUsers = "unaudited_users"
 
 // unauditedUsersQuery selects the users who may have a factor that the log does not show, because they are older than the log, or
 // came from an import or a feed. Their sign-ins prove nothing: the entry is the same with and without a code.
-//
-// Imported accounts without any history are left out, unless their import's name shows a file or a database, which can bring
-// factors. An export must keep the passwords of the others working. Remarks warns of them.
 const unauditedUsersQuery = `SELECT id AS user_id FROM %[2]s person
 	WHERE NOT EXISTS (SELECT FROM %[3]s WHERE name = '` + marksFactorOwners + `')
 		AND (SELECT coalesce(min(sequence) > 1 OR bool_or(type IN ('import.batch', 'site.joined')), true) FROM %[1]s)
-		AND NOT EXISTS (SELECT FROM %[1]s WHERE type = 'user.created' AND result = 'success' AND target = person.id::text)
-		AND NOT (last_login IS NULL
-			AND created_at IN (SELECT at FROM %[1]s WHERE type = 'import.batch' AND target !~ '^file-|-[0-9a-f]{8}$')
-			AND id::text NOT IN (SELECT target FROM %[1]s WHERE reason = 'second_factor_required' AND target IS NOT NULL))`
+		AND NOT EXISTS (SELECT FROM %[1]s WHERE type = 'user.created' AND result = 'success' AND target = person.id::text)`
 
-// auditedFactors is what the log of an old export says about the factors that were left out.
-type auditedFactors struct {
-	owners     map[string]string // the queries that select somebody, by their names under second_factors
-	hasImports bool
-}
+// auditedFactors is what the log of an old export says about the factors that were left out: the queries that select somebody, by
+// their names under second_factors.
+type auditedFactors map[string]string
 
 var errUnreadableAudit = errors.New("can't tell who has a second factor, because this export's table keystone_settings or keystone_audit is missing or not readable. " +
 	"Grant SELECT on both, or export again with --second-factors. To import without this check, write \"second_factors: {" + unauditedUsers + ": ignored}\" in a --mapping file")
@@ -87,7 +79,7 @@ func (s *Source) findAuditedFactors(ctx context.Context, conn *pgx.Conn) (found 
 		}
 		return found, errUnreadableAudit
 	}
-	found.owners = map[string]string{}
+	found = auditedFactors{}
 	for name, query := range map[string]string{auditTable.name: auditedFactorOwners, unauditedUsers: unauditedUsersQuery} {
 		query = fmt.Sprintf(query, audit, s.nameInExport(usersTable), settings)
 		var n int64 // with EXISTS, PostgreSQL expects an early match, and may scan the log once for each user
@@ -95,25 +87,15 @@ func (s *Source) findAuditedFactors(ctx context.Context, conn *pgx.Conn) (found 
 			return found, err
 		}
 		if _, decided := s.mapping.SecondFactors[name]; n > 0 && !decided {
-			found.owners[name] = query
+			found[name] = query
 		}
 	}
-	err = conn.QueryRow(ctx, "SELECT EXISTS (SELECT FROM "+audit+" WHERE type = 'import.batch')").Scan(&found.hasImports)
-	return found, err
+	return found, nil
 }
 
-func (a auditedFactors) remarks() (all []string) {
-	if a.owners[unauditedUsers] != "" {
-		all = append(all, "This export is from before 0.5.0, and its audit log can't tell whether some users had a second factor, so they need a setup code too. "+
-			"To avoid that, export again with --second-factors or from an upgraded cluster. "+
-			"If you know that they had none, write \"second_factors: {"+unauditedUsers+": ignored}\" in a --mapping file, and import again.")
-	}
-	if a.hasImports {
-		all = append(all, "This export does not show which users were imported with a second factor. If you named that import yourself, and such a user has never signed in, the password alone may work. "+
-			"If you imported second factors into the exporting cluster, export again with --second-factors.")
-	}
-	return all
-}
+const unauditedUsersRemark = "This export is from before 0.5.0, and its audit log can't tell whether some users had a second factor, so they need a setup code too. " +
+	"To avoid that, export again with --second-factors or from an upgraded cluster. " +
+	"If you know that they had none, write \"second_factors: {" + unauditedUsers + ": ignored}\" in a --mapping file, and import again."
 
 var errNewFactorOwners = errors.New("the sync has stopped, because a user may now have a second factor that the export leaves out. " +
 	"Export with --second-factors, or run keystone import, so that this user needs a setup code. Then run keystone sync")
@@ -121,8 +103,8 @@ var errNewFactorOwners = errors.New("the sync has stopped, because a user may no
 // reviewAuditedFactors stops a sync as soon as a query selects somebody that selected nobody when the sync was planned.
 func (s *Source) reviewAuditedFactors(ctx context.Context, conn *pgx.Conn) error {
 	now, err := s.findAuditedFactors(ctx, conn)
-	for name := range now.owners {
-		if s.audited.owners[name] == "" {
+	for name := range now {
+		if s.audited[name] == "" {
 			return errNewFactorOwners
 		}
 	}

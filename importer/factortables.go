@@ -42,7 +42,7 @@ func (s *Source) planFactorOwners(ctx context.Context, conn *pgx.Conn) error {
 	if s.audited, err = s.findAuditedFactors(ctx, conn); err != nil {
 		return err
 	}
-	maps.Copy(said, s.audited.owners)
+	maps.Copy(said, s.audited)
 	maps.Copy(said, s.mapping.SecondFactors)
 	for _, name := range slices.Sorted(maps.Keys(said)) {
 		if said[name] == accessIgnored {

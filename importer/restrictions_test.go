@@ -131,11 +131,8 @@ func TestUsersThatAnOldExportCannotVouchFor(t *testing.T) {
 		{trimmed, "{}", allButAnn},
 		{"DELETE FROM keystone_audit", "{}", "ann{factor} bob{factor} cid{factor} dan{factor}"},
 		{"INSERT INTO keystone_audit VALUES ('ship', 'site.joined')", "{}", allButAnn},
-		{imported, "{}", "ann bob{factor} cid{factor} dan"},
-		{imported + "UPDATE keystone_audit SET target = 'file-keycloak-shop' WHERE target = 'app'", "{}", allButAnn},
-		{imported + "UPDATE keystone_audit SET target = 'file-users' WHERE target = 'app'", "{}", allButAnn},
-		{imported + "UPDATE keystone_audit SET target = 'app-0badc0de' WHERE target = 'app'", "{}", allButAnn},
-		{imported + "INSERT INTO keystone_audit VALUES ('4', 'browser.started', 'second_factor_required', 'refused')", "{}", allButAnn},
+		{imported, "{}", allButAnn},
+		{imported, decided, nobody},
 		{trimmed + "CREATE TABLE authenticator_apps (user_id int, secret text)", "{}", allButAnn}, // passkeys are still left out
 		{trimmed + "CREATE TABLE keystone_users (user_id uuid)", "{}", nobody},                    // as 0.1.0 wrote it
 		{trimmed + "INSERT INTO keystone_settings VALUES ('marks_second_factors')", "{}", nobody},

@@ -71,15 +71,25 @@ func (d recordedData) testExport(t *testing.T) {
 	db, err := pgx.Connect(t.Context(), database)
 	check(t, err)
 	defer db.Close(t.Context())
-	_, err = db.Exec(t.Context(), string(readFile(t, fixture(d.release, "export.sql.gz"))))
+	export := readFile(t, fixture(d.release, "export.sql.gz"))
+	_, err = db.Exec(t.Context(), string(export))
 	check(t, err)
 
 	n := newNode(t, d.program).start()
 	n.run("import", "--from", database)
-	d.checkCredentials(n)
 	if d.TOTPSecret != "" { // the export has no second factors, and the password alone must not do
+		n.login("ada")
 		n.refuse("POST /api/v1/auth/token", credentials("careful"))
 	}
+	// An export from before 0.5.0 can't tell whether an imported user had a factor. The operator decides, as the upgrade page explains.
+	if d.TOTPSecret != "" && !bytes.Contains(export, []byte("marks_second_factors")) {
+		n.refuse("POST /api/v1/auth/token", credentials("imported"))
+		mapping := filepath.Join(t.TempDir(), "mapping.yaml")
+		writeFile(t, mapping, []byte("second_factors: {unaudited_users: ignored}"))
+		n.run("import", "--from", database, "--mapping", mapping)
+		n.refuse("POST /api/v1/auth/token", credentials("careful"))
+	}
+	d.checkCredentials(n)
 
 	upgraded := d.unpackFolder(t).start()
 	upgraded.createUser("later")
