@@ -9,7 +9,7 @@ import (
 
 	"software.sslmate.com/src/go-pkcs12"
 
-	"github.com/keystone-auth/keystone/internal/ratelimit/confined"
+	"github.com/keystone-auth/keystone/internal/run/confined"
 )
 
 // The author of a PKCS #12 archive chooses how many rounds of hashing it needs, so a helper process with a time limit reads it.

@@ -1,3 +1,6 @@
+// As in cmd/keystone.
+//go:debug x509negativeserial=1
+
 package certfile
 
 import (
