@@ -16,13 +16,13 @@ PACKAGES ?= $(shell echo $$(($(PROCESSORS) + 1)))
 # How many people `make bench-import` moves.
 MIGRATION_USERS ?= 1000000
 # The release that `make bench-release` compares with, and that `make check-machine` upgrades from.
-BASELINE ?= 0.4.0
+BASELINE ?= 0.5.0
 
 # What is shipped is static; only the race detector wants cgo.
 export CGO_ENABLED := 0
 # One set of flags for the program and the tests, so that each package is compiled once. Debugging information would only be stripped again.
 export GOFLAGS := -trimpath -buildvcs=false -gcflags=all=-dwarf=false
-export PATH := $(PATH):$(CURDIR)/bin/tools/bin
+export PATH := $(PATH):$(shell internal/test/need/tools.sh)/bin
 
 # Where the race detector is used, it watches all of Keystone's code, but not these libraries.
 # They only compute, on values that nobody changes at the same time, and the detector makes them many times slower.
@@ -33,7 +33,12 @@ PURE_LIBRARIES := $(addprefix crypto/internal/fips140/,bigmod edwards25519/... m
 export RACE_FLAGS := -race $(PURE_LIBRARIES:%=-gcflags=%=-race=false)
 
 GO_TEST   := go test -vet=off -tags $(TAGS)
-RACE_TEST := CGO_ENABLED=1 $(GO_TEST) $(RACE_FLAGS)
+SUITES    := internal/test/suites.sh
+IN_MEMORY := TMPDIR="$$(internal/test/need/tmpdir.sh)"
+# Under `make check`, gotestsum records the result and the time of each test in the folder TEST_LOGS.
+RECORD     = go tool -modfile=tools.mod gotestsum --format standard-quiet --hide-summary skipped --jsonfile "$(TEST_LOGS)/$@-$$$$.json" --
+STAGE_TEST = $(if $(TEST_LOGS),$(RECORD),go test) -vet=off -tags $(TAGS)
+RACE_TEST  = CGO_ENABLED=1 $(IN_MEMORY) $(STAGE_TEST) $(RACE_FLAGS)
 # The packages that wait most go first, beside the others. The other slow ones follow, so that none is left to run alone at the end.
 SUITE     := ./internal/test/testcluster/... ./internal/test/crash ./cmd/keystone ./cluster ./importer \
 	./internal/test/history ./internal/test/sites ./internal/test/proxies ./internal/test/corruption ./httpapi ./internal/test/compat ./internal/test/hosts \
@@ -42,8 +47,7 @@ SUITE     := ./internal/test/testcluster/... ./internal/test/crash ./cmd/keyston
 # would make them five times slower, so only `make torture` uses it for them. The cluster tests run the same server code with it.
 SEQUENTIAL := ./fsm ./internal/test/accessmodel ./internal/test/archtest ./internal/test/simulation ./internal/manage/importfile ./internal/ops/docsite ./internal/wire/saml ./deploy
 # The same holds for these tests, which work through long tables and scripts. The other tests of their packages use the race detector.
-TABLE_TESTS    := '^Test(EveryWayIn|EveryWayInFollowsTheDirectory|DirectoryEndsEveryWayIn|TakingAccessAway|PowerOverOthers|Script)$$'
-TABLE_PACKAGES := ./internal/test/testcluster/admission ./cmd/keystone
+TABLE_TESTS := '^Test(EveryWayIn|EveryWayInFollowsTheDirectory|DirectoryEndsEveryWayIn|TakingAccessAway|PowerOverOthers|Script)$$'
 # These tests compare Keystone's own work with a password hash. The race detector would slow only one side: see PURE_LIBRARIES.
 COST_TESTS := '^Test(AnonymousRequestsAreCheap|TimesDoNotTellOfFactors)$$'
 CONCURRENT  = $(filter-out $(shell go list -e $(SEQUENTIAL)),$(shell go list -e -tags $(TAGS) $(SUITE)))
@@ -53,9 +57,13 @@ IN_ONE_PROCESS = $(shell go list -e -tags $(TAGS) ./internal/test/testcluster/..
 SLOW_SUITES := accessmodel compat corruption crash history hosts ldap proxies simulation sites tokens \
 	$(addprefix testcluster/,admission browsers operation services)
 QUICK        = $(filter-out $(addprefix %/internal/test/,$(SLOW_SUITES)),$(shell go list -e -tags $(TAGS) ./fsm ./httpapi ./...))
+ON_DISK     := ./internal/test/crash ./internal/test/corruption ./store ./internal/disk/boltfile
+SLOW         = $(filter-out $(shell go list $(ON_DISK)),$(shell go list $$($(SUITES) slow $(SUITE) || echo ./failed) ./internal/lease $(SLOW_SUITES:%=./internal/test/%)))
+RACE_WHOLE  := ./cluster ./internal/test/history ./internal/node/compaction
+RACE_QUICK   = $(filter-out $(shell go list $(SEQUENTIAL) $(RACE_WHOLE)),$(filter $(shell go list ./httpapi $$($(SUITES) concurrent)),$(QUICK)))
 
 .DEFAULT_GOAL := help
-.PHONY: help run build package image bundle release manifests check test test-all test-race test-sequential test-tables test-allocations check-types check-artifacts check-machine check-deploy check-login check-sdks interop bench bench-callers bench-ldap bench-radius bench-release bench-import bench-table lint fmt pages check-pages console check-console screenshots docs docs-site fuzz simulate torture openapi-lint clean need-go need-cc need-postgres need-slapd need-node need-browser need-tools api-types
+.PHONY: help run build package image bundle release manifests check test test-all test-slow test-disk test-race test-race-all vulnerabilities check-types check-artifacts check-machine check-deploy check-login check-sdks interop bench bench-callers bench-ldap bench-radius bench-release bench-import bench-table lint fmt pages check-pages console check-console screenshots docs docs-site fuzz simulate torture openapi-lint clean need-go need-cc need-postgres need-slapd need-node need-browser need-tools api-types
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -99,42 +107,39 @@ manifests: ## Write deploy/kubernetes from the chart
 	helm template keystone deploy/helm/keystone > deploy/kubernetes/keystone.yaml
 
 # With REQUIRE_TOOLS, a test fails where it would skip for a missing program.
-# The early stages often wait for a download or a browser. Meanwhile, the packages of the last stage are compiled at the lowest priority.
 check: export REQUIRE_TOOLS := 1
 check: ## Everything that CI runs, with the time of each stage; needs root on Linux
-	@CGO_ENABLED=1 nice -n 19 go list $(RACE_FLAGS) -tags $(TAGS) -p 1 -export -deps -test $(CONCURRENT) >/dev/null 2>&1 & \
-	trap 'pkill -P $$$$ -x go 2>/dev/null' EXIT; trap 'exit 130' INT TERM; \
-	MAKE='$(MAKE_COMMAND)' internal/test/check.sh
+	@MAKE='$(MAKE_COMMAND)' internal/test/check.sh
 
 # Without the race detector, the tests wait more and need less memory. So more packages run at once, and garbage is collected less often.
 test test-all: PACKAGES = $(shell echo $$(($(PROCESSORS) + 3)))
-test test-all: export GOGC ?= 300
+test test-all test-slow test-disk: export GOGC ?= 300
 test: need-go ## Run the quick tests, which need only Go
-	@TMPDIR="$$(internal/test/need/tmpdir.sh)" $(GO_TEST) -short -p $(PACKAGES) $(QUICK)
+	@$(IN_MEMORY) $(STAGE_TEST) -short -p $(PACKAGES) $(QUICK)
 	@echo "Left out: tests that start a cluster, a database or another program, and these suites in internal/test:"
 	@echo "  $(SLOW_SUITES)"
 	@echo "make test-all runs them too."
 
 test-all: need-go need-postgres need-slapd ## Run all Go tests; installs PostgreSQL and OpenLDAP if they are missing
-	TMPDIR="$$(internal/test/need/tmpdir.sh)" $(GO_TEST) -p $(PACKAGES) -timeout 70m $(SUITE)
+	$(IN_MEMORY) $(GO_TEST) -p $(PACKAGES) -timeout 70m $(SUITE)
 
-test-race: need-cc need-postgres need-slapd ## Run the Go tests with the race detector, except those of the next three targets
+test-slow: need-go need-postgres need-slapd ## Run the packages with tests that make test leaves out, except those of test-disk
+	@$(IN_MEMORY) $(STAGE_TEST) -p $(PACKAGES) -timeout 40m $(SLOW)
+
+test-disk: need-go need-postgres ## Run the tests of crashes and storage on a real disk
+	@$(STAGE_TEST) -p 1 -timeout 40m $(ON_DISK)
+
+test-race: need-cc need-postgres need-slapd ## Run the tests of concurrent code, and those in internal/test/race.txt, with the race detector
+	@pattern=$$($(SUITES) race-pattern) && $(RACE_TEST) -p $(PACKAGES) -timeout 30m -run "$$pattern" $$($(SUITES) race-folders)
+	@$(RACE_TEST) -p $(PACKAGES) -timeout 30m $(RACE_WHOLE)
+	@$(RACE_TEST) -p $(PACKAGES) -timeout 30m -short -skip $(COST_TESTS) $(RACE_QUICK)
+
+test-race-all: need-cc need-postgres need-slapd ## Run nearly all Go tests with the race detector, before a release (an hour)
 	@$(RACE_TEST) -p $(PROCESSORS) -timeout 70m -skip $(TABLE_TESTS) $(IN_ONE_PROCESS)
 	@$(RACE_TEST) -p $(PACKAGES) -timeout 70m -skip $(TABLE_TESTS)'|'$(COST_TESTS) $(filter-out $(IN_ONE_PROCESS),$(CONCURRENT))
 
-# The simulation of internal/lease is cut short under the race detector, so its full length runs here. Three tests of fsm use goroutines.
-test-sequential: need-cc need-postgres need-slapd ## Run the Go tests that work one step after the other, without the race detector
-	$(GO_TEST) -timeout 40m $(SEQUENTIAL) ./internal/lease
-	$(RACE_TEST) -run 'TestWaitApplied|FullDisk' ./fsm
-
-test-tables: need-go need-postgres need-slapd ## Run the long tables of access rules and the scripts of the command line, without the race detector
-	$(GO_TEST) -timeout 40m -run $(TABLE_TESTS) $(TABLE_PACKAGES)
-
-# The race detector's builds allocate more.
-test-allocations: need-go ## Count allocations and compare costs in the code as it ships, without the race detector
-	$(GO_TEST) ./httpapi/engine
-	$(GO_TEST) -run 'TestShortPath|TestAllocationsFromSocketToSocket|TestPipelinedAnswers|TestTimeForLargeBodies' ./httpapi
-	$(GO_TEST) -run $(COST_TESTS) ./httpapi ./internal/identity/login
+vulnerabilities: need-go ## Look for known vulnerabilities in the code that the program calls, before a release; needs the internet
+	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 -tags $(TAGS) ./cmd/keystone
 
 check-artifacts: image ## Run three nodes each from tarball, packages, Compose file and chart; needs root on Linux
 	@$(NEED) certutil chromedriver dpkg-deb helm ip keepalived rpm
@@ -266,7 +271,7 @@ fuzz: need-go ## Run every fuzz target for FUZZTIME (30s)
 	    done
 
 simulate: need-go ## Run whole clusters through random faults in virtual time: SEEDS (300) runs, from SEED (1) on
-	TMPDIR="$$(internal/test/need/tmpdir.sh)" $(GO_TEST) -count=1 -timeout 0 -run TestSeeds ./internal/test/simulation -seed $(or $(SEED),1) -seeds $(or $(SEEDS),300)
+	$(IN_MEMORY) $(GO_TEST) -count=1 -timeout 0 -run TestSeeds ./internal/test/simulation -seed $(or $(SEED),1) -seeds $(or $(SEEDS),300)
 
 torture: need-go need-cc need-postgres ## Run the long versions of the tests, then every fuzz target for five minutes (hours)
 	KEYSTONE_TORTURE=1 $(RACE_TEST) -timeout 4h -count=1 -skip $(COST_TESTS) ./...

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/cluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestFirstNodeRejoins: whichever way the first node was configured, it knows no other node when it has lost its data.
@@ -20,7 +21,7 @@ func TestFirstNodeRejoins(t *testing.T) {
 	}
 	id, scope := nodes[0].ClusterID(), nodes[0].put("kept")
 	for _, way := range []cluster.Config{{Join: []string{own}}, {Initial: all[:1]}, {}} {
-		eventually(t, "all nodes vote", func() bool {
+		testwait.Until(t, "all nodes vote", func() bool {
 			return !slices.ContainsFunc(nodes, func(n *node) bool { return n.Role() != "leader" && n.Role() != "follower" })
 		})
 		nodes[0].wipe()

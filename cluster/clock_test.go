@@ -12,6 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/lease"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // wrongBy is a clock that is set wrong by that much.
@@ -36,7 +37,7 @@ func TestClockAhead(t *testing.T) {
 			n.put("by." + n.conf.Name)
 		}
 		ahead := nodes[0]
-		eventually(t, "another node leads and says what is wrong", func() bool {
+		testwait.Until(t, "another node leads and says what is wrong", func() bool {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			_, err := ahead.Propose(ctx, fsm.Origin{}, &fsm.PutScope{Scope: iam.Scope{ID: iam.NewID(), Name: "from.the.future"}})
@@ -64,7 +65,7 @@ func TestClockBehind(t *testing.T) {
 		late.stop()
 		late.conf.Now = wrongBy(-time.Hour)
 		late = start(t, late.conf)
-		eventually(t, "it follows the log", func() bool { return allAgree(t, nodes[0], 3) })
+		testwait.Until(t, "it follows the log", func() bool { return allAgree(t, nodes[0], 3) })
 		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 		defer cancel()
 		if err := late.WaitReady(ctx); err == nil {
@@ -106,7 +107,7 @@ func TestClockSetWhileRunning(t *testing.T) {
 				}
 				n := nodes[odd]
 				clocks[odd].wrong.Store(int64(wrong))
-				eventually(t, "it says what is wrong", func() bool {
+				testwait.Until(t, "it says what is wrong", func() bool {
 					if off := n.Now().Sub(iam.Now()); off.Abs() > time.Minute {
 						t.Fatalf("it goes by a time that is %s off", off)
 					}
@@ -143,10 +144,10 @@ func TestLoneClock(t *testing.T) {
 		n.ready()
 		n.fresh()
 		clock.wrong.Store(int64(time.Hour))
-		eventually(t, "it follows", func() bool { return n.HasLease() && n.Now().Sub(iam.Now()) > 50*time.Minute })
+		testwait.Until(t, "it follows", func() bool { return n.HasLease() && n.Now().Sub(iam.Now()) > 50*time.Minute })
 		n.put("later")
 		clock.wrong.Store(0)
-		eventually(t, "it notices", func() bool { return !n.HasLease() && n.Trouble() != nil })
+		testwait.Until(t, "it notices", func() bool { return !n.HasLease() && n.Trouble() != nil })
 		if n.Now().Sub(iam.Now()) < 50*time.Minute {
 			t.Error("what has expired would be good again")
 		}
@@ -170,7 +171,7 @@ func TestClockJumpGuard(t *testing.T) {
 			}
 			clock.wrong.Store(int64(365 * 24 * time.Hour))
 			for _, n := range nodes {
-				eventually(t, "it stops answering", func() bool { return !n.HasLease() })
+				testwait.Until(t, "it stops answering", func() bool { return !n.HasLease() })
 				n.put("during." + n.conf.Name)
 				if err := n.Trouble(); err == nil || !strings.Contains(err.Error(), "KEYSTONE_MAX_CLOCK_JUMP") {
 					t.Errorf("of %d nodes, one says %v", size, err)
@@ -197,6 +198,6 @@ func TestNonVotersDoNotDecideTheTime(t *testing.T) {
 		edge.ready()
 		clock.wrong.Store(int64(-time.Hour))
 		voter.restart().ready()
-		eventually(t, "the non-voter blames its own clock", func() bool { return edge.Trouble() != nil })
+		testwait.Until(t, "the non-voter blames its own clock", func() bool { return edge.Trouble() != nil })
 	})
 }

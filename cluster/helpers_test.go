@@ -17,6 +17,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testport"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -196,21 +197,10 @@ func (n *node) has(scope iam.ID) (found bool) {
 	return found
 }
 
-// eventually waits until cond holds.
-func eventually(t *testing.T, what string, cond func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
-		if cond() {
-			return
-		}
-	}
-	t.Fatalf("never happened: %s", what)
-}
-
 // faultOf waits for the sentence with which a node gives up.
 func faultOf(t *testing.T, n *node) string {
 	t.Helper()
-	eventually(t, n.conf.Name+" gives up", func() bool { return n.fault() != nil })
+	testwait.Until(t, n.conf.Name+" gives up", func() bool { return n.fault() != nil })
 	return n.fault().Error()
 }
 
@@ -271,7 +261,7 @@ func threeWith(t *testing.T, timings cluster.Timings, more ...func(*cluster.Conf
 // leaderOf returns the leader of the nodes and the others.
 func leaderOf(t *testing.T, nodes []*node) (leader *node, others []*node) {
 	t.Helper()
-	eventually(t, "one leader", func() bool {
+	testwait.Until(t, "one leader", func() bool {
 		leader, others = nil, nil
 		for _, n := range nodes {
 			if n.Role() == "leader" && leader == nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/lease"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -76,7 +77,7 @@ func cabled(t *testing.T, change func(*cluster.Config)) (*cable, []*node) {
 
 func (n *node) fresh() {
 	n.t.Helper()
-	eventually(n.t, n.conf.Name+" holds no lease", n.HasLease)
+	testwait.Until(n.t, n.conf.Name+" holds no lease", n.HasLease)
 }
 
 func (n *node) read(c lease.Consistency) (lease.Reading, error) {
@@ -95,7 +96,7 @@ func TestCutOffNode(t *testing.T) {
 			}
 			c.pull(apart.Address())
 			var receipt *fsm.Receipt
-			eventually(t, "a revocation without it", func() bool {
+			testwait.Until(t, "a revocation without it", func() bool {
 				result, err := rest[0].Propose(t.Context(), fsm.Origin{}, &fsm.RevokeToken{Jti: "j"})
 				receipt = result.Receipt
 				return err == nil
@@ -136,7 +137,7 @@ func TestStaleReads(t *testing.T) {
 			c, nodes := cabled(t, func(conf *cluster.Config) { conf.StaleReads = limit })
 			_, others := leaderOf(t, nodes)
 			c.pull(others[0].Address())
-			eventually(t, "the lease is over", func() bool { return !others[0].HasLease() })
+			testwait.Until(t, "the lease is over", func() bool { return !others[0].HasLease() })
 			r, err := others[0].read(lease.Consistency{})
 			if late := err == nil && r.Staleness > 0; late != (limit == time.Hour) {
 				t.Errorf("with %s: %+v, %v", limit, r, err)
@@ -210,7 +211,7 @@ func TestClockThatJumps(t *testing.T) {
 		n.ready()
 		n.fresh()
 		ahead.Store(int64(time.Minute))
-		eventually(t, "the jump was seen", func() bool { return n.Stats().ClockJumps == 1 })
+		testwait.Until(t, "the jump was seen", func() bool { return n.Stats().ClockJumps == 1 })
 		n.fresh()
 	})
 }
@@ -221,7 +222,7 @@ func TestManyReadersWithoutALease(t *testing.T) {
 		c, nodes := cabled(t, func(*cluster.Config) {})
 		_, others := leaderOf(t, nodes)
 		c.pull(others[0].Address())
-		eventually(t, "the lease is over", func() bool { return !others[0].HasLease() })
+		testwait.Until(t, "the lease is over", func() bool { return !others[0].HasLease() })
 		var all sync.WaitGroup
 		var refused atomic.Int64
 		for range 500 {
@@ -262,7 +263,7 @@ func TestOtherRulesNoLease(t *testing.T) {
 			}
 			nodes[i] = start(t, conf)
 		}
-		eventually(t, "a leader that is not the odd one", func() bool {
+		testwait.Until(t, "a leader that is not the odd one", func() bool {
 			if nodes[2].Role() == "leader" {
 				_ = nodes[2].Transfer(t.Context())
 			}
@@ -308,7 +309,7 @@ func TestDoneButNotApplied(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	go func() { _, _ = leader.Propose(ctx, fsm.Origin{}, &fsm.RevokeToken{Jti: "one"}) }()
-	eventually(t, "the revocation is in the store", func() (found bool) {
+	testwait.Until(t, "the revocation is in the store", func() (found bool) {
 		_ = leader.store.View(func(r *store.Reader) error {
 			_, found = r.Revocation(iam.RevokedToken, "one")
 			return nil

@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -31,7 +32,7 @@ func nodeStatus(t *testing.T, n *node, name string) (cluster.NodeStatus, bool) {
 // roleIs waits until n sees the member in that role.
 func roleIs(t *testing.T, n *node, name, role string) {
 	t.Helper()
-	eventually(t, name+" is "+role, func() bool {
+	testwait.Until(t, name+" is "+role, func() bool {
 		s, ok := nodeStatus(t, n, name)
 		return ok && s.Role == role
 	})
@@ -76,7 +77,7 @@ func TestCommitNotices(t *testing.T) {
 					t.Error("a revocation has no receipt")
 				}
 			}
-			eventually(t, "all nodes agree", func() bool { return allAgree(t, nodes[0], 3) })
+			testwait.Until(t, "all nodes agree", func() bool { return allAgree(t, nodes[0], 3) })
 		})
 	}
 	f("on", time.Hour, false)
@@ -117,7 +118,7 @@ func TestManyProposeAtOnce(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	eventually(t, "all nodes agree", func() bool { return allAgree(t, nodes[0], 3) })
+	testwait.Until(t, "all nodes agree", func() bool { return allAgree(t, nodes[0], 3) })
 }
 
 // allAgree tells whether that many members are alive, caught up, and in the same state as n.
@@ -136,7 +137,7 @@ func TestStatus(t *testing.T) {
 	nodes := three(t, []int{0, 1, 2})
 	nodes[0].put("one")
 	for _, n := range nodes {
-		eventually(t, "all agree", func() bool { return allAgree(t, n, 3) })
+		testwait.Until(t, "all agree", func() bool { return allAgree(t, n, 3) })
 		s, _ := nodeStatus(t, n, "b")
 		if s.HTTP != "http://b" || s.Version != "test" || s.Address != nodes[1].Address() {
 			t.Errorf("%s sees %+v", n.conf.Name, s)
@@ -150,7 +151,7 @@ func TestStatus(t *testing.T) {
 		t.Errorf("stats are %+v", s)
 	}
 	others[0].stop()
-	eventually(t, "the stopped node is dead", func() bool {
+	testwait.Until(t, "the stopped node is dead", func() bool {
 		s, ok := nodeStatus(t, leader, others[0].conf.Name)
 		return ok && s.State == "dead"
 	})
@@ -169,7 +170,7 @@ func TestLeaderCloses(t *testing.T) {
 		if !back.has(scope) {
 			t.Error("the node came back without its data")
 		}
-		eventually(t, "all agree", func() bool { return allAgree(t, back, 3) })
+		testwait.Until(t, "all agree", func() bool { return allAgree(t, back, 3) })
 	})
 }
 
@@ -206,7 +207,7 @@ func TestWipedNodeComesBackAsAnother(t *testing.T) {
 			if !back.has(scope) {
 				t.Error("it has not got the data")
 			}
-			eventually(t, "it votes under a new id", func() bool {
+			testwait.Until(t, "it votes under a new id", func() bool {
 				s, ok := nodeStatus(t, kept, name)
 				return ok && s.ID != old.ID && (s.Role == "follower" || s.Role == "leader") && allAgree(t, kept, 3)
 			})
@@ -265,7 +266,7 @@ func TestNodeMoves(t *testing.T) {
 		moved.conf.Bind, moved.conf.Advertise = freeAddress(t), ""
 		moved.conf.Initial = nil
 		moved = start(t, moved.conf)
-		eventually(t, "the others know the new address", func() bool {
+		testwait.Until(t, "the others know the new address", func() bool {
 			s, ok := nodeStatus(t, followers[1], moved.conf.Name)
 			return ok && s.Address == moved.conf.Bind && s.State == "alive"
 		})
@@ -314,7 +315,7 @@ func TestSnapshotForANodeFarBehind(t *testing.T) {
 		for i := range 200 {
 			last = followers[1].put(fmt.Sprintf("scope.%d", i))
 		}
-		eventually(t, "the log was cut", func() bool {
+		testwait.Until(t, "the log was cut", func() bool {
 			followers[1].put(iam.NewID().String())
 			return followers[1].FirstLogIndex(t) > 150
 		})
@@ -324,7 +325,7 @@ func TestSnapshotForANodeFarBehind(t *testing.T) {
 			t.Error("the snapshot did not bring everything")
 		}
 		back.put("after.the.snapshot")
-		eventually(t, "all agree", func() bool { return allAgree(t, back, 3) })
+		testwait.Until(t, "all agree", func() bool { return allAgree(t, back, 3) })
 		back = back.restart()
 		back.ready()
 	})
@@ -462,9 +463,9 @@ func TestDuties(t *testing.T) {
 			}
 			return sum == 1 && led
 		}
-		eventually(t, "the duty runs on the leader alone", onlyLeader)
+		testwait.Until(t, "the duty runs on the leader alone", onlyLeader)
 		leader, _ := leaderOf(t, nodes)
 		leader.stop()
-		eventually(t, "the duty moves with the leadership", onlyLeader)
+		testwait.Until(t, "the duty moves with the leadership", onlyLeader)
 	})
 }

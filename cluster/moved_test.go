@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/cluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // knows tells whether every node of the list is alive under its own address, as that node sees it.
@@ -43,7 +44,7 @@ func TestAllNodesMove(t *testing.T) {
 			n.put("after." + n.conf.Name)
 		}
 		for _, n := range nodes {
-			eventually(t, "everybody's new address is known", func() bool { return knows(t, n, nodes) })
+			testwait.Until(t, "everybody's new address is known", func() bool { return knows(t, n, nodes) })
 			n.conf.Join = nil
 		}
 		// The new addresses are in the configuration: nobody needs to be told again.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func offsetOf(t *testing.T, asked, about *node) time.Duration {
@@ -30,7 +31,7 @@ func TestMemberStartedInTheWrongYearReturns(t *testing.T) {
 			clock.wrong.Store(int64(wrong))
 			odd.conf.Now = clock.now
 			odd = start(t, odd.conf)
-			eventually(t, name+": both sides name the wrong clock", func() bool {
+			testwait.Until(t, name+": both sides name the wrong clock", func() bool {
 				return odd.Trouble() != nil && (offsetOf(t, odd, odd)-wrong).Abs() < time.Second && (offsetOf(t, nodes[0], odd)-wrong).Abs() < time.Second
 			})
 			if err := odd.Trouble(); odd.HasLease() || err == nil || strings.Contains(err.Error(), "cluster recover") {
@@ -38,7 +39,7 @@ func TestMemberStartedInTheWrongYearReturns(t *testing.T) {
 			}
 			clock.wrong.Store(0)
 			odd.ready()
-			eventually(t, name+": the node serves again", func() bool { return odd.HasLease() && odd.Trouble() == nil })
+			testwait.Until(t, name+": the node serves again", func() bool { return odd.HasLease() && odd.Trouble() == nil })
 			odd.put(name)
 			if off := odd.Now().Sub(iam.Now()); off.Abs() > time.Minute {
 				t.Errorf("%s: the node's time is off by %s", name, off)
@@ -57,7 +58,7 @@ func TestDriftShowsWhileAllNodesServe(t *testing.T) {
 		})
 		near := func(got, want time.Duration) bool { return (got - want).Abs() < 300*time.Millisecond }
 		for i, want := range []time.Duration{0, 0, drift} {
-			eventually(t, "the offset of "+nodes[i].conf.Name+" is known", func() bool {
+			testwait.Until(t, "the offset of "+nodes[i].conf.Name+" is known", func() bool {
 				return nodes[i].HasLease() && near(nodes[i].ClockOffset(), want) && near(offsetOf(t, nodes[2], nodes[i]), want)
 			})
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // edit changes cluster.json as a crash would have left it.
@@ -151,6 +152,6 @@ func TestRollingRestartUnderLoad(t *testing.T) {
 				}
 			}
 		}
-		eventually(t, "all agree", func() bool { return allAgree(t, nodes[0], 3) })
+		testwait.Until(t, "all agree", func() bool { return allAgree(t, nodes[0], 3) })
 	})
 }

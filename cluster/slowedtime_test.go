@@ -6,6 +6,7 @@ import (
 
 	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestLoneClockCorrected: a single node whose clock ran fast keeps serving, and its time neither goes back nor stands still.
@@ -28,7 +29,7 @@ func TestLoneClockCorrected(t *testing.T) {
 				n.ready()
 			}
 			began := shown
-			eventually(t, "it serves, and its time goes on", func() bool {
+			testwait.Until(t, "it serves, and its time goes on", func() bool {
 				now := n.Now()
 				if now < shown.Add(-100*time.Millisecond) {
 					t.Fatalf("its time went back by %s", shown.Sub(now))
@@ -41,7 +42,7 @@ func TestLoneClockCorrected(t *testing.T) {
 				t.Errorf("a revocation would be dated before the tokens that it ends: %v", err)
 			}
 			clock.wrong.Store(int64(11 * time.Minute))
-			eventually(t, "it follows a clock that has caught up", func() bool {
+			testwait.Until(t, "it follows a clock that has caught up", func() bool {
 				return n.HasLease() && n.TimeAhead() == 0 && n.Now().Sub(iam.Now()) > 11*time.Minute-time.Second
 			})
 		})

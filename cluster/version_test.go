@@ -8,6 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -52,7 +53,7 @@ func TestMixedVersions(t *testing.T) {
 		nodes[i].stop()
 		if i == 2 {
 			// The last one is down: it counts with what it said before.
-			eventually(t, "a leader of the others refuses", func() bool {
+			testwait.Until(t, "a leader of the others refuses", func() bool {
 				_, err := nodes[0].proposeNew("too.early")
 				return err != nil && strings.Contains(err.Error(), `node "c" runs an older release`)
 			})
@@ -61,22 +62,22 @@ func TestMixedVersions(t *testing.T) {
 		nodes[i].ready()
 		before := nodes[i].put("old." + nodes[i].conf.Name)
 		for _, n := range nodes {
-			eventually(t, "a mixed cluster replicates", func() bool { return n.has(before) })
+			testwait.Until(t, "a mixed cluster replicates", func() bool { return n.has(before) })
 		}
-		eventually(t, "the status tells whether versions are mixed", func() bool { return nodes[0].Status(t.Context()).Mixed == (i < 2) })
+		testwait.Until(t, "the status tells whether versions are mixed", func() bool { return nodes[0].Status(t.Context()).Mixed == (i < 2) })
 		if i < 2 {
 			nodes[0].refusesNew("not possible until all nodes run the newer Keystone")
 			nodes[1].refusesNew("not possible until all nodes run the newer Keystone")
 		}
 	}
 	var scope iam.ID
-	eventually(t, "the new command is taken", func() (done bool) {
+	testwait.Until(t, "the new command is taken", func() (done bool) {
 		var err error
 		scope, err = nodes[1].proposeNew("new")
 		return err == nil
 	})
 	for _, n := range nodes {
-		eventually(t, n.conf.Name+" has applied it", func() bool { return n.has(scope) })
+		testwait.Until(t, n.conf.Name+" has applied it", func() bool { return n.has(scope) })
 	}
 	status := nodes[0].Status(t.Context())
 	if s := status.Nodes[0]; status.Commands != 2 || s.Commands != 2 || s.Format != store.Format {
@@ -146,7 +147,7 @@ func TestHeldVersion(t *testing.T) {
 		return err
 	}
 	const held = `until you finish the Keystone upgrade. The upgrade is on hold, because KEYSTONE_HOLD_COMMAND_VERSION is set on node "c".`
-	eventually(t, "the leader has heard of the hold", func() bool {
+	testwait.Until(t, "the leader has heard of the hold", func() bool {
 		err := activate(iam.ActorSystem)
 		return err != nil && strings.Contains(err.Error(), held)
 	})
@@ -160,7 +161,7 @@ func TestHeldVersion(t *testing.T) {
 	}
 	nodes[2] = startOf(t, nodes[2].conf, 2)
 	nodes[2].ready()
-	eventually(t, "the operator finishes", func() bool { return activate(iam.ActorOperator) == nil })
+	testwait.Until(t, "the operator finishes", func() bool { return activate(iam.ActorOperator) == nil })
 	if _, err := nodes[2].proposeNew("after"); err != nil {
 		t.Errorf("the hold outlasts the upgrade: %v", err)
 	}

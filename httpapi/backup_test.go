@@ -13,6 +13,7 @@ import (
 	"github.com/keystone-auth/keystone/httpapi"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ops/backup"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestEncryptedBackup: somebody who has just logged in gets a backup that only the passphrase opens.
@@ -81,7 +82,7 @@ func TestBrokenBackups(t *testing.T) {
 	}
 	must(t, second.Body.Close())
 	must(t, first.Body.Close()) // unread
-	eventually(t, "a backup after the reader of the first one went away", func() bool {
+	testwait.Until(t, "a backup after the reader of the first one went away", func() bool {
 		resp := ask()
 		defer resp.Body.Close()
 		n, err := io.Copy(io.Discard, resp.Body)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/keystone-auth/keystone/httpapi"
 	"github.com/keystone-auth/keystone/httpapi/engine"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestAnnouncedBodiesCostNothing: a head that announces a megabyte sets nothing aside, and what a connection has once sent
@@ -142,5 +143,5 @@ func boundConnections(t *testing.T, trusted bool) {
 		t.Errorf("trusted %t: %d connections are open, and not %d", trusted, len(open), most)
 	}
 	open[0].Close()
-	eventually(t, "the place of a closed connection", alive)
+	testwait.Until(t, "the place of a closed connection", alive)
 }

@@ -47,6 +47,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/state/settings"
 	"github.com/keystone-auth/keystone/internal/state/vault"
 	"github.com/keystone-auth/keystone/internal/state/view"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/internal/wire/outbound"
 	"github.com/keystone-auth/keystone/store"
 	"github.com/keystone-auth/keystone/web/pages"
@@ -273,7 +274,7 @@ func (s *stack) settle(duties *leader.Jobs) {
 		defer close(done)
 		duties.Run(ctx)
 	}()
-	eventually(s.t, "a signing key", func() bool {
+	testwait.Until(s.t, "a signing key", func() bool {
 		_, _, ok := s.view.Keys().Signer(iam.Now())
 		return ok
 	})
@@ -418,17 +419,6 @@ func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
-	}
-}
-
-func eventually(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(time.Minute)
-	for !ok() {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited too long for %s", what)
-		}
-		time.Sleep(time.Millisecond)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func (c call) passing(pass string) call {
@@ -69,7 +70,7 @@ func TestLoadTestIsExemptAndNobodyElse(t *testing.T) {
 	limited("wrong passwords", true, post("/auth/token", loginBody("bench-1-nobody", "Wrong-1-horse")).passing(pass), 7)
 
 	brief := decoded[api.LoadTest](t, operator(post("/admin/clients/bench-1/load-test", `{"seconds":1}`), 200)).Pass
-	eventually(t, "the pass expires", func() bool { return s.do(s.public, profile.as(tokens.AccessToken).passing(brief)).status == 429 })
+	testwait.Until(t, "the pass expires", func() bool { return s.do(s.public, profile.as(tokens.AccessToken).passing(brief)).status == 429 })
 	operator(remove("/admin/clients/bench-1"), 200)
 	operator(post("/admin/clients", `{"client_id":"bench-1","name":"Test"}`), 201)
 	limited("after its client was deleted", true, profile.as(tokens.AccessToken).passing(pass), 1)

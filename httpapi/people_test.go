@@ -18,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/notify/mail"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -45,7 +46,7 @@ func (o *outbox) all() []mail.Message {
 // tokenTo waits for the nth message to somebody about something and returns the token in it.
 func (o *outbox) tokenTo(t testing.TB, to, subject string, nth int) (token string) {
 	t.Helper()
-	eventually(t, "message to "+to, func() bool {
+	testwait.Until(t, "message to "+to, func() bool {
 		n := 0
 		for _, m := range o.all() {
 			if m.To == to && m.Subject == subject {
@@ -148,7 +149,7 @@ func TestPhoneLocaleAndAttributes(t *testing.T) {
 // told waits for a message to somebody about something.
 func (o *outbox) told(t testing.TB, to, subject string) {
 	t.Helper()
-	eventually(t, subject+" to "+to, func() bool {
+	testwait.Until(t, subject+" to "+to, func() bool {
 		return slices.ContainsFunc(o.all(), func(m mail.Message) bool { return m.To == to && m.Subject == subject })
 	})
 }
@@ -388,7 +389,7 @@ func TestLimitsOfMessages(t *testing.T) {
 	s.run([]scenario{{"too many", request, 429, []string{`"rate_limit_exceeded"`}, nil}})
 	outbox.tokenTo(t, "Alice@example.com", resetSubject, iam.MaxTickets)
 	var refused int
-	eventually(t, "two refusals", func() bool {
+	testwait.Until(t, "two refusals", func() bool {
 		refused = 0
 		must(t, s.store.View(func(r *store.Reader) error {
 			for _, e := range r.Audit(0, 1000) {

@@ -22,6 +22,7 @@ import (
 	"github.com/keystone-auth/keystone/httpapi"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // people makes users that can log in, and returns their names.
@@ -132,7 +133,7 @@ func TestHealthDoesNotWaitForHashes(t *testing.T) {
 			answered.Add(1)
 		})
 	}
-	eventually(t, "a queue of logins", func() bool {
+	testwait.Until(t, "a queue of logins", func() bool {
 		metrics := s.do(s.operator, call{method: "GET", path: "/metrics"}).body
 		return strings.Contains(metrics, "keystone_hash_waiting") && !strings.Contains(metrics, "keystone_hash_waiting 0\n") || answered.Load() > 25
 	})

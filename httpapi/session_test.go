@@ -9,6 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func TestRefresh(t *testing.T) {
@@ -162,7 +163,7 @@ func TestLockedNames(t *testing.T) {
 		{"on the standard endpoint", postForm("/oauth2/token", "grant_type=password&username=alice&password=Zx9%21kestrel-Moor"), 400, []string{`"error":"invalid_grant"`}, nil},
 		{"somebody else", post("/auth/token", loginBody("bob", password)), 200, nil, nil},
 	})
-	eventually(t, "word to the owner, and the lock in the state", func() bool {
+	testwait.Until(t, "word to the owner, and the lock in the state", func() bool {
 		return s.user1("alice").LockedUntil != 0 && strings.Contains(fmt.Sprint(outbox.all()), "Your account is locked for a while")
 	})
 	unlocked := s.do(s.operator, post("/admin/users/alice/unlock", ""))

@@ -11,6 +11,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func setSettings(pairs string) call { return patch("/admin/settings", `{"settings":{`+pairs+`}}`) }
@@ -42,8 +43,8 @@ func TestGracePeriodForSecondFactors(t *testing.T) {
 
 	// The end needs no command, and reaches a key whose answer the node remembers.
 	s.asOperator(setSettings(`"KEYSTONE_SECOND_FACTOR_FROM":"` + time.Now().Add(2*time.Second).Format(time.RFC3339) + `"`))
-	eventually(t, "the key still works", func() bool { return !s.active(key.Key) })
-	eventually(t, "the password still suffices", func() bool { return strings.Contains(s.do(s.public, signIn).body, "second_factor") })
+	testwait.Until(t, "the key still works", func() bool { return !s.active(key.Key) })
+	testwait.Until(t, "the password still suffices", func() bool { return strings.Contains(s.do(s.public, signIn).body, "second_factor") })
 
 	s.asOperator(setSettings(`"KEYSTONE_SECOND_FACTOR_FROM":"2199-01-01"`))
 	if a := s.do(s.public, signIn); a.status != 200 || s.active(key.Key) {
@@ -295,7 +296,7 @@ func TestCountsLeaveOutEndedMemberships(t *testing.T) {
 	s.asOperator(post("/admin/roles", `{"name":"seller"}`), post("/admin/groups", `{"name":"Sales","roles":["seller"]}`), patch("/admin/groups/Sales/members", `{"add":["alice"]}`))
 	// On a stalled machine the end has passed already. Bob is then refused, and must not be counted either.
 	s.do(s.operator, patch("/admin/groups/Sales/members", `{"add":["bob"],"until":"`+until+`"}`))
-	eventually(t, "Bob is still counted", func() bool {
+	testwait.Until(t, "Bob is still counted", func() bool {
 		return decoded[api.Group](t, s.do(s.operator, fetch("/admin/groups/Sales"))).MemberCount == 1 &&
 			decoded[api.Role](t, s.do(s.operator, fetch("/admin/roles/seller"))).UserCount == 1
 	})

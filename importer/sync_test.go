@@ -18,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/importer/fill"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -89,7 +90,7 @@ func differences(t *testing.T, database string, n *testcluster.Node) *importer.V
 // eventually waits until both sides are equal.
 func eventually(t *testing.T, database string, n *testcluster.Node) {
 	t.Helper()
-	testcluster.Poll(t, "the cluster does not come to be what the source is", func() error {
+	testwait.Poll(t, "the cluster does not come to be what the source is", func() error {
 		if v := differences(t, database, n); !v.Same {
 			return fmt.Errorf("%+v", v.Differences)
 		}

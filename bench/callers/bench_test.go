@@ -26,6 +26,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/benchreport"
 	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // Each benchmark is one row. It measures both sides in turn, reports the median ratio, and fails if that misses the target. The nodes run
@@ -53,7 +54,7 @@ type bed struct {
 
 func newBed(b *testing.B) *bed {
 	s := &bed{b: b, cluster: testcluster.Start(b, 3), rounds: 5, duration: 2 * time.Second}
-	testcluster.Poll(b, "a client", func() (err error) {
+	testwait.Poll(b, "a client", func() (err error) {
 		s.client, err = s.cluster.Leader().Operator().CreateClient(b.Context(), api.CreateClientRequest{
 			ClientID: "shop", Name: "Shop", Audiences: []string{"shop"}, ClientOptions: api.ClientOptions{CacheLease: api.To(true)},
 		})
@@ -98,7 +99,7 @@ func (s *bed) withCallers(count, nodes int, measure func() float64) float64 {
 		callers = append(callers, s.introspector(n%nodes, true))
 		defer callers[n].Close()
 	}
-	testcluster.Poll(s.b, "leases", func() error {
+	testwait.Poll(s.b, "leases", func() error {
 		if slices.ContainsFunc(callers, func(c *client.Introspector) bool { return !c.CacheStats().Leased }) {
 			return errors.New("a caller has none")
 		}
@@ -221,7 +222,7 @@ func benchmarkApp(b *testing.B, framework, interpreter, file string) {
 		}
 		return err
 	}
-	testcluster.Poll(b, "the application", func() error { return get("/protected", 0) })
+	testwait.Poll(b, "the application", func() error { return get("/protected", 0) })
 	requests := func(path string) func() float64 {
 		return func() float64 { return s.rate(workers, func(n int) error { return get(path, n) }) }
 	}
@@ -331,7 +332,7 @@ func (s *bed) withBareCallers(count int, measure func() float64) float64 {
 		}
 		return nil
 	}
-	testcluster.Poll(s.b, "leases", allLeased)
+	testwait.Poll(s.b, "leases", allLeased)
 	figure := measure()
 	s.must(allLeased())
 	return figure

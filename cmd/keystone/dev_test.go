@@ -17,67 +17,31 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/dev"
 	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testport"
+	"github.com/keystone-auth/keystone/internal/test/testprocess"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
 // devRun is a `keystone dev` process.
 type devRun struct {
 	*dev.Report
-	cmd    *exec.Cmd
-	stdout *lockedBuffer
-	stderr *lockedBuffer
-	ended  chan struct{}
-	result error // set before ended is closed
-}
-
-func (r *devRun) wait() error {
-	<-r.ended
-	return r.result
-}
-
-func (r *devRun) hasEnded() bool {
-	select {
-	case <-r.ended:
-		return true
-	default:
-		return false
-	}
+	*testprocess.Process
 }
 
 // startDev starts the process and waits for its line.
 func startDev(t *testing.T, args ...string) *devRun {
 	t.Helper()
 	need.FullRun(t, "starts nodes")
-	r := &devRun{stdout: new(lockedBuffer), stderr: new(lockedBuffer), ended: make(chan struct{})}
-	r.cmd = exec.Command("keystone", append([]string{"dev", "--json"}, args...)...)
-	r.cmd.Env = append(os.Environ(), "KEYSTONE_ARGON2_MEMORY_KIB=64", "KEYSTONE_ARGON2_PASSES=1", "GORACE=atexit_sleep_ms=0")
-	r.cmd.Stdout, r.cmd.Stderr = r.stdout, r.stderr
-	if err := r.cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	go func() {
-		r.result = r.cmd.Wait()
-		close(r.ended)
-	}()
-	t.Cleanup(func() {
-		_ = r.cmd.Process.Kill()
-		_ = r.wait()
-	})
-	eventually(t, "keystone dev says that it serves", func() bool {
-		if r.hasEnded() {
-			t.Fatalf("keystone dev has ended: %v\n%s", r.wait(), r.stderr)
-		}
-		return strings.HasSuffix(r.stdout.String(), "\n")
-	})
-	if err := json.Unmarshal([]byte(r.stdout.String()), &r.Report); err != nil {
-		t.Fatalf("standard output is not one line of JSON: %v\n%s", err, r.stdout)
+	r := &devRun{Process: testprocess.Start(t, exec.Command("keystone", append([]string{"dev", "--json"}, args...)...))}
+	t.Cleanup(r.Kill)
+	if err := json.Unmarshal([]byte(r.AwaitLine()), &r.Report); err != nil {
+		t.Fatalf("standard output is not one line of JSON: %v\n%s", err, r.Stdout())
 	}
 	return r
 }
@@ -85,11 +49,11 @@ func startDev(t *testing.T, args ...string) *devRun {
 // stop presses Ctrl-C.
 func (r *devRun) stop(t *testing.T) {
 	t.Helper()
-	if err := r.cmd.Process.Signal(syscall.SIGINT); err != nil {
+	if err := r.Signal(syscall.SIGINT); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.wait(); err != nil {
-		t.Errorf("keystone dev did not stop cleanly: %v\n%s", err, r.stderr)
+	if err := r.Wait(); err != nil {
+		t.Errorf("keystone dev did not stop cleanly: %v\n%s", err, r.Stderr())
 	}
 	for _, n := range r.Nodes {
 		if alive(n.PID) {
@@ -100,15 +64,6 @@ func (r *devRun) stop(t *testing.T) {
 
 func alive(pid int) bool { return syscall.Kill(pid, 0) == nil }
 
-func eventually(t *testing.T, what string, hope func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(within); !hope(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %s: %s", within, what)
-		}
-	}
-}
-
 // TestDev is the first quarter of an hour of a newcomer: log in on one node, verify on another,
 // revoke on the third; kill a node, go on, bring it back; stop, start again.
 func TestDev(t *testing.T) {
@@ -116,7 +71,7 @@ func TestDev(t *testing.T) {
 	data, port := filepath.Join(t.TempDir(), "cluster"), testport.Row(t, 4)
 	dev := startDev(t, "--data", data, "--port", strconv.Itoa(port), "--no-demo")
 	if len(dev.Nodes) != 3 || dev.URL != "https://auth.example.com" || dev.Demo != "" || dev.Admin.Username != "admin" || dev.Client.ID != "demo-service" {
-		t.Fatalf("keystone dev reports %s", dev.stdout)
+		t.Fatalf("keystone dev reports %s", dev.Stdout())
 	}
 	for i, n := range dev.Nodes {
 		if want := fmt.Sprintf("http://127.0.0.1:%d", port+1+i); n.HTTP != want || !alive(n.PID) {
@@ -137,34 +92,34 @@ func TestDev(t *testing.T) {
 	if err := syscall.Kill(victim.PID, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the killed node is told of", func() bool { return strings.Contains(dev.stderr.String(), "node-2 (pid") })
+	testwait.Until(t, "the killed node is told of", func() bool { return strings.Contains(dev.Stderr(), "node-2 (pid") })
 	dev.loginVerifyRevoke(t, 0, 2, 0)
-	if err := dev.cmd.Process.Signal(syscall.SIGHUP); err != nil {
+	if err := dev.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the killed node serves again", func() bool { return dev.ready(t, 1) })
+	testwait.Until(t, "the killed node serves again", func() bool { return dev.ready(t, 1) })
 	if alive(victim.PID) {
 		t.Error("the killed process is alive")
 	}
 	dev.loginVerifyRevoke(t, 1, 0, 2)
 	for range 2 { // killed and asked for in one breath
 		pid := dev.pid(t, 2)
-		if err := errors.Join(syscall.Kill(pid, syscall.SIGKILL), dev.cmd.Process.Signal(syscall.SIGHUP)); err != nil {
+		if err := errors.Join(syscall.Kill(pid, syscall.SIGKILL), dev.Signal(syscall.SIGHUP)); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "the node serves in a new process", func() bool { return dev.pid(t, 2) != pid && dev.ready(t, 2) })
+		testwait.Until(t, "the node serves in a new process", func() bool { return dev.pid(t, 2) != pid && dev.ready(t, 2) })
 	}
 	dev.stop(t)
 	checkAll(t, data)
 
 	again := startDev(t, "--data", data, "--no-demo")
 	if again.Admin != dev.Admin || again.Client != dev.Client || again.Nodes[2].HTTP != dev.Nodes[2].HTTP {
-		t.Errorf("after a restart keystone dev reports %s", again.stdout)
+		t.Errorf("after a restart keystone dev reports %s", again.Stdout())
 	}
 	again.loginVerifyRevoke(t, 2, 1, 0)
 	again.stop(t)
 	checkAll(t, data)
-	if got := again.stdout.String(); strings.Count(got, "\n") != 1 {
+	if got := again.Stdout(); strings.Count(got, "\n") != 1 {
 		t.Errorf("standard output holds more than the one line: %s", got)
 	}
 }
@@ -205,12 +160,9 @@ func TestDevToken(t *testing.T) {
 func TestDevKilled(t *testing.T) {
 	data, port := filepath.Join(t.TempDir(), "cluster"), strconv.Itoa(testport.Row(t, 4))
 	dev := startDev(t, "--data", data, "--port", port)
-	if err := dev.cmd.Process.Kill(); err != nil {
-		t.Fatal(err)
-	}
-	_ = dev.wait()
+	dev.Kill()
 	for _, n := range dev.Nodes {
-		eventually(t, n.Name+" ends with keystone dev", func() bool { return !alive(n.PID) })
+		testwait.Until(t, n.Name+" ends with keystone dev", func() bool { return !alive(n.PID) })
 	}
 	again := startDev(t, "--data", data, "--port", port)
 	again.loginVerifyRevoke(t, 0, 1, 2)
@@ -233,7 +185,7 @@ func TestDevRefuses(t *testing.T) {
 			t.Errorf("keystone dev %s says %q, want %q", args, got, want)
 		}
 	}
-	f("the data folder "+data+": in use by another Keystone process (pid "+strconv.Itoa(dev.cmd.Process.Pid)+")", "--data", data)
+	f("the data folder "+data+": in use by another Keystone process (pid "+strconv.Itoa(dev.PID())+")", "--data", data)
 	f("port "+port+" is in use: choose another one with --port", "--data", filepath.Join(t.TempDir(), "new"), "--port", port)
 	f("port "+port+", which is for the demo application, is in use", "--data", filepath.Join(t.TempDir(), "new"), "--port", strconv.Itoa(testport.Row(t, 4)), "--demo-port", port)
 	dev.stop(t)
@@ -244,7 +196,7 @@ func TestDevRefuses(t *testing.T) {
 func (r *devRun) pid(t *testing.T, i int) (pid int) {
 	t.Helper()
 	lock := filepath.Join(r.folder(t), r.Nodes[i].Name, "keystone.lock")
-	eventually(t, "the lock names a process", func() bool {
+	testwait.Until(t, "the lock names a process", func() bool {
 		text, err := os.ReadFile(lock)
 		if err == nil {
 			pid, err = strconv.Atoi(strings.TrimSpace(string(text)))
@@ -257,10 +209,10 @@ func (r *devRun) pid(t *testing.T, i int) (pid int) {
 // folder is where the data of all nodes is, as the first line says.
 func (r *devRun) folder(t *testing.T) string {
 	t.Helper()
-	line, _, _ := strings.Cut(r.stderr.String(), "\n")
+	line, _, _ := strings.Cut(r.Stderr(), "\n")
 	_, path, found := strings.Cut(line, "data in ")
 	if !found {
-		t.Fatalf("keystone dev does not say where its data is: %s", r.stderr)
+		t.Fatalf("keystone dev does not say where its data is: %s", r.Stderr())
 	}
 	return path
 }
@@ -302,7 +254,7 @@ func (r *devRun) loginVerifyRevoke(t *testing.T, login, verify, revoke int) {
 	defer cancel()
 	var tokens api.TokenResponse
 	var err error
-	eventually(t, "a login", func() bool {
+	testwait.Until(t, "a login", func() bool {
 		tokens, err = r.node(t, login).Login(ctx, api.TokenRequest{Username: r.Admin.Username, Password: r.Admin.Password})
 		return client.CodeOf(err) != "temporarily_unavailable"
 	})
@@ -313,7 +265,7 @@ func (r *devRun) loginVerifyRevoke(t *testing.T, login, verify, revoke int) {
 	if said, err := asDemo(verify).Introspect(ctx, tokens.AccessToken); err != nil || !said.Active || said.Username != "admin" {
 		t.Errorf("node %d says of a fresh token: %+v, %v", verify, said, err)
 	}
-	eventually(t, "a revocation", func() bool {
+	testwait.Until(t, "a revocation", func() bool {
 		err = r.node(t, revoke).WithToken(tokens.AccessToken).Revoke(ctx, tokens.AccessToken)
 		return client.CodeOf(err) != "temporarily_unavailable"
 	})
@@ -324,7 +276,7 @@ func (r *devRun) loginVerifyRevoke(t *testing.T, login, verify, revoke int) {
 		if !r.ready(t, i) {
 			continue
 		}
-		eventually(t, "a revoked token is dead on every node", func() bool {
+		testwait.Until(t, "a revoked token is dead on every node", func() bool {
 			said, err := asDemo(i).Introspect(ctx, tokens.AccessToken)
 			return err == nil && !said.Active
 		})
@@ -376,23 +328,23 @@ func TestRevivedNodeThatDies(t *testing.T) {
 	if err := syscall.Kill(dev.Nodes[0].PID, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the killed node is told of", func() bool { return strings.Contains(dev.stderr.String(), "is down: signal: killed") })
+	testwait.Until(t, "the killed node is told of", func() bool { return strings.Contains(dev.Stderr(), "is down: signal: killed") })
 	var taken net.Listener
-	eventually(t, "its port is free", func() (ok bool) {
+	testwait.Until(t, "its port is free", func() (ok bool) {
 		var err error
 		taken, err = net.Listen("tcp", strings.TrimPrefix(dev.Nodes[0].HTTP, "http://"))
 		return err == nil
 	})
-	if err := dev.cmd.Process.Signal(syscall.SIGHUP); err != nil {
+	if err := dev.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the reason is told", func() bool {
-		return strings.Contains(dev.stderr.String(), "is down: the API cannot listen on ")
+	testwait.Until(t, "the reason is told", func() bool {
+		return strings.Contains(dev.Stderr(), "is down: the API cannot listen on ")
 	})
 	taken.Close()
-	if err := dev.cmd.Process.Signal(syscall.SIGHUP); err != nil {
+	if err := dev.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the node serves again", func() bool { return dev.ready(t, 0) })
+	testwait.Until(t, "the node serves again", func() bool { return dev.ready(t, 0) })
 	dev.stop(t)
 }

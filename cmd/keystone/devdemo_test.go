@@ -10,6 +10,7 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/dev"
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
 	"github.com/keystone-auth/keystone/internal/test/testport"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestDemo is the first two minutes of a newcomer: log in to the demo application, try its buttons, kill a node, go on, log out.
@@ -18,7 +19,7 @@ func TestDemo(t *testing.T) {
 	port := testport.Row(t, 6)
 	run := startDev(t, "--port", strconv.Itoa(port), "--demo-port", strconv.Itoa(port+4))
 	if want := dev.LocalURL(port); run.URL != want || run.Demo != dev.LocalURL(port+4) {
-		t.Errorf("keystone dev reports %s", run.stdout)
+		t.Errorf("keystone dev reports %s", run.Stdout())
 	}
 	b := testbrowser.New(t)
 	b.Open(run.URL).Shows(`id="login-submit"`)
@@ -36,7 +37,7 @@ func TestDemo(t *testing.T) {
 	}
 	for range run.Nodes { // each connection goes to another node
 		b.HTTP.CloseIdleConnections()
-		eventually(t, "the other nodes answer", func() bool {
+		testwait.Until(t, "the other nodes answer", func() bool {
 			page := b.Submit(`id="userinfo"`).Page
 			return strings.Contains(page, `&#34;preferred_username&#34;: &#34;admin&#34;`) && !strings.Contains(page, `id="problem"`)
 		})
@@ -55,7 +56,7 @@ func TestDemo(t *testing.T) {
 	b.Open(again.Demo).Follow("login").Submit(`id="login-submit"`, "username", again.Admin.Username, "password", again.Admin.Password)
 	b.Shows("You are signed in").Shows(dev.LocalURL(port + 1))
 	b.Open(again.URL + "/logout").Submit(`id="logout-confirm"`)
-	eventually(t, "Keystone tells the application of the logout", func() bool {
+	testwait.Until(t, "Keystone tells the application of the logout", func() bool {
 		return strings.Contains(b.Open(again.Demo).Page, "You are not signed in")
 	})
 	again.stop(t)

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // recordedWrites keeps each write by itself.
@@ -86,7 +86,7 @@ func TestWaitingLinesAreWrittenByThemselves(t *testing.T) {
 		for range 3 {
 			log.Info("request")
 		}
-		testcluster.Poll(t, "the lines", func() error {
+		testwait.Poll(t, "the lines", func() error {
 			if lines := out.lines(); lines != 3*round {
 				return fmt.Errorf("%d are written", lines)
 			}

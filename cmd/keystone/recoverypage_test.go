@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // incidents bring about what each section of the recovery page is for. Afterward the user grace must still exist.
@@ -152,18 +153,14 @@ func (d *drill) form(names ...string) {
 
 func (d *drill) launch(name string, flags ...string) {
 	m := d.machines[name]
-	m.node = m.command("exec bin/keystone serve --config keystone.yaml " + strings.Join(flags, " "))
-	m.node.Stderr = &m.log
-	if err := m.node.Start(); err != nil {
-		d.t.Fatal(err)
-	}
+	d.launchNode(m, "keystone serve --config keystone.yaml "+strings.Join(flags, " "))
 	d.await(name, "curl -s http://"+m.http+"/health", "status")
 }
 
 // await repeats a command until it succeeds and prints a text.
 func (d *drill) await(name, line, want string) {
 	d.t.Helper()
-	testcluster.Poll(d.t, name+"$ "+line, func() error {
+	testwait.Poll(d.t, name+"$ "+line, func() error {
 		out, err := d.machines[name].command(line).CombinedOutput()
 		if err != nil || !bytes.Contains(out, []byte(want)) {
 			time.Sleep(200 * time.Millisecond) // each try starts a process

@@ -16,6 +16,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // command runs the program in this process, and returns what it said.
@@ -69,7 +70,7 @@ func TestRotateTheClusterSecret(t *testing.T) {
 			c.WaitReady()
 		}
 		for _, n := range c.Nodes {
-			testcluster.Poll(t, "a node does not know of all others", func() error {
+			testwait.Poll(t, "a node does not know of all others", func() error {
 				said, err := command(t, "", "secret", "status", "--data", n.Dir)
 				if err == nil && strings.Contains(said, "not known") {
 					err = errors.New(said)
@@ -98,7 +99,7 @@ func TestRotateTheClusterSecret(t *testing.T) {
 	}
 	refused("has not yet switched to the first secret", c.Nodes[0], "--finish")
 	rolling()
-	testcluster.Poll(t, "nothing needs the old secret", func() error {
+	testwait.Poll(t, "nothing needs the old secret", func() error {
 		_, err := command(t, "", "secret", "rotate", "--finish", "--data", c.Nodes[0].Dir)
 		return err
 	})
@@ -161,7 +162,7 @@ func loggingIn(t *testing.T, c *testcluster.Cluster) (end func()) {
 		}
 	}()
 	return func() {
-		eventually(t, "a login", func() bool { return good.Load()+bad.Load() > 0 })
+		testwait.Until(t, "a login", func() bool { return good.Load()+bad.Load() > 0 })
 		cancel()
 		<-done
 		if good.Load() == 0 || bad.Load() > 0 {

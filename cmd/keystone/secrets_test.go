@@ -50,7 +50,7 @@ func TestSecretsStayInside(t *testing.T) {
 		"the administrator's password": dev.Admin.Password, "the demo client's secret": dev.Client.Secret, "the cluster secret": clusterSecretOf(t, data),
 	}
 	dev.useSecrets(t, secrets, wrong)
-	shown := map[string]string{"standard error": dev.stderr.String()}
+	shown := map[string]string{"standard error": dev.Stderr()}
 	for i, n := range dev.Nodes {
 		for _, file := range []string{"cmdline", "environ"} {
 			shown[fmt.Sprintf("%s of %s", file, n.Name)] = readFile(t, filepath.Join("/proc", strconv.Itoa(dev.pid(t, i)), file))

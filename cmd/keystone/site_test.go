@@ -18,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/dev"
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
 	"github.com/keystone-auth/keystone/internal/test/testport"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // capture NAME PATTERN puts what the group of the pattern matches in standard output into the variable.
@@ -59,7 +60,7 @@ func TestDevSite(t *testing.T) {
 	run := startDev(t, "--site", "--nodes", "1", "--port", strconv.Itoa(port), "--demo-port", strconv.Itoa(port+4))
 	site := run.Site
 	if site == nil || site.URL != "http://127.0.0.1:"+strconv.Itoa(port+2) || site.Demo == "" || site.LinkCut || len(run.Nodes) != 1 {
-		t.Fatalf("keystone dev reports %s%s", run.stdout, run.stderr)
+		t.Fatalf("keystone dev reports %s%s", run.Stdout(), run.Stderr())
 	}
 	keystone := func(line string, more ...string) string {
 		t.Helper()
@@ -86,30 +87,30 @@ func TestDevSite(t *testing.T) {
 	b.Open(site.Demo).Shows("ada@example.org")
 	b.Open(site.URL + "/account").Shows("ada@example.org")
 	keystone("user disable linus")
-	eventually(t, "the link brings a change", atSite("user show linus", "disabled"))
+	testwait.Until(t, "the link brings a change", atSite("user show linus", "disabled"))
 
 	keystone("dev link cut")
 	if said := keystone("user disable grace"); !strings.Contains(said, "The change is pending at these sites") {
 		t.Errorf("the receipt does not name the site:\n%s", said)
 	}
-	eventually(t, "the site notices the cut", atSite("site status", "down: "))
+	testwait.Until(t, "the site notices the cut", atSite("site status", "down: "))
 	if err := syscall.Kill(site.PID, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the killed site is told of", func() bool { return strings.Contains(run.stderr.String(), "site (pid") })
-	if err := run.cmd.Process.Signal(syscall.SIGHUP); err != nil {
+	testwait.Until(t, "the killed site is told of", func() bool { return strings.Contains(run.Stderr(), "site (pid") })
+	if err := run.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the site serves again", func() bool { return exec.Command("keystone", "site", "status", "--data", site.Data).Run() == nil })
+	testwait.Until(t, "the site serves again", func() bool { return exec.Command("keystone", "site", "status", "--data", site.Data).Run() == nil })
 	run.stop(t)
 
 	run = startDev(t, "--port", strconv.Itoa(port+6), "--demo-port", strconv.Itoa(port+4))
 	if site = run.Site; site == nil || !site.LinkCut || site.Demo == "" {
-		t.Fatalf("after a restart keystone dev reports %s%s", run.stdout, run.stderr)
+		t.Fatalf("after a restart keystone dev reports %s%s", run.Stdout(), run.Stderr())
 	}
 	crewSignsIn("grace").Shows("You are signed in")
 	keystone("dev link restore")
-	eventually(t, "the site catches up", atSite("user show grace", "disabled"))
+	testwait.Until(t, "the site catches up", atSite("user show grace", "disabled"))
 	crewSignsIn("grace").Shows(`id="login-submit"`)
 	crewSignsIn("ada").Shows("You are signed in")
 	run.stop(t)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // atTerminal runs the program in this process with its output on a pseudo-terminal, and returns what a person would see.
@@ -120,7 +121,7 @@ func TestTerminalGetsSentences(t *testing.T) {
 	if _, err := c.Nodes[0].Client().Login(t.Context(), api.TokenRequest{Username: "temp", Password: testcluster.Password}); err == nil {
 		t.Fatal("a temporary password was accepted")
 	}
-	testcluster.Poll(t, "audit list explains the refusal", func() error {
+	testwait.Poll(t, "audit list explains the refusal", func() error {
 		if got := atTerminal(t, argsOf("audit list --type login.failed")...); !strings.Contains(got, "The password has expired or is temporary. The person must choose a new one on the sign-in page.") {
 			return fmt.Errorf("at a terminal: %s", got)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testpostgres"
 	"github.com/keystone-auth/keystone/internal/test/testssh"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // credentialChanges need a user with an SSH certificate and a second factor.
@@ -143,7 +144,7 @@ func TestNodeChangesSaySo(t *testing.T) {
 	t.Setenv("KEYSTONE_DATA", c.Nodes[0].Dir)
 	for _, row := range nodeChanges {
 		// On a busy machine, the leader refuses a change if the other node answers late. Wrong wording fails at once.
-		testcluster.Poll(t, row.line, func() error {
+		testwait.Poll(t, row.line, func() error {
 			err := row.run(t, map[string]string{})
 			if err != nil && !errors.Is(err, errCommandFailed) {
 				t.Fatal(err)

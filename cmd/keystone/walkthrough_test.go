@@ -7,11 +7,12 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testport"
+	"github.com/keystone-auth/keystone/internal/test/testprocess"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 var (
@@ -44,7 +45,7 @@ func TestWalkthrough(t *testing.T) {
 	w.follow(restore, "a")
 	w.stopNode(w.machines["spare"])
 
-	eventually(t, "all nodes vote", func() bool {
+	testwait.Until(t, "all nodes vote", func() bool {
 		return strings.Count(w.shell(w.machines["a"], "keystone cluster status"), "follower") == 2
 	})
 	w.follow(w.readPage("docs/run/upgrade.md"), "a")
@@ -60,8 +61,7 @@ type walkthrough struct {
 
 type manualMachine struct {
 	name, folder, http, cluster string
-	node                        *exec.Cmd
-	log                         lockedBuffer
+	node                        *testprocess.Process
 }
 
 func newWalkthrough(t *testing.T) *walkthrough {
@@ -75,15 +75,6 @@ func newWalkthrough(t *testing.T) *walkthrough {
 		}
 		// Scripts, because the test binary acts as the program only under the name keystone.
 		w.shell(m, `printf '#!/bin/sh\nexec "%s" "$@"\n' "$(command -v keystone)" > keystone-new; chmod +x keystone-new; cp keystone-new bin/keystone`)
-		t.Cleanup(func() {
-			if m.node != nil {
-				_ = m.node.Process.Kill()
-				_ = m.node.Wait()
-			}
-			if t.Failed() {
-				t.Logf("log of %s:\n%s", name, &m.log)
-			}
-		})
 	}
 	return w
 }
@@ -185,23 +176,20 @@ func (w *walkthrough) shell(m *manualMachine, line string) string {
 	return string(out)
 }
 
+func (w *walkthrough) launchNode(m *manualMachine, line string) {
+	m.node = testprocess.Start(w.t, m.command("exec bin/"+line))
+	w.t.Cleanup(m.node.Kill)
+}
+
 func (w *walkthrough) startNode(m *manualMachine, line string) {
-	cmd := m.command("exec bin/" + line)
-	cmd.Stderr = &m.log
-	if err := cmd.Start(); err != nil {
-		w.t.Fatal(err)
-	}
-	m.node = cmd
-	eventually(w.t, m.name+" is ready", func() bool { return m.command("curl -sf http://"+m.http+"/health/ready").Run() == nil })
+	w.launchNode(m, line)
+	m.node.Await(m.name+" is ready", func() bool { return m.command("curl -sf http://"+m.http+"/health/ready").Run() == nil })
 }
 
 func (w *walkthrough) stopNode(m *manualMachine) {
 	if m.node == nil {
 		return
 	}
-	_ = m.node.Process.Signal(syscall.SIGTERM)
-	if err := m.node.Wait(); err != nil {
-		w.t.Errorf("%s did not stop cleanly: %v", m.name, err)
-	}
+	m.node.Stop()
 	m.node = nil
 }

@@ -34,7 +34,7 @@ func TestNoCallerAnswersBeforeWhatWasConfirmed(t *testing.T) {
 // TestEachCallerRuleIsNeeded takes away one rule of docs/design/caller-leases.md after the other.
 func TestEachCallerRuleIsNeeded(t *testing.T) {
 	if slower > 1 || testing.Short() {
-		t.Skip("needs the whole simulation, which make test-all and make test-sequential run")
+		t.Skip("needs the whole simulation, which make test-all and make test-slow run")
 	}
 	for name, broken := range map[string]callerRules{
 		"2: leases that count from the answer":      {fromReceipt: true},

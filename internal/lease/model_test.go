@@ -70,7 +70,7 @@ func TestNoAnswerBeforeWhatWasConfirmed(t *testing.T) {
 // be trusted with the whole.
 func TestEachRuleIsNeeded(t *testing.T) {
 	if slower > 1 || testing.Short() {
-		t.Skip("needs the whole simulation, which make test-all and make test-sequential run")
+		t.Skip("needs the whole simulation, which make test-all and make test-slow run")
 	}
 	for name, c := range map[string]struct {
 		broken rules

@@ -34,7 +34,7 @@ func (n *Node) api(memory *view.View, sealer *secret.Sealer, web *secret.WebSeal
 	n.hasher = hasher
 	n.store.SetClock(n.cluster.Now)
 	replica := &state.State{Store: n.store, Proposer: n.proposals, CatchUp: n.cluster.ReadIndex, Lease: n.cluster.Read, Applied: n.cluster.Applied}
-	keys := vault.Keys{State: replica, Sealer: sealer}
+	keys := vault.Keys{State: replica, Sealer: sealer, RSA: c.RSAKeys}
 	n.authority = n.newAuthority(keys, memory.Settings)
 	samlKeys := &vault.SAML{Keys: keys, Now: n.cluster.Now}
 	providers := &federation.Service{Web: n.web, Now: n.cluster.Now, Log: c.Logger, Keys: keys, SAML: samlKeys}
@@ -55,6 +55,7 @@ func (n *Node) api(memory *view.View, sealer *secret.Sealer, web *secret.WebSeal
 	n.cluster.Lead(func(ctx context.Context) { people.WatchDirectories(ctx, c.DirectoryEvery) })
 	tokens := &oauth.Service{
 		State: replica, View: memory, Login: people, Now: n.cluster.Now, Seal: sealer.Seal, Web: web,
+		RSAKeys:   c.RSAKeys,
 		SharedKey: c.SharedKey, AwaitRevocation: n.cluster.AwaitRevocation, Outbound: n.web, Strangers: n.strangers, ClientRoots: c.MTLSRoots,
 	}
 	n.tokens = tokens

@@ -79,6 +79,8 @@ type Config struct {
 	TrustedProxies []netip.Prefix
 	// Consult is how long an answer of another node about limits may take; 0 is the usual time.
 	Consult time.Duration
+	// RSAKeys is nil, except in tests. No flag or variable sets it.
+	RSAKeys secret.RSASource
 
 	AllowedOrigins []string      // of web pages that may call the API
 	AllowedHosts   []string      // that a request may name; none: all
@@ -305,6 +307,7 @@ func (n *Node) wire(ctx context.Context, clusterSecret secret.ClusterSecret) err
 		Store: n.store, Proposer: n.proposals, Sealer: sealer, Settings: c.Settings, SharedSecret: c.SharedKey,
 		Every: jobsEvery, Now: n.cluster.Now, Log: c.Logger, AgreedVersion: n.cluster.AgreedVersion,
 		AuditSigner: secret.NewAuditSigner(clusterSecret, c.Previous...),
+		RSAKeys:     c.RSAKeys,
 	}
 	n.cluster.Lead(duties.Run)
 	way := c.Outbound

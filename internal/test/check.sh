@@ -1,40 +1,47 @@
-#!/bin/sh
-# check.sh: runs the stages of `make check`, and prints the time of each. Run it in the root of the repository.
+#!/usr/bin/env bash
+# check.sh: runs the stages of `make check`. Run it in the root of the repository.
+# It ends with the slowest tests and the time of each stage, also after a failure. The results of all Go tests stay in bin/test-logs.
 set -eu
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
-started=$(date +%s)
+export TEST_LOGS=$PWD/bin/test-logs
+rm -rf "$TEST_LOGS"
+mkdir -p "$TEST_LOGS"
 
-# stages TARGET...: makes the targets one after the other. Starts no further stage once any stage has failed.
+# stages TARGET...: makes the targets one after the other. Starts no further stage once any stage has failed, unless KEEP_GOING is set.
 stages() {
   for stage; do
-    [ ! -s "$work/failed" ] || return 0
-    began=$(date +%s)
-    if "${MAKE:-make}" --no-print-directory "$stage"; then
-      printf '%-16s %5d s\n' "$stage" $(($(date +%s) - began)) | tee -a "$work/times"
-    else
-      echo "make check: the stage $stage failed" >>"$work/failed"
+    [[ ! -s $work/failed || -n ${KEEP_GOING:-} ]] || return 0
+    TIMEFORMAT="$stage %0R %0U %0S"
+    if ! { time "${MAKE:-make}" --no-print-directory "$stage" 2>&1; } 2>>"$work/times"; then
+      echo "make check: the stage $stage failed" | tee -a "$work/failed"
     fi
   done
 }
 
-# The quick checks come first.
-stages need-tools check-types lint check-deploy
-
-# The stages with a browser wait half of the time, and so do those with packages and SDKs. So the two groups run side by side,
-# each on its own ports. The first group's output is held back, so that it isn't mixed with the other.
+# side_by_side 'TARGET...' 'TARGET...': runs two groups of stages at once, each on its own ports. The first group's output is held back.
 # Nothing passes through the pipe. Unlike a job in the background, both of its sides end with Ctrl-C.
-(export FIRST_PORT=17000 && stages check-pages check-console test-sequential test-allocations) >"$work/browser" 2>&1 |
-  (export FIRST_PORT=18000 && stages check-artifacts check-login check-sdks) </dev/null
-cat "$work/browser"
+side_by_side() {
+  # shellcheck disable=SC2086 # lists of words
+  (export FIRST_PORT=17000 && stages $1) >"$work/held" 2>&1 |
+    (export FIRST_PORT=18000 && stages $2) </dev/null
+  cat "$work/held"
+}
 
-# These stages keep every processor busy.
-stages test-tables test-race
+# The quick tests come before the tools are installed, because they must need only Go.
+stages test need-tools check-types lint check-deploy
+side_by_side test-disk test-slow
+stages test-race
+# These stages wait half of the time, for a browser or a download.
+side_by_side 'check-pages check-console' 'check-artifacts check-login check-sdks'
 
-if [ -s "$work/failed" ]; then
+printf '\nThe slowest tests:\n'
+cat "$TEST_LOGS"/*.json | grep -v '"Test":"[^"]*/' | go tool -modfile=tools.mod gotestsum tool slowest --num 20 || true
+printf '\n%-16s %9s %11s\n' stage elapsed processor
+awk '{ printf "%-16s %7d s %9d s\n", $1, $2, $3 + $4 }' "$work/times"
+if [[ -s $work/failed ]]; then
   cat "$work/failed" >&2
   exit 1
 fi
-printf '\nAll stages passed in %d s. Some of them ran side by side.\n' $(($(date +%s) - started))
-cat "$work/times"
+echo "All stages passed in $SECONDS s. Some of them ran side by side."

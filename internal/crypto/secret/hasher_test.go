@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // cheap is for tests that are not about the cost.
@@ -67,7 +68,7 @@ func TestHasherRefusesBeyondQueue(t *testing.T) {
 			results <- err
 		}()
 	}
-	waitFor(t, func() bool { return h.Stats() == HasherStats{Running: 1, Waiting: 2} })
+	testwait.Until(t, "the hasher reaches the expected state", func() bool { return h.Stats() == HasherStats{Running: 1, Waiting: 2} })
 
 	_, err := h.Hash(t.Context(), "one too many")
 	refused(t, err)
@@ -92,7 +93,7 @@ func TestHasherWaitEndsWithContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	result := make(chan error, 1)
 	go func() { result <- h.VerifyNobody(ctx, "waits") }()
-	waitFor(t, func() bool { return h.Stats().Waiting == 1 })
+	testwait.Until(t, "the hasher reaches the expected state", func() bool { return h.Stats().Waiting == 1 })
 	cancel()
 	refused(t, <-result)
 	release(h)
@@ -113,7 +114,7 @@ func TestHasherRunsOneHeavyHashAtATime(t *testing.T) {
 		_, err := h.Verify(ctx, "$argon2id$v=19$m=130,t=1,p=1$"+someSalt+"$"+someHash, "waits")
 		result <- err
 	}()
-	waitFor(t, func() bool { return h.Stats() == HasherStats{Waiting: 1} })
+	testwait.Until(t, "the hasher reaches the expected state", func() bool { return h.Stats() == HasherStats{Waiting: 1} })
 	if _, err := h.Hash(t.Context(), "passes by"); err != nil {
 		t.Errorf("an ordinary hash beside a heavy one: %v", err)
 	}
@@ -166,15 +167,6 @@ func refused(t *testing.T, err error) {
 	}
 }
 
-func waitFor(t *testing.T, done func() bool) {
-	t.Helper()
-	for limit := time.Now().Add(30 * time.Second); !done(); time.Sleep(time.Millisecond) {
-		if time.Now().After(limit) {
-			t.Fatal("waited in vain")
-		}
-	}
-}
-
 // One account with such a hash must not keep everybody else out.
 func TestHasherHeavyHashesLeaveTheQueueToOthers(t *testing.T) {
 	h := NewHasher(HasherConfig{Params: cheap, Workers: 1, Queue: 1})
@@ -190,7 +182,7 @@ func TestHasherHeavyHashesLeaveTheQueueToOthers(t *testing.T) {
 		_, err := h.Verify(ctx, heavy, "waits")
 		result <- err
 	}()
-	waitFor(t, func() bool { return len(h.line) == cap(h.line) })
+	testwait.Until(t, "the hasher reaches the expected state", func() bool { return len(h.line) == cap(h.line) })
 	if _, err := h.Verify(t.Context(), heavy, "finds the line full"); err == nil {
 		t.Error("any number of callers may wait for a heavy hash")
 	} else {

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestMain lets this program be a helper of its own tests.
@@ -111,14 +113,14 @@ func TestHelperStops(t *testing.T) {
 	defer cancel()
 	_, err = h.Verify(ctx, made, "secret")
 	refused(t, err)
-	waitFor(t, func() bool {
+	testwait.Until(t, "the hasher reaches the expected state", func() bool {
 		ok, err := h.Verify(t.Context(), made, "secret")
 		return ok && err == nil
 	})
 	if h.Trouble() != nil {
 		t.Error("one that was stopped is taken for a node that cannot check passwords")
 	}
-	waitFor(t, func() bool { return stopped.Signal(syscall.Signal(0)) != nil })
+	testwait.Until(t, "the hasher reaches the expected state", func() bool { return stopped.Signal(syscall.Signal(0)) != nil })
 }
 
 // TestHelpersFail: a node on which every process fails says so, tries by itself, and notices when it works again.
@@ -145,7 +147,7 @@ func TestHelpersFail(t *testing.T) {
 		t.Error("a node that cannot check passwords says that it can")
 	}
 	works.Store(true)
-	waitFor(t, func() bool { return h.Trouble() == nil })
+	testwait.Until(t, "the hasher reaches the expected state", func() bool { return h.Trouble() == nil })
 }
 
 // TestNoHelper: where no process can be started, logins go on, and the operator is told once.

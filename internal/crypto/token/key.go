@@ -18,6 +18,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
+	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
 )
 
@@ -70,7 +71,12 @@ func (k *key) aliveAt(now iam.Time) bool { return k.verifyUntil == 0 || now < k.
 
 // NewKey makes the row of a fresh key pair, with the private key sealed by seal.
 func NewKey(algorithm string, signFrom, now iam.Time, seal func(plaintext, aad []byte) []byte) (iam.Key, error) {
-	private, err := generate(algorithm)
+	return NewKeyFrom(nil, algorithm, signFrom, now, seal)
+}
+
+// NewKeyFrom is NewKey with a source for RSA keys.
+func NewKeyFrom(source secret.RSASource, algorithm string, signFrom, now iam.Time, seal func(plaintext, aad []byte) []byte) (iam.Key, error) {
+	private, err := generate(source, algorithm)
 	if err != nil {
 		return iam.Key{}, err
 	}
@@ -130,7 +136,7 @@ func PlanRotation(current []iam.Key, now iam.Time, wait time.Duration) iam.Time 
 // serve under the name or the algorithm of another.
 func sealedFor(id, algorithm string) []byte { return []byte(id + "|" + algorithm) }
 
-func generate(algorithm string) (crypto.Signer, error) {
+func generate(source secret.RSASource, algorithm string) (crypto.Signer, error) {
 	switch algorithm {
 	case "ES256":
 		return ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -138,7 +144,7 @@ func generate(algorithm string) (crypto.Signer, error) {
 		_, private, err := ed25519.GenerateKey(rand.Reader)
 		return private, err
 	case "RS256", "PS256":
-		return rsa.GenerateKey(rand.Reader, rsaBits)
+		return source.NewKey(rsaBits)
 	case hs256:
 		return nil, iam.Invalid("algorithm", "must not be HS256. Keystone cannot generate an HS256 key, because that key is a secret shared with other services")
 	}

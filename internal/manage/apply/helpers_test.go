@@ -11,6 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/node/applyfile"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -29,7 +30,7 @@ type site struct {
 func start(t *testing.T) site {
 	t.Helper()
 	c := testcluster.Start(t, 1)
-	testcluster.Poll(t, "the settings can be changed", func() error {
+	testwait.Poll(t, "the settings can be changed", func() error {
 		if s, err := c.Nodes[0].Operator().Settings(t.Context()); err != nil || !s.Changeable {
 			return errors.Join(err, errors.New("not yet"))
 		}

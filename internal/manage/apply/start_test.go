@@ -13,6 +13,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // journal is the log of all nodes.
@@ -29,7 +30,7 @@ func (j *journal) Write(p []byte) (int, error) {
 
 func (j *journal) await(t *testing.T, text string, times int) {
 	t.Helper()
-	testcluster.Poll(t, text, func() error {
+	testwait.Poll(t, text, func() error {
 		j.mu.Lock()
 		defer j.mu.Unlock()
 		if strings.Count(j.text.String(), text) < times {

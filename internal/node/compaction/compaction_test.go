@@ -18,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/node/compaction"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // leaver is in the name, the address and the password hash of the imported users that the tests delete.
@@ -73,7 +74,7 @@ func setAside(t *testing.T, n *testcluster.Node, name string) {
 func awaitStatus(t *testing.T, n *testcluster.Node, wanted func(api.Compaction) bool) {
 	t.Helper()
 	operator := n.Operator()
-	testcluster.Poll(t, n.Name, func() error {
+	testwait.Poll(t, n.Name, func() error {
 		status, err := operator.Cluster(t.Context())
 		for _, own := range status.Nodes {
 			if own.Name == n.Name && !wanted(*own.Compaction) {
@@ -205,7 +206,7 @@ func restartOnDay(t *testing.T, c *testcluster.Cluster, day int) time.Time {
 
 func awaitRecord(t *testing.T, n *testcluster.Node, text string) {
 	t.Helper()
-	testcluster.Poll(t, "the schedule has not noted "+text, func() error {
+	testwait.Poll(t, "the schedule has not noted "+text, func() error {
 		if data, _ := os.ReadFile(filepath.Join(n.Dir, "compaction.json")); !bytes.Contains(data, []byte(text)) {
 			return fmt.Errorf("it has %q", data)
 		}

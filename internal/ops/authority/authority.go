@@ -213,11 +213,11 @@ func (s *Service) create(ctx context.Context, o fsm.Origin, k kind, was iam.ID) 
 	if err != nil {
 		return err
 	}
-	key, err := rsa.GenerateKey(rand.Reader, authorityBits)
+	key, err := s.Keys.RSA.NewKey(authorityBits)
 	if err != nil {
 		return err
 	}
-	serverKey, err := rsa.GenerateKey(rand.Reader, serverBits)
+	serverKey, err := s.Keys.RSA.NewKey(serverBits)
 	if err != nil {
 		return err
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testacme"
 	"github.com/keystone-auth/keystone/internal/test/teststate"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -33,19 +34,6 @@ func (c clocked) Propose(ctx context.Context, origin fsm.Origin, cmd fsm.Command
 }
 
 func none(context.Context) error { return nil }
-
-func poll(t *testing.T, what string, done func() error) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(20 * time.Millisecond) {
-		err := done()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s: %v", what, err)
-		}
-	}
-}
 
 // manage runs a Manager behind a listener until the test ends.
 func manage(t *testing.T, state *teststate.State, sealer *secret.Sealer, acme ACME, http net.Listener) (m *Manager, address string) {
@@ -93,7 +81,7 @@ func TestExternalAccountBinding(t *testing.T) {
 		Domains: []string{"localhost"}, Directory: authority.Directory, Roots: authority.Roots, BindingID: id, BindingKey: secret.NewText(key),
 	}, nil)
 	authority.Nodes(at)
-	poll(t, "no certificate was obtained", func() error {
+	testwait.Poll(t, "no certificate was obtained", func() error {
 		_, err := authority.Served(at, "localhost")
 		return err
 	})
@@ -121,7 +109,7 @@ func TestRenewal(t *testing.T) {
 				authority.Nodes(at)
 			}
 			var first string
-			poll(t, "no certificate was obtained", func() error {
+			testwait.Poll(t, "no certificate was obtained", func() error {
 				leaf, err := authority.Served(at, "localhost")
 				if err == nil {
 					first = leaf.SerialNumber.String()
@@ -134,7 +122,7 @@ func TestRenewal(t *testing.T) {
 			if way == "http-01" {
 				return
 			}
-			poll(t, "the certificate was not renewed", func() error {
+			testwait.Poll(t, "the certificate was not renewed", func() error {
 				leaf, err := authority.Served(at, "localhost")
 				if err == nil && leaf.SerialNumber.String() == first {
 					err = errors.New("it is still the first one")

@@ -11,6 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testacme"
 	"github.com/keystone-auth/keystone/internal/test/teststate"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func TestStolenCertificateIsReplaced(t *testing.T) {
@@ -28,8 +29,8 @@ func TestStolenCertificateIsReplaced(t *testing.T) {
 		key = leaf.RawSubjectPublicKeyInfo
 		return nil
 	}
-	poll(t, "no certificate was obtained", servesNewKey)
+	testwait.Poll(t, "no certificate was obtained", servesNewKey)
 	run := state.Must(t, &fsm.BeginKeyReplacement{}).Index
 	state.Must(t, &fsm.InstallKeys{Run: run, SigningKey: iam.Key{ID: "new", Sealed: []byte{1}, SignFrom: 1}})
-	poll(t, "the certificate was not replaced", servesNewKey)
+	testwait.Poll(t, "the certificate was not replaced", servesNewKey)
 }

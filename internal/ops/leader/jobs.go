@@ -22,6 +22,7 @@ type Jobs struct {
 	Store    *store.Store
 	Proposer fsm.Proposer
 	Sealer   *secret.Sealer
+	RSAKeys  secret.RSASource
 	Settings iam.Settings // the configuration of this node, with which a new cluster begins
 	// AuditSigner signs the audit log. Nil: it is neither signed nor shortened.
 	AuditSigner *secret.AuditSigner
@@ -229,7 +230,7 @@ func (s *Jobs) Rotate(ctx context.Context) error {
 func (s *Jobs) follow(ctx context.Context, keys []iam.Key, algorithm string, settings iam.Settings, beside bool) error {
 	now := s.Now()
 	wait := time.Duration(settings.KeyPublishSeconds) * time.Second
-	key, err := token.NewKey(algorithm, token.PlanRotation(keys, now, wait), now, s.Sealer.Seal)
+	key, err := token.NewKeyFrom(s.RSAKeys, algorithm, token.PlanRotation(keys, now, wait), now, s.Sealer.Seal)
 	if err != nil {
 		return err
 	}

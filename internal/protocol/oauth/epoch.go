@@ -15,7 +15,7 @@ import (
 func (s *Service) RevokeAll(ctx context.Context, origin fsm.Origin, reason string) (iam.Epoch, uint64, error) {
 	cmd := &fsm.RevokeAll{Reason: reason}
 	if algorithm, now := s.View.Settings().Algorithm, s.Now(); algorithm != "HS256" {
-		key, err := token.NewKey(algorithm, now, now, s.Seal)
+		key, err := token.NewKeyFrom(s.RSAKeys, algorithm, now, now, s.Seal)
 		if err != nil {
 			return iam.Epoch{}, 0, err
 		}

@@ -41,7 +41,7 @@ func (s *Service) keepKeyFor(ctx context.Context, algorithm string) error {
 	if ctx.Err() != nil { // or requests that have waited too long would each hold the lock in turn
 		return iam.Unavailable(time.Second, "Keystone could not create a signing key in time. Try again in a moment.")
 	}
-	key, err := token.NewKey(algorithm, now, now, s.Seal)
+	key, err := token.NewKeyFrom(s.RSAKeys, algorithm, now, now, s.Seal)
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (s *Service) nextKey(keys []iam.Key, alone bool) (iam.Key, error) {
 		}
 		signFrom = token.PlanRotation(keys, now, time.Duration(settings.KeyPublishSeconds)*time.Second)
 	}
-	return token.NewKey(settings.Algorithm, signFrom, now, s.Seal)
+	return token.NewKeyFrom(s.RSAKeys, settings.Algorithm, signFrom, now, s.Seal)
 }
 
 // followBeside publishes the next key of each algorithm that only some clients or tokens use, unless one waits already.
@@ -105,7 +105,7 @@ func (s *Service) followBeside(ctx context.Context, origin fsm.Origin, keys []ia
 		if len(own) == 0 || waits(own, now) {
 			continue
 		}
-		key, err := token.NewKey(algorithm, token.PlanRotation(own, now, wait), now, s.Seal)
+		key, err := token.NewKeyFrom(s.RSAKeys, algorithm, token.PlanRotation(own, now, wait), now, s.Seal)
 		if err != nil {
 			return err
 		}
@@ -165,7 +165,7 @@ func (s *Service) WithdrawKey(ctx context.Context, origin fsm.Origin, id string)
 			"Set a new JWT_SECRET_KEY on every node, and restart the nodes. Then replace all keys with \"keystone key rotate --immediately\".")
 	}
 	now := s.Now()
-	next, err := token.NewKey(key.Algorithm, now, now, s.Seal)
+	next, err := token.NewKeyFrom(s.RSAKeys, key.Algorithm, now, now, s.Seal)
 	if err != nil {
 		return 0, err
 	}

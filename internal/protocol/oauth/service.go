@@ -52,7 +52,8 @@ type Service struct {
 	// SharedKey is the JWT_SECRET_KEY of this node, if it has one.
 	SharedKey secret.Text
 	// Seal encrypts a signing key that is made on this node.
-	Seal func(plaintext, aad []byte) []byte
+	Seal    func(plaintext, aad []byte) []byte
+	RSAKeys secret.RSASource
 	// Web encrypts authorization codes.
 	Web *secret.WebSealer
 	// Outbound fetches the keys that clients publish.

@@ -188,7 +188,7 @@ func (s *SAML) add(ctx context.Context, o fsm.Origin, cmd fsm.PutSAMLKey, from i
 	if err != nil {
 		return err
 	}
-	private, err := rsa.GenerateKey(rand.Reader, samlBits)
+	private, err := s.RSA.NewKey(samlBits)
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 type Keys struct {
 	State  *state.State
 	Sealer *secret.Sealer
+	RSA    secret.RSASource
 }
 
 // Key returns the data key of that name, and makes it where there is none.

@@ -13,6 +13,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 var (
@@ -41,7 +42,7 @@ func TestDelegates(t *testing.T) {
 	must(s.operator.CreateUser(t.Context(), api.CreateUserRequest{Username: "root", Password: testcluster.Password, Roles: []string{"admin"}}))
 	must(s.operator.CreateRole(t.Context(), api.RoleRequest{Name: "plain", Scopes: []string{orders}}))
 	must(s.operator.CreateRole(t.Context(), api.RoleRequest{Name: "guarded", Protected: new(true)}))
-	testcluster.Poll(t, "the built-in roles are missing", func() error { _, err := s.operator.Role(t.Context(), "audit-reader"); return err })
+	testwait.Poll(t, "the built-in roles are missing", func() error { _, err := s.operator.Role(t.Context(), "audit-reader"); return err })
 	checkSequences(t, 25, func(rt *rapid.T) {
 		d := &delegation{site: s, rt: rt, ctx: t.Context(), tokens: map[string]*client.Client{}, links: map[string]string{}}
 		d.reset()

@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testca"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 const (
@@ -55,7 +56,7 @@ func startDirectory(t *testing.T) *directory {
 	server := exec.CommandContext(t.Context(), program, "-d", "0", "-f", config, "-h", d.address)
 	must(nil, server.Start())
 	t.Cleanup(func() { _ = server.Wait() })
-	testcluster.Poll(t, "slapd does not answer", func() (err error) {
+	testwait.Poll(t, "slapd does not answer", func() (err error) {
 		d.conn, err = ldap.DialURL(d.address)
 		return err
 	})

@@ -18,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/identity/mfa/softkey"
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func TestLocalAccounts(t *testing.T) {
@@ -274,7 +275,7 @@ func (q *sequence) send(method, path, bearer, contentType, body string, out any)
 
 // awaitMail returns the token of the next message whose subject begins with a word.
 func (q *sequence) awaitMail(p *person, word string) (token string) {
-	testcluster.Poll(sequenceTB{q.t, q.fatalf}, p.email+" waits for a message", func() error {
+	testwait.Poll(sequenceTB{q.t, q.fatalf}, p.email+" waits for a message", func() error {
 		select {
 		case token = <-q.mail.inbox(p.email, word):
 			return nil

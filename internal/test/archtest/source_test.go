@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io/fs"
 	"path/filepath"
 	"regexp"
@@ -69,10 +70,46 @@ func TestFilesAndFunctionsAreShort(t *testing.T) {
 			if !ok || f.isTest() {
 				continue
 			}
-			if lines := f.line(fn.End()) - f.line(fn.Pos()) + 1; lines > longestFunction {
+			if lines := f.line(fn.End()) - f.line(fn.Pos()) + 1 - f.fieldLines(fn); lines > longestFunction {
 				t.Errorf("%s:%d: %s has %d lines, more than %d", f.name, f.line(fn.Pos()), fn.Name.Name, lines, longestFunction)
 			}
 		}
+	}
+}
+
+// fieldLines counts the fields of literals that have a line to themselves. They make a function longer, but no harder to read.
+func (f sourceFile) fieldLines(fn *ast.FuncDecl) (count int) {
+	ast.Inspect(fn, func(n ast.Node) bool {
+		literal, ok := n.(*ast.CompositeLit)
+		if !ok {
+			return true
+		}
+		onLine := map[int]int{f.line(literal.Lbrace): 2}
+		for _, element := range literal.Elts {
+			if _, named := element.(*ast.KeyValueExpr); named {
+				onLine[f.line(element.Pos())]++
+			}
+		}
+		for _, fields := range onLine {
+			if fields == 1 {
+				count++
+			}
+		}
+		return true
+	})
+	return count
+}
+
+// make test-slow finds its packages by their use of package need. A test that skipped itself in another way would never run in CI.
+func TestOnlyNeedSkipsSlowTests(t *testing.T) {
+	allowed := []string{"internal/test/need", "internal/lease", "internal/test/benchreport", "bench/callers"}
+	for _, f := range sources(t) {
+		ast.Inspect(f.tree, func(n ast.Node) bool {
+			if name, ok := n.(*ast.SelectorExpr); ok && types.ExprString(name) == "testing.Short" && !within(f.name, allowed) {
+				t.Errorf("%s:%d: use need.FullRun in place of testing.Short", f.name, f.line(n.Pos()))
+			}
+			return true
+		})
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/test/hosts"
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 const (
@@ -76,7 +77,7 @@ func shareOneAddress(t *testing.T, network *hosts.Set) {
 	// If only the node dies, keepalived's check must notice.
 	second := awaitHolder(t, servers, shared)
 	second.node.kill()
-	eventually(t, "the machine without a node gives the address up", func() bool { return !second.has(t, shared) })
+	testwait.Until(t, "the machine without a node gives the address up", func() bool { return !second.has(t, shared) })
 	signIn()
 }
 
@@ -143,7 +144,7 @@ func (s *server) has(t *testing.T, address string) bool {
 func awaitHolder(t *testing.T, servers []*server, address string) *server {
 	t.Helper()
 	var holders []*server
-	eventually(t, "exactly one machine has the address", func() bool {
+	testwait.Until(t, "exactly one machine has the address", func() bool {
 		holders = slices.DeleteFunc(slices.Clone(servers), func(s *server) bool { return !s.has(t, address) })
 		return len(holders) == 1
 	})
@@ -152,7 +153,7 @@ func awaitHolder(t *testing.T, servers []*server, address string) *server {
 
 func awaitVoters(t *testing.T, s *server) {
 	t.Helper()
-	eventually(t, "all nodes vote", func() bool {
+	testwait.Until(t, "all nodes vote", func() bool {
 		var status api.Cluster
 		out, _ := s.shell.command(t, "cluster", "status", "--json").Output() // fails while a node is down
 		return json.Unmarshal(out, &status) == nil && len(status.Nodes) == nodes && !slices.ContainsFunc(status.Nodes, func(n api.Node) bool {
@@ -172,7 +173,7 @@ func awaitSignIn(t *testing.T, root, address string) {
 			return (&net.Dialer{Timeout: 500 * time.Millisecond}).DialContext(ctx, network, address+":443")
 		},
 	}}
-	eventually(t, "sign-in works at "+publicURL, func() bool {
+	testwait.Until(t, "sign-in works at "+publicURL, func() bool {
 		answer, err := web.Post(publicURL+"/api/v1/auth/token", "application/json", strings.NewReader(`{"username": "ada", "password": "`+password+`"}`))
 		if err != nil {
 			return false
@@ -191,13 +192,4 @@ func trustingBrowser(t *testing.T, root, address string) *testbrowser.Chromium {
 	tool(t, "certutil", "-d", "sql:"+store, "-N", "--empty-password")
 	tool(t, "certutil", "-d", "sql:"+store, "-A", "-t", "C,,", "-n", "Keystone", "-i", store+"/root.crt")
 	return testbrowser.NewChromium(t, "--no-proxy-server", "--host-resolver-rules=MAP *.ship.example "+address+", MAP * ~NOTFOUND")
-}
-
-func eventually(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !done(); time.Sleep(250 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within a minute: %s", what)
-		}
-	}
 }

@@ -3,13 +3,12 @@ package benchcluster
 
 import (
 	"crypto/x509"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
+	"sync"
 	"testing"
 	"time"
 
@@ -18,8 +17,8 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/test/testca"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testport"
+	"github.com/keystone-auth/keystone/internal/test/testprocess"
 )
 
 // Group is the group of all people that Fill adds. Applications name it in their access rule.
@@ -42,7 +41,7 @@ type Node struct {
 
 	data      string
 	args, env []string
-	process   *exec.Cmd
+	process   *testprocess.Process
 }
 
 // Check ends the benchmark if there is an error.
@@ -97,41 +96,24 @@ func (c *Cluster) command(args []string, env ...string) *exec.Cmd {
 
 func (c *Cluster) start() {
 	for _, n := range c.Nodes {
-		log, err := os.Create(n.data + ".log")
-		Check(c.b, err)
-		cmd := c.command(n.args, n.env...)
-		cmd.Stdout, cmd.Stderr = log, log
-		Check(c.b, errors.Join(cmd.Start(), log.Close()))
-		n.process = cmd
+		n.process = testprocess.Start(c.b, c.command(n.args, n.env...))
 	}
 	for _, n := range c.Nodes {
-		testcluster.Poll(c.b, "a node is not ready", func() error {
-			if ready, _ := n.Operator.Ready(c.b.Context()); ready {
-				return nil
-			}
-			log, _ := os.ReadFile(n.data + ".log")
-			return fmt.Errorf("its log ends with:\n%s", log[max(0, len(log)-1000):])
-		})
+		n.process.AwaitReady(n.Operator)
 	}
 }
 
 // Stop ends the nodes that run.
 func (c *Cluster) Stop() {
-	var ending []*exec.Cmd
+	var ending sync.WaitGroup
 	for _, n := range c.Nodes {
 		if n.process != nil {
 			n.Operator.Close()
-			_ = n.process.Process.Signal(syscall.SIGTERM) // fails only if it has ended
-			ending, n.process = append(ending, n.process), nil
+			ending.Go(n.process.Stop)
+			n.process = nil
 		}
 	}
-	for _, cmd := range ending {
-		killer := time.AfterFunc(time.Minute, func() { _ = cmd.Process.Kill() })
-		if err := cmd.Wait(); err != nil {
-			c.b.Errorf("a node ended with %v", err)
-		}
-		killer.Stop()
-	}
+	ending.Wait()
 }
 
 // CreateApplication creates a client that admits only Group, and returns its secret.
@@ -169,16 +151,7 @@ func (c *Cluster) StartBare() string {
 	}
 	path := filepath.Join(c.folder, "bare.pem")
 	Check(c.b, os.WriteFile(path, both, 0o600))
-	cmd := c.command([]string{"bench", "bare", "--certificate", path})
-	out, err := cmd.StdoutPipe()
-	Check(c.b, err)
-	Check(c.b, cmd.Start())
-	c.b.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait() // killed
-	})
-	var address string
-	_, err = fmt.Fscanln(out, &address)
-	Check(c.b, err)
-	return "https://" + address
+	bare := testprocess.Start(c.b, c.command([]string{"bench", "bare", "--certificate", path}))
+	c.b.Cleanup(bare.Kill)
+	return "https://" + strings.TrimSpace(bare.AwaitLine())
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/bench/limits"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/fsm"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 var profiles = flag.String("profiles", "", "folder for a processor profile and a heap profile of the first node in each row")
@@ -43,7 +43,7 @@ func (c *Cluster) Profile(b *testing.B) (wait func()) {
 func (c *Cluster) WatchMemory() (peak func() float64) {
 	var files []string
 	for _, n := range c.Nodes {
-		files = append(files, fmt.Sprintf("/proc/%d/statm", n.process.Process.Pid))
+		files = append(files, fmt.Sprintf("/proc/%d/statm", n.process.PID()))
 	}
 	ctx, stop := context.WithCancel(c.b.Context())
 	var watching sync.WaitGroup
@@ -91,7 +91,7 @@ func (c *Cluster) FirstSignIns(b *testing.B, people int, signIn func()) (answere
 	signIn()
 	answered = time.Since(began)
 	for _, n := range c.Nodes {
-		testcluster.Poll(b, "the audit log is incomplete", func() error {
+		testwait.Poll(b, "the audit log is incomplete", func() error {
 			if added := n.lastAuditEntry(b) - before; added < uint64(people) {
 				return fmt.Errorf("it has %d of %d entries", added, people)
 			}

@@ -13,11 +13,10 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
 
 	"github.com/keystone-auth/keystone/internal/test/testport"
+	"github.com/keystone-auth/keystone/internal/test/testprocess"
 )
 
 const (
@@ -34,7 +33,7 @@ type node struct {
 	*testing.T
 	program, data, url string
 	env                []string
-	process            *exec.Cmd
+	process            *testprocess.Process
 }
 
 func newNode(t *testing.T, program string) *node {
@@ -75,32 +74,21 @@ func (n *node) run(args ...string) []byte {
 
 func (n *node) start() *node {
 	n.Helper()
-	n.process = n.command("serve")
-	check(n.T, n.process.Start())
-	n.await("the node is ready", func() bool {
+	serve := n.command("serve")
+	serve.Stderr = nil // testprocess records it
+	n.process = testprocess.Start(n.T, serve)
+	n.process.Await("the node is ready", func() bool {
 		status, _ := n.send(operator, "GET /health/ready", "")
 		return status == http.StatusOK
 	})
 	return n
 }
 
-func (n *node) await(what string, done func() bool) {
-	n.Helper()
-	for deadline := time.Now().Add(time.Minute); !done(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			n.Fatalf("timed out waiting until %s", what)
-		}
-	}
-}
-
 func (n *node) stop() {
 	if n.process == nil {
 		return
 	}
-	n.process.Process.Signal(syscall.SIGTERM)
-	if err := n.process.Wait(); err != nil {
-		n.Errorf("the node ended with %v:\n%s", err, n.process.Stderr)
-	}
+	n.process.Stop()
 	n.process = nil
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/test/release"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // mixedFleet is a center and a site of different releases, between which files are carried.
@@ -43,7 +44,7 @@ func (f mixedFleet) exchange() api.Site {
 }
 
 func (n *node) awaitProfiles() {
-	n.await("command version 5 is active", func() bool {
+	testwait.Until(n.T, "command version 5 is active", func() bool {
 		status, _ := n.send(operator, "POST "+admin+"/site-profiles", `{"name":"probe"}`)
 		return status/100 == 2
 	})
@@ -86,7 +87,7 @@ func testOlderSite(t *testing.T, old, today string) {
 
 	f.ship.stop()
 	f.ship.program = today
-	f.ship.start().await("the upgraded site announces its format", func() bool { return f.exchange().Format == 2 })
+	f.ship.start().process.Await("the upgraded site announces its format", func() bool { return f.exchange().Format == 2 })
 	if shown = f.exchange(); len(shown.Warnings) > 0 || !fed("charts").IsActive {
 		t.Errorf("after the upgrade the center warns %q, and charts must be enabled", shown.Warnings)
 	}

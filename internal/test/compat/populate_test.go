@@ -15,6 +15,7 @@ import (
 
 	"github.com/keystone-auth/keystone/internal/identity/mfa/softkey"
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // populate has a node store some of everything that its routes offer, and writes the files of its site to the paths that path
@@ -192,7 +193,7 @@ func populateDevices(n *node) {
 	n.env = append(slices.Clip(env), "KEYSTONE_LDAPS=127.0.0.1:0")
 	n.start()
 	n.env = env
-	n.await("the cluster has an authority", func() bool {
+	testwait.Until(n.T, "the cluster has an authority", func() bool {
 		status, _ := n.send(operator, "GET "+admin+"/listeners", "")
 		return status == http.StatusOK
 	})

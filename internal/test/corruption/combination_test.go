@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/internal/node"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // harm is what happens to one file.
@@ -161,7 +161,7 @@ func (s *site) wantSurvivors(m *member, left survivors) {
 		if !kept {
 			continue
 		}
-		testcluster.Poll(s.t, m.config.Name+" has lost a change of "+want.Username, func() error {
+		testwait.Poll(s.t, m.config.Name+" has lost a change of "+want.Username, func() error {
 			got, err := m.User(s.t.Context(), want.Username)
 			if mayBeActive := disabledLate && !left.late; err == nil && (got.ID != want.ID || (got.IsActive != want.IsActive && !mayBeActive)) {
 				s.t.Fatalf("%s answers %+v, want %+v", m.config.Name, got, want)

@@ -15,6 +15,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func (m *member) wantMetrics(lines ...string) {
@@ -47,7 +48,7 @@ func TestScrubFindsWhatNobodyReads(t *testing.T) {
 	s := newSite(t, 3, func(c *node.Config) { c.ScrubEvery = 200 * time.Millisecond })
 	leader, other, _ := s.byRole()
 	must(t, flipText(leader.file(logFile), "user0003@example"))
-	testcluster.Poll(t, "the node did not heal", func() error {
+	testwait.Poll(t, "the node did not heal", func() error {
 		found, err := other.AuditEvents(t.Context(), client.AuditQuery{Type: "cluster.node_healed", Target: leader.config.Name})
 		if err == nil && len(found.Events) != 1 {
 			err = errors.New("no audit entry")
@@ -90,7 +91,7 @@ func TestAcknowledgedChangeSurvives(t *testing.T) {
 	keeper.start()
 	s.waitHealthy()
 	for _, m := range s.members {
-		testcluster.Poll(t, "no answer", func() error { return s.ask(m) })
+		testwait.Poll(t, "no answer", func() error { return s.ask(m) })
 	}
 }
 
@@ -121,7 +122,7 @@ func TestRecoveryFromTheLastIntactNode(t *testing.T) {
 	must(t, err)
 	s.members[2].start()
 	s.waitHealthy()
-	testcluster.Poll(t, "no answer", func() error { return s.ask(s.members[0]) })
+	testwait.Poll(t, "no answer", func() error { return s.ask(s.members[0]) })
 }
 
 // With both files gone, only a backup is left.
@@ -174,6 +175,6 @@ func TestDamageIsNoVerdictOnTokens(t *testing.T) {
 		if active, err := ask(); !active && (err == nil || client.CodeOf(err) == "invalid_token") {
 			t.Errorf("%s calls the token bad: %v", name, err)
 		}
-		testcluster.Poll(t, "the node did not heal", func() error { return victim.running.Load().Store().Scrub(ctx) })
+		testwait.Poll(t, "the node did not heal", func() error { return victim.running.Load().Store().Scrub(ctx) })
 	}
 }

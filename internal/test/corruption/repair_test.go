@@ -15,6 +15,7 @@ import (
 	"github.com/keystone-auth/keystone/cluster"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // newSiteWithLog starts a site whose logs start at entry 1, or have been compacted to their last 16 entries.
@@ -34,7 +35,7 @@ func newSiteWithLog(t *testing.T, nodes int, compacted bool) *site {
 
 // awaitCompaction waits until the member's log no longer has an entry.
 func (m *member) awaitCompaction(index uint64) {
-	testcluster.Poll(m.t, "the log is not compacted", func() error {
+	testwait.Poll(m.t, "the log is not compacted", func() error {
 		folder, entries := m.t.TempDir(), m.running.Load().Cluster().CopyLog()
 		if err := errors.Join(cluster.PlantLog(folder, entries), entries.Close()); err != nil {
 			return err
@@ -73,7 +74,7 @@ func (s *site) changeOn(members ...*member) {
 func (s *site) wantAnswers(members ...*member) {
 	s.t.Helper()
 	for _, m := range members {
-		testcluster.Poll(s.t, m.config.Name+" does not answer", func() error { return s.ask(m) })
+		testwait.Poll(s.t, m.config.Name+" does not answer", func() error { return s.ask(m) })
 	}
 }
 
@@ -120,7 +121,7 @@ func TestLoneNodeRepairsItself(t *testing.T) {
 			if how != "running" {
 				m.start()
 			}
-			testcluster.Poll(t, "the damage is not found", func() error {
+			testwait.Poll(t, "the damage is not found", func() error {
 				if m.running.Load() == before {
 					return errors.New("not yet")
 				}
@@ -224,7 +225,7 @@ func TestWaitingNodesJoinTheRecoveredNode(t *testing.T) {
 	for _, m := range s.members[:2] {
 		must(t, flipText(m.file(logFile), "user0003"))
 		m.start()
-		testcluster.Poll(t, "the node does not find its cluster", func() error {
+		testwait.Poll(t, "the node does not find its cluster", func() error {
 			if m.running.Load().Cluster().ClusterID() == "" {
 				return errors.New("not yet")
 			}

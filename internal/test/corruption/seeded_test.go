@@ -14,7 +14,7 @@ import (
 
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/ops/backup"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // corrupt damages a file in place, as disks do.
@@ -132,7 +132,7 @@ func (s *site) corruptOnce(seed uint64) {
 	}
 	s.waitHealthy()
 	for _, m := range s.members {
-		testcluster.Poll(s.t, m.config.Name+" does not answer", func() error { return s.ask(m) })
+		testwait.Poll(s.t, m.config.Name+" does not answer", func() error { return s.ask(m) })
 	}
 	s.t.Logf("seed %d: healed %t", seed, !slices.Equal(before, victim.running.Load().Cluster().DamagedCopies()))
 }
@@ -162,7 +162,7 @@ func (s *site) corruptSnapshot(m *member, random *rand.Rand) {
 		}
 	}))
 	defer s.onSend.Store(nil)
-	testcluster.Poll(s.t, "no snapshot was damaged", func() error {
+	testwait.Poll(s.t, "no snapshot was damaged", func() error {
 		m.stop()
 		must(s.t, os.Remove(m.file(stateFile)))
 		m.start()

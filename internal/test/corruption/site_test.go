@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 const (
@@ -119,7 +120,7 @@ func newSite(t *testing.T, nodes int, change func(*node.Config)) *site {
 func (s *site) addUsers(through *member, n int) {
 	for range n {
 		name := fmt.Sprintf("user%04d", len(s.users))
-		testcluster.Poll(s.t, "a user cannot be created", func() error {
+		testwait.Poll(s.t, "a user cannot be created", func() error {
 			u, err := through.WithIdempotencyKey("create-the-"+name).CreateUser(s.t.Context(),
 				api.CreateUserRequest{Username: name, Email: name + "@example.org", Password: testcluster.Password})
 			if err == nil {
@@ -132,7 +133,7 @@ func (s *site) addUsers(through *member, n int) {
 
 func (s *site) disable(through *member, user int) {
 	name := s.users[user].Username
-	testcluster.Poll(s.t, "a user cannot be disabled", func() (err error) {
+	testwait.Poll(s.t, "a user cannot be disabled", func() (err error) {
 		s.users[user], err = through.UpdateUser(s.t.Context(), name, api.UpdateUserRequest{IsActive: new(false)})
 		return err
 	})
@@ -187,7 +188,7 @@ func (s *site) healthy() error {
 
 func (s *site) waitHealthy() {
 	s.t.Helper()
-	testcluster.Poll(s.t, "the cluster is not healthy", func() error {
+	testwait.Poll(s.t, "the cluster is not healthy", func() error {
 		err := s.healthy()
 		if err != nil {
 			time.Sleep(50 * time.Millisecond) // each look is expensive
@@ -198,7 +199,7 @@ func (s *site) waitHealthy() {
 
 // byRole returns the leader and the two others.
 func (s *site) byRole() (leader, second, third *member) {
-	testcluster.Poll(s.t, "nobody leads", func() error {
+	testwait.Poll(s.t, "nobody leads", func() error {
 		for i, m := range s.members {
 			if m.running.Load().Cluster().Role() == "leader" {
 				leader, second, third = m, s.members[(i+1)%3], s.members[(i+2)%3]

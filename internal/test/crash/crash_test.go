@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestKilledNodes kills a random node a dozen times under load, a thousand times under torture, then all of them at once. Whatever was
@@ -77,7 +78,7 @@ func TestLeaderKilled(t *testing.T) {
 		leader, held := f.leader(), hook.hold()
 		var tokens api.TokenResponse
 		logIn := func() {
-			poll(t, "the leader does not log in", func() (err error) {
+			testwait.Poll(t, "the leader does not log in", func() (err error) {
 				tokens, err = f.client(leader).Login(ctx, api.TokenRequest{Username: w.name, Password: password})
 				return err
 			})
@@ -91,12 +92,12 @@ func TestLeaderKilled(t *testing.T) {
 		killed := time.Now()
 		survivor := (leader + 1) % len(f.Nodes)
 		// A survivor may be a few entries behind; asking it again must cure that.
-		poll(t, "a survivor cannot read", func() error {
+		testwait.Poll(t, "a survivor cannot read", func() error {
 			_, err := f.client(survivor).WithToken(tokens.AccessToken).Profile(ctx)
 			return err
 		})
 		reads = append(reads, time.Since(killed))
-		poll(t, "a survivor cannot write", func() error {
+		testwait.Poll(t, "a survivor cannot write", func() error {
 			_, err := f.client(survivor).Login(ctx, api.TokenRequest{Username: w.name, Password: password})
 			return err
 		})

@@ -1,13 +1,13 @@
 package crash_test
 
 import (
-	"bufio"
 	"encoding/json"
 	"fmt"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -18,6 +18,8 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/release"
+	"github.com/keystone-auth/keystone/internal/test/testprocess"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -92,14 +94,13 @@ type fleet struct {
 	program string
 	dir     string
 	port    int
-	cmd     *exec.Cmd // nil while it is stopped
+	cmd     *testprocess.Process // nil while it is stopped
 }
 
 // startFleet starts three nodes of a program; stop ends them.
 func startFleet(t testing.TB, program func() (string, error)) *fleet {
 	t.Helper()
 	f := &fleet{t: t, program: made(t, program), dir: t.TempDir(), port: freePorts(t, 3)}
-	f.start()
 	t.Cleanup(func() {
 		f.stop()
 		f.check()
@@ -107,6 +108,7 @@ func startFleet(t testing.TB, program func() (string, error)) *fleet {
 			f.showLogs()
 		}
 	})
+	f.start()
 	return f
 }
 
@@ -134,23 +136,11 @@ func freePorts(t testing.TB, n int) int {
 
 func (f *fleet) start() {
 	f.t.Helper()
-	f.cmd = exec.Command(f.program, "dev", "--json", "--no-rate-limit", "--data", f.dir, "--port", strconv.Itoa(f.port))
-	// Cheap hashes, or the load would be argon2 and nothing else.
-	f.cmd.Env = append(os.Environ(), "KEYSTONE_ARGON2_MEMORY_KIB=64", "KEYSTONE_ARGON2_PASSES=1", "KEYSTONE_HASH_QUEUE=1000")
-	f.cmd.Stderr = os.Stderr
-	out, err := f.cmd.StdoutPipe()
-	if err != nil {
-		f.t.Fatal(err)
-	}
-	if err := f.cmd.Start(); err != nil {
-		f.t.Fatal(err)
-	}
-	impatient := time.AfterFunc(2*patience, func() { _ = f.cmd.Process.Kill() })
-	line, err := bufio.NewReader(out).ReadBytes('\n')
-	if !impatient.Stop() || err != nil {
-		f.showLogs()
-		f.t.Fatalf("keystone dev said nothing: %v", err)
-	}
+	cmd := exec.Command(f.program, "dev", "--json", "--no-rate-limit", "--data", f.dir, "--port", strconv.Itoa(f.port))
+	// A benchmark also gets cheap hashes, or the load would be argon2 and nothing else.
+	cmd.Env = slices.Concat(os.Environ(), testprocess.CheapHashes, []string{"KEYSTONE_HASH_QUEUE=1000"})
+	f.cmd = testprocess.Start(f.t, cmd)
+	line := []byte(f.cmd.AwaitLine())
 	if err := json.Unmarshal(line, &f.announcement); err != nil {
 		f.t.Fatalf("keystone dev said %s: %v", line, err)
 	}
@@ -161,12 +151,7 @@ func (f *fleet) stop() {
 	if f.cmd == nil {
 		return
 	}
-	if err := f.cmd.Process.Signal(syscall.SIGTERM); err != nil {
-		f.t.Error(err)
-	}
-	if err := f.cmd.Wait(); err != nil {
-		f.t.Errorf("keystone dev did not stop cleanly: %v", err)
-	}
+	f.cmd.Stop()
 	f.cmd = nil
 }
 
@@ -197,8 +182,8 @@ func (f *fleet) kill(i int) {
 // revive asks keystone dev to start what is down, and waits until the node is ready.
 func (f *fleet) revive(i int) {
 	f.t.Helper()
-	poll(f.t, f.Nodes[i].Name+" does not come back", func() error {
-		if err := f.cmd.Process.Signal(syscall.SIGHUP); err != nil {
+	testwait.Poll(f.t, f.Nodes[i].Name+" does not come back", func() error {
+		if err := f.cmd.Signal(syscall.SIGHUP); err != nil {
 			return err
 		}
 		time.Sleep(100 * time.Millisecond) // or signals would be all that keystone dev sees
@@ -233,7 +218,7 @@ func (f *fleet) operator(i int) *client.Client {
 // leader is the index of the node that leads.
 func (f *fleet) leader() (leader int) {
 	f.t.Helper()
-	poll(f.t, "nobody leads", func() error {
+	testwait.Poll(f.t, "nobody leads", func() error {
 		for i := range f.Nodes {
 			h, err := f.client(i).Health(f.t.Context())
 			if err != nil {
@@ -254,7 +239,7 @@ func (f *fleet) leader() (leader int) {
 // agree waits until every node has applied the same log, and holds their states against each other.
 func (f *fleet) agree() {
 	f.t.Helper()
-	poll(f.t, "the nodes do not agree", func() error {
+	testwait.Poll(f.t, "the nodes do not agree", func() error {
 		status, err := f.operator(0).Cluster(f.t.Context())
 		if err != nil {
 			return err
@@ -310,20 +295,5 @@ func (f *fleet) showLogs() {
 		if err == nil {
 			f.t.Logf("the end of the log of node-%d:\n%s", i+1, text[max(0, len(text)-3000):])
 		}
-	}
-}
-
-func poll(t testing.TB, what string, done func() error) {
-	t.Helper()
-	deadline := time.Now().Add(patience)
-	for {
-		err := done()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s: %v", what, err)
-		}
-		time.Sleep(20 * time.Millisecond)
 	}
 }

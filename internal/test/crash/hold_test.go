@@ -14,6 +14,8 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/test/release"
+	"github.com/keystone-auth/keystone/internal/test/testprocess"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestHeldUpgrade runs the new release on all nodes with its command version held back, returns to the previous release, upgrades
@@ -85,7 +87,7 @@ func (p *process) leadAnew(all []*process) {
 		return
 	}
 	for _, to := range all[1:] {
-		poll(p.t, to.name+" does not lead", func() error {
+		testwait.Poll(p.t, to.name+" does not lead", func() error {
 			_, err := p.operator().TransferLeadership(p.t.Context(), to.name)
 			return err
 		})
@@ -109,7 +111,7 @@ func TestDevOnTheFirstRelease(t *testing.T) {
 	lock := filepath.Join(f.folder(2), "keystone.lock")
 	f.stop()
 	before, _ := os.ReadFile(lock)
-	early := dialed(t, fmt.Sprintf("http://127.0.0.1:%d", f.port+1))
+	early := testprocess.Dial(t, fmt.Sprintf("http://127.0.0.1:%d", f.port+1))
 	f.program = made(t, shipped)
 	resumed := make(chan struct{})
 	go func() {

@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/test/history"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -137,7 +138,7 @@ func (w *worker) verify(t *testing.T, f *fleet) {
 	t.Helper()
 	for _, access := range w.revoked {
 		for i := range f.Nodes {
-			poll(t, w.name+": "+f.Nodes[i].Name+" does not introspect", func() error {
+			testwait.Poll(t, w.name+": "+f.Nodes[i].Name+" does not introspect", func() error {
 				answer, err := f.operator(i).Introspect(t.Context(), access)
 				if answer.Active {
 					t.Fatalf("%s: a revoked token is active on %s", w.name, f.Nodes[i].Name)

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -18,6 +17,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/history"
 	"github.com/keystone-auth/keystone/internal/test/hosts"
+	"github.com/keystone-auth/keystone/internal/test/testprocess"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // machines are three hosts with two networks: one between the nodes, which the test tears apart, and one on
@@ -39,32 +40,16 @@ func newMachines(t *testing.T) *machines {
 // start starts a node in a namespace of its own, and ends it with the test. It returns the process id.
 func (h *machines) start(i int, dir string, shared secret.ClusterSecret) int {
 	h.t.Helper()
-	log, err := os.Create(filepath.Join(dir, "log"))
-	if err != nil {
-		h.t.Fatal(err)
-	}
 	var initial []string
 	for n := 1; n <= 3; n++ {
 		initial = append(initial, fmt.Sprintf("n%d=%s:7400", n, h.Address(1, n)))
 	}
 	cmd := h.Command(i, made(h.t, watched), "serve", "--name", fmt.Sprint("n", i), "--data", filepath.Join(dir, "data"),
 		"--cluster", h.Address(1, i)+":7400", "--initial", strings.Join(initial, ","), "--http", h.Address(2, i)+":8000", "--http-insecure", "--no-rate-limit")
-	cmd.Env = append(os.Environ(), "KEYSTONE_SECRET="+shared.Reveal(), "KEYSTONE_ARGON2_MEMORY_KIB=64", "KEYSTONE_ARGON2_PASSES=1", "KEYSTONE_HASH_QUEUE=1000", "KEYSTONE_PUBLIC_URL=http://localhost")
-	cmd.Stdout, cmd.Stderr = log, log
-	if err := cmd.Start(); err != nil {
-		h.t.Fatal(err)
-	}
-	h.t.Cleanup(func() {
-		_ = cmd.Process.Signal(syscall.SIGTERM) // ip has become the node
-		if err := cmd.Wait(); err != nil {
-			h.t.Errorf("node %d did not stop cleanly: %v", i, err)
-		}
-		_ = log.Close()
-		if text, err := os.ReadFile(log.Name()); err == nil && h.t.Failed() {
-			h.t.Logf("the end of the log of node %d:\n%s", i, text[max(0, len(text)-3000):])
-		}
-	})
-	return cmd.Process.Pid
+	cmd.Env = append(os.Environ(), "KEYSTONE_SECRET="+shared.Reveal(), "KEYSTONE_HASH_QUEUE=1000", "KEYSTONE_PUBLIC_URL=http://localhost")
+	p := testprocess.Start(h.t, cmd)
+	h.t.Cleanup(p.Stop) // fails the test if the node has crashed
+	return p.PID()      // ip has become the node
 }
 
 // tear cuts the nodes' network, by its links or in one direction by a route, until ctx ends, and mends it.
@@ -118,7 +103,7 @@ func TestHistoriesOfHosts(t *testing.T) {
 	}
 	ready := func() {
 		for _, target := range traffic.Targets {
-			poll(t, target.Name+" is not ready", func() error {
+			testwait.Poll(t, target.Name+" is not ready", func() error {
 				ok, err := target.Client.Ready(t.Context())
 				if err == nil && !ok {
 					err = fmt.Errorf("not yet")

@@ -36,7 +36,7 @@ func TestMoreConnectionsThanFiles(t *testing.T) {
 	if _, err := idle[len(idle)-1].Read(make([]byte, 1)); err != io.EOF {
 		t.Errorf("the last connection was not refused: %v", err)
 	}
-	if open, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", p.cmd.Process.Pid)); err == nil && len(open) > 600 {
+	if open, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", p.cmd.PID())); err == nil && len(open) > 600 {
 		t.Errorf("the node has %d files open", len(open))
 	}
 	operator := p.operator()

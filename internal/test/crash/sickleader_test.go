@@ -17,6 +17,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/need"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // machineNode is a node on one of the machines.
@@ -32,7 +33,7 @@ func TestSickLeaderMakesWay(t *testing.T) {
 	for name, inflict := range map[string]func(*testing.T, machineNode){"slow disk": delaySyncs, "blocked port": h.blockClusterPort} {
 		t.Run(name, func(t *testing.T) {
 			var leader int
-			poll(t, "nobody leads", func() error {
+			testwait.Poll(t, "nobody leads", func() error {
 				for i, n := range nodes {
 					if health, err := n.public.Health(t.Context()); err == nil && health.Role == "leader" {
 						leader = i
@@ -44,7 +45,7 @@ func TestSickLeaderMakesWay(t *testing.T) {
 			inflict(t, nodes[leader])
 			began := time.Now()
 			healthy := slices.Concat(nodes[:leader], nodes[leader+1:])
-			poll(t, "no other node leads", func() error {
+			testwait.Poll(t, "no other node leads", func() error {
 				health, err := healthy[0].public.Health(t.Context())
 				if err == nil && health.Leader == fmt.Sprint("n", nodes[leader].host) {
 					return errors.New("the sick node still leads")
@@ -54,7 +55,7 @@ func TestSickLeaderMakesWay(t *testing.T) {
 			awaitSignIns(t, healthy)
 			t.Logf("the healthy nodes serve after %.1f s", time.Since(began).Seconds())
 			for _, n := range nodes {
-				poll(t, "the status names no cause", func() error {
+				testwait.Poll(t, "the status names no cause", func() error {
 					status, err := n.operator.Cluster(t.Context())
 					if err == nil && (status.Nodes[leader].Trouble == "" || status.Leader == status.Nodes[leader].Name) {
 						return fmt.Errorf("%+v", status)
@@ -83,7 +84,7 @@ func (h *machines) startThree() (nodes []machineNode) {
 		}
 		nodes = append(nodes, machineNode{i, h.start(i, dir, shared), public, operator})
 	}
-	poll(t, "no user can be created", func() error {
+	testwait.Poll(t, "no user can be created", func() error {
 		if _, err := nodes[0].public.Health(t.Context()); err != nil {
 			return err
 		}
@@ -97,7 +98,7 @@ func (h *machines) startThree() (nodes []machineNode) {
 func awaitSignIns(t *testing.T, nodes []machineNode) {
 	t.Helper()
 	for _, n := range nodes {
-		poll(t, fmt.Sprintf("nobody can sign in on node %d", n.host), func() error {
+		testwait.Poll(t, fmt.Sprintf("nobody can sign in on node %d", n.host), func() error {
 			if _, err := n.public.Health(t.Context()); err != nil {
 				return err
 			}
@@ -110,7 +111,7 @@ func awaitSignIns(t *testing.T, nodes []machineNode) {
 // awaitDiagnosis asks the sick node itself, whose doctor must not wait for the disk.
 func awaitDiagnosis(t *testing.T, sick machineNode) {
 	t.Helper()
-	poll(t, "the doctor names no cause", func() error {
+	testwait.Poll(t, "the doctor names no cause", func() error {
 		checkup, err := sick.operator.Doctor(t.Context())
 		if err == nil && !slices.ContainsFunc(checkup.Findings, func(f api.Finding) bool { return f.Code == "node_trouble" }) {
 			return fmt.Errorf("%+v", checkup.Findings)

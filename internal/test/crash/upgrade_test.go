@@ -1,7 +1,6 @@
 package crash_test
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -13,7 +12,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -24,6 +22,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/release"
+	"github.com/keystone-auth/keystone/internal/test/testprocess"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 const upgradePassword = "Zx9!kestrel-Moor"
@@ -36,22 +36,17 @@ type process struct {
 	initial      string
 	secret       string
 	env          []string // more settings
-	cmd          *exec.Cmd
-	said         *bytes.Buffer
+	cmd          *testprocess.Process
 }
 
 // start runs the node with that program.
 func (p *process) start(with string) {
 	p.t.Helper()
-	p.said = new(bytes.Buffer)
-	p.cmd = exec.Command(with, "serve", "--name", p.name, "--data", p.folder, "--http", p.http, "--cluster", p.peer, "--initial", p.initial)
-	p.cmd.Env = append(os.Environ(), "KEYSTONE_SECRET="+p.secret, "KEYSTONE_ARGON2_MEMORY_KIB=64", "KEYSTONE_ARGON2_PASSES=1", "KEYSTONE_HASH_QUEUE=1000",
-		"KEYSTONE_NO_RATE_LIMIT=true", "KEYSTONE_PUBLIC_URL=https://auth.example.com", "JWT_ISSUER=own-issuer", "GORACE=atexit_sleep_ms=0")
-	p.cmd.Env = append(p.cmd.Env, p.env...)
-	p.cmd.Stdout, p.cmd.Stderr = p.said, p.said
-	if err := p.cmd.Start(); err != nil {
-		p.t.Fatal(err)
-	}
+	cmd := exec.Command(with, "serve", "--name", p.name, "--data", p.folder, "--http", p.http, "--cluster", p.peer, "--initial", p.initial)
+	cmd.Env = append(os.Environ(), "KEYSTONE_SECRET="+p.secret, "KEYSTONE_HASH_QUEUE=1000",
+		"KEYSTONE_NO_RATE_LIMIT=true", "KEYSTONE_PUBLIC_URL=https://auth.example.com", "JWT_ISSUER=own-issuer")
+	cmd.Env = append(cmd.Env, p.env...)
+	p.cmd = testprocess.Start(p.t, cmd)
 }
 
 func (p *process) stop() {
@@ -59,37 +54,19 @@ func (p *process) stop() {
 	if p.cmd == nil {
 		return
 	}
-	_ = p.cmd.Process.Signal(syscall.SIGTERM)
-	if err := p.cmd.Wait(); err != nil {
-		p.t.Errorf("%s did not stop cleanly: %v\n%s", p.name, err, p.said)
-	}
+	p.cmd.Stop()
 	p.cmd = nil
 }
 
 func (p *process) ready() {
 	p.t.Helper()
-	c := p.client()
-	poll(p.t, p.name+" is not ready", func() error {
-		ready, err := c.Ready(p.t.Context())
-		if err == nil && !ready {
-			return fmt.Errorf("not yet")
-		}
-		return err
-	})
+	p.cmd.AwaitReady(p.client())
 }
 
-func (p *process) client() *client.Client { return dialed(p.t, "http://"+p.http) }
+func (p *process) client() *client.Client { return testprocess.Dial(p.t, "http://"+p.http) }
 
-func (p *process) operator() *client.Client { return dialed(p.t, "unix:"+node.Socket(p.folder)) }
-
-func dialed(t *testing.T, address string) *client.Client {
-	t.Helper()
-	c, err := client.New(address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Close)
-	return c
+func (p *process) operator() *client.Client {
+	return testprocess.Dial(p.t, "unix:"+node.Socket(p.folder))
 }
 
 // startProcesses starts three nodes.
@@ -188,7 +165,7 @@ func (v *visitors) try(at int, what func(*client.Client) error) {
 
 func (v *visitors) end(t *testing.T) {
 	t.Helper()
-	poll(t, "nobody came", func() error {
+	testwait.Poll(t, "nobody came", func() error {
 		if v.done.Load() == 0 {
 			return errors.New("not yet")
 		}
@@ -262,7 +239,7 @@ func rollUpgrade(t *testing.T, old, next string) {
 func awaitAgreement(t *testing.T, p *process, version uint64) (status api.Cluster) {
 	t.Helper()
 	operator := p.operator()
-	poll(t, "the nodes do not agree", func() (err error) {
+	testwait.Poll(t, "the nodes do not agree", func() (err error) {
 		if status, err = operator.Cluster(t.Context()); err != nil {
 			return err
 		}
@@ -282,8 +259,8 @@ func awaitAgreement(t *testing.T, p *process, version uint64) (status api.Cluste
 func checkNoWayBack(t *testing.T, p *process, old, next string) {
 	p.stop()
 	p.start(old)
-	if err := p.cmd.Wait(); err == nil || !strings.Contains(p.said.String(), "start the newer version") {
-		t.Errorf("the old version went on: %v\n%s", err, p.said)
+	if err := p.cmd.Wait(); err == nil || !strings.Contains(p.cmd.Stdout()+p.cmd.Stderr(), "start the newer version") {
+		t.Errorf("the old version went on: %v", err)
 	}
 	p.cmd = nil
 	if out, err := exec.Command(next, "upgrade", "check", old, "--data", p.folder).CombinedOutput(); err == nil || !strings.Contains(string(out), "REFUSED") {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // receiver is the server of a webhook, which fails in every way that a server can.
@@ -91,7 +92,7 @@ func (r *receiver) hold() <-chan struct{} {
 // verify waits until the receiver has what is in the audit log, and holds the order against it.
 func (r *receiver) verify(t *testing.T, f *fleet) {
 	t.Helper()
-	poll(t, "events are missing", func() error {
+	testwait.Poll(t, "events are missing", func() error {
 		var want []uint64
 		err := f.operator(0).ExportAudit(t.Context(), client.AuditQuery{After: r.first - 1}, func(line []byte) error {
 			var e api.AuditEvent

@@ -18,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -36,7 +37,7 @@ func failure[T any](_ T, err error) error { return err }
 // cachingClient creates a client with the option cache_lease, and waits until every node has it.
 func cachingClient(t *testing.T, c *testcluster.Cluster, name string) (made api.Client) {
 	t.Helper()
-	testcluster.Poll(t, "a client with a cache lease", func() (err error) { // which needs the newest command version
+	testwait.Poll(t, "a client with a cache lease", func() (err error) { // which needs the newest command version
 		made, err = c.Leader().Operator().CreateClient(t.Context(), api.CreateClientRequest{
 			ClientID: name, Name: name, ClientOptions: api.ClientOptions{CacheLease: api.To(true)},
 		})
@@ -104,7 +105,7 @@ func TestCachedAnswersFollowEveryChange(t *testing.T) {
 					URLs: []string{urlOf(n)}, ClientID: reader.ClientID, ClientSecret: reader.ClientSecret, Audience: "shop", CacheLease: true,
 				}))(t)
 				defer caller.Close()
-				testcluster.Poll(t, "an answer from the cache", func() (err error) {
+				testwait.Poll(t, "an answer from the cache", func() (err error) {
 					if before, err = caller.Introspect(ctx, token); err == nil && (!before.Active || caller.CacheStats().Hits == 0) {
 						return fmt.Errorf("active: %t, %+v", before.Active, caller.CacheStats())
 					}
@@ -154,7 +155,7 @@ func (r *rawCaller) post(path string, in, out any) (status int) {
 // lease opens a stream if there is none, polls until it gets a lease, and returns when that ends.
 func (r *rawCaller) lease() (end time.Time) {
 	r.t.Helper()
-	testcluster.Poll(r.t, "a lease", func() error {
+	testwait.Poll(r.t, "a lease", func() error {
 		var reply api.CacheLease
 		sent := time.Now()
 		status := r.post("cache-lease", api.CacheLeaseRequest{Caller: "by-hand", Stream: r.stream, Ack: r.index}, &reply)
@@ -186,7 +187,7 @@ func TestRevocationsWaitForSilentCallers(t *testing.T) {
 			reader, token, n := cachingClient(t, s.cluster, "shop"), signIn(t, s.cluster, s.traffic.Users[0]), c.at(s)
 			end := (&rawCaller{t: t, url: urlOf(n), client: reader}).lease()
 			c.disturb(s, n)
-			testcluster.Poll(t, "a revocation", func() error { return s.cluster.Leader().Operator().Revoke(t.Context(), token) })
+			testwait.Poll(t, "a revocation", func() error { return s.cluster.Leader().Operator().Revoke(t.Context(), token) })
 			if early := time.Until(end); early > 0 {
 				t.Errorf("confirmed %s before the caller's lease ends", early)
 			}
@@ -202,7 +203,7 @@ func TestRevocationsWaitForSilentCallers(t *testing.T) {
 		go func() { // it waits for the caller too, until the node stops
 			turnedOff <- failure(admin.PatchClient(t.Context(), "shop", api.PatchClientRequest{ClientOptions: api.ClientOptions{CacheLease: api.To(false)}}))
 		}()
-		testcluster.Poll(t, "the option", func() error {
+		testwait.Poll(t, "the option", func() error {
 			if storedClient(t, n, "shop").CacheLease {
 				return errors.New("it is still on")
 			}
@@ -211,7 +212,7 @@ func TestRevocationsWaitForSilentCallers(t *testing.T) {
 		n.Stop()
 		<-turnedOff
 		n.Start()
-		testcluster.Poll(t, "a revocation", func() error { return n.Operator().Revoke(t.Context(), token) })
+		testwait.Poll(t, "a revocation", func() error { return n.Operator().Revoke(t.Context(), token) })
 		if early := time.Until(end); early > 0 {
 			t.Errorf("confirmed %s before the caller's lease ends", early)
 		}
@@ -294,7 +295,7 @@ func TestCacheTermsAndReports(t *testing.T) {
 	}
 
 	// The caller stays silent during a revocation.
-	testcluster.Poll(t, "a slow caller in the status", func() error {
+	testwait.Poll(t, "a slow caller in the status", func() error {
 		if slow := got(admin.Cluster(ctx))(t).Nodes[0].SlowCallers; len(slow) == 1 && slow[0].ClientID == "shop" && slow[0].Caller == "by-hand" {
 			return nil
 		}
@@ -316,14 +317,14 @@ func TestReceiptsCountCallers(t *testing.T) {
 	c, ctx := testcluster.Start(t, 3), t.Context()
 	c.CreateUser("ada")
 	reader := cachingClient(t, c, "shop")
-	testcluster.Poll(t, "a receipt with three callers", func() error {
+	testwait.Poll(t, "a receipt with three callers", func() error {
 		token := signIn(t, c, "ada")
 		for _, n := range c.Nodes {
 			caller := got(client.NewIntrospector(client.IntrospectorConfig{
 				URLs: []string{urlOf(n)}, ClientID: reader.ClientID, ClientSecret: reader.ClientSecret, Audience: "shop", CacheLease: true,
 			}))(t)
 			defer caller.Close()
-			testcluster.Poll(t, "a lease", func() error {
+			testwait.Poll(t, "a lease", func() error {
 				if !caller.CacheStats().Leased {
 					return errors.New("there is none")
 				}

@@ -18,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/history"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // stage is a cluster of real nodes on a switchboard, with somebody to ask them.
@@ -194,13 +195,13 @@ func TestHistoriesFindAMissingLease(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	testcluster.Poll(t, "an answer that holds", func() error {
+	testwait.Poll(t, "an answer that holds", func() error {
 		_, err := apart.Client().WithCredentials("asker", s.traffic.Secret).WithConsistency("strict").Introspect(ctx, tokens.AccessToken)
 		return err
 	})
 	s.board.Isolate(apart.Name, s.Names())
 	browsers := history.NewRecorder()
-	testcluster.Poll(t, "a revocation", func() error {
+	testwait.Poll(t, "a revocation", func() error {
 		call := s.recorder.Now()
 		err := here.WithToken(tokens.AccessToken).Revoke(ctx, tokens.AccessToken)
 		if err == nil || client.CodeOf(err) == "invalid_token" {
@@ -209,7 +210,7 @@ func TestHistoriesFindAMissingLease(t *testing.T) {
 		}
 		return err
 	})
-	testcluster.Poll(t, "a logout", func() error {
+	testwait.Poll(t, "a logout", func() error {
 		call := browsers.Now()
 		err := here.WithCookies(cookies).SignOut(ctx)
 		if err == nil {
@@ -217,7 +218,7 @@ func TestHistoriesFindAMissingLease(t *testing.T) {
 		}
 		return err
 	})
-	testcluster.Poll(t, "answers of the node that is cut off", func() error {
+	testwait.Poll(t, "answers of the node that is cut off", func() error {
 		call := s.recorder.Now()
 		answer, err := apart.Client().WithCredentials("asker", s.traffic.Secret).Introspect(ctx, tokens.AccessToken)
 		if err != nil {

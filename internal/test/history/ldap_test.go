@@ -15,6 +15,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/history"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testldap"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // binder binds again and again on one connection.
@@ -78,18 +79,18 @@ func TestNoBindAfterLockDown(t *testing.T) {
 				}
 			}
 			for b, n := range binders {
-				testcluster.Poll(t, n.Name+" accepts no bind", func() error { return unless(b.accepted.Load(), "not yet") })
+				testwait.Poll(t, n.Name+" accepts no bind", func() error { return unless(b.accepted.Load(), "not yet") })
 			}
 			followers := c.Followers()
 			cut := map[string]*testcluster.Node{"follower": followers[0], "leader": c.Leader()}[round]
 			if cut != nil {
 				board.Isolate(cut.Name, names)
 			}
-			testcluster.Poll(t, "the lock-down", func() error { return failure(followers[1].Operator().LockDownUser(t.Context(), round)) })
+			testwait.Poll(t, "the lock-down", func() error { return failure(followers[1].Operator().LockDownUser(t.Context(), round)) })
 			confirmed.Store(true)
 			for b, n := range binders {
 				want := map[bool]int32{true: ldap.LDAPResultUnavailable, false: ldap.LDAPResultInvalidCredentials}[n == cut]
-				testcluster.Poll(t, n.Name+" refuses", func() error { return unless(b.refusal.Load() == want, b.refusal.Load()) })
+				testwait.Poll(t, n.Name+" refuses", func() error { return unless(b.refusal.Load() == want, b.refusal.Load()) })
 			}
 		})
 	}

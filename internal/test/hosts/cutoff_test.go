@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -27,6 +26,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/hosts"
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
 	"github.com/keystone-auth/keystone/internal/test/testca"
+	"github.com/keystone-auth/keystone/internal/test/testprocess"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 const (
@@ -46,7 +47,7 @@ type voyage struct {
 }
 
 func newVoyage(t *testing.T) *voyage {
-	v := &voyage{site: &site{Set: hosts.New(t, 2), t: t, dir: t.TempDir(), nodes: map[int]*exec.Cmd{}}, ca: testca.New(t)}
+	v := &voyage{site: &site{Set: hosts.New(t, 2), t: t, dir: t.TempDir(), nodes: map[int]*testprocess.Process{}}, ca: testca.New(t)}
 	v.Connect(satellite, v.address)
 	v.link("down")
 	t.Cleanup(func() {
@@ -76,7 +77,7 @@ func (v *voyage) link(state string) { v.Must("link", "set", v.Cable(satellite, a
 func (v *voyage) start(i int) {
 	v.t.Helper()
 	v.serve(i, "NO_PROXY=example.test")
-	v.poll("the node does not serve", func() error {
+	testwait.Poll(v.t, "the node does not serve", func() error {
 		response, err := v.web(i).Get("https://" + map[int]string{ashore: centerName, aboard: shipName}[i] + "/health/ready")
 		if err != nil {
 			return err
@@ -227,7 +228,7 @@ func TestCutOffSite(t *testing.T) {
 	status := func() api.SiteStatus { return answer[api.SiteStatus](v, aboard, "keystone site status") }
 	reaches := func(what string, done func(api.SiteStatus) bool) {
 		t.Helper()
-		v.poll(what, func() error {
+		testwait.Poll(v.t, what, func() error {
 			if now := status(); !done(now) {
 				return fmt.Errorf("%+v", now)
 			}

@@ -11,7 +11,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -19,6 +18,8 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/test/hosts"
 	"github.com/keystone-auth/keystone/internal/test/release"
+	"github.com/keystone-auth/keystone/internal/test/testprocess"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 const (
@@ -53,7 +54,7 @@ type site struct {
 	dir      string
 	network  int // the third number of the addresses
 	previous int // the one that they had before
-	nodes    map[int]*exec.Cmd
+	nodes    map[int]*testprocess.Process
 }
 
 func (s *site) address(i int) string { return s.Address(s.network, i) }
@@ -64,7 +65,7 @@ func letter(i int) string            { return string(rune('a' + i - 1)) }
 // newSite makes hosts that have a way out, to a router that nobody is, so that whatever they send there can be seen.
 func newSite(t *testing.T) *site {
 	t.Helper()
-	s := &site{Set: hosts.New(t, 3), t: t, dir: t.TempDir(), nodes: map[int]*exec.Cmd{}}
+	s := &site{Set: hosts.New(t, 3), t: t, dir: t.TempDir(), nodes: map[int]*testprocess.Process{}}
 	for i := 1; i <= 3; i++ {
 		settings := filepath.Join("/etc/netns", s.Name(i))
 		if err := errors.Join(os.MkdirAll(settings, 0o700), os.WriteFile(filepath.Join(settings, "resolv.conf"), []byte("nameserver 203.0.113.53\n"), 0o600), os.Mkdir(s.folder(i), 0o700)); err != nil {
@@ -119,37 +120,23 @@ func (s *site) environment(more ...string) []string {
 // serve starts the node of a host by the configuration that keystone init made there.
 func (s *site) serve(i int, more ...string) {
 	s.t.Helper()
-	log, err := os.OpenFile(filepath.Join(s.folder(i), "log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	defer log.Close()
 	cmd := s.Command(i, program, "serve", "--config", "keystone.yaml")
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = s.folder(i), s.environment(more...), log, log
-	if err := cmd.Start(); err != nil {
-		s.t.Fatal(err)
-	}
-	s.nodes[i] = cmd
+	cmd.Dir = s.folder(i)
+	cmd.Env = s.environment(more...)
+	s.nodes[i] = testprocess.Start(s.t, cmd)
 }
 
 func (s *site) stop(i int) {
 	s.t.Helper()
-	cmd := s.nodes[i]
+	s.nodes[i].Stop() // ip has become the node
 	delete(s.nodes, i)
-	_ = cmd.Process.Signal(syscall.SIGTERM) // ip has become the node
-	if err := cmd.Wait(); err != nil {
-		s.t.Errorf("node %s did not stop cleanly: %v", letter(i), err)
-	}
-	if text, err := os.ReadFile(filepath.Join(s.folder(i), "log")); err == nil && s.t.Failed() {
-		s.t.Logf("the end of the log of %s:\n%s", letter(i), text[max(0, len(text)-3000):])
-	}
 }
 
 // healthy waits until every host's own status shows three voters that are alive at their addresses.
 func (s *site) healthy() {
 	s.t.Helper()
 	for i := 1; i <= 3; i++ {
-		s.poll("the cluster is not healthy", func() error {
+		testwait.Poll(s.t, "the cluster is not healthy", func() error {
 			cmd := s.Command(i, program, "cluster", "status", "--data", "keystone-data", "--json")
 			cmd.Dir, cmd.Env = s.folder(i), s.environment()
 			out, err := cmd.Output()
@@ -199,21 +186,6 @@ func (s *site) api(i int) *client.Client {
 	return c
 }
 
-func (s *site) poll(what string, done func() error) {
-	s.t.Helper()
-	deadline := time.Now().Add(patience)
-	for {
-		err := done()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			s.t.Fatalf("%s: %v", what, err)
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
-}
-
 // expected is what nodes have to say to anybody: to each other on the cluster port, and answers of the API.
 func (s *site) expected(p hosts.Packet) bool {
 	node := func(address string) bool {
@@ -255,7 +227,7 @@ func (s *site) begin() {
 	s.serve(1)
 	for i := 2; i <= 3; i++ {
 		var line string
-		s.poll("there is no line to paste", func() error {
+		testwait.Poll(s.t, "there is no line to paste", func() error {
 			for text := range strings.Lines(said) {
 				if strings.HasPrefix(text, " echo ") {
 					line = strings.TrimSpace(text)
@@ -266,7 +238,7 @@ func (s *site) begin() {
 			}
 			return nil
 		})
-		s.poll("the first node does not answer", func() error { // keystone init --join asks it
+		testwait.Poll(s.t, "the first node does not answer", func() error { // keystone init --join asks it
 			_, err := s.api(1).Health(s.t.Context())
 			return err
 		})
@@ -310,7 +282,7 @@ func (s *site) alone(watch *hosts.Watch) {
 	time.Sleep(3 * time.Second) // what nodes do when nobody asks
 	var others []hosts.Packet
 	counted := 0
-	s.poll("the nodes say next to nothing to each other", func() error {
+	testwait.Poll(s.t, "the nodes say next to nothing to each other", func() error {
 		if others, counted = watch.Except(s.expected); counted < 100 {
 			return fmt.Errorf("%d packets", counted)
 		}
@@ -322,7 +294,7 @@ func (s *site) alone(watch *hosts.Watch) {
 	s.t.Logf("%d packets were sent, all between the nodes and to callers", counted)
 	s.stop(3)
 	s.serve(3, "KEYSTONE_SMTP_HOST="+outside, "KEYSTONE_SMTP_FROM=auth@example.org")
-	s.poll("the watch does not see the mail server", func() error {
+	testwait.Poll(s.t, "the watch does not see the mail server", func() error {
 		if err := s.api(3).RequestPasswordReset(s.t.Context(), "ada@example.org"); err != nil {
 			return err
 		}
@@ -358,7 +330,7 @@ func (s *site) move() {
 	}
 	s.healthy()
 	s.t.Logf("from the restart under new addresses to three healthy voters: %v", time.Since(moved).Round(10*time.Millisecond))
-	s.poll("nobody can log in any more", func() error {
+	testwait.Poll(s.t, "nobody can log in any more", func() error {
 		_, err := s.api(2).Login(s.t.Context(), api.TokenRequest{Username: "ada", Password: password})
 		return err
 	})
@@ -367,7 +339,7 @@ func (s *site) move() {
 // cut takes the leader's cable away: two go on, and it says that it does not know.
 func (s *site) cut(token string) {
 	var health api.Health
-	s.poll("nobody leads", func() (err error) {
+	testwait.Poll(s.t, "nobody leads", func() (err error) {
 		if health, err = s.api(1).Health(s.t.Context()); err == nil && health.Leader == "" {
 			err = errors.New("no leader")
 		}
@@ -392,17 +364,17 @@ func (s *site) cut(token string) {
 		defer response.Body.Close()
 		return response.StatusCode
 	}
-	s.poll("the node that was cut off still answers", func() error {
+	testwait.Poll(s.t, "the node that was cut off still answers", func() error {
 		if code := profile(leader); code != http.StatusServiceUnavailable {
 			return fmt.Errorf("status %d", code)
 		}
 		return nil
 	})
-	s.poll("the others do not serve", func() error {
+	testwait.Poll(s.t, "the others do not serve", func() error {
 		_, err := s.api(other).Login(s.t.Context(), api.TokenRequest{Username: "ada", Password: password})
 		return err
 	})
-	s.poll("a node of the majority does not know a token", func() error {
+	testwait.Poll(s.t, "a node of the majority does not know a token", func() error {
 		if code := profile(other); code != http.StatusOK {
 			return fmt.Errorf("status %d", code)
 		}
@@ -410,7 +382,7 @@ func (s *site) cut(token string) {
 	})
 	s.Must("link", "set", s.Cable("n", leader), "up")
 	s.healthy()
-	s.poll("the node that was cut off does not serve again", func() error {
+	testwait.Poll(s.t, "the node that was cut off does not serve again", func() error {
 		if code := profile(leader); code != http.StatusOK {
 			return fmt.Errorf("status %d", code)
 		}

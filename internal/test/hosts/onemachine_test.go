@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/internal/test/hosts"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestOneMachineFollowsItsAddress never edits the configuration that keystone init wrote.
@@ -12,7 +13,7 @@ func TestOneMachineFollowsItsAddress(t *testing.T) {
 	s := newSite(t)
 	answers := func() {
 		t.Helper()
-		s.poll("the node does not answer at "+s.address(1), func() error {
+		testwait.Poll(s.t, "the node does not answer at "+s.address(1), func() error {
 			_, err := s.api(1).Health(t.Context())
 			return err
 		})

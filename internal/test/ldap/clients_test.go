@@ -19,6 +19,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // The real clients get nothing but the printed values and the secret.
@@ -163,7 +164,7 @@ func (o *office) checkGitea(t *testing.T) {
 		err = json.NewDecoder(answer.Body).Decode(&user)
 		return strings.TrimSpace(fmt.Sprint(answer.StatusCode, " ", user.Login, " ", user.Email)), err
 	}
-	testcluster.Poll(t, "Gitea does not answer", func() error { return second(signIn("outsider", testcluster.Password)) })
+	testwait.Poll(t, "Gitea does not answer", func() error { return second(signIn("outsider", testcluster.Password)) })
 	for _, c := range [][3]string{
 		{"ada0", testcluster.Password, "200 ada0 ada0@example.org"},
 		{"bob1@example.org", o.nas.DevicePassword(t, o.admin, "Bob1"), "200 Bob1 bob1@example.org"},

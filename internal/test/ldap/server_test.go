@@ -18,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testldap"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // office is a node with the application nas, which admits the group Staff.
@@ -162,7 +163,7 @@ func (o *office) checkAudit(t *testing.T) {
 	} {
 		wantCode(t, c.name, conn.Bind(o.nas.Person(c.name), c.password), ldap.LDAPResultInvalidCredentials)
 		var events []api.AuditEvent
-		testcluster.Poll(t, "the audit log has the refusal", func() error {
+		testwait.Poll(t, "the audit log has the refusal", func() error {
 			events = got(o.admin.AuditEvents(t.Context(), client.AuditQuery{Type: "login.failed"}))(t).Events
 			if events = slices.DeleteFunc(events, func(e api.AuditEvent) bool { return e.Username != c.name || e.ClientID != "nas" }); len(events) == 0 {
 				return errors.New("not yet")

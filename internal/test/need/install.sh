@@ -1,15 +1,15 @@
 #!/bin/sh
 # install.sh PROGRAM...: installs those that are missing, or says what to install. Run it in the root of the repository.
-# Helm and the programs from conda-forge go to bin/tools/bin. The others are Debian packages, which need root.
+# Helm and the programs from conda-forge go to the cache folder. The others are Debian packages, which need root.
 set -eu
-tools=$PWD/bin/tools
+tools=$(internal/test/need/tools.sh)
 PATH=$PATH:/usr/sbin:$tools/bin
 
 install_helm() {
   if command -v micromamba >/dev/null; then # saves minutes of compiling
     install_from_conda helm kubernetes-helm=4 && return
   fi
-  echo "Building Helm in bin/tools." >&2
+  echo "Building Helm in $tools." >&2
   GOBIN=$tools/bin go install helm.sh/helm/v4/cmd/helm@v4.2.4
 }
 
@@ -19,7 +19,7 @@ install_from_conda() {
     echo "$1 is missing. Put the program into $tools/bin, or install micromamba and run this again." >&2
     exit 1
   fi
-  echo "Installing $1 in bin/tools." >&2
+  echo "Installing $1 in $tools." >&2
   micromamba create -q -y -p "$tools/$1" -c conda-forge "$2" >&2 || return
   mkdir -p "$tools/bin"
   ln -sf "../$1/bin/$1" "$tools/bin/$1"

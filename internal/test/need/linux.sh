@@ -1,15 +1,15 @@
 #!/bin/sh
-# Unpacks Debian's SSSD, sshd and sudo into bin/tools. Installing them would start servers, and change this machine's PAM and NSS
+# Unpacks Debian's SSSD, sshd and sudo into the cache folder. Installing them would start servers, and change this machine's PAM and NSS
 # settings. Tests copy the files into a private namespace. Run it in the root of the repository.
 set -eu
-tools=$PWD/bin/tools
+tools=$(internal/test/need/tools.sh)
 root=$tools/linux
 packages="libnss-sss libnss-systemd libpam-sss openssh-server sssd-common sssd-ldap sudo curl"
 if ! command -v apt-get >/dev/null; then
   echo "The tests of Linux hosts need these Debian packages: $packages" >&2
   exit 1
 fi
-echo "Unpacking $packages into bin/tools." >&2
+echo "Unpacking $packages into $tools." >&2
 # shellcheck disable=SC2086 # lists of words
 missing() { apt-get install -s --no-install-recommends --no-upgrade $packages | awk '/^Inst/ { print $2 }'; }
 [ -n "$(missing 2>/dev/null)" ] || apt-get update -qq

@@ -2,7 +2,6 @@ package need
 
 import (
 	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -32,8 +31,8 @@ var networkOwner atomic.Pointer[string]
 
 func lockNetwork(t testing.TB, how int) {
 	t.Helper()
-	path := filepath.Join(os.TempDir(), "keystone-test-network.lock")
-	file, err := os.Open(path) // with fs.protected_regular, O_CREAT is refused for another user's file in /tmp
+	const path = "/tmp/keystone-test-network.lock" // not in TMPDIR, which differs between stages that run side by side
+	file, err := os.Open(path)                     // with fs.protected_regular, O_CREAT is refused for another user's file in /tmp
 	if err != nil {
 		file, err = os.OpenFile(path, os.O_RDONLY|os.O_CREATE, 0o644) //nolint:gosec // it is empty, and every user must be able to lock it
 	}

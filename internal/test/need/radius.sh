@@ -1,14 +1,14 @@
 #!/bin/sh
-# Unpacks Debian's RADIUS programs into bin/tools. Installing them would start their servers. Run it in the root of the repository.
+# Unpacks Debian's RADIUS programs into the cache folder. Installing them would start their servers. Run it in the root of the repository.
 set -eu
-tools=$PWD/bin/tools
+tools=$(internal/test/need/tools.sh)
 root=$tools/radius
 packages="eapoltest freeradius freeradius-utils libpam-radius-auth pamtester radsecproxy"
 if ! command -v apt-get >/dev/null; then
   echo "The RADIUS tests need these Debian packages: $packages" >&2
   exit 1
 fi
-echo "Unpacking $packages into bin/tools." >&2
+echo "Unpacking $packages into $tools." >&2
 # shellcheck disable=SC2086 # lists of words
 missing() { apt-get install -s --no-install-recommends $packages | awk '/^Inst/ { print $2 }'; }
 [ -n "$(missing 2>/dev/null)" ] || apt-get update -qq

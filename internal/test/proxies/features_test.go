@@ -19,6 +19,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/internal/wire/outbound"
 )
 
@@ -146,7 +147,7 @@ func (s *stage) linkSite(t *testing.T) *atomic.Int64 {
 		t.Errorf("the site has the open paths %q", fed.OpenPaths.Value)
 	}
 	must(captain.SetSiteLink(ctx, relay.URL))(t)
-	testcluster.Poll(t, "the site does not reach its center", func() error {
+	testwait.Poll(t, "the site does not reach its center", func() error {
 		if must(s.admin().Site(ctx, "ship"))(t).LastContact == nil {
 			return errors.New("no contact yet")
 		}

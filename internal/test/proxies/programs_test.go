@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/internal/test/need"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // forEachProxy runs a test for nginx, Caddy and Traefik side by side.
@@ -49,7 +49,7 @@ func startProgram(t *testing.T, address, name string, args ...string) {
 			t.Logf("%s wrote:\n%s", name, text[max(0, len(text)-3000):])
 		}
 	})
-	testcluster.Poll(t, name+" does not listen", func() error {
+	testwait.Poll(t, name+" does not listen", func() error {
 		select {
 		case <-ended:
 			t.Fatalf("%s has ended", name)

@@ -21,6 +21,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
 	"github.com/keystone-auth/keystone/internal/test/testca"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // Addresses on loopback from which the tests connect.
@@ -103,7 +104,7 @@ func (s *stage) generate(o api.ProxyOptions) (text string) {
 	if o.VerifyAddress == "" {
 		o.VerifyAddress = testcluster.FreeAddress(s.t)
 	}
-	testcluster.Poll(s.t, "no configuration", func() error { // a node that has just joined may not have announced its address
+	testwait.Poll(s.t, "no configuration", func() error { // a node that has just joined may not have announced its address
 		config, err := s.admin().ProxyConfig(s.t.Context(), o)
 		text = config.Text
 		return err
@@ -114,7 +115,7 @@ func (s *stage) generate(o api.ProxyOptions) (text string) {
 // startProxy returns when the proxy serves Keystone.
 func (s *stage) startProxy(files ...string) {
 	startProxy(s.t, s.proxy, s.address, files...)
-	testcluster.Poll(s.t, "the proxy does not serve Keystone", func() error {
+	testwait.Poll(s.t, "the proxy does not serve Keystone", func() error {
 		answer, err := (&http.Client{Transport: s.transport(visitorIP)}).Get(s.auth + "/health/ready")
 		if err == nil {
 			if answer.Body.Close(); answer.StatusCode != http.StatusOK {
@@ -222,7 +223,7 @@ func (v visitor) get(address string, headers ...string) answer {
 // awaitAudit returns the newest entry that fits.
 func (s *stage) awaitAudit(t *testing.T, q client.AuditQuery) (event api.AuditEvent) {
 	t.Helper()
-	testcluster.Poll(t, fmt.Sprintf("no audit entry for %+v", q), func() error {
+	testwait.Poll(t, fmt.Sprintf("no audit entry for %+v", q), func() error {
 		found, err := s.admin().AuditEvents(t.Context(), q)
 		if err != nil || len(found.Events) == 0 {
 			return fmt.Errorf("none yet: %v", err)

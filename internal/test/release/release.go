@@ -4,11 +4,13 @@ package release
 
 import (
 	"cmp"
+	"crypto/rand"
 	_ "embed"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -65,17 +67,28 @@ func (r Release) Source(t testing.TB) string {
 	return folder
 }
 
-// Program builds the release. If RELEASE_PROGRAMS names a folder, it returns the file keystone-COMMIT there instead, with
-// the first seven digits of the commit.
+// Program returns the release's program from the user's cache folder, and builds it if it is missing. If RELEASE_PROGRAMS names a
+// folder, it returns the file keystone-COMMIT there instead, with the first seven digits of the commit.
 func (r Release) Program(t testing.TB) string {
 	t.Helper()
 	if folder := os.Getenv("RELEASE_PROGRAMS"); folder != "" {
 		return filepath.Join(folder, "keystone-"+r.Commit[:7])
 	}
-	if _, measured := t.(*testing.B); measured {
-		return Build(t, r.Source(t))
+	need.FullRun(t, "needs an earlier release")
+	folder := run(t, Root(t), "internal/test/need/cache.sh")
+	program := filepath.Join(folder, "releases", r.Commit, runtime.Version(), "keystone")
+	if _, err := os.Stat(program); err == nil {
+		return program
 	}
-	return Build(t, r.Source(t), Unoptimized)
+	if err := os.MkdirAll(filepath.Dir(program), 0o750); err != nil {
+		t.Fatal(err)
+	}
+	unfinished := program + "." + rand.Text() // other tests may build the same release
+	run(t, r.Source(t), "go", BuildArgs(unfinished)...)
+	if err := os.Rename(unfinished, program); err != nil {
+		t.Fatal(err)
+	}
+	return program
 }
 
 // Unoptimized is a flag that shortens the build of a release. The libraries stay optimized, because they are compiled already.

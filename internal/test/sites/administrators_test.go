@@ -15,6 +15,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/identity/mfa/softkey"
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // appoint makes the group officers the administrators of a site, with one member, and returns that member's passkey.
@@ -69,7 +70,7 @@ func TestFedAdministrators(t *testing.T) {
 	refused(t, second(master.User(ctx, "pia")), "does not have the scope")
 
 	s.restartAt(2 * day)
-	await(t, "the end of a timed appointment", func() bool { return !slices.Contains(s.user("noor").Roles, "admin") })
+	testwait.Until(t, "the end of a timed appointment", func() bool { return !slices.Contains(s.user("noor").Roles, "admin") })
 }
 
 func TestFedAdministratorsAfterTheDeadline(t *testing.T) {
@@ -211,11 +212,11 @@ func TestLinkReportsLocalAccounts(t *testing.T) {
 	f := startFleet(t, "mira")
 	s := f.startSite("ship7", 1)
 	must(s.admin().SetSiteLink(t.Context(), "http://"+f.node().Config().HTTP))(t)
-	await(t, "the first report", func() bool { return f.reported(s, "ship7-admin").Active })
+	testwait.Until(t, "the first report", func() bool { return f.reported(s, "ship7-admin").Active })
 	s.CreateUser("officer", "admin")
-	await(t, "the new account", func() bool { return f.reported(s, "officer").Administrator })
+	testwait.Until(t, "the new account", func() bool { return f.reported(s, "officer").Administrator })
 	must(f.admin().DisableSiteAccount(t.Context(), s.name, "officer"))(t)
-	await(t, "the dismissal", func() bool { a := f.reported(s, "officer"); return a.Local && !a.Active })
+	testwait.Until(t, "the dismissal", func() bool { a := f.reported(s, "officer"); return a.Local && !a.Active })
 }
 
 func TestLocalAdditions(t *testing.T) {

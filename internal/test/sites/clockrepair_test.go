@@ -8,6 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 const fourteenMonths = 425 * day
@@ -50,7 +51,7 @@ func TestSitesOutlastAClockRepair(t *testing.T) {
 				p.repairClock()
 			}
 
-			await(t, "the center does not sign out the ended account", func() (done bool) {
+			testwait.Until(t, "the center does not sign out the ended account", func() (done bool) {
 				noError(t, f.admin().ExportAudit(t.Context(), client.AuditQuery{Type: "user.expired"}, func([]byte) error { done = true; return nil }))
 				return done
 			})

@@ -13,6 +13,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 const sitePassword = "Only-at-sea-41!"
@@ -150,7 +151,7 @@ func TestSignInsAtASiteCountAsActivity(t *testing.T) {
 		t.Errorf("the center sees %+v", sites)
 	}
 	f.restartAt(33 * day)
-	await(t, "the idle account stays enabled", func() bool { return !f.user("idle").IsActive })
+	testwait.Until(t, "the idle account stays enabled", func() bool { return !f.user("idle").IsActive })
 	if !f.user("at-sea").IsActive || !f.user("signed-in").IsActive {
 		t.Error("somebody who signs in at sea is disabled as inactive")
 	}
@@ -256,7 +257,7 @@ func TestASiteRecordsThatAUserIsDisabled(t *testing.T) {
 		t.Fatal("a disabled user has signed in")
 	}
 	var refusals []api.AuditEvent
-	await(t, "the refusal is recorded", func() bool {
+	testwait.Until(t, "the refusal is recorded", func() bool {
 		refusals = must(ship.admin().AuditEvents(t.Context(), client.AuditQuery{Type: "login.failed"}))(t).Events
 		return len(refusals) > 0
 	})

@@ -18,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testca"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 const (
@@ -75,7 +76,7 @@ func startCompany(t *testing.T, overlay string) *company {
 	})
 	noError(t, server.Start())
 	t.Cleanup(c.stop)
-	testcluster.Poll(t, "slapd does not answer", func() (err error) {
+	testwait.Poll(t, "slapd does not answer", func() (err error) {
 		c.conn, err = ldap.DialURL(c.address)
 		return err
 	})
@@ -109,7 +110,7 @@ func (c *company) set(name, attribute, value string) {
 func (c *company) changePassword(name, password string) {
 	c.t.Helper()
 	began := time.Now().Unix()
-	await(c.t, "the clock stands still", func() bool { return time.Now().Add(-50*time.Millisecond).Unix() > began })
+	testwait.Until(c.t, "the clock stands still", func() bool { return time.Now().Add(-50*time.Millisecond).Unix() > began })
 	c.set(name, "userPassword", password)
 }
 
@@ -204,9 +205,9 @@ func TestDirectoryLeavers(t *testing.T) {
 		t.Error("a leaver still has access")
 	}
 
-	await(t, "the linked site keeps a leaver", func() bool { return !linked.user("filtered").IsActive && !linked.user("deleted").IsActive })
+	testwait.Until(t, "the linked site keeps a leaver", func() bool { return !linked.user("filtered").IsActive && !linked.user("deleted").IsActive })
 	c.set("filtered", "employeeType", "staff") // only the periodic check can tell the linked site
-	await(t, "the linked site does not follow the directory", func() bool { return linked.user("filtered").IsActive && !linked.user("deleted").IsActive })
+	testwait.Until(t, "the linked site does not follow the directory", func() bool { return linked.user("filtered").IsActive && !linked.user("deleted").IsActive })
 	must(linked.signIn("filtered"))(t)
 
 	c.stop()

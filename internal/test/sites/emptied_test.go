@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -27,7 +28,7 @@ func TestLastFeedEmptiesTheSiteAndItsFiles(t *testing.T) {
 	must(f.admin().RetireSite(ctx, "ship7"))(t)
 	must(s.take(must(f.admin().LastSiteFeed(ctx, "ship7"))(t).Content))(t)
 	for _, n := range s.Nodes {
-		await(t, "a node does not ask for its restart", func() bool { return len(n.Running().Emptied()) > 0 })
+		testwait.Until(t, "a node does not ask for its restart", func() bool { return len(n.Running().Emptied()) > 0 })
 	}
 	s.restartAt(0)
 	must(s.signIn("ship7-admin"))(t)

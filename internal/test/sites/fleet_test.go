@@ -243,14 +243,3 @@ func (f fleet) site(s *place) api.Site {
 	f.t.Helper()
 	return must(f.admin().Site(f.t.Context(), s.name))(f.t)
 }
-
-// await polls until something holds.
-func await(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	testcluster.Poll(t, what, func() error {
-		if !holds() {
-			return errors.New("not yet")
-		}
-		return nil
-	})
-}

@@ -13,6 +13,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -124,32 +125,32 @@ func TestLink(t *testing.T) {
 	f, ctx := startFleet(t, "mira", "noor"), t.Context()
 	s := f.startSite("ship7", 3)
 	w := f.connect(s, new(wire))
-	await(t, "the center has not heard of the site", func() bool { return f.site(s).LastContact != nil })
+	testwait.Until(t, "the center has not heard of the site", func() bool { return f.site(s).LastContact != nil })
 
 	tokens := must(s.signIn("mira"))(t)
 	f.setActive("mira", false)
-	await(t, "the disabled account works", func() bool { return !s.active(tokens.AccessToken) })
-	await(t, "the revocation is pending", func() bool { return f.site(s).PendingRevocations == 0 })
+	testwait.Until(t, "the disabled account works", func() bool { return !s.active(tokens.AccessToken) })
+	testwait.Until(t, "the revocation is pending", func() bool { return f.site(s).PendingRevocations == 0 })
 	must(s.admin().BlockUser(ctx, "noor", ""))(t)
-	await(t, "the block is not reported", func() bool { return f.site(s).BlockCount == 1 })
+	testwait.Until(t, "the block is not reported", func() bool { return f.site(s).BlockCount == 1 })
 	if events := must(f.admin().SiteEvents(ctx, "ship7", ""))(t).Events; !slices.ContainsFunc(events, func(e api.SiteEvent) bool { return e.Type == "user.blocked" && e.TargetName == "noor" }) {
 		t.Errorf("the center has %+v", events)
 	}
 
 	w.setCut(true)
-	await(t, "the site has not noticed the cut", func() bool { return s.status().LinkProblem != "" })
+	testwait.Until(t, "the site has not noticed the cut", func() bool { return s.status().LinkProblem != "" })
 	f.setActive("mira", true)
 	key := must(f.admin().RotateFeedKey(ctx))(t)
 	s.Leader().Stop()
 	w.setCut(false)
 	s.WaitReady()
-	await(t, "the site has not caught up", func() bool {
+	testwait.Until(t, "the site has not caught up", func() bool {
 		status, err := s.admin().SiteStatus(ctx)
 		return err == nil && status.LinkProblem == "" && status.CenterFingerprint == key.Fingerprint && s.user("mira").IsActive
 	})
 
 	must(f.admin().RetireSite(ctx, "ship7"))(t)
-	await(t, "the site goes on", func() bool { return s.status().State == api.FeedRetired })
+	testwait.Until(t, "the site goes on", func() bool { return s.status().State == api.FeedRetired })
 	refused(t, second(s.admin().User(ctx, "mira")), "not_found")
 	must(s.signIn("ship7-admin"))(t)
 }
@@ -165,7 +166,7 @@ func TestSlowLink(t *testing.T) {
 	w := &wire{bytesPerSecond: 256_000 / 8, delay: 400 * time.Millisecond}
 	w.cutAfter.Store(whole / 2)
 	f.connect(s, w)
-	await(t, "the site has not caught up", func() bool { return s.status().People == people })
+	testwait.Until(t, "the site has not caught up", func() bool { return s.status().People == people })
 	if w.cuts.Load() == 0 || w.carried.Load() > 2*whole {
 		t.Errorf("%d bytes for a feed of %d, with %d interruptions", w.carried.Load(), whole, w.cuts.Load())
 	}
@@ -173,7 +174,7 @@ func TestSlowLink(t *testing.T) {
 	w.cutAfter.Store(0)
 	before := w.carried.Load()
 	f.setActive("sailor7", false)
-	await(t, "the disabled account works", func() bool { return !s.user("sailor7").IsActive })
+	testwait.Until(t, "the disabled account works", func() bool { return !s.user("sailor7").IsActive })
 	if one := w.carried.Load() - before; one > whole/8 {
 		t.Errorf("one change took %d bytes of %d", one, whole)
 	}
@@ -202,11 +203,11 @@ func TestLeaderStopsBetweenBatches(t *testing.T) {
 	var upload sync.WaitGroup
 	admin := leader.Operator()
 	upload.Go(func() { _, _ = admin.ImportFeed(t.Context(), api.FeedRequest{Content: file.Content}) })
-	await(t, "the feed was not accepted", applying)
+	testwait.Until(t, "the feed was not accepted", applying)
 	leader.Stop()
 	upload.Wait()
 	slow.Store(false)
-	await(t, "the feed was not finished", func() bool { return !applying() })
+	testwait.Until(t, "the feed was not finished", func() bool { return !applying() })
 	s.WaitReady()
 	if status := s.status(); status.People != people || status.LocalPeople != 1 || !status.ValidUntil.Equal(file.ValidUntil) {
 		t.Errorf("the site is %+v", status)

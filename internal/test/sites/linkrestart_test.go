@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"sync/atomic"
 	"testing"
+
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestRepairedLinkShowsAfterRestart: the center's first answer clears the stored problem. The site does not wait for the end of a poll.
@@ -28,11 +30,11 @@ func TestRepairedLinkShowsAfterRestart(t *testing.T) {
 	}))
 	t.Cleanup(proxy.Close)
 	must(s.admin().SetSiteLink(t.Context(), proxy.URL))(t)
-	await(t, "the site has not noticed that the link is down", func() bool { return s.status().LinkProblem != "" })
+	testwait.Until(t, "the site has not noticed that the link is down", func() bool { return s.status().LinkProblem != "" })
 
 	s.Nodes[0].Stop()
 	repaired.Store(true)
 	s.Nodes[0].Start()
 	s.WaitReady()
-	await(t, "the site still shows the old problem", func() bool { return s.status().LinkProblem == "" })
+	testwait.Until(t, "the site still shows the old problem", func() bool { return s.status().LinkProblem == "" })
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testhost"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 const (
@@ -87,7 +88,7 @@ func startLinuxShip(t *testing.T, host *testhost.Host) linuxShip {
 		ClientID: "servers", Name: "Servers",
 		ClientOptions: api.ClientOptions{Linux: api.To(true), AllowedGroups: list("crew"), SudoGroup: api.To("engineers")},
 	}))(t)
-	await(t, "everybody has a POSIX name", func() bool {
+	testwait.Until(t, "everybody has a POSIX name", func() bool {
 		return f.user("ada").PosixName != "" && f.user("bob").PosixName != "" && f.user("purser").PosixName != "" && f.user("numbered").PosixName != ""
 	})
 	must(f.admin().SetUserPosix(ctx, "numbered", api.PosixRequest{UIDNumber: new(int64(4000))}))(t)
@@ -159,7 +160,7 @@ func (s linuxShip) certify(p sailor) sailor {
 // await polls slowly, because each try starts processes, and SSSD's caches last for seconds.
 func (s linuxShip) await(what string, done func() error) {
 	s.t.Helper()
-	testcluster.Poll(s.t, what, func() error {
+	testwait.Poll(s.t, what, func() error {
 		err := done()
 		if err != nil {
 			time.Sleep(500 * time.Millisecond)

@@ -9,6 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/manage/site"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // wikiForSites is an application whose addresses differ at each site.
@@ -60,7 +61,7 @@ func TestOneChangeAddsAnApplicationToFiftySites(t *testing.T) {
 	}
 	f.carry(byFile)
 	for _, s := range []*place{linked, byFile} {
-		await(t, "the application arrives", func() bool { return slices.Contains(s.status().ClientsWithoutSecret, "wiki") })
+		testwait.Until(t, "the application arrives", func() bool { return slices.Contains(s.status().ClientsWithoutSecret, "wiki") })
 		wiki, own := must(s.admin().ClientByID(ctx, "wiki"))(t), "https://wiki."+s.name+".example.com"
 		if !slices.Equal(wiki.RedirectURIs, []string{own + "/callback"}) || wiki.BackchannelLogoutURI != own+"/logout" || !wiki.IsActive {
 			t.Errorf("%s has %q and %s", s.name, wiki.RedirectURIs, wiki.BackchannelLogoutURI)
@@ -275,16 +276,16 @@ func TestASiteFollowsTheCentersAddress(t *testing.T) {
 	first := f.connect(ship, &wire{})
 	was, is := "http://"+first.Addr().String(), "http://"+next.Addr().String()
 	must(0, f.set("KEYSTONE_PUBLIC_URL", was))(t)
-	await(t, "the site knows the address of its link", func() bool { return ship.status().CenterURL == was })
+	testwait.Until(t, "the site knows the address of its link", func() bool { return ship.status().CenterURL == was })
 
 	next.setCut(true)
 	must(0, f.set("KEYSTONE_PUBLIC_URL", is))(t)
-	await(t, "the site follows", func() bool { return ship.status().Link == is })
+	testwait.Until(t, "the site follows", func() bool { return ship.status().Link == is })
 	f.hire("late")
-	await(t, "feeds still come from the former address", func() bool { return second(ship.admin().User(t.Context(), "late")) == nil })
+	testwait.Until(t, "feeds still come from the former address", func() bool { return second(ship.admin().User(t.Context(), "late")) == nil })
 
 	next.setCut(false)
 	first.setCut(true)
 	f.hire("later")
-	await(t, "feeds come from the new address", func() bool { return second(ship.admin().User(t.Context(), "later")) == nil })
+	testwait.Until(t, "feeds come from the new address", func() bool { return second(ship.admin().User(t.Context(), "later")) == nil })
 }

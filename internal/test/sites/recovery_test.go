@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func TestBlocksOutlastTheAccount(t *testing.T) {
@@ -53,7 +54,7 @@ func TestRestoredSiteGetsItsBlocksBack(t *testing.T) {
 			switch way {
 			case "link":
 				f.connect(s, new(wire))
-				await(t, "no feed has come", func() bool { return !s.status().Restored })
+				testwait.Until(t, "no feed has come", func() bool { return !s.status().Restored })
 			case "report first":
 				f.carryBack(s)
 				fallthrough
@@ -66,7 +67,7 @@ func TestRestoredSiteGetsItsBlocksBack(t *testing.T) {
 			must(s.signIn("pia"))(t)
 			must(s.admin().UnblockUser(ctx, "noor"))(t)
 			if f.hire("new"); way == "link" {
-				await(t, "no further feed has come", func() bool { return second(s.admin().User(ctx, "new")) == nil })
+				testwait.Until(t, "no further feed has come", func() bool { return second(s.admin().User(ctx, "new")) == nil })
 			} else {
 				f.carry(s)
 			}

@@ -11,10 +11,11 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testldap"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func (f fleet) helpDesk() *client.Client {
-	await(f.t, "the role support", func() bool { return second(f.admin().Role(f.t.Context(), iam.RoleSupport)) == nil })
+	testwait.Until(f.t, "the role support", func() bool { return second(f.admin().Role(f.t.Context(), iam.RoleSupport)) == nil })
 	f.CreateUser("hana", "user", iam.RoleSupport)
 	return f.as("hana")
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testca"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testport"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // rsyslog is a real server that writes what it has parsed of each message to a file.
@@ -56,7 +56,7 @@ func (r *rsyslog) start() {
 	if err := r.cmd.Start(); err != nil {
 		r.t.Fatal(err)
 	}
-	testcluster.Poll(r.t, "rsyslog listens", func() error {
+	testwait.Poll(r.t, "rsyslog listens", func() error {
 		conn, err := net.Dial("tcp", r.address)
 		if err != nil {
 			return err
@@ -134,7 +134,7 @@ func TestRsyslogGetsEveryEventAcrossAnOutage(t *testing.T) {
 				if ofSites == 0 {
 					t.Fatal("the export has no events of the site")
 				}
-				testcluster.Poll(t, "rsyslog has every event", func() error { return server.missing(want) })
+				testwait.Poll(t, "rsyslog has every event", func() error { return server.missing(want) })
 			}
 			ship := f.startSite("ship7", 1)
 			must(ship.signIn("mira"))(t)
@@ -145,7 +145,7 @@ func TestRsyslogGetsEveryEventAcrossAnOutage(t *testing.T) {
 			f.hire("during-the-outage")
 			must(ship.signIn("mira"))(t)
 			f.carryBack(ship)
-			await(t, "the outage is noticed", func() bool { return !must(f.admin().Webhook(ctx, hook.ID))(t).FailingSince.IsZero() })
+			testwait.Until(t, "the outage is noticed", func() bool { return !must(f.admin().Webhook(ctx, hook.ID))(t).FailingSince.IsZero() })
 			server.start()
 			f.restartAt(0)
 			allArrive()

@@ -21,6 +21,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -31,7 +32,7 @@ func (p *place) replaceKeys() {
 	old, fresh := p.node().Config().Secret, secret.NewClusterSecret()
 	must(p.admin().ReplaceKeys(ctx, api.ReplaceKeysRequest{}))(t)
 	for _, held := range [][]secret.ClusterSecret{{fresh, old}, {fresh}} {
-		await(t, "the keys are encrypted with the current secret", func() bool {
+		testwait.Until(t, "the keys are encrypted with the current secret", func() bool {
 			return !slices.ContainsFunc(p.Nodes, func(n *testcluster.Node) bool { return !must(n.Operator().Cluster(ctx))(t).SecretSettled })
 		})
 		if got := must(p.admin().KeyReplacement(ctx))(t); got.State != api.KeyReplacementWaiting || !p.doctorFinds("key_replacement_unfinished") {
@@ -42,7 +43,7 @@ func (p *place) replaceKeys() {
 		}
 		p.restartUnconfirmed(0)
 	}
-	// Generating RSA keys can take longer than testcluster.Poll waits.
+	// Generating RSA keys can take longer than testwait.Poll waits.
 	for deadline := time.Now().Add(5 * time.Minute); ; time.Sleep(50 * time.Millisecond) {
 		got, err := p.admin().KeyReplacement(ctx)
 		if got.State == api.KeyReplacementFinished {
@@ -164,7 +165,7 @@ func TestStolenNodeOpensAndSignsNothing(t *testing.T) {
 	if steps := must(p.admin().ReplaceKeys(ctx, api.ReplaceKeysRequest{}))(t).WaitingFor; steps[0].Code != "remove_node" {
 		t.Errorf("the steps are %+v", steps)
 	}
-	testcluster.Poll(t, "the stolen node is removed", func() error { return p.admin().RemoveNode(ctx, gone.Name) })
+	testwait.Poll(t, "the stolen node is removed", func() error { return p.admin().RemoveNode(ctx, gone.Name) })
 	p.replaceKeys()
 
 	if forgeryWorks() {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/identity/mfa/softkey"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // lena, otto and the pilot bob are in the directory. noor and the pilot pia have accounts of the center's own.
@@ -158,7 +159,7 @@ func (v *voyage) centerIsRestored() {
 		must(v.admin().ResumeSite(ctx, s.name))(t)
 	}
 	v.callAtPort(shipOf(v.byFile), v.old)
-	await(t, "the linked ship does not block her for a review", func() bool { return v.linked.user("pia").Blocked })
+	testwait.Until(t, "the linked ship does not block her for a review", func() bool { return v.linked.user("pia").Blocked })
 	v.expectCrews("otto", "lena noor", "")
 }
 

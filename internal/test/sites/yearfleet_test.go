@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -19,6 +17,8 @@ import (
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/release"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testprocess"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // ship is what the year needs of a site, whichever release it runs.
@@ -36,18 +36,14 @@ func startReleasedShip(t *testing.T, name string) ship {
 	t.Helper()
 	releases := release.All()
 	program := releases[slices.IndexFunc(releases, func(r release.Release) bool { return r.Version == "0.3.0" })].Program(t)
-	dir, address := filepath.Join(t.TempDir(), "data"), testcluster.FreeAddress(t)
-	cmd := exec.CommandContext(t.Context(), program, "serve", "--data", dir, "--http", address, "--no-rate-limit")
-	cmd.Env = []string{"KEYSTONE_PUBLIC_URL=https://" + name + ".auth.example.com", "KEYSTONE_ARGON2_MEMORY_KIB=64", "KEYSTONE_ARGON2_PASSES=1"}
-	noError(t, cmd.Start())
-	t.Cleanup(func() { _ = cmd.Wait() }) // it was killed with the test's context
-	public := must(client.New("http://" + address))(t)
-	await(t, "release 0.3.0 does not start", func() bool { ready, _ := public.Ready(t.Context()); return ready })
-	operator := must(client.New("unix:" + node.Socket(dir)))(t)
-	must(operator.CreateUser(t.Context(), api.CreateUserRequest{
+	n := testprocess.Serve(t, testprocess.Config{
+		Program: program,
+		Env:     []string{"KEYSTONE_PUBLIC_URL=https://" + name + ".auth.example.com", "KEYSTONE_NO_RATE_LIMIT=true"},
+	})
+	must(n.Operator.CreateUser(t.Context(), api.CreateUserRequest{
 		Username: name + "-admin", Email: name + "@example.org", Password: testcluster.Password, Roles: []string{"admin"},
 	}))(t)
-	return ship{name, func() *client.Client { return operator }, func() *client.Client { return public }}
+	return ship{name, func() *client.Client { return n.Operator }, func() *client.Client { return n.Public }}
 }
 
 // yearLength is how far in the past the test clocks begin. They end at the present, where the released program is all along.
@@ -131,7 +127,7 @@ func (v *voyage) expectAboard(s ship, want ...string) {
 	v.t.Helper()
 	ctx := v.t.Context()
 	if s.name == v.linked.name { // it follows within seconds. Trying passwords meanwhile would lock the accounts.
-		testcluster.Poll(v.t, "the linked ship does not follow the center", func() error {
+		testwait.Poll(v.t, "the linked ship does not follow the center", func() error {
 			for _, name := range everybodyAtSea {
 				if u, err := s.operator().User(ctx, name); (err == nil && u.IsActive && !u.Blocked) != slices.Contains(want, name) {
 					return fmt.Errorf("%s is not as expected", name)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testbrowser"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // Issuer is how browsers and applications know the cluster of these tests. Each connection to it goes to another node.
@@ -28,7 +29,7 @@ func StartProvider(t *testing.T, change ...func(*node.Config)) *Cluster {
 		}
 	})
 	for _, n := range c.Nodes {
-		Poll(t, "there is no key for ID tokens", func() error {
+		testwait.Poll(t, "there is no key for ID tokens", func() error {
 			answer, err := http.Get("http://" + n.Config().HTTP + "/.well-known/jwks.json")
 			if err != nil {
 				return err

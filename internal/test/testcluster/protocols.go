@@ -5,6 +5,7 @@ import (
 
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/ops/authority"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // WithProtocols turns on the listeners for LDAP and RADIUS. A node that is started again gets other ports.
@@ -19,7 +20,7 @@ func (n *Node) Protocols() authority.Addresses { return n.Running().Protocols() 
 // AuthorityPEM returns the certificate that clients of those listeners have to trust.
 func (n *Node) AuthorityPEM() (text string) {
 	n.t.Helper()
-	Poll(n.t, n.Name+" has no certificate authority", func() error {
+	testwait.Poll(n.t, n.Name+" has no certificate authority", func() error {
 		listeners, err := n.Operator().Listeners(context.Background())
 		text = listeners.CACertificate
 		return err

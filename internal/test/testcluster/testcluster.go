@@ -27,14 +27,12 @@ import (
 	"github.com/keystone-auth/keystone/internal/state/settings"
 	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testport"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
 // Password is that of every user that a Cluster makes.
 const Password = "Zx9!kestrel-Moor"
-
-// patience bounds every wait of a test on a busy machine; nothing is expected to take that long.
-const patience = 3 * time.Minute
 
 // Cluster is some nodes of one cluster.
 type Cluster struct {
@@ -88,7 +86,8 @@ func prepareNodes(t testing.TB, n int, change func(*node.Config)) *Cluster {
 			Timings:  cluster.Timings{Retry: 50 * time.Millisecond, Stabilisation: 100 * time.Millisecond},
 			Settings: settings.Defaults(), NoLimits: true,
 			Hasher:  secret.HasherConfig{Params: secret.Params{MemoryKiB: 64, Passes: 1, Lanes: 1}, Queue: 1000},
-			Consult: patience,
+			Consult: testwait.Patience,
+			RSAKeys: pooledRSAKeys(t),
 			Version: "test", Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
 			Fatal: func(err error) { t.Errorf("%s stopped: %v", peer.Name, err) },
 		}
@@ -96,6 +95,9 @@ func prepareNodes(t testing.TB, n int, change func(*node.Config)) *Cluster {
 			config.Bind, config.Initial = peer.Address, initial
 		}
 		change(&config)
+		if underRaceDetector && n > 1 && !dependsOnTimings(config) {
+			WithSteadyLeader(&config)
+		}
 		c.Nodes = append(c.Nodes, &Node{Name: peer.Name, Dir: config.DataDir, t: t, config: config})
 	}
 	return c
@@ -136,27 +138,11 @@ func (c *Cluster) finish() {
 	}
 }
 
-// Poll asks until done says yes, and fails the test with the last reason when it never does.
-func Poll(t testing.TB, what string, done func() error) {
-	t.Helper()
-	deadline := time.Now().Add(patience)
-	for {
-		err := done()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s: %v", what, err)
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
-}
-
 // WaitReady returns when each running node can answer and the cluster is filled.
 func (c *Cluster) WaitReady() {
 	c.t.Helper()
 	for _, n := range c.running() {
-		Poll(c.t, n.Name+" is not ready", func() error {
+		testwait.Poll(c.t, n.Name+" is not ready", func() error {
 			ready, err := n.Operator().Ready(context.Background())
 			if err == nil && !ready {
 				return fmt.Errorf("not yet")
@@ -169,7 +155,7 @@ func (c *Cluster) WaitReady() {
 // WaitAgreed returns when all running nodes have applied the same log and have the same state.
 func (c *Cluster) WaitAgreed() {
 	c.t.Helper()
-	Poll(c.t, "the nodes do not agree", c.Agreed)
+	testwait.Poll(c.t, "the nodes do not agree", c.Agreed)
 }
 
 // Agreed says which running nodes have applied another part of the log or have another state than the first one.
@@ -203,7 +189,7 @@ func (c *Cluster) running() (all []*Node) {
 // Leader returns the node that leads, when there is one.
 func (c *Cluster) Leader() (leader *Node) {
 	c.t.Helper()
-	Poll(c.t, "nobody leads", func() error {
+	testwait.Poll(c.t, "nobody leads", func() error {
 		for _, n := range c.running() {
 			if n.Running().Cluster().Role() == "leader" {
 				leader = n
@@ -267,7 +253,7 @@ func (n *Node) Stop() {
 	if running == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), testwait.Patience)
 	defer cancel()
 	if err := running.Close(ctx); err != nil {
 		n.t.Errorf("%s did not stop cleanly: %v", n.Name, err)

@@ -11,6 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // Login signs a user in with Password, and waits out an election.
@@ -18,7 +19,7 @@ func Login(t *testing.T, n *Node, user string) api.TokenResponse {
 	t.Helper()
 	var tokens api.TokenResponse
 	var err error
-	Poll(t, n.Name+": login", func() error {
+	testwait.Poll(t, n.Name+": login", func() error {
 		tokens, err = n.Client().Login(t.Context(), api.TokenRequest{Username: user, Password: Password})
 		if client.CodeOf(err) == "temporarily_unavailable" {
 			return err // this machine is busy and the cluster is electing

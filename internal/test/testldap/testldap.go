@@ -19,6 +19,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testca"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // Server is an LDAPS address, with the authority to trust there.
@@ -41,7 +42,7 @@ func trusting(roots *x509.CertPool) *tls.Config {
 // Dial returns a connection that is closed when the test ends.
 func (s Server) Dial(t testing.TB) (conn *ldap.Conn) {
 	t.Helper()
-	testcluster.Poll(t, "no LDAP connection", func() (err error) {
+	testwait.Poll(t, "no LDAP connection", func() (err error) {
 		conn, err = ldap.DialURL("ldaps://"+s.Address, ldap.DialWithTLSConfig(s.TLS))
 		return err
 	})
@@ -67,7 +68,7 @@ func NewApp(t testing.TB, operator *client.Client, name string, options api.Clie
 	t.Helper()
 	options.Protocol = api.To("ldap")
 	var made api.Client
-	testcluster.Poll(t, "an LDAP client", func() (err error) { // which needs the newest command version
+	testwait.Poll(t, "an LDAP client", func() (err error) { // which needs the newest command version
 		made, err = operator.CreateClient(t.Context(), api.CreateClientRequest{ClientID: name, Name: name, ClientOptions: options})
 		return err
 	})

@@ -21,7 +21,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 const (
@@ -116,7 +116,7 @@ func TestWhichWorkloadTokensAreAccepted(t *testing.T) {
 	if answer := k.asWorkload("", p.token(nil)); !strings.Contains(answer.Description, "client_id") {
 		t.Errorf("without a client_id: %+v", answer)
 	}
-	testcluster.Poll(t, "the audit log has the cause and the subject", func() error {
+	testwait.Poll(t, "the audit log has the cause and the subject", func() error {
 		page, err := k.admin.AuditEvents(t.Context(), client.AuditQuery{Search: "workload_subject"})
 		if err == nil && !strings.Contains(fmt.Sprint(page.Events), jobSubject+"2") {
 			err = os.ErrNotExist

@@ -7,7 +7,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
-	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func TestAuditLogSaysWhyAWorkloadWasRefused(t *testing.T) {
@@ -28,7 +28,7 @@ func TestAuditLogSaysWhyAWorkloadWasRefused(t *testing.T) {
 		if answer := k.asWorkload(clientID, c.token); answer.Error != "invalid_client" {
 			t.Errorf("%s: %+v", c.cause, answer)
 		}
-		testcluster.Poll(t, "the audit log has the cause "+c.cause, func() error {
+		testwait.Poll(t, "the audit log has the cause "+c.cause, func() error {
 			page, err := k.admin.AuditEvents(t.Context(), client.AuditQuery{Search: c.cause})
 			if err == nil && !slices.ContainsFunc(page.Events, func(e api.AuditEvent) bool { return e.Cause == c.cause }) {
 				err = fmt.Errorf("it has %+v", page.Events)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/internal/test/testradius"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // connect plays ada's packets, such as "in:1 start:1 stop:1" with the Acct-Session-Id after the colon. Accounting has no Class.
@@ -125,7 +126,7 @@ func TestNAKWithoutCauseIsNotRepeated(t *testing.T) {
 	f.change(func(c *Client) { c.DisconnectPort = uint16(conn.LocalAddr().(*net.UDPAddr).Port) })
 	f.connect(homeAddress, "in")
 	one := f.server.sessions.values()[0]
-	await(t, "the NAK doesn't arrive", func() bool {
+	testwait.Until(t, "the NAK doesn't arrive", func() bool {
 		return f.server.disconnect(t.Context(), one) == disconnectAnswer{code: codeDisconnectNAK}.reason()
 	})
 	if s := f.restarted(); len(s.RecentlyUnconfirmed()) != 1 || s.sessions.values()[0].tries.Load() < maxRetries {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/test/testradius"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // These tests follow what the source of hostapd, radsecproxy and OpenSSH does.
@@ -134,7 +135,7 @@ func TestStrayEAPKeepsRadSecOpen(t *testing.T) {
 	s := f.begin(typePEAP)
 	for i, message := range [][]byte{encodeEAP(eapResponse, s.id-1, typePEAP, 0), encodeEAP(eapRequest, 0, typeIdentity), {eapResponse}} {
 		conn.Write(f.Packet(codeAccessRequest, "", testradius.Attribute(attrEAPMessage, message), testradius.Attribute(attrState, s.state)))
-		await(t, "the message is not dropped", func() bool { return f.server.Stats().Dropped[DropUnexpectedEAP] > uint64(i) })
+		testwait.Until(t, "the message is not dropped", func() bool { return f.server.Stats().Dropped[DropUnexpectedEAP] > uint64(i) })
 		conn.Write(f.Packet(codeAccessRequest, password, userName))
 		if reply, err := readPacket(conn); err != nil || reply[0] != codeAccessAccept {
 			t.Fatalf("after %x: %x, %v", message, reply, err)

@@ -228,12 +228,3 @@ func ttlsPAP(name, password string) (message []byte) {
 	}
 	return message
 }
-
-func await(t testing.TB, what string, holds func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !holds(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal(what)
-		}
-	}
-}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/internal/test/testradius"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func TestSessionsSurviveRestarts(t *testing.T) {
@@ -45,11 +46,11 @@ func TestSessionsSurviveRestarts(t *testing.T) {
 	s = restart(file)
 	f.lockDown()
 	s.Disconnect(t.Context(), [16]byte{}, "wifi")
-	await(t, "no Disconnect-Request after the restart", func() bool { return len(requests) > 0 })
+	testwait.Until(t, "no Disconnect-Request after the restart", func() bool { return len(requests) > 0 })
 	if p := <-requests; string(p.Value(attrUserName)) != "ada" || !bytes.Equal(p.Value(attrStation), station[2:]) {
 		t.Errorf("request %x", p)
 	}
-	await(t, "the session is kept", func() bool { return s.Disconnect(t.Context(), [16]byte{1}, "") == nil && s.Stats().Sessions == 0 })
+	testwait.Until(t, "the session is kept", func() bool { return s.Disconnect(t.Context(), [16]byte{1}, "") == nil && s.Stats().Sessions == 0 })
 	if stop(s); string(file) != "[]" {
 		t.Errorf("the file still has %s", file)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/test/testradius"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 var userName = testradius.Attribute(attrUserName, "ada")
@@ -71,7 +72,7 @@ func TestDrops(t *testing.T) {
 				t.Errorf("reply %x after %d sign-ins", reply, f.signIns.Load())
 			}
 			if test.want != DropUnavailable {
-				await(t, "the device is not named", func() bool {
+				testwait.Until(t, "the device is not named", func() bool {
 					named := f.server.RecentDrops()
 					return len(named) == 1 && named[0].Reason == test.want && named[0].Address.String() == f.Address
 				})
@@ -149,7 +150,7 @@ func TestDisconnect(t *testing.T) {
 				t.Errorf("unconfirmed: %v", left)
 			}
 		} else {
-			await(t, "the session is kept", func() bool { return f.server.Stats().Sessions == 0 })
+			testwait.Until(t, "the session is kept", func() bool { return f.server.Stats().Sessions == 0 })
 		}
 		if p := <-requests; string(p.Value(attrUserName)) != "ada" || !bytes.Equal(p.Value(attrStation), station[2:]) {
 			t.Errorf("request %x", p)

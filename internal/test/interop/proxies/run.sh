@@ -4,7 +4,7 @@
 set -eu
 (cd "$1" && internal/test/need/install.sh nginx caddy traefik)
 cd "$(dirname "$0")"
-PATH=$PATH:/usr/sbin:$1/bin/tools/bin
+PATH=$PATH:/usr/sbin:$("$1/internal/test/need/tools.sh")/bin
 npm install --silent --no-audit --no-fund
 for host in auth.example.com app.example.net; do
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -subj /CN=proxy -keyout "$host.key" -out "$host.pem" \

@@ -21,6 +21,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testca"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func (v *visitor) dn() string { return "uid=" + v.name + ",dc=example,dc=org" }
@@ -96,7 +97,7 @@ func TestDirectoryOwnsItsAccounts(t *testing.T) {
 	tokens, err := n.Client().Login(ctx, api.TokenRequest{Username: "lena", Password: "directory-Password-1"})
 	must(nil, err)
 	d.leaveGroup(t)
-	testcluster.Poll(t, "the round leaves the role of a group", func() error {
+	testwait.Poll(t, "the round leaves the role of a group", func() error {
 		u, err := operator.User(ctx, "lena")
 		if slices.Contains(u.Roles, "editor") {
 			return fmt.Errorf("roles %v", u.Roles)

@@ -16,6 +16,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testldap"
 	"github.com/keystone-auth/keystone/internal/test/testradius"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestPAMRefusesRoot runs itself again in a private mount and network namespace, so that the machine's PAM settings stay as they are.
@@ -40,7 +41,7 @@ func TestPAMRefusesRoot(t *testing.T) {
 	request := api.CreateClientRequest{ClientID: "hosts", Name: "Hosts", AllowedIPs: []string{"127.0.0.1/32"}}
 	request.Protocol, request.RADIUS = api.To("radius"), api.To(&api.RADIUSOptions{MessageAuthenticatorOptional: true, NoDisconnect: true})
 	var hosts api.Client
-	testcluster.Poll(t, "a RADIUS client", func() (err error) { hosts, err = operator.CreateClient(t.Context(), request); return err })
+	testwait.Poll(t, "a RADIUS client", func() (err error) { hosts, err = operator.CreateClient(t.Context(), request); return err })
 	module, _ := exec.Command(find, "pam_radius_auth.so").Output()
 	servers := testradius.WriteFile(t, t.TempDir(), "servers", c.Leader().Protocols().RADIUS+" "+hosts.ClientSecret+" 30\n")
 	testradius.WriteFile(t, "/etc/pam.d", "host", "auth required "+strings.TrimSpace(string(module))+" conf="+servers+"\n")
@@ -60,7 +61,7 @@ func TestPAMRefusesRoot(t *testing.T) {
 	}) {
 		t.Errorf("the doctor says %+v, %v", checkup.Findings, err)
 	}
-	testcluster.Poll(t, "the audit log lacks ada's two sign-ins", func() error {
+	testwait.Poll(t, "the audit log lacks ada's two sign-ins", func() error {
 		log, err := operator.AuditEvents(t.Context(), client.AuditQuery{View: "sign_ins", ClientID: "hosts", PerPage: 100})
 		if accepted := slices.DeleteFunc(log.Events, func(e api.AuditEvent) bool { return e.Result != "success" }); err == nil && len(accepted) != 2 {
 			return fmt.Errorf("it has %+v", accepted)

@@ -22,6 +22,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/ops/backup"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testldap"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/internal/wire/radius"
 )
 
@@ -71,7 +72,7 @@ func (c *clockedCluster) restartWithClocks(offset time.Duration) {
 
 func (c *clockedCluster) await(what string, done func() bool) {
 	c.t.Helper()
-	testcluster.Poll(c.t, what, func() error {
+	testwait.Poll(c.t, what, func() error {
 		if !done() {
 			return errors.New("not yet")
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testldap"
 	"github.com/keystone-auth/keystone/internal/test/testradius"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/internal/wire/radius"
 )
 
@@ -122,7 +123,7 @@ func checkUnconfirmedDevices(t *testing.T, e *entrance) {
 			t.Errorf("%s: %+v", r.name, left)
 		}
 	}
-	testcluster.Poll(t, "the doctor doesn't name the device", func() error {
+	testwait.Poll(t, "the doctor doesn't name the device", func() error {
 		checkup, err := operator.Doctor(t.Context())
 		if !slices.ContainsFunc(checkup.Findings, func(f api.Finding) bool {
 			return f.Code == "radius_disconnect_unconfirmed" && slices.Contains(f.Subjects, disabled.device.Address+" phone")
@@ -209,7 +210,7 @@ func TestDirectoryLeaverIsDisconnected(t *testing.T) {
 	d.changeMembership(v, (*ldap.ModifyRequest).Delete)
 	goesOn := v.connect("radius", testcluster.Password)
 	d.change(t, func(conn *ldap.Conn) error { return conn.Del(ldap.NewDelRequest(v.dn(), nil)) })
-	testcluster.Poll(t, "the round doesn't end the connection", func() error {
+	testwait.Poll(t, "the round doesn't end the connection", func() error {
 		if goesOn() {
 			return errors.New("it goes on")
 		}

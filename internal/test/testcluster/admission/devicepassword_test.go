@@ -16,6 +16,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // newDeviceClient creates an LDAP or RADIUS application, which only these groups may use if there are any.
@@ -95,7 +96,7 @@ func checkDevicePasswordPage(m *managedTeam) {
 	if m.signsInWith(m.name, nas, password) {
 		m.t.Error("a revoked password works")
 	}
-	testcluster.Poll(m.t, "the activity does not say why the bind was refused", func() error {
+	testwait.Poll(m.t, "the activity does not say why the bind was refused", func() error {
 		if !strings.Contains(b.Open(testcluster.Issuer+"/account/activity").Page, "not one of your current passwords for this application") {
 			return errors.New(b.Text())
 		}
@@ -201,7 +202,7 @@ func TestAuthorityLasts(t *testing.T) {
 		n.Configure(func(c *node.Config) { c.Secret, c.Previous = held[0], held[1:] })
 		n.Start()
 		c.WaitReady()
-		testcluster.Poll(t, "something still needs the other secret", func() error {
+		testwait.Poll(t, "something still needs the other secret", func() error {
 			status, err := n.Operator().Cluster(t.Context())
 			if err == nil && !status.SecretSettled {
 				err = errors.New("not yet")

@@ -20,6 +20,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func list(names ...string) api.Patch[[]string] { return api.To(append([]string{}, names...)) }
@@ -282,7 +283,7 @@ func checkLeavingOffline(v *visitor) {
 	v.must(nil, err)
 	tokens, err := verify.Start(v.t.Context(), verify.Config{URL: "http://" + v.node().Config().HTTP, Issuer: fmt.Sprint(claims["iss"]), Audience: fmt.Sprint(claims["aud"])})
 	v.must(nil, err)
-	testcluster.Poll(v.t, "a member's token is refused", func() error { _, err := tokens.Verify(good); return err })
+	testwait.Poll(v.t, "a member's token is refused", func() error { _, err := tokens.Verify(good); return err })
 	for name, token := range map[string]string{"direct": direct, "exchanged": exchanged, "of a moved group": later} {
 		if _, err := tokens.Verify(token); !errors.Is(err, verify.ErrInvalid) {
 			v.t.Errorf("%s: %v", name, err)
@@ -321,7 +322,7 @@ func TestDirectoryFillsGroups(t *testing.T) {
 		t.Fatalf("%+v, %v", g, err)
 	}
 	d.leaveGroup(t)
-	testcluster.Poll(t, "she stays in the group", func() error {
+	testwait.Poll(t, "she stays in the group", func() error {
 		if lena, err := n.Operator().User(t.Context(), "lena"); err != nil || len(lena.Groups) > 0 {
 			return fmt.Errorf("%v, %w", lena.Groups, err)
 		}

@@ -11,13 +11,14 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestHelpDesk goes through the work of the built-in roles. The subtests share a cluster.
 func TestHelpDesk(t *testing.T) {
 	testcluster.InParallel(t)
 	e := newEntrance(t)
-	testcluster.Poll(t, "the built-in roles are missing", func() error { return testcluster.ErrorOf(e.Leader().Operator().Role(t.Context(), iam.RoleAuditReader)) })
+	testwait.Poll(t, "the built-in roles are missing", func() error { return testcluster.ErrorOf(e.Leader().Operator().Role(t.Context(), iam.RoleAuditReader)) })
 	for name, check := range map[string]func(*visitor){
 		"reset link": checkHelpDeskLink, "protection": checkProtection, "disabling": checkHelpDeskDisabling, "locks": checkLocksWithoutEnd,
 		"one-time code": checkOneTimeCode, "auditor": checkAuditor, "off-boarding": checkOffboarding, "maker rejoins": checkMakerRejoins,
@@ -152,7 +153,7 @@ func checkLocksWithoutEnd(v *visitor) {
 	defer v.setDuringTest("KEYSTONE_LOCKOUT_UNTIL_UNLOCKED", "true")()
 	defer v.setDuringTest("MAX_LOGIN_ATTEMPTS", "1")()
 	v.refuses("invalid_grant", signIn("wrong"))
-	testcluster.Poll(v.t, "the account is not locked", func() error {
+	testwait.Poll(v.t, "the account is not locked", func() error {
 		if u, err := v.operator.User(ctx, v.name); u.LockedBy != "failed_sign_ins" {
 			return errors.Join(err, errors.New("locked by "+u.LockedBy))
 		}
@@ -307,7 +308,7 @@ func checkPasswordClientAudience(v *visitor) {
 func TestImportedRoleNamedSupport(t *testing.T) {
 	testcluster.InParallel(t)
 	ctx, operator := t.Context(), testcluster.Start(t, 1).Leader().Operator()
-	testcluster.Poll(t, "the built-in roles are missing", func() error { return testcluster.ErrorOf(operator.Role(ctx, iam.RoleAuditReader)) })
+	testwait.Poll(t, "the built-in roles are missing", func() error { return testcluster.ErrorOf(operator.Role(ctx, iam.RoleAuditReader)) })
 	if _, err := operator.Import(ctx, api.ImportRequest{
 		Source: "shop", Cursor: "1", OnConflict: "fail",
 		Roles:  []api.ImportRole{{ID: iam.NewID().String(), Name: iam.RoleSupport, RoleDetails: api.RoleDetails{Protected: true}}},

@@ -21,6 +21,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/need"
 	"github.com/keystone-auth/keystone/internal/test/testca"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/internal/wire/outbound"
 )
 
@@ -121,7 +122,7 @@ func (d *directoryServer) start(t *testing.T) {
 		_ = server.Wait() // killed
 	})
 	t.Cleanup(d.stop)
-	testcluster.Poll(t, "slapd does not answer", func() error {
+	testwait.Poll(t, "slapd does not answer", func() error {
 		conn, err := ldap.DialURL(d.plain)
 		if err == nil {
 			err = conn.Close()
@@ -279,7 +280,7 @@ func TestDirectoryPasswords(t *testing.T) {
 		t.Error("somebody who is in the directory was logged out")
 	}
 	d.change(t, func(conn *ldap.Conn) error { return conn.Del(ldap.NewDelRequest("uid=lena,dc=example,dc=org", nil)) })
-	testcluster.Poll(t, "somebody who has left the directory is still logged in", func() error {
+	testwait.Poll(t, "somebody who has left the directory is still logged in", func() error {
 		if open := sessions("lena"); open > 0 {
 			return fmt.Errorf("%d sessions", open)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 const (
@@ -134,7 +135,7 @@ func TestChangesOfEntriesArrive(t *testing.T) {
 		id = u.ID
 	}
 	d.replace(t, "cn=Somebody", "sn", "Vogt")
-	testcluster.Poll(t, "a name arrives only at a sign-in", func() error {
+	testwait.Poll(t, "a name arrives only at a sign-in", func() error {
 		if u, err := n.Operator().User(t.Context(), id); err != nil || u.LastName != "Vogt" {
 			return fmt.Errorf("%s, %w", u.LastName, err)
 		}
@@ -168,7 +169,7 @@ func TestDirectoryTestExplains(t *testing.T) {
 			t.Errorf("%s: %+v", name, *result.Steps)
 		}
 	}
-	testcluster.Poll(t, "the audit log does not tell of the twins", func() error {
+	testwait.Poll(t, "the audit log does not tell of the twins", func() error {
 		if failed, err := n.Operator().AuditEvents(t.Context(), client.AuditQuery{Type: "login.failed"}); !strings.Contains(fmt.Sprintf("%+v", failed), "directory_ambiguous") {
 			return fmt.Errorf("%+v, %w", failed, err)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -25,7 +26,7 @@ func (d *directoryServer) set(v *visitor, attribute, value string) {
 
 // awaitRound waits until the periodic check has recorded something about the visitor.
 func (v *visitor) awaitRound(recorded func(iam.User, iam.Link) bool) {
-	testcluster.Poll(v.t, "the directory's answer is not recorded", func() error {
+	testwait.Poll(v.t, "the directory's answer is not recorded", func() error {
 		return v.Leader().Running().Store().View(func(r *store.Reader) error {
 			if u, _ := r.UserByUsername(v.name); !recorded(u, access.OwnerOf(r, u).Link) {
 				return fmt.Errorf("left: %t", u.LeftDirectory)

@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testldap"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func TestLinuxClient(t *testing.T) {
@@ -65,11 +66,11 @@ func checkLinuxFields(v *visitor) {
 
 func checkSudoGroup(v *visitor) {
 	ctx, hosts, admins := v.t.Context(), v.createLinuxHosts(), v.name+" Admins"
-	testcluster.Poll(v.t, "the help desk's role is missing", func() error { return testcluster.ErrorOf(v.operator.Role(ctx, iam.RoleSupport)) })
+	testwait.Poll(v.t, "the help desk's role is missing", func() error { return testcluster.ErrorOf(v.operator.Role(ctx, iam.RoleSupport)) })
 	_, desk := v.supported()
 	explains := func(sudo bool) {
 		v.t.Helper()
-		testcluster.Poll(v.t, "access explain", func() error { // POSIX names are assigned in the background
+		testwait.Poll(v.t, "access explain", func() error { // POSIX names are assigned in the background
 			e, err := v.operator.ExplainAccess(ctx, v.name, hosts, "")
 			if got := e.Claims["linux"]; err != nil || got["sudo"] != sudo || got["posix_name"] == "" {
 				return fmt.Errorf("got %v, %v, want sudo %v", got, err, sudo)
@@ -150,10 +151,10 @@ func TestCutOffNodeServesHostsNoOldFiles(t *testing.T) {
 	c := testcluster.StartWith(t, 3, func(c *node.Config) { c.StaleReads = time.Hour })
 	testldap.NewApp(t, c.Leader().Operator(), "hosts", api.ClientOptions{Linux: api.To(true)})
 	left := c.Nodes[2].Client()
-	testcluster.Poll(t, "there is no revocation list", func() error { return testcluster.ErrorOf(left.SSHRevocationList(t.Context())) })
+	testwait.Poll(t, "there is no revocation list", func() error { return testcluster.ErrorOf(left.SSHRevocationList(t.Context())) })
 	c.Nodes[0].Stop()
 	c.Nodes[1].Stop()
-	testcluster.Poll(t, "the node still answers", func() error {
+	testwait.Poll(t, "the node still answers", func() error {
 		if _, err := left.SSHRevocationList(t.Context()); client.CodeOf(err) != "temporarily_unavailable" {
 			return errors.Join(errors.New("no refusal"), err)
 		}
@@ -185,7 +186,7 @@ func checkSettingsListEveryNode(v *visitor) {
 	for _, n := range v.Nodes {
 		want = append(want, "ldaps://"+n.Protocols().LDAPS)
 	}
-	testcluster.Poll(v.t, "the settings lack a node", func() error { // a busy node may miss one survey
+	testwait.Poll(v.t, "the settings lack a node", func() error { // a busy node may miss one survey
 		s, err := v.operator.LinuxSettings(v.t.Context(), hosts)
 		if err != nil {
 			return err

@@ -12,6 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func TestProviderGroupsEndWithTheProvider(t *testing.T) {
@@ -80,7 +81,7 @@ func TestTimedMembership(t *testing.T) {
 	}
 
 	v.must(nil, until(time.Now().Add(4*time.Second)))
-	testcluster.Poll(t, "the leader removes the membership", func() error {
+	testwait.Poll(t, "the leader removes the membership", func() error {
 		if part, err := v.operator.GroupMembers(ctx, v.team(), client.ListQuery{}); err != nil || len(part.Members) > 0 {
 			return fmt.Errorf("%+v, %w", part, err)
 		}
@@ -130,7 +131,7 @@ func TestNobodyProlongsTheirOwnMembership(t *testing.T) {
 		return api.UpdateUserRequest{RoleEnds: &map[string]*time.Time{"admin": at}}
 	}
 	v.must(operator.CreateGroup(ctx, api.GroupSpec{Name: api.To("On-call")}))
-	testcluster.Poll(t, "the cluster can store an end", func() error { _, err := operator.UpdateUser(ctx, "ada", ends(&end)); return err })
+	testwait.Poll(t, "the cluster can store an end", func() error { _, err := operator.UpdateUser(ctx, "ada", ends(&end)); return err })
 	v.must(operator.ChangeMembers(ctx, "On-call", api.MembersRequest{Add: []string{"ada"}, Until: &end}))
 	tokens, err := c.Leader().Client().Login(ctx, api.TokenRequest{Username: "ada", Password: testcluster.Password})
 	v.must(nil, err)
@@ -159,7 +160,7 @@ func TestHeldBackClusterRefusesSuspendedGroups(t *testing.T) {
 	testcluster.InParallel(t)
 	e := &entrance{Cluster: testcluster.StartWith(t, 1, func(c *node.Config) { c.Settings.URL, c.HoldCommands = testcluster.Issuer, 4 })}
 	ctx, operator := t.Context(), e.Leader().Operator()
-	testcluster.Poll(t, "the cluster has groups", func() error { _, err := operator.CreateGroup(ctx, api.GroupSpec{Name: api.To("Other")}); return err })
+	testwait.Poll(t, "the cluster has groups", func() error { _, err := operator.CreateGroup(ctx, api.GroupSpec{Name: api.To("Other")}); return err })
 	if _, err := operator.CreateRole(ctx, api.RoleRequest{Name: "auditor"}); err != nil {
 		t.Fatal(err)
 	}

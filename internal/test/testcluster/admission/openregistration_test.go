@@ -11,6 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestOpenRegistrationWarns: with the default settings anybody can register, and the log says so.
@@ -21,7 +22,7 @@ func TestOpenRegistrationWarns(t *testing.T) {
 	must(nil, err)
 	t.Cleanup(func() { _ = log.Close() })
 	c := testcluster.StartWith(t, 1, func(c *node.Config) { c.Logger = slog.New(slog.NewTextHandler(log, nil)) })
-	testcluster.Poll(t, "the node does not warn", func() error {
+	testwait.Poll(t, "the node does not warn", func() error {
 		text, err := os.ReadFile(log.Name())
 		if err == nil && !strings.Contains(string(text), `level=WARN msg="registration is open`) {
 			return errors.New(string(text))

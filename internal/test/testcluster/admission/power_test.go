@@ -14,13 +14,14 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestPowerOverOthers tries each way around the limits of managers and administrators. The subtests share a cluster.
 func TestPowerOverOthers(t *testing.T) {
 	testcluster.InParallel(t)
 	e := newEntrance(t)
-	testcluster.Poll(t, "the built-in roles are missing", func() error { return testcluster.ErrorOf(e.Leader().Operator().Role(t.Context(), iam.RoleSupport)) })
+	testwait.Poll(t, "the built-in roles are missing", func() error { return testcluster.ErrorOf(e.Leader().Operator().Role(t.Context(), iam.RoleSupport)) })
 	run := func(name string, check func(*managedTeam)) {
 		t.Run(name, func(t *testing.T) { check(e.newVisitor(t, wayIn{}).newManagedTeam()) })
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testradius"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/internal/wire/radius"
 )
 
@@ -61,7 +62,7 @@ func (r *radiusCase) wantDrop(n *testcluster.Node, device testradius.Device, rea
 }
 
 func (r *radiusCase) awaitCause(cause string) {
-	testcluster.Poll(r.t, "the history lacks "+cause, func() error {
+	testwait.Poll(r.t, "the history lacks "+cause, func() error {
 		log, err := r.operator.AuditEvents(r.t.Context(), client.AuditQuery{View: "sign_ins", ClientID: r.name, PerPage: 100})
 		if !slices.ContainsFunc(log.Events, func(e api.AuditEvent) bool { return e.Cause == cause && e.Username == r.name }) {
 			return fmt.Errorf("%+v, %v", log.Events, err)
@@ -92,7 +93,7 @@ func TestRADIUS(t *testing.T) {
 		r, alone := e.newRADIUSCase(t, ""), e.Nodes[2]
 		e.Nodes[0].Stop()
 		e.Nodes[1].Stop()
-		testcluster.Poll(t, "the node keeps its lease", func() error {
+		testwait.Poll(t, "the node keeps its lease", func() error {
 			if alone.Running().Cluster().HasLease() {
 				return fs.ErrExist
 			}
@@ -296,7 +297,7 @@ func checkRADIUSAddresses(r *radiusCase) {
 	r.wantDrop(r.Followers()[0], stranger, radius.DropUnknownAddress)
 	r.wantDrop(r.Followers()[1], ofWider, radius.DropWrongSecret)
 	for code, address := range map[string]string{"radius_unknown_device": stranger.Address, "radius_wrong_secret": ofWider.Address} {
-		testcluster.Poll(r.t, "the doctor lacks "+code, func() error {
+		testwait.Poll(r.t, "the doctor lacks "+code, func() error {
 			checkup, err := r.operator.Doctor(r.t.Context())
 			if !slices.ContainsFunc(checkup.Findings, func(f api.Finding) bool { return f.Code == code && slices.Contains(f.Subjects, address) }) {
 				return fmt.Errorf("%+v, %v", checkup.Findings, err)

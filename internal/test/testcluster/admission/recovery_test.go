@@ -10,13 +10,14 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testssh"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
 func TestRecovery(t *testing.T) {
 	testcluster.InParallel(t)
 	e := newEntrance(t)
-	testcluster.Poll(t, "the built-in roles are missing", func() error { return testcluster.ErrorOf(e.Leader().Operator().Role(t.Context(), iam.RoleSupport)) })
+	testwait.Poll(t, "the built-in roles are missing", func() error { return testcluster.ErrorOf(e.Leader().Operator().Role(t.Context(), iam.RoleSupport)) })
 	for name, replace := range map[string]func(*visitor){
 		"link": func(v *visitor) {
 			testcluster.NewBrowser(v.t, v.Cluster).Open(v.setupLink(v.name).URL).Submit("password", "Yet-Another-Phrase-82")

@@ -7,13 +7,14 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // logInBySAML is the way of people whose identity provider knows SAML alone: a new account, and the same one at the next login. An
 // answer is good once, and only for the browser that was sent for it.
 func logInBySAML(t *testing.T, down *testcluster.Cluster, up acme, app *testcluster.Application) {
 	operator := down.Nodes[0].Operator()
-	testcluster.Poll(t, "the provider has no key", func() error { // which takes long to make on a busy machine
+	testwait.Poll(t, "the provider has no key", func() error { // which takes long to make on a busy machine
 		_, err := up.Nodes[0].Operator().SAMLStatus(t.Context())
 		return err
 	})

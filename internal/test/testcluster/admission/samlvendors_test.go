@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestSAMLFromAPortal: a provider that takes requests by forms alone has a tile for Keystone, and lists more groups than fit into an address.
@@ -21,7 +22,7 @@ func TestSAMLFromAPortal(t *testing.T) {
 	testcluster.InParallel(t)
 	down, up := twoKeystones(t)
 	here, there, ctx, v := down.Nodes[0].Operator(), up.Nodes[0].Operator(), t.Context(), &visitor{t: t}
-	testcluster.Poll(t, "the provider has no key", func() error { _, err := there.SAMLStatus(ctx); return err })
+	testwait.Poll(t, "the provider has no key", func() error { _, err := there.SAMLStatus(ctx); return err })
 	metadata := regexp.MustCompile(`<md:SingleSignOnService [^>]*HTTP-Redirect[^>]*>`).ReplaceAllString(up.between(t, down).Open(up.url+"/saml/metadata").Page, "")
 	made, err := here.CreateProvider(ctx, api.ProviderRequest{Kind: "saml", ProviderSettings: api.ProviderSettings{
 		Name: api.To("company"), Title: api.To("Company"), SAMLMetadata: api.To(metadata), SignUp: api.To(true), TrustEmail: api.To(true), SyncGroups: api.To(true),
@@ -94,7 +95,7 @@ func TestExpiredSAMLMetadata(t *testing.T) {
 	testcluster.InParallel(t)
 	c := testcluster.StartWith(t, 1, func(c *node.Config) { c.Settings.URL = testcluster.Issuer })
 	operator, ctx, v := c.Leader().Operator(), t.Context(), &visitor{t: t}
-	testcluster.Poll(t, "there is no key", func() error {
+	testwait.Poll(t, "there is no key", func() error {
 		_, err := operator.SAMLStatus(ctx)
 		return err
 	})

@@ -13,6 +13,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/identity/mfa/softkey"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestFirstWeek goes through what an administrator does with people. The subtests share a cluster.
@@ -250,7 +251,7 @@ func checkExpiry(v *visitor) {
 	}
 	expire(new(time.Now().Add(time.Second)))
 	for _, n := range v.Nodes { // nothing is written when the time comes, so each node must drop what it has cached
-		testcluster.Poll(v.t, "a token in use outlasts its account", func() error {
+		testwait.Poll(v.t, "a token in use outlasts its account", func() error {
 			said, err := n.Operator().Introspect(v.t.Context(), before.AccessToken)
 			if said.Active {
 				return errors.New("it is active")

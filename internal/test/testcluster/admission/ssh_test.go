@@ -17,6 +17,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testssh"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func TestSSH(t *testing.T) {
@@ -194,7 +195,7 @@ func checkSSHRefusal(v *visitor) {
 	if strings.Contains(b.Page, `id="consent-allow"`) {
 		v.t.Error("somebody whom the hosts don't admit can approve")
 	}
-	testcluster.Poll(v.t, "the history has no refusal", func() error {
+	testwait.Poll(v.t, "the history has no refusal", func() error {
 		found, err := v.operator.AuditEvents(v.t.Context(), client.AuditQuery{Type: "login.failed"})
 		if err == nil && !slices.ContainsFunc(found.Events, func(e api.AuditEvent) bool { return e.ClientID == v.name && e.Cause == "not_assigned" }) {
 			err = errors.New("not yet")

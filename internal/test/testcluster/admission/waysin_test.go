@@ -41,6 +41,7 @@ func newEntrance(t *testing.T, more ...func(*node.Config)) *entrance {
 	t.Helper()
 	e := &entrance{mail: make(testcluster.Mailbox, 10_000), texts: testcluster.NewTextMessages(t)}
 	e.Cluster, e.upstream = twoKeystones(t, func(c *node.Config) {
+		testcluster.WithSteadyLeader(c)
 		c.Mail, c.NoLimits = e.mail, true
 		c.Settings.Algorithm, c.SharedKey = "HS256", secret.NewText(testcluster.SharedSecret) // for refresh tokens of the old system
 		c.Settings.DeviceDays = 30

@@ -10,6 +10,7 @@ import (
 	signin "github.com/keystone-auth/keystone/internal/identity/login"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func passwordAttempt(name string) signin.Attempt {
@@ -56,7 +57,7 @@ func checkSignInWithoutLease(t *testing.T) {
 	}
 	c.Nodes[0].Stop()
 	c.Nodes[1].Stop()
-	testcluster.Poll(t, "the lease ends", func() error {
+	testwait.Poll(t, "the lease ends", func() error {
 		if alone.Cluster().HasLease() {
 			return errors.New("it is still valid")
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func TestPeopleManageTheirAccounts(t *testing.T) {
@@ -33,7 +34,7 @@ func TestPeopleManageTheirAccounts(t *testing.T) {
 	confirm := mail.LinkTo(t, "dora@example.org", "Confirm your email address")
 	testcluster.NewBrowser(t, c).Open(confirm).Shows("dora@example.org")
 	testcluster.NewBrowser(t, c).Open(confirm+"&ui_locales=de").Shows("E-Mail-Adresse bestätigen").Submit("current_password", testcluster.Password).Shows("E-Mail-Adresse bestätigt")
-	testcluster.Poll(t, "the link opens again", func() error { // nodes that were not asked may follow a moment later
+	testwait.Poll(t, "the link opens again", func() error { // nodes that were not asked may follow a moment later
 		if !strings.Contains(testcluster.NewBrowser(t, c).Open(confirm).Page, `id="error-restart"`) {
 			return errors.New("it does")
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/internal/wire/outbound"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -76,7 +77,7 @@ func (l *listener) application(c *testcluster.Cluster, clientID string) *testclu
 func (l *listener) told(a *testcluster.Application, login *oidc.IDToken) {
 	l.Helper()
 	want := sidOf(l.T, login)
-	testcluster.Poll(l.T, a.Config.ClientID+" was not told of the logout", func() error {
+	testwait.Poll(l.T, a.Config.ClientID+" was not told of the logout", func() error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		for _, signed := range l.got[a.Config.ClientID] {
@@ -165,7 +166,7 @@ func TestExpiredLoginsAreTold(t *testing.T) {
 	propose(&fsm.RedeemCode{Code: digest(), Issued: c.Nodes[0].Running().Cluster().Applied(), Session: iam.Session{
 		ID: iam.NewID(), UserID: alice, ClientID: "shop", Browser: b.ID, Family: digest(), Refresh: digest(), TokenID: "t", ExpiresAt: now.Add(time.Hour),
 	}})
-	testcluster.Poll(t, "the application was not told", func() error {
+	testwait.Poll(t, "the application was not told", func() error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if len(l.got["shop"]) == 0 {

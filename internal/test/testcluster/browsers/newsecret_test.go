@@ -9,6 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestFactorsAndANewSecret: all second factors and the SAML key go on when the cluster secret is replaced, in the steps of keystone secret
@@ -43,7 +44,7 @@ func TestFactorsAndANewSecret(t *testing.T) {
 			n.Start()
 			c.WaitReady()
 		}
-		testcluster.Poll(t, "something still needs the other secret", func() error {
+		testwait.Poll(t, "something still needs the other secret", func() error {
 			status, err := c.Leader().Operator().Cluster(t.Context())
 			if err == nil && !status.SecretSettled {
 				err = errors.New("not yet")

@@ -13,6 +13,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testldap"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func TestReceiptNamesApplicationsThatWereNotTold(t *testing.T) {
@@ -52,7 +53,7 @@ func TestReceiptNamesApplicationsThatWereNotTold(t *testing.T) {
 			t.Errorf("%s: %v", user, got)
 		}
 	}
-	testcluster.Poll(t, "the doctor doesn't name the applications", func() error {
+	testwait.Poll(t, "the doctor doesn't name the applications", func() error {
 		checkup, err := operator.Doctor(ctx)
 		if err != nil {
 			return err

@@ -13,6 +13,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/notify/mail"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // moodyMailServer speaks SMTP, and answers each recipient with the code that it is set to.
@@ -55,7 +56,7 @@ func TestUnsentEmails(t *testing.T) {
 	server := moodyMailServer(t, &code)
 	c := testcluster.StartWith(t, 3, func(c *node.Config) { c.Mail, c.Settings.URL = server, "https://auth.example.com" })
 	sender, other := c.Nodes[0], c.Nodes[1].Operator()
-	testcluster.Poll(t, "the newest command version is not in use", func() error {
+	testwait.Poll(t, "the newest command version is not in use", func() error {
 		_, err := other.FinishUpgrade(t.Context())
 		return err
 	})
@@ -74,7 +75,7 @@ func TestUnsentEmails(t *testing.T) {
 	}
 	listed := func(want ...string) {
 		t.Helper()
-		testcluster.Poll(t, "the list is wrong", func() error {
+		testwait.Poll(t, "the list is wrong", func() error {
 			unsent, err := other.UnsentEmails(t.Context())
 			var got []string
 			for _, e := range unsent.Emails {

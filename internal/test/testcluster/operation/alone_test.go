@@ -9,6 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestStatusWithoutMajority: the last node that runs tells how the nodes are, to who presents a good token, and says that it
@@ -25,7 +26,7 @@ func TestStatusWithoutMajority(t *testing.T) {
 	}
 	root := last.Client().WithToken(tokens.AccessToken)
 	var status api.Cluster
-	testcluster.Poll(t, "a node has no lease", func() error { // a follower holds one only while it has caught up
+	testwait.Poll(t, "a node has no lease", func() error { // a follower holds one only while it has caught up
 		if status, err = root.Cluster(ctx); err != nil {
 			t.Fatal(err)
 		}
@@ -43,7 +44,7 @@ func TestStatusWithoutMajority(t *testing.T) {
 	}
 	c.Nodes[1].Stop()
 	c.Nodes[2].Stop()
-	testcluster.Poll(t, "the lease does not end", func() error {
+	testwait.Poll(t, "the lease does not end", func() error {
 		if last.Running().Cluster().HasLease() {
 			return errors.New("the node holds it")
 		}

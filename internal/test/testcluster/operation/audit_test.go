@@ -8,6 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // export returns the audit log of a node, line by line.
@@ -43,7 +44,7 @@ func TestRefusalsAreInTheLogOfAllNodes(t *testing.T) {
 	}
 	recorded := func(n *testcluster.Node, kind, target string, times uint64) {
 		t.Helper()
-		testcluster.Poll(t, n.Name+" does not know of "+kind+" "+target, func() error {
+		testwait.Poll(t, n.Name+" does not know of "+kind+" "+target, func() error {
 			found, err := n.Operator().AuditEvents(t.Context(), client.AuditQuery{Type: kind, Target: target})
 			sum := uint64(0)
 			for _, e := range found.Events {

@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/protocol/hosted"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func trustOnly(root, serverName string) *tls.Config {
@@ -50,7 +51,7 @@ func TestAutomaticHTTPS(t *testing.T) {
 	root := first.AuthorityPEM()
 	reach := func(address, root, name string) {
 		t.Helper()
-		testcluster.Poll(t, fmt.Sprintf("%s is not trusted as %s", address, name), func() error { return handshake(address, trustOnly(root, name)) })
+		testwait.Poll(t, fmt.Sprintf("%s is not trusted as %s", address, name), func() error { return handshake(address, trustOnly(root, name)) })
 	}
 	for _, n := range c.Nodes {
 		reach(n.Config().HTTP, root, name)

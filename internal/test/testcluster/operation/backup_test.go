@@ -13,6 +13,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/ops/backup"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -79,7 +80,7 @@ func TestOneNodeKeepsBackups(t *testing.T) {
 		}
 		return all
 	}
-	testcluster.Poll(t, "no backup was made", func() error {
+	testwait.Poll(t, "no backup was made", func() error {
 		if len(kept()) == 0 {
 			return errors.New("none")
 		}

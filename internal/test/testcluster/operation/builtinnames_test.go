@@ -8,6 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // ownNames is a cluster whose built-in roles nobody has used yet, and in which an application wants their names.
@@ -20,7 +21,7 @@ type ownNames struct {
 func newOwnNames(t *testing.T) ownNames {
 	c := testcluster.Start(t, 1)
 	o := ownNames{c, t, c.Leader().Operator()}
-	testcluster.Poll(t, "the built-in roles are missing", func() error { return testcluster.ErrorOf(o.operator.Role(t.Context(), iam.RoleAuditReader)) })
+	testwait.Poll(t, "the built-in roles are missing", func() error { return testcluster.ErrorOf(o.operator.Role(t.Context(), iam.RoleAuditReader)) })
 	return o
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/testldap"
 	"github.com/keystone-auth/keystone/internal/test/testport"
 	"github.com/keystone-auth/keystone/internal/test/testradius"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func TestListenersFollowTheClusterSetting(t *testing.T) {
@@ -53,7 +54,7 @@ func TestListenersFollowTheClusterSetting(t *testing.T) {
 	}
 	_ = taken.Close()
 	trust := trustOnly(own.AuthorityPEM(), "localhost")
-	testcluster.Poll(t, "the free port is not opened", func() error { return handshake(address, trust) })
+	testwait.Poll(t, "the free port is not opened", func() error { return handshake(address, trust) })
 
 	follows.Stop()
 	follows.Start()
@@ -80,7 +81,7 @@ func TestListenersFollowTheClusterSetting(t *testing.T) {
 	if all := set(""); follows.Protocols().Any() || own.Protocols() != ownBefore || !slices.Equal(all.SilentNodes, []string{off.Name}) {
 		t.Errorf("after turning everything off: %+v", all)
 	}
-	testcluster.Poll(t, "an LDAP connection outlives its listener", func() error {
+	testwait.Poll(t, "an LDAP connection outlives its listener", func() error {
 		if !conn.IsClosing() {
 			return errors.New("it is open")
 		}

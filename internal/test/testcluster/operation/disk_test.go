@@ -13,6 +13,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testdisk"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestFullDisk fills the disk of one node, a follower's and then the leader's: it steps aside, the others go
@@ -28,7 +29,7 @@ func TestFullDisk(t *testing.T) {
 	full, others := c.Nodes[1], []*testcluster.Node{c.Nodes[0], c.Nodes[2]}
 	c.CreateUser("alice")
 	for _, leads := range []bool{false, true} {
-		testcluster.Poll(t, "the leadership is where it is wanted", func() error {
+		testwait.Poll(t, "the leadership is where it is wanted", func() error {
 			leader := c.Leader()
 			if (leader == full) == leads {
 				return nil
@@ -38,7 +39,7 @@ func TestFullDisk(t *testing.T) {
 		})
 		free := disk.Fill()
 		var tokens []api.TokenResponse
-		testcluster.Poll(t, "the disk is full", func() error {
+		testwait.Poll(t, "the disk is full", func() error {
 			tokens = append(tokens, testcluster.Login(t, others[len(tokens)%2], "alice"))
 			if full.Running().Cluster().Trouble() == nil {
 				return fmt.Errorf("not after %d logins", len(tokens))
@@ -52,14 +53,14 @@ func TestFullDisk(t *testing.T) {
 			t.Error("a node whose disk is full calls itself healthy")
 		}
 		dead := tokens[len(tokens)/2]
-		testcluster.Poll(t, "a revocation", func() error {
+		testwait.Poll(t, "a revocation", func() error {
 			return others[0].Client().WithToken(dead.AccessToken).Revoke(t.Context(), dead.AccessToken)
 		})
 		if answer, err := full.Operator().Introspect(t.Context(), dead.AccessToken); err == nil && answer.Active {
 			t.Error("a node whose disk is full says of a revoked token that it is active")
 		}
 		free()
-		testcluster.Poll(t, "the node comes back", func() error {
+		testwait.Poll(t, "the node comes back", func() error {
 			if err := full.Running().Cluster().Trouble(); err != nil {
 				return err
 			}
@@ -82,7 +83,7 @@ func TestAllDisksFull(t *testing.T) {
 }
 
 func fillAllDisks(t *testing.T, inTurn bool) {
-	t.Parallel()
+	testcluster.InParallel(t)
 	disks := map[string]*testdisk.Disk{}
 	c := testcluster.StartWith(t, 3, func(config *node.Config) {
 		config.MinFree = 16 << 20
@@ -99,14 +100,14 @@ func fillAllDisks(t *testing.T, inTurn bool) {
 		}
 		free = append(free, disks[name].Fill())
 		delete(disks, name)
-		testcluster.Poll(t, "a node with room leads", func() error {
+		testwait.Poll(t, "a node with room leads", func() error {
 			if leader := c.Leader().Name; inTurn && len(disks) == 2 && leader == name {
 				return fmt.Errorf("%s leads", leader)
 			}
 			return nil
 		})
 	}
-	testcluster.Poll(t, "a login is refused because of the disks", func() error {
+	testwait.Poll(t, "a login is refused because of the disks", func() error {
 		_, err := c.Nodes[1].Client().Login(t.Context(), api.TokenRequest{Username: "alice", Password: testcluster.Password})
 		if isDiskFull(err) {
 			return nil

@@ -13,6 +13,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestNewsOfAMomentAgo: what was made on one node is known to every other one when it is asked for, however soon.
@@ -95,7 +96,7 @@ func TestClusterStatusWithoutMajority(t *testing.T) {
 	}
 	c.Nodes[1].Stop()
 	c.Nodes[2].Stop()
-	testcluster.Poll(t, "it tells what it knows", func() error {
+	testwait.Poll(t, "it tells what it knows", func() error {
 		status, err = c.Nodes[0].Client().WithToken(tokens.AccessToken).Cluster(t.Context())
 		if err == nil && !status.Stale {
 			return fmt.Errorf("it still holds a lease")

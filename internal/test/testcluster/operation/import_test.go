@@ -7,6 +7,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestImportGoesOnElsewhere: an import that loses the node it spoke to goes on at another one from where it was, also
@@ -35,7 +36,7 @@ func TestImportGoesOnElsewhere(t *testing.T) {
 		}
 	}
 	leader.Stop()
-	testcluster.Poll(t, "the next leader", func() error {
+	testwait.Poll(t, "the next leader", func() error {
 		_, err := other.Operator().Import(t.Context(), batch(2))
 		if client.CodeOf(err) != "conflict" { // it was kept, and is not kept twice
 			return fmt.Errorf("the second batch once more: %v", err)

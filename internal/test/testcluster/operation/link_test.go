@@ -17,6 +17,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 const (
@@ -162,7 +163,7 @@ func TestStaleNodeStaysInService(t *testing.T) {
 	token := testcluster.Login(t, alone, "alice").AccessToken
 	c.Nodes[0].Stop()
 	c.Nodes[1].Stop()
-	testcluster.Poll(t, "it is ready and says that it is cut off", func() error {
+	testwait.Poll(t, "it is ready and says that it is cut off", func() error {
 		if h, err := alone.Client().Health(t.Context()); err != nil || !strings.Contains(h.Notice, "STALE_READS") {
 			return errors.Join(err, fmt.Errorf("%+v", h))
 		}

@@ -15,12 +15,13 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // awaitFinding returns the whole checkup that has the finding, with all these parts in its summary or subjects.
 func awaitFinding(t *testing.T, n *testcluster.Node, code string, parts ...string) (checkup api.Checkup) {
 	t.Helper()
-	testcluster.Poll(t, "the doctor finds "+code, func() (err error) {
+	testwait.Poll(t, "the doctor finds "+code, func() (err error) {
 		if checkup, err = n.Operator().Doctor(t.Context()); err != nil {
 			return err
 		}
@@ -37,7 +38,7 @@ func awaitFinding(t *testing.T, n *testcluster.Node, code string, parts ...strin
 
 func awaitMetricLine(t *testing.T, n *testcluster.Node, prefix string) {
 	t.Helper()
-	testcluster.Poll(t, "the metrics have "+prefix, func() error {
+	testwait.Poll(t, "the metrics have "+prefix, func() error {
 		resp, err := http.Get("http://" + n.Config().HTTP + "/metrics")
 		if err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // faults are the sentences with which nodes gave up.
@@ -28,7 +29,7 @@ func (f *faults) of(name string) func(error) {
 
 func (f *faults) wait(t *testing.T, name, want string) {
 	t.Helper()
-	testcluster.Poll(t, name+" goes on", func() error {
+	testwait.Poll(t, name+" goes on", func() error {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		if got := f.all[name]; !strings.Contains(got, want) {
@@ -74,7 +75,7 @@ func TestRecover(t *testing.T) {
 	}
 
 	left.Start()
-	testcluster.Poll(t, "the node that is left is not ready", func() error {
+	testwait.Poll(t, "the node that is left is not ready", func() error {
 		ready, err := left.Client().Ready(ctx)
 		if err == nil && !ready {
 			err = fmt.Errorf("not yet")

@@ -23,6 +23,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/ops/backup"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/internal/wire/outbound"
 )
 
@@ -86,7 +87,7 @@ func TestNumbersAreNeverUsedAgain(t *testing.T) {
 			c.WaitReady()
 		}
 		user := c.CreateUser(fmt.Sprint("user", i))
-		testcluster.Poll(t, way+": the event is dropped as a duplicate", func() error {
+		testwait.Poll(t, way+": the event is dropped as a duplicate", func() error {
 			mu.Lock()
 			defer mu.Unlock()
 			for at, target := range received {
@@ -168,7 +169,7 @@ func TestClustersShareABackupFolder(t *testing.T) {
 		}
 	}
 	holds := func(n *testcluster.Node, want int) (all []backup.Kept) {
-		testcluster.Poll(t, "the cluster makes no backup", func() error {
+		testwait.Poll(t, "the cluster makes no backup", func() error {
 			events, err := n.Operator().AuditEvents(t.Context(), client.AuditQuery{Type: backup.EventMade})
 			if all, _ = backup.List(folder); err != nil || len(all) != want || len(events.Events) == 0 {
 				return fmt.Errorf("%+v, %w", all, err)
@@ -266,7 +267,7 @@ func TestBackupsOfEarlierReleases(t *testing.T) {
 	n.Stop()
 	n.Configure(func(c *node.Config) { c.Backup = backup.Schedule{Folder: folder, Every: time.Minute, Keep: 1} })
 	n.Start()
-	testcluster.Poll(t, "the wrong files are kept", func() error {
+	testwait.Poll(t, "the wrong files are kept", func() error {
 		if all, err := backup.List(folder); len(all) != 2 || all[0].ClusterID == "" || all[1].Name != other {
 			return fmt.Errorf("%+v, %w", all, err)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/ops/backup"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // dead tests that nothing that a login gave is good any more.
@@ -53,7 +54,7 @@ func TestRestoreOfABackupUnderLoad(t *testing.T) {
 			}
 		})
 	}
-	testcluster.Poll(t, "no load", func() error {
+	testwait.Poll(t, "no load", func() error {
 		if stats, err := old.Nodes[0].Operator().Stats(t.Context()); err != nil || stats.Users < 30 {
 			return fmt.Errorf("%d users, %w", stats.Users, err)
 		}
@@ -122,7 +123,7 @@ func TestRestoreUnderAnotherSecret(t *testing.T) {
 	old := testcluster.Start(t, 1)
 	old.CreateUser("alice")
 	issued := testcluster.Login(t, old.Nodes[0], "alice")
-	testcluster.Poll(t, "the audit log is not signed", func() error {
+	testwait.Poll(t, "the audit log is not signed", func() error {
 		if checkpoints, err := old.Nodes[0].Operator().AuditCheckpoints(t.Context(), 0); err != nil || len(checkpoints.Checkpoints) == 0 {
 			return fmt.Errorf("%d checkpoints, %w", len(checkpoints.Checkpoints), err)
 		}
@@ -178,7 +179,7 @@ func TestRestoreOfSharedKeys(t *testing.T) {
 		config.Secret = secret.NewClusterSecret()
 	})
 	dead(t, c.Nodes[0], issued)
-	testcluster.Poll(t, "the shared key does not sign again", func() error {
+	testwait.Poll(t, "the shared key does not sign again", func() error {
 		keys, err := c.Nodes[0].Operator().Keys(t.Context())
 		for _, k := range keys.Keys {
 			if k.Algorithm == "HS256" {

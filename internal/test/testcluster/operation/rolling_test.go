@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // people log in and refresh in a loop, each at another node, and try the next node once when one fails them.
@@ -100,7 +101,7 @@ func TestRollingRestart(t *testing.T) {
 			c.WaitReady()
 		}
 	}
-	testcluster.Poll(t, "somebody does something", func() error {
+	testwait.Poll(t, "somebody does something", func() error {
 		if p.done.Load() == 0 {
 			return errors.New("not yet")
 		}
@@ -125,7 +126,7 @@ func TestLeaving(t *testing.T) {
 		defer close(ended)
 		leader.Stop()
 	}()
-	testcluster.Poll(t, "the node that stops says that it is ready, or leads", func() error {
+	testwait.Poll(t, "the node that stops says that it is ready, or leads", func() error {
 		ready, err := there.Ready(t.Context())
 		if role := running.Cluster().Role(); ready && err == nil || role == "leader" {
 			return fmt.Errorf("ready %t, %s", ready, role)

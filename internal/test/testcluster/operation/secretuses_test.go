@@ -9,6 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
 	"github.com/keystone-auth/keystone/internal/test/testldap"
 	"github.com/keystone-auth/keystone/internal/test/testradius"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 func TestDoctorNamesOutdatedSecrets(t *testing.T) {
@@ -32,7 +33,7 @@ func TestDoctorNamesOutdatedSecrets(t *testing.T) {
 	// use presents the secrets at a node until the leader's doctor reports what is wanted. An empty shared secret is left out.
 	use := func(n *testcluster.Node, ldapSecret, sharedSecret, want string) {
 		t.Helper()
-		testcluster.Poll(t, "the doctor does not report "+want, func() error {
+		testwait.Poll(t, "the doctor does not report "+want, func() error {
 			conn := testldap.Of(n).Dial(t)
 			defer conn.Close()
 			_ = conn.Bind(nas.Service(), ldapSecret) // the doctor tells how it went

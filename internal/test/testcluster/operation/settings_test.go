@@ -8,6 +8,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // TestSettingsAreThoseOfTheCluster: one node is configured otherwise. It must not be felt when it leads, it says so, and a
@@ -33,7 +34,7 @@ func TestSettingsAreThoseOfTheCluster(t *testing.T) {
 	issuer := value(c.Nodes[0], "JWT_ISSUER")
 	issued := testcluster.Login(t, c.Nodes[0], "alice")
 	for _, leader := range c.Nodes {
-		testcluster.Poll(t, leader.Name+" does not lead", func() error {
+		testwait.Poll(t, leader.Name+" does not lead", func() error {
 			if c.Leader() == leader {
 				return nil
 			}

@@ -22,6 +22,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/ops/backup"
 	"github.com/keystone-auth/keystone/internal/test/testca"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/internal/wire/outbound"
 )
 
@@ -189,7 +190,7 @@ func TestBackupScheduleWithoutRestart(t *testing.T) {
 	wantOutcome(t, "no such file")(operator.TestBackups(t.Context()))
 	changeInfrastructure(t, operator, schedule(folder, key))
 	wantOutcome(t, "")(operator.TestBackups(t.Context()))
-	testcluster.Poll(t, "the first backup is made", func() error {
+	testwait.Poll(t, "the first backup is made", func() error {
 		if all, err := backup.List(folder); err != nil || len(all) != 1 {
 			return errors.Join(err, fmt.Errorf("%d backups", len(all)))
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 const ordersAudience = "https://orders.example"
@@ -194,7 +195,7 @@ func (s *ordersService) testNoAnswer(t *testing.T) {
 			t.Errorf("%s alone: %d %v", name, w.Code, w.Header())
 		}
 		first := s.introspector(t, func(c *client.IntrospectorConfig) { c.URLs, c.Timeout = []string{front.URL, c.URLs[0]}, 3*time.Second })
-		testcluster.Poll(t, "the node behind "+name+" answers", func() error {
+		testwait.Poll(t, "the node behind "+name+" answers", func() error {
 			said, err := first.Introspect(t.Context(), good)
 			if err == nil && !said.Active {
 				t.Errorf("%s made a good token inactive", name)
@@ -220,7 +221,7 @@ func (s *ordersService) testPrivateAuthority(t *testing.T) {
 		t.Errorf("with the authority: %+v, %v", said, err)
 	}
 	wary := s.introspector(t, func(c *client.IntrospectorConfig) { c.URLs, c.Timeout = []string{front.URL}, time.Second })
-	testcluster.Poll(t, "the error names the certificate", func() error {
+	testwait.Poll(t, "the error names the certificate", func() error {
 		_, err := wary.Introspect(t.Context(), good)
 		if !errors.Is(err, client.ErrUnavailable) {
 			t.Fatalf("without the authority: %v", err)

@@ -19,6 +19,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // perHour gives the nodes limits whose windows outlast any test.
@@ -119,7 +120,7 @@ func TestOwnerStops(t *testing.T) {
 	}
 	victim.Start()
 	c.WaitReady()
-	testcluster.Poll(t, "the others still take it for away", func() error {
+	testwait.Poll(t, "the others still take it for away", func() error {
 		for _, n := range left {
 			if metric(t, n, "keystone_limit_nodes_away") != 0 {
 				return errors.New("not yet")

@@ -21,6 +21,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/protocol/oauth"
 	"github.com/keystone-auth/keystone/internal/test/history"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 const audience = "keystone-auth" // of tokens that were asked for without one, and their issuer
@@ -47,12 +48,12 @@ func TestOfflineVerifierOverAPartition(t *testing.T) {
 			return err
 		}
 	}
-	testcluster.Poll(t, "alice's token is refused", accepts(alice))
-	testcluster.Poll(t, "bob's token is refused", accepts(bob))
+	testwait.Poll(t, "alice's token is refused", accepts(alice))
+	testwait.Poll(t, "bob's token is refused", accepts(bob))
 
 	names := []string{c.Nodes[0].Name, c.Nodes[1].Name, c.Nodes[2].Name}
 	board.Isolate(apart.Name, names)
-	testcluster.Poll(t, "the revocation", func() error {
+	testwait.Poll(t, "the revocation", func() error {
 		_, err := here.Client().WithToken(alice).Logout(t.Context(), false)
 		if client.CodeOf(err) == "invalid_token" {
 			return nil // the first attempt has done it
@@ -60,7 +61,7 @@ func TestOfflineVerifierOverAPartition(t *testing.T) {
 		return err
 	})
 	revoked := time.Now()
-	testcluster.Poll(t, "the time within which the token must be refused", func() error {
+	testwait.Poll(t, "the time within which the token must be refused", func() error {
 		if err := accepts(alice)(); err == nil && time.Since(revoked) > maxAge {
 			t.Fatalf("the token is accepted %s after its revocation", time.Since(revoked))
 		}
@@ -70,7 +71,7 @@ func TestOfflineVerifierOverAPartition(t *testing.T) {
 		return nil
 	})
 	board.Heal()
-	testcluster.Poll(t, "bob's token is refused after the partition", accepts(bob))
+	testwait.Poll(t, "bob's token is refused after the partition", accepts(bob))
 	if err := accepts(alice)(); !errors.Is(err, verify.ErrInvalid) {
 		t.Errorf("alice's token after the partition: %v", err)
 	}
@@ -179,7 +180,7 @@ func TestOfflineVerifiersRefuseWhatNodesRefuse(t *testing.T) {
 	}
 	script := startScript(t, n)
 	for _, r := range all {
-		testcluster.Poll(t, r.name+" is refused before", func() error {
+		testwait.Poll(t, r.name+" is refused before", func() error {
 			_, err := tokens.Verify(r.token)
 			return err
 		})
@@ -192,7 +193,7 @@ func TestOfflineVerifiersRefuseWhatNodesRefuse(t *testing.T) {
 		if answer, err := n.Operator().Introspect(ctx, token); err != nil || answer.Active {
 			t.Errorf("%s: the node says %+v, %v", name, answer, err)
 		}
-		testcluster.Poll(t, name+" is accepted", func() error {
+		testwait.Poll(t, name+" is accepted", func() error {
 			if _, err := tokens.Verify(token); !errors.Is(err, verify.ErrInvalid) {
 				return fmt.Errorf("Go says %w", err)
 			}
@@ -213,7 +214,7 @@ func TestOfflineVerifiersRefuseWhatNodesRefuse(t *testing.T) {
 	}
 	refused("everything revoked", good)
 	fresh := testcluster.Login(t, n, "carol").AccessToken
-	testcluster.Poll(t, "a token of the new epoch is refused", func() error {
+	testwait.Poll(t, "a token of the new epoch is refused", func() error {
 		_, err := tokens.Verify(fresh)
 		return err
 	})
@@ -278,7 +279,7 @@ func (s *script) poll(name, token, want string) {
 		return
 	}
 	s.t.Helper()
-	testcluster.Poll(s.t, name+" in JavaScript", func() error {
+	testwait.Poll(s.t, name+" in JavaScript", func() error {
 		answer, err := s.ask(token)
 		if err == nil && answer != want {
 			err = fmt.Errorf("it says %q and not %q", answer, want)

@@ -11,6 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/node"
 	mailing "github.com/keystone-auth/keystone/internal/notify/mail"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/internal/wire/outbound"
 )
 
@@ -84,7 +85,7 @@ func TestFailingWebhookMetric(t *testing.T) {
 	if err := triggerWebhook(t.Context(), c, party.Addr().String()); err != nil {
 		t.Fatal(err)
 	}
-	testcluster.Poll(t, "the metric shows the webhook", func() error {
+	testwait.Poll(t, "the metric shows the webhook", func() error {
 		if metric(t, c.Nodes[0], "keystone_webhooks_failing") != 1 {
 			return errors.New("not yet")
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 )
 
 // publishedKeys are the kids that a node's key set names.
@@ -58,7 +59,7 @@ func TestKeysOfEveryNode(t *testing.T) {
 		t.Fatalf("%+v, %v", key, err)
 	}
 	for _, n := range c.Nodes {
-		testcluster.Poll(t, "the new key is not published on "+n.Name, func() error {
+		testwait.Poll(t, "the new key is not published on "+n.Name, func() error {
 			if kids := publishedKeys(t, n); len(kids) != 2 || kids[1] != key.ID {
 				return fmt.Errorf("it has %v", kids)
 			}
@@ -100,7 +101,7 @@ func TestSecretsAndUsesOverNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, n := range c.Nodes {
-		testcluster.Poll(t, n.Name+" does not know the client", func() error {
+		testwait.Poll(t, n.Name+" does not know the client", func() error {
 			_, err := n.Operator().ClientByID(t.Context(), "shop")
 			return err
 		})
@@ -120,7 +121,7 @@ func TestSecretsAndUsesOverNodes(t *testing.T) {
 		}
 	}
 	last.Stop()
-	testcluster.Poll(t, "the uses are not counted", func() error {
+	testwait.Poll(t, "the uses are not counted", func() error {
 		shop, err := first.Operator().ClientByID(t.Context(), "shop")
 		if err == nil && (shop.TotalRequests != 3 || shop.LastUsed == nil || shop.UpdatedAt != fresh.UpdatedAt) {
 			err = fmt.Errorf("it says %+v", shop)

@@ -19,6 +19,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/internal/wire/outbound"
 )
 
@@ -141,7 +142,7 @@ func TestSharedSignals(t *testing.T) {
 		t.Errorf("%s: %+v", kind, e)
 	}
 	var kinds, got []string
-	testcluster.Poll(t, "the polling receiver misses events", func() error {
+	testwait.Poll(t, "the polling receiver misses events", func() error {
 		ack, _ := json.Marshal(got)
 		var answer struct{ Sets map[string]string }
 		polling.ask("POST", "/ssf/poll", `{"returnImmediately":true,"ack":`+strings.Replace(string(ack), "null", "[]", 1)+`}`, 200, &answer)

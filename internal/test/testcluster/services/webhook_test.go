@@ -18,6 +18,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/test/testcluster"
+	"github.com/keystone-auth/keystone/internal/test/testwait"
 	"github.com/keystone-auth/keystone/internal/wire/outbound"
 )
 
@@ -92,7 +93,7 @@ func (c *collector) set(change func()) {
 // awaitNames waits until the names of new users have arrived, and fails if they are in another order or something is missing.
 func (c *collector) awaitNames(t *testing.T, names ...string) {
 	t.Helper()
-	testcluster.Poll(t, "events are missing", func() error {
+	testwait.Poll(t, "events are missing", func() error {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		var got []string
@@ -159,7 +160,7 @@ func TestWebhooksOutliveTheirLeader(t *testing.T) {
 	leader.Stop()
 	create()
 	healthy.awaitNames(t, names...)
-	testcluster.Poll(t, "nobody is told that the receiver fails", func() error {
+	testwait.Poll(t, "nobody is told that the receiver fails", func() error {
 		all, err := c.Followers()[0].Operator().Webhooks(t.Context())
 		if err == nil && (all.Webhooks[0].FailingSince.IsZero() || !all.Webhooks[1].FailingSince.IsZero()) {
 			err = fmt.Errorf("the webhooks are %+v", all.Webhooks)

@@ -1,0 +1,35 @@
+#!/usr/bin/env bash
+# suites.sh: derives the packages and tests of the Makefile's stages from the source. Run it in the root of the repository.
+#
+#   suites.sh slow PACKAGE...   prints the packages that can have tests which `make test` skips, in the given order
+#   suites.sh concurrent        prints the folders whose code has goroutines, locks or atomics
+#   suites.sh race-folders      prints the folders of the tests in race.txt
+#   suites.sh race-pattern      prints the value of -run for these tests, or fails if one of them doesn't exist
+set -euo pipefail
+
+race_tests() { grep -v '^#\|^$' internal/test/race.txt; }
+
+case ${1:-} in
+slow)
+  shift
+  need=$(go list ./internal/test/need)
+  go list -test -f "{{range .Deps}}{{if eq . \"$need\"}}{{\$.ImportPath}}{{end}}{{end}}" "$@" | sed -n 's/\.test$//p'
+  ;;
+concurrent)
+  go list -f '{{range .GoFiles}}{{$.Dir}}/{{.}}{{"\n"}}{{end}}' ./... | tr '\n' '\0' |
+    xargs -0 grep -lE '^\s*go [a-zA-Z]|\.Go\(|\bsync\.|\batomic\.' | sed "s|^$PWD|.|; s|/[^/]*$||" | sort -u
+  ;;
+race-folders)
+  race_tests | awk '!seen[$1]++ { print "./" $1 }'
+  ;;
+race-pattern)
+  race_tests | while read -r folder name; do
+    grep -qs "^func $name(" "$folder"/*_test.go || { echo "internal/test/race.txt: $folder has no test $name" >&2; exit 1; }
+  done
+  echo "^($(race_tests | awk '{ print $2 }' | paste -s -d '|' -))\$"
+  ;;
+*)
+  echo "usage: suites.sh slow|concurrent|race-folders|race-pattern" >&2
+  exit 2
+  ;;
+esac
