@@ -5,12 +5,12 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/lease"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -21,7 +21,7 @@ type Callers struct {
 	config lease.Config
 	clock  func() time.Duration
 
-	published, acknowledged broadcast
+	published, acknowledged wait.Broadcast
 
 	leases *leases // set by Start, before any request
 	marker callersMarker
@@ -45,7 +45,7 @@ func (c *Callers) Any() bool { return c.record.Any() }
 func (c *Callers) Publish(after uint64, n lease.Notice) {
 	if (n.Clear || len(n.Tags) > 0) && c.Any() {
 		c.record.Publish(c.now(), after, n)
-		c.published.wake()
+		c.published.Wake()
 	}
 }
 
@@ -64,7 +64,7 @@ func (c *Callers) Open(who lease.Caller) (stream string, index uint64, err error
 // Release ends a stream whose caller has stopped using its cache.
 func (c *Callers) Release(stream, client string) {
 	c.record.Release(c.now(), stream, client)
-	c.acknowledged.wake()
+	c.acknowledged.Wake()
 }
 
 // Position is lease.Callers.Position.
@@ -84,7 +84,7 @@ func (c *Callers) Poll(ctx context.Context, stream, client string, ack uint64, r
 		return lease.Delivery{}, callerRefusal(err)
 	}
 	if awaited {
-		c.acknowledged.wake()
+		c.acknowledged.Wake()
 	}
 	if refusal != nil && !c.record.Holds(p.Received, stream) {
 		return lease.Delivery{}, refusal
@@ -92,7 +92,7 @@ func (c *Callers) Poll(ctx context.Context, stream, client string, ack uint64, r
 	hold := time.NewTimer(c.record.Hold(p.Received, stream))
 	defer hold.Stop()
 	for due := false; ; {
-		published := c.published.next()
+		published := c.published.Next()
 		d, ready, err := c.record.Deliver(c.now(), p, due, c.ownLease)
 		if ready || err != nil {
 			return d, callerRefusal(err)
@@ -148,7 +148,7 @@ func (c *Callers) await(ctx context.Context, index uint64) bool {
 		return false
 	}
 	for {
-		acknowledged, now := c.acknowledged.next(), c.now()
+		acknowledged, now := c.acknowledged.Next(), c.now()
 		until, waits := c.record.Awaits(now, index)
 		if !waits {
 			return true
@@ -200,29 +200,4 @@ func (n *Node) suspendCacheLease(clientID string) error {
 		"and this client was repeatedly too slow", "client_id", clientID, "for", iam.CacheLeaseSuspension)
 	_, err := n.Propose(n.ctx, fsm.Origin{Actor: iam.ActorSystem}, &fsm.SuspendCacheLease{ID: client.ID})
 	return err
-}
-
-// broadcast wakes everybody who waits. The zero value is ready.
-type broadcast struct {
-	mu      sync.Mutex
-	waiting chan struct{}
-}
-
-// next returns a channel that the next wake closes. Take it before looking at what you wait for.
-func (b *broadcast) next() <-chan struct{} {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.waiting == nil {
-		b.waiting = make(chan struct{})
-	}
-	return b.waiting
-}
-
-func (b *broadcast) wake() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.waiting != nil {
-		close(b.waiting)
-		b.waiting = nil
-	}
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 	"github.com/keystone-auth/keystone/internal/lease"
 )
 
@@ -43,7 +44,7 @@ func (m *callersMarker) set(lasts time.Duration) error {
 	if m.used {
 		return nil
 	}
-	if err := replaceFile(m.path, []byte(lasts.String())); err != nil {
+	if err := atomicfile.Write(m.path, []byte(lasts.String()), 0o600); err != nil {
 		return fmt.Errorf("%s cannot be written: %w", m.path, err)
 	}
 	m.used = true

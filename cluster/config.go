@@ -16,6 +16,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/lease"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
 // Peer is a node as the operator writes it down: a name and the host:port of its cluster port.
@@ -265,12 +266,5 @@ func listText(peers []Peer) string {
 
 // waitFor sleeps unless ctx ends first, and tells whether it slept through.
 func waitFor(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return wait.Sleep(ctx, d) == nil
 }

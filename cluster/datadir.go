@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 	"github.com/keystone-auth/keystone/internal/disk/boltfile"
-	"github.com/keystone-auth/keystone/store"
 )
 
 // placeFormat is the version of cluster.json.
@@ -112,32 +112,13 @@ func (d *dataDir) write(p location) error {
 	if err != nil {
 		return err
 	}
-	if err := replaceFile(d.file(), data); err != nil {
+	if err := atomicfile.Write(d.file(), data, 0o600); err != nil {
 		return fmt.Errorf("%s cannot be written: %w", d.file(), err)
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.location = p
 	return nil
-}
-
-func replaceFile(path string, data []byte) error {
-	temporary := path + ".tmp"
-	file, err := os.OpenFile(temporary, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(data)
-	if err == nil {
-		err = file.Sync()
-	}
-	if err := errors.Join(err, file.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(temporary, path); err != nil {
-		return err
-	}
-	return store.SyncDir(filepath.Dir(path))
 }
 
 // settle compares the place with what raft has kept. A node that is known to others as one that

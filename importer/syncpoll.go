@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
 // seen remembers what the rows of a source were like when they were sent, when polling: a digest of each, so that what is
@@ -126,7 +127,7 @@ func (y *syncer) rest(ctx context.Context, polled time.Time, d time.Duration) er
 		if left <= 0 {
 			return nil
 		}
-		if err := pause(ctx, min(left, guardEvery)); err != nil {
+		if err := wait.Sleep(ctx, min(left, guardEvery)); err != nil {
 			return err
 		}
 		y.polled(polled)

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/keystone-auth/keystone/api"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
 const (
@@ -75,7 +76,7 @@ func (y *syncer) round(ctx context.Context, f *stream, conn *pgx.Conn) error {
 		if received > y.kept.lsn+idleStep {
 			return y.keep(ctx, f, received)
 		}
-		return pause(ctx, roundPause)
+		return wait.Sleep(ctx, roundPause)
 	}
 	// First up to here, which may take long after a pause, and while which no snapshot should hold up the source.
 	if err := y.reach(ctx, f, conn, 0); err != nil {
@@ -107,7 +108,7 @@ func (y *syncer) round(ctx context.Context, f *stream, conn *pgx.Conn) error {
 		if y.o.UntilIdle {
 			return errors.Join(y.keep(ctx, f, now.upTo), errIdle)
 		}
-		return pause(ctx, roundPause)
+		return wait.Sleep(ctx, roundPause)
 	}
 	y.status.set(func(s *SyncStatus) { s.Transactions += int64(now.transactions) })
 	if now.everything {
@@ -122,15 +123,6 @@ func (y *syncer) round(ctx context.Context, f *stream, conn *pgx.Conn) error {
 		return err
 	}
 	return y.keep(ctx, f, now.upTo)
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }
 
 // reach waits until everything up to a place in the source's log has been received; 0 is its present end. What is not
@@ -163,7 +155,7 @@ func (y *syncer) reach(ctx context.Context, f *stream, conn *pgx.Conn, to pglogr
 			}
 			to = min(to, flushed)
 		}
-		if err := pause(ctx, roundPause/4); err != nil {
+		if err := wait.Sleep(ctx, roundPause/4); err != nil {
 			return err
 		}
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 	"github.com/keystone-auth/keystone/internal/node"
 )
 
@@ -110,7 +111,7 @@ func (l *testbed) serve(name string, shared secret.ClusterSecret, args ...string
 	if err := os.MkdirAll(data, 0o700); err != nil {
 		return 0, err
 	}
-	if err := node.WriteFile(node.SecretFile(data), []byte(shared.Reveal()+"\n")); err != nil {
+	if err := atomicfile.WritePrivate(node.SecretFile(data), []byte(shared.Reveal()+"\n")); err != nil {
 		return 0, err
 	}
 	log, err := os.Create(data + ".log")

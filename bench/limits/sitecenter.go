@@ -11,6 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/bench/fill"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/manage/site"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
 // peopleOfSite is how many people each simulated site selects, by a group of its own.
@@ -101,7 +102,7 @@ func (s *idleSites) costs(ctx context.Context) (string, error) {
 		{1, count, func(int) error { // what all sites do in the time of one poll, but sooner
 			for range count {
 				s.step()
-				if err := sleep(ctx, 2*time.Millisecond); err != nil {
+				if err := wait.Sleep(ctx, 2*time.Millisecond); err != nil {
 					return err
 				}
 			}
@@ -136,7 +137,7 @@ func (l *testbed) processorTimeAtRest(ctx context.Context) (used time.Duration, 
 	if err == nil {
 		err = waitUntil(ctx, "the main cluster to finish its background work", func() (_ bool, err error) {
 			before := used
-			if err = sleep(ctx, look); err == nil {
+			if err = wait.Sleep(ctx, look); err == nil {
 				used, err = l.processorTime()
 			}
 			return used-before <= look/30, err

@@ -14,6 +14,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/internal/manage/site"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
 // idleSites are enrolled at one node, and each has a poll held there at all times.
@@ -108,7 +109,7 @@ func (s *idleSites) keepPace(ctx context.Context, every time.Duration) (stop fun
 	ctx, cancel := context.WithCancel(ctx)
 	var pacing sync.WaitGroup
 	pacing.Go(func() {
-		for due := time.Now().Add(every); sleep(ctx, time.Until(due)) == nil; due = due.Add(every) {
+		for due := time.Now().Add(every); wait.Sleep(ctx, time.Until(due)) == nil; due = due.Add(every) {
 			s.step()
 		}
 	})

@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/bench"
 	"github.com/keystone-auth/keystone/bench/fill"
 	"github.com/keystone-auth/keystone/internal/manage/site"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
 // linkedPair is a center and its site, of one node each, with a relay for the link between them.
@@ -160,7 +161,7 @@ func (p *linkedPair) firstFeed(ctx context.Context, users int) (took, memory out
 	watching, stop := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
-		for during.look(); sleep(watching, 20*time.Millisecond) == nil; {
+		for during.look(); wait.Sleep(watching, 20*time.Millisecond) == nil; {
 			during.look()
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/bench/fill"
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
 // measureProfileChange times the requests that give an application to all sites of a profile and take it away again. The answer to each
@@ -71,7 +72,7 @@ func (l *testbed) awaitConfirmations(ctx context.Context) error {
 		page, err := l.admin.FindSites(ctx, q)
 		for _, s := range page.Sites {
 			if s.PendingRevocations > 0 {
-				return false, sleep(ctx, 100*time.Millisecond)
+				return false, wait.Sleep(ctx, 100*time.Millisecond)
 			}
 		}
 		if page.NextCursor != nil {

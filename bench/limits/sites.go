@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/bench/fill"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
 // SiteSizes make the rows about sites smaller than their titles say, for a test. A zero keeps the full size.
@@ -153,19 +154,10 @@ func waitUntil(ctx context.Context, what string, holds func() (bool, error)) err
 		if done, err := holds(); done || err != nil {
 			return err
 		}
-		if err := sleep(ctx, 10*time.Millisecond); errors.Is(err, context.DeadlineExceeded) {
+		if err := wait.Sleep(ctx, 10*time.Millisecond); errors.Is(err, context.DeadlineExceeded) {
 			return fmt.Errorf("timed out after waiting %.0f seconds for %s", startTimeout.Seconds(), what)
 		} else if err != nil {
 			return err
 		}
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 	"github.com/keystone-auth/keystone/internal/node"
 	"github.com/keystone-auth/keystone/internal/text/textfile"
 )
@@ -232,7 +233,7 @@ func (x *exchange) write(held []secret.ClusterSecret) error {
 	for _, s := range held {
 		lines.WriteString(s.Reveal() + "\n")
 	}
-	if err := node.WriteFile(x.file, []byte(lines.String())); err != nil {
+	if err := atomicfile.WritePrivate(x.file, []byte(lines.String())); err != nil {
 		return fmt.Errorf("the file of the cluster secret cannot be written (%w). Run this command as the user that owns the file", err)
 	}
 	return nil

@@ -10,7 +10,7 @@ import (
 
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
-	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 	"github.com/keystone-auth/keystone/internal/text/textfile"
 )
 
@@ -54,7 +54,7 @@ existing secret instead of generating one.`,
 		if given == "" {
 			given = secret.NewClusterSecret().Reveal()
 		}
-		if err := node.WriteFile(args[0], []byte(given+"\n")); err != nil {
+		if err := atomicfile.WritePrivate(args[0], []byte(given+"\n")); err != nil {
 			return fmt.Errorf("the cluster secret cannot be saved (%w). Choose a folder that this user may write to", err)
 		}
 		fmt.Fprintf(cmd.OutOrStdout(), "Saved the cluster secret in %s. Keep a copy elsewhere: you need it to restore backups.\n", args[0])

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ops/authority"
 	"github.com/keystone-auth/keystone/internal/ops/certs"
@@ -33,7 +34,7 @@ func (n *Node) newAuthority(keys vault.Keys, settings func() iam.Settings) *auth
 		saving.Lock()
 		defer saving.Unlock()
 		n.config.Logger.Info("using the cluster's certificate authority", "fingerprint", root.Fingerprint(), "names", root.Permitted())
-		if err := WriteFile(HTTPSRootFile(n.folder.path), []byte(root.PEM())); err != nil {
+		if err := atomicfile.WritePrivate(HTTPSRootFile(n.folder.path), []byte(root.PEM())); err != nil {
 			n.config.Logger.Warn("can't save the root certificate, so commands with --url need --ca", "error", err)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/keystone-auth/keystone/cluster"
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -75,7 +76,7 @@ func (n *Node) recreateFilesIfEmptied() (err error) {
 			os.RemoveAll(n.folder.join(connectionsName)))
 	}
 	if err == nil {
-		err = WriteFile(n.folder.join(emptiedName), []byte(emptiedMark(center)))
+		err = atomicfile.WritePrivate(n.folder.join(emptiedName), []byte(emptiedMark(center)))
 	}
 	if err != nil {
 		n.config.Logger.Error("this remote site was taken out of service (retired), but the node could not erase the main cluster's accounts from its data files. "+

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 	"github.com/keystone-auth/keystone/internal/text/textfile"
-	"github.com/keystone-auth/keystone/store"
 )
 
 // What lies in a data folder beside what the cluster keeps there.
@@ -158,30 +158,10 @@ func (f *folder) makeSecret() (secret.ClusterSecret, error) {
 }
 
 func (f *folder) keepSecret(s secret.ClusterSecret) error {
-	if err := WriteFile(SecretFile(f.path), []byte(s.Reveal()+"\n")); err != nil {
+	if err := atomicfile.WritePrivate(SecretFile(f.path), []byte(s.Reveal()+"\n")); err != nil {
 		return fmt.Errorf("the cluster secret cannot be saved (%w). Free some disk space, or choose another folder with --data", err)
 	}
 	return nil
-}
-
-// WriteFile replaces a private file in one step: after a crash there is the old one or the new one,
-// never half of it. Owner and group stay the same.
-func WriteFile(path string, data []byte) error {
-	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+"-*") // mode 0600
-	if err != nil {
-		return err
-	}
-	defer func() { _ = os.Remove(file.Name()) }()
-	keepOwner(file, path)
-	_, err = file.Write(data)
-	err = errors.Join(err, file.Sync(), file.Close())
-	if err == nil {
-		err = os.Rename(file.Name(), path)
-	}
-	if err != nil {
-		return err
-	}
-	return store.SyncDir(filepath.Dir(path))
 }
 
 func (f *folder) join(name string) string { return filepath.Join(f.path, name) }

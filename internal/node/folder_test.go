@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 )
 
 func write(t *testing.T, path, text string) {
@@ -119,7 +120,7 @@ func TestClusterSecret(t *testing.T) {
 func TestWriteFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	write(t, path, "a longer text that was there before")
-	if err := WriteFile(path, []byte("new")); err != nil {
+	if err := atomicfile.WritePrivate(path, []byte("new")); err != nil {
 		t.Fatal(err)
 	}
 	text, err := os.ReadFile(path)
@@ -132,7 +133,7 @@ func TestWriteFile(t *testing.T) {
 	if entries, _ := os.ReadDir(filepath.Dir(path)); len(entries) != 1 {
 		t.Errorf("the folder holds %v", entries)
 	}
-	if err := WriteFile(filepath.Join(t.TempDir(), "no", "folder"), nil); err == nil {
+	if err := atomicfile.WritePrivate(filepath.Join(t.TempDir(), "no", "folder"), nil); err == nil {
 		t.Error("a file was written into a folder that does not exist")
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ops/backup"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -120,7 +121,7 @@ func (n *Node) finishHealing(ctx context.Context) {
 		if err := n.cluster.FinishHealing(); err != nil {
 			n.config.Logger.Warn("cannot record that this node has healed", "error", err,
 				"detail", "This node has replaced its damaged data, but cannot mark the repair as finished, and will retry.")
-			if !pause(ctx, jobsEvery) {
+			if wait.Sleep(ctx, jobsEvery) != nil {
 				return
 			}
 			continue

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 )
 
 // TestOwnerOfFiles: root restores a backup, or recovers a node, in the folder of a service that runs as another user.
@@ -67,7 +69,7 @@ func TestWriteFileKeepsReaders(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := WriteFile(path, []byte("new")); err != nil {
+	if err := atomicfile.WritePrivate(path, []byte("new")); err != nil {
 		t.Fatal(err)
 	}
 	info, err := os.Stat(path)

@@ -42,15 +42,3 @@ func giveToOwner(path string) {
 		return nil
 	})
 }
-
-// keepOwner gives a file the owner, the group and the mode of the one that it replaces, if there is one. Other users get no access: the
-// file can hold a secret.
-func keepOwner(file *os.File, replaces string) {
-	info, err := os.Stat(replaces)
-	if err != nil {
-		return
-	}
-	if s, ok := info.Sys().(*syscall.Stat_t); ok && file.Chown(int(s.Uid), int(s.Gid)) == nil {
-		_ = file.Chmod(info.Mode().Perm() &^ 0o007)
-	}
-}

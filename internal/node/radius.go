@@ -15,6 +15,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cluster"
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ops/doctor"
 	"github.com/keystone-auth/keystone/internal/protocol/radiusauth"
@@ -46,7 +47,7 @@ func (n *Node) newRADIUSServer() *radius.Server {
 	}
 	return radius.New(radius.Config{
 		Backend: n.RADIUSBackend(), EAP: n.authority.EAP(), RadSec: n.authority.TLS(), Log: n.config.Logger,
-		Saved: saved, Save: func(connections []byte) error { return WriteFile(file, connections) },
+		Saved: saved, Save: func(connections []byte) error { return atomicfile.WritePrivate(file, connections) },
 		InGrace: n.tokens.NoteSharedSecret,
 	})
 }

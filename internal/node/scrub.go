@@ -6,6 +6,8 @@ import (
 	"errors"
 	"sync"
 	"time"
+
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
 // Between two scrubs a node rests scrubRest times as long as the last one took, within bounds. So small data is verified
@@ -33,7 +35,7 @@ func (n *Node) watchData(ctx context.Context) {
 // keepScrubbing finds damage in data that nobody reads, while the other nodes still have good copies. The files report it
 // themselves.
 func (n *Node) keepScrubbing(ctx context.Context) {
-	for rest := minScrubRest; pause(ctx, cmp.Or(n.config.ScrubEvery, rest)); {
+	for rest := minScrubRest; wait.Sleep(ctx, cmp.Or(n.config.ScrubEvery, rest)) == nil; {
 		began := time.Now()
 		if err := errors.Join(n.store.Scrub(ctx), n.cluster.ScrubLog(ctx)); err != nil {
 			n.config.Logger.Debug("a scrub ended early", "error", err, // as when a snapshot replaces the state
@@ -42,15 +44,5 @@ func (n *Node) keepScrubbing(ctx context.Context) {
 		}
 		n.scrubbed.Store(n.config.now().Unix())
 		rest = min(max(scrubRest*time.Since(began), minScrubRest), maxScrubRest)
-	}
-}
-
-// pause waits, and returns false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 )
 
 // longestSocketPath is what every system takes: the field of the address has 104 to 108 bytes.
@@ -37,7 +39,7 @@ func (f *folder) openSocket() (l net.Listener, warning string) {
 	if tempErr == nil {
 		f.elsewhere = elsewhere
 		if l, tempErr = listenPrivately(elsewhere); tempErr == nil {
-			tempErr = WriteFile(f.join(socketPlaceName), []byte(filepath.Join(elsewhere, socketName)+"\n"))
+			tempErr = atomicfile.WritePrivate(f.join(socketPlaceName), []byte(filepath.Join(elsewhere, socketName)+"\n"))
 		}
 		if tempErr == nil {
 			return l, fmt.Sprintf("the operator's socket is in %s, for the data folder cannot have it: %v", elsewhere, err)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/api"
-	"github.com/keystone-auth/keystone/internal/ratelimit/confined"
+	"github.com/keystone-auth/keystone/internal/run/confined"
 )
 
 // All parsers run in a helper process. The helper asks its parent for the file's bytes, and hands it one batch at a time.

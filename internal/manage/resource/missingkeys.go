@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/ratelimit/wait"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
 // errMissingKeys interrupts an update, which begins again when the keys exist.

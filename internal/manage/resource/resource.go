@@ -15,7 +15,7 @@ import (
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/identity/federation"
 	"github.com/keystone-auth/keystone/internal/notify/streams"
-	"github.com/keystone-auth/keystone/internal/ratelimit/wait"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/internal/state/vault"
 	"github.com/keystone-auth/keystone/internal/state/view"

@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -64,8 +65,8 @@ func (f *Follower) Run(ctx context.Context) {
 		}
 		l.noteProblem(ctx, messageOf(err))
 		l.switchAddress()
-		waiting, stop := untilWoken(ctx, f.news.next())
-		pause(waiting, l.retry)
+		waiting, stop := untilWoken(ctx, f.news.Next())
+		_ = wait.Sleep(waiting, l.retry)
 		stop()
 		l.retry = min(2*l.retry, lastRetry)
 	}
@@ -89,7 +90,7 @@ func (l *link) round(ctx context.Context) (err error) {
 	if err := l.finishFeed(ctx); err != nil {
 		return err
 	}
-	waiting, stop := untilWoken(ctx, l.news.next())
+	waiting, stop := untilWoken(ctx, l.news.Next())
 	defer stop()
 	if l.center, _, err = state.Get(l.State, (*store.Reader).Center); err != nil || l.center.Intake.Applying {
 		return err
@@ -110,12 +111,12 @@ func (l *link) round(ctx context.Context) (err error) {
 	answer, err := l.send(waiting, makeSignedFrame(framePoll, l.keys.signer, store.Encode(l.nextPoll())), PollTime+silence)
 	switch {
 	case waiting.Err() != nil:
-		pause(ctx, gatherTime)
+		_ = wait.Sleep(ctx, gatherTime)
 		return nil
 	case err == nil && len(answer) > 0:
 		err = l.takeAnswer(ctx, answer)
 	case err == nil:
-		pause(ctx, gatherTime) // a node that is stopping answers at once
+		_ = wait.Sleep(ctx, gatherTime) // a node that is stopping answers at once
 	}
 	if err == nil && unreported == nil {
 		l.noteProblem(ctx, "")
@@ -196,7 +197,7 @@ func (l *link) fetch(ctx context.Context, missing chunkList) (whole bool, err er
 			missing = missing[len(digest{}):]
 		}
 		if len(missing) == before {
-			pause(ctx, gatherTime)
+			_ = wait.Sleep(ctx, gatherTime)
 			return false, nil
 		}
 	}

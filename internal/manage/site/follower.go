@@ -10,7 +10,7 @@ import (
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/ratelimit/wait"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/internal/state/vault"
 	"github.com/keystone-auth/keystone/internal/text/typed"
@@ -29,8 +29,8 @@ type Follower struct {
 	// DiskEncryption asks the nodes for iam.SiteReport.DiskEncryption. It may be nil.
 	DiskEncryption func(context.Context) string
 
-	taking wait.Lock // held while this node brings a feed in
-	news   broadcast // of what the link or the leader has to act on
+	taking wait.Lock      // held while this node brings a feed in
+	news   wait.Broadcast // of what the link or the leader has to act on
 
 	accountWatch accountWatch
 }
@@ -38,12 +38,12 @@ type Follower struct {
 // Commit follows a transaction of the state machine.
 func (f *Follower) Commit(changes []store.Change) {
 	if f.accountWatch.commit(changes) {
-		f.news.wake()
+		f.news.Wake()
 	}
 	for _, c := range changes {
 		switch c.Row.(type) {
 		case iam.Center, iam.Block:
-			f.news.wake()
+			f.news.Wake()
 			return
 		}
 	}

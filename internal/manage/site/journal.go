@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/keystone-auth/keystone/internal/iam"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 	"github.com/keystone-auth/keystone/store"
 )
 
@@ -17,7 +18,7 @@ type journal struct {
 	seen    uint64 // the highest version of any row so far
 	count   uint64
 	entries []journalEntry // a ring
-	news    broadcast
+	news    wait.Broadcast
 }
 
 // journalEntry is a change of one subject, or of something that concerns all sites.
@@ -52,7 +53,7 @@ func (j *journal) commit(changes []store.Change) {
 		}
 	}
 	if j.count != before {
-		j.news.wake()
+		j.news.Wake()
 	}
 }
 
@@ -88,7 +89,7 @@ func (j *journal) reset() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.count += journalLength + 1
-	j.news.wake()
+	j.news.Wake()
 }
 
 // since returns the present place, and whether anything that matches has changed after an earlier one.
@@ -104,29 +105,4 @@ func (j *journal) since(place uint64, matches func(journalEntry) bool) (now uint
 		}
 	}
 	return j.count, false
-}
-
-// broadcast wakes all who wait. The zero value is ready.
-type broadcast struct {
-	mu      sync.Mutex
-	waiting chan struct{}
-}
-
-// next is closed by the next wake.
-func (b *broadcast) next() <-chan struct{} {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.waiting == nil {
-		b.waiting = make(chan struct{})
-	}
-	return b.waiting
-}
-
-func (b *broadcast) wake() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.waiting != nil {
-		close(b.waiting)
-		b.waiting = nil
-	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/ratelimit"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 	"github.com/keystone-auth/keystone/internal/state"
 	"github.com/keystone-auth/keystone/store"
 )
@@ -93,7 +94,7 @@ func (c *Center) awaitFeed(ctx context.Context, id iam.ID, p poll) ([]byte, erro
 	held, release := c.holdPoll(ctx, id)
 	defer release()
 	for {
-		news := c.journal.news.next()
+		news := c.journal.news.Next()
 		s, err := c.currentSnapshot(ctx, id, false)
 		if err != nil {
 			return nil, err
@@ -103,7 +104,7 @@ func (c *Center) awaitFeed(ctx context.Context, id iam.ID, p poll) ([]byte, erro
 		}
 		select {
 		case <-news:
-			pause(held, gatherTime)
+			_ = wait.Sleep(held, gatherTime)
 		case <-held.Done():
 			return nil, nil
 		case <-c.closed:
@@ -177,16 +178,6 @@ func (c *Center) sendChunks(ctx context.Context, site iam.Site, want chunkList) 
 	}
 	encrypted, err := encryptFor(site.Recipient, store.Encode(chunks))
 	return makeFrame(frameChunks, site.ID, encrypted), err
-}
-
-// pause waits for so long, or until ctx ends.
-func pause(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
 }
 
 // messageOf is an error as people read it.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/keystone-auth/keystone/internal/ratelimit/confined"
+	"github.com/keystone-auth/keystone/internal/run/confined"
 )
 
 // YAML can need a hundred times its size in memory, so a helper process parses it. The helper asks its parent for each secret.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/keystone-auth/keystone/internal/node/applyfile"
-	"github.com/keystone-auth/keystone/internal/ratelimit/confined"
+	"github.com/keystone-auth/keystone/internal/run/confined"
 )
 
 func TestReadAgreesWithParse(t *testing.T) {

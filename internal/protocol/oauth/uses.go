@@ -11,7 +11,7 @@ import (
 	"github.com/keystone-auth/keystone/fsm"
 	"github.com/keystone-auth/keystone/internal/crypto/token"
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/ratelimit/wait"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
 // RecordUsesEvery is how often a node tells the cluster which clients called it.

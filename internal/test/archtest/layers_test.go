@@ -24,7 +24,7 @@ var layers = [][]string{
 	{"internal/access", "client"},
 	{"internal/wire"},
 	{"internal/crypto"},
-	{"internal/ratelimit", "store"},
+	{"internal/ratelimit", "internal/run", "store"},
 	{"internal/iam", "web"},
 	{"internal/text"},
 	{"internal/disk"},

@@ -20,7 +20,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
-	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 )
 
 // carriedKind is a kind of file that people carry between a site and its center.
@@ -120,7 +120,7 @@ func (o siteOutput) write(suggested string, content []byte) (path string, err er
 		return "", err
 	}
 	_ = os.Chmod(path, 0o600) // the new file inherits the mode of one that it replaces
-	if err := node.WriteFile(path, content); err != nil {
+	if err := atomicfile.WritePrivate(path, content); err != nil {
 		return "", fmt.Errorf("the %s cannot be written: %w", o.kind.name, err)
 	}
 	return path, nil

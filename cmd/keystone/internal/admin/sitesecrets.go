@@ -13,7 +13,7 @@ import (
 
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
-	"github.com/keystone-auth/keystone/internal/node"
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 )
 
 func siteSecretsCommand() *cobra.Command {
@@ -70,14 +70,14 @@ func (s siteCall) writeSecrets(ctx context.Context, folder string) (written []wr
 // writeSecret creates the file first, so that no secret is made that cannot be kept.
 func (s siteCall) writeSecret(ctx context.Context, id, path string) error {
 	_ = os.Chmod(path, 0o600) // the new file inherits the mode of one that it replaces
-	if err := node.WriteFile(path, nil); err != nil {
+	if err := atomicfile.WritePrivate(path, nil); err != nil {
 		return err
 	}
 	rotated, err := s.RotateSecret(ctx, id, api.RotateSecretRequest{})
 	if err != nil {
 		return errors.Join(err, os.Remove(path))
 	}
-	if err := node.WriteFile(path, []byte(rotated.ClientSecret+"\n")); err != nil {
+	if err := atomicfile.WritePrivate(path, []byte(rotated.ClientSecret+"\n")); err != nil {
 		return fmt.Errorf("%w\nThat secret is lost. To create another one, run \"keystone client rotate-secret %s\"", err, cli.ShellWord(printable(id)))
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/keystone-auth/keystone/internal/node"
-	"github.com/keystone-auth/keystone/internal/ratelimit/confined"
+	"github.com/keystone-auth/keystone/internal/run/confined"
 )
 
 // The memory of a node is shared out once, at its start: password hashes, tokens, connections and the heap would else

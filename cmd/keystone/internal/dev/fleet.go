@@ -18,6 +18,7 @@ import (
 
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/config"
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 	"github.com/keystone-auth/keystone/internal/node"
 )
 
@@ -64,7 +65,7 @@ func (f *fleet) start(i int) error {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return fmt.Errorf("can't create the folder of the node %q (%w). Choose another data folder with --data", n.Name, err)
 	}
-	if err := node.WriteFile(node.SecretFile(folder), []byte(f.dev.secretOf(n)+"\n")); err != nil {
+	if err := atomicfile.WritePrivate(node.SecretFile(folder), []byte(f.dev.secretOf(n)+"\n")); err != nil {
 		return fmt.Errorf("can't write the cluster secret of the node %q: %w", n.Name, err)
 	}
 	program, err := os.Executable()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/client"
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 	"github.com/keystone-auth/keystone/internal/node"
 )
 
@@ -103,7 +104,7 @@ func (f *fleet) saveAuthorities(ctx context.Context) error {
 		}
 		certificate, err := authorityOf(ctx, f.dev.Folder(n))
 		if err == nil {
-			err = node.WriteFile(f.caFile(n), []byte(certificate))
+			err = atomicfile.WritePrivate(f.caFile(n), []byte(certificate))
 		}
 		if err != nil {
 			return fmt.Errorf("can't save the certificate authority of the node %q: %w", n.Name, err)

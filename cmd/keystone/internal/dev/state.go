@@ -19,6 +19,7 @@ import (
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/newpassword"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
 )
@@ -195,7 +196,7 @@ func (d *Cluster) isNew() bool {
 func (d *Cluster) save() error {
 	text, err := json.MarshalIndent(d, "", "  ") //nolint:gosec // the file is where the secret is to be kept
 	if err == nil {
-		err = node.WriteFile(d.file(), append(text, '\n'))
+		err = atomicfile.WritePrivate(d.file(), append(text, '\n'))
 	}
 	if err != nil {
 		return fmt.Errorf("the ports and credentials cannot be saved (%w). Choose another data folder with --data", err)

@@ -23,6 +23,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/client"
 	"github.com/keystone-auth/keystone/internal/crypto/secret"
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 	"github.com/keystone-auth/keystone/internal/iam"
 	"github.com/keystone-auth/keystone/internal/node"
 )
@@ -177,7 +178,7 @@ func (d *Cluster) tokenClientSecret() (string, error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		text = []byte(secret.NewClientSecret())
-		err = node.WriteFile(path, text)
+		err = atomicfile.WritePrivate(path, text)
 	}
 	return string(text), err
 }

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"net/netip"
 	"net/url"
-	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -100,20 +98,4 @@ func connect(cmd *cobra.Command) (*client.Client, error) {
 		}
 	}
 	return operator.NodeElsewhere(cmd, address)
-}
-
-// replaceFile writes a new file, which then takes the place of the old one. A reader sees either of them whole, even after a power cut.
-func replaceFile(path string, content []byte, mode os.FileMode) error {
-	file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*") // with mode 0600
-	if err != nil {
-		return fmt.Errorf("can't write %s: %w", path, err)
-	}
-	_, err = file.Write(content)
-	if err = errors.Join(err, file.Chmod(mode), file.Sync(), file.Close()); err == nil {
-		err = os.Rename(file.Name(), path)
-	}
-	if err != nil {
-		return fmt.Errorf("can't write %s: %w", path, errors.Join(err, os.Remove(file.Name())))
-	}
-	return nil
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/keystone-auth/keystone/api"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 )
 
 // identity is a new private key with its certificate.
@@ -197,8 +198,8 @@ func writeIdentity(path string, id identity) error {
 	if err != nil {
 		return err
 	}
-	if err := replaceFile(path, pem.EncodeToMemory(block), 0o600); err != nil {
+	if err := atomicfile.Write(path, pem.EncodeToMemory(block), 0o600); err != nil {
 		return err
 	}
-	return replaceFile(path+certificateSuffix, ssh.MarshalAuthorizedKey(id.certificate), 0o600)
+	return atomicfile.Write(path+certificateSuffix, ssh.MarshalAuthorizedKey(id.certificate), 0o600)
 }

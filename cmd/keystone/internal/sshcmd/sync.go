@@ -14,6 +14,7 @@ import (
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/cli"
 	"github.com/keystone-auth/keystone/cmd/keystone/internal/operator"
 	"github.com/keystone-auth/keystone/internal/crypto/sshkey"
+	"github.com/keystone-auth/keystone/internal/disk/atomicfile"
 )
 
 // The files of keystone ssh sync.
@@ -50,10 +51,10 @@ error.`,
 			return err
 		}
 		// The list comes first, so that sshd never trusts an authority without it.
-		if err := replaceFile(filepath.Join(*dir, revocationFile), list, 0o644); err != nil {
+		if err := atomicfile.Write(filepath.Join(*dir, revocationFile), list, 0o644); err != nil {
 			return err
 		}
-		if err := replaceFile(filepath.Join(*dir, authorityFile), authority, 0o644); err != nil {
+		if err := atomicfile.Write(filepath.Join(*dir, authorityFile), authority, 0o644); err != nil {
 			return err
 		}
 		cli.Announce(cmd, "Saved %s and %s in %s.", authorityFile, revocationFile, *dir)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/keystone-auth/keystone/internal/iam"
-	"github.com/keystone-auth/keystone/internal/ratelimit/wait"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
 func TestWaitForLockEndsWithTheRequest(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/keystone-auth/keystone/internal/ratelimit/wait"
+	"github.com/keystone-auth/keystone/internal/run/wait"
 )
 
 func TestExtendMovesTheDeadlineAndKeepsCancellation(t *testing.T) {

@@ -1,4 +1,4 @@
-// Package wait bounds how long a request waits for slow work.
+// Package wait has the ways to wait that a context can end: locks, sleeps, broadcasts and time limits for slow work.
 package wait
 
 import (

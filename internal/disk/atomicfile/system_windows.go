@@ -1,4 +1,9 @@
-package store
+package atomicfile
+
+import "os"
 
 // SyncDir does nothing: NTFS keeps the names of files in a log of its own, and folders cannot be synced.
 func SyncDir(string) error { return nil }
+
+// keepOwner does nothing, for the same reason.
+func keepOwner(*os.File, string) {}
