@@ -10,7 +10,7 @@ import (
 
 // version is that of the commands of this source. It is raised once a release in which a command, a field of one, or a rule
 // of apply is new.
-const version = 6
+const version = 7
 
 // newer is a command of which only some values need a later version than its kind does, such as those that use a new field.
 type newer interface{ needsVersion() uint64 }
